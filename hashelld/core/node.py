@@ -114,7 +114,7 @@ class Node:
             machines.lrm.deadline(),
             machines.fencer.deadline(),
             machines.member.deadline(),
-            self.no_quorum.deadline(),
+            self.no_quorum.deadline(now),
             self.self_fencing.deadline(now),
             state.ping_nodes.deadline(),
             machines.disk.deadline(),

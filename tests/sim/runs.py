@@ -31,7 +31,8 @@ SETTLE_MS: Final = 40_000
 CONVERGE_MS: Final = 90_000
 DISTURBED_MS: Final = 40_000
 TRACE_LINES: Final = 60
-CPU_MAX_S: Final = 10
+CPU_MAX_S: Final = 60
+"""Ends an endless loop. A sound run can take ten seconds on a slow machine."""
 GARBAGE_EVERY: Final = 100_000
 """Most objects live until the end of a run: Python looks for garbage only after this many new ones."""
 EVERYTHING: Final = Diet()

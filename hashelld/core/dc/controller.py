@@ -98,7 +98,7 @@ class Controller:
 
     def deadline(self, now: Millis) -> Millis | None:
         """When something is due because time has passed."""
-        moments = [order.sent_ms + self._state.settings.again_ms for order in self.orders]
+        moments = [order.sent_ms + self._state.settings.again_ms for _, order in self.orders.sent(self._state.node)]
         if self._has_to_plan:
             moments.append(max(self._plan_after_ms, now))
         if self._wake_wall_ms is not None:
@@ -378,10 +378,10 @@ class Controller:
 
     def _repeat(self, now: Millis) -> None:
         """An order may have been lost. If it is repeated, the node still carries it out only once."""
-        for call, order in self.orders.by_call():
+        for call, order in self.orders.sent(self._state.node):
             node = order.action.node
             assert node is not None
-            if node == self._state.node or now - order.sent_ms < self._state.settings.again_ms:
+            if now - order.sent_ms < self._state.settings.again_ms:
                 continue
             order.sent_ms = now
             if self.nodes.is_joined(node):

@@ -152,9 +152,7 @@ class Dc:
     def deadline(self, now: Millis) -> Millis | None:
         """When there is work because time has passed."""
         moments = [self.nodes.deadline(now), self.voters.deadline(now), self.controller.deadline(now)]
-        moments.append(self._picture_ms + PICTURE_REFRESH_MS)
-        if self._is_owed:
-            moments.append(self._told_ms + PICTURE_INTERVAL_MS)
+        moments.append(self._told_ms + PICTURE_INTERVAL_MS if self._is_owed else self._picture_ms + PICTURE_REFRESH_MS)
         return min((m for m in moments if m is not None), default=None)
 
     def _replicate(self, now: Millis) -> None:

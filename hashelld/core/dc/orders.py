@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Container, ItemsView, Iterable, Iterator
+from collections.abc import Container, Iterable, Iterator
 from typing import Final
 
 import msgspec
@@ -63,9 +63,9 @@ class Orders:
     def __len__(self) -> int:
         return len(self._orders)
 
-    def by_call(self) -> ItemsView[int, Ordered]:
-        """Each order with its number."""
-        return self._orders.items()
+    def sent(self, dc: NodeId) -> list[tuple[int, Ordered]]:
+        """The orders for other nodes than the DC, with their numbers. Only these can get lost."""
+        return [(call, order) for call, order in self._orders.items() if order.action.node != dc]
 
     def add(self, order: Ordered) -> int:
         """Add an order; returns its number."""

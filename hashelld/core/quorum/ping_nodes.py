@@ -89,12 +89,15 @@ class PingNodes:
         return [Ping(tuple(dict.fromkeys(address for group in settings.targets.values() for address in group)))]
 
     def deadline(self) -> Millis | None:
-        """When a request is due, or an answer is."""
+        """When a request is due, or an answer is, or when an answer that is needed becomes too old."""
         settings = self._settings
         if settings is None:
             return None
-        end_ms = self._since_ms + settings.timeout_ms if self._since_ms is not None else 0
-        return min(self._next_ms, end_ms) if end_ms > self._now else self._next_ms
+        if self._since_ms is None:
+            return self._next_ms
+        ends = [sent_ms + settings.interval_ms + settings.timeout_ms + 1 for sent_ms in self._answered_ms.values()]
+        ends.append(self._since_ms + settings.timeout_ms)
+        return min([self._next_ms, *(end_ms for end_ms in ends if end_ms > self._now)])
 
     # -- for people
 

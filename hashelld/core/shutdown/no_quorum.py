@@ -19,11 +19,15 @@ class NoQuorum:
         self._machines = machines
         self.is_applied = False
 
-    def deadline(self) -> Millis | None:
-        """When to apply the policy, and then when to check again what is still active."""
-        if self.is_applied:
-            return self._machines.stop_all.deadline()
-        return self._due_ms() if self._machines.role.dc is None else None
+    def deadline(self, now: Millis) -> Millis | None:
+        """When to apply the policy, and then when to check again what is still active.
+
+        While resources are frozen, these times pass and nothing is done.
+        """
+        if self._machines.role.dc is not None:
+            return None
+        due_ms = self._machines.stop_all.deadline() if self.is_applied else self._due_ms()
+        return due_ms if due_ms is not None and due_ms > now else None
 
     def _due_ms(self) -> Millis | None:
         """Deadtime after a DC with a quorum was heard last, or later if there may soon be one again.

@@ -66,6 +66,16 @@ def test_a_reply_expires() -> None:
     assert asked(ping_nodes, 11_601) is Reach.NO
 
 
+def test_the_node_wakes_when_a_reply_that_it_needs_expires() -> None:
+    ping_nodes = PingNodes(ONE, 0)
+    asked(ping_nodes, 10_000)
+    ping_nodes.on_answered(GATEWAY, 10_000)
+    assert asked(ping_nodes, 11_000) is Reach.YES
+    assert ping_nodes.deadline() == 11_601
+    assert asked(ping_nodes, 11_601) is Reach.NO
+    assert ping_nodes.deadline() == 12_000
+
+
 def test_earlier_replies_do_not_count_after_a_pause() -> None:
     for stop in (lambda ping_nodes: idle(ping_nodes, 10_100), PingNodes.on_gap):
         ping_nodes = PingNodes(ONE, 0)

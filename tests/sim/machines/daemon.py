@@ -59,8 +59,8 @@ if TYPE_CHECKING:
 WALL_MS: Final = 1_795_000_000_000
 SOCKET_BEATS_MAX: Final = 200
 """Datagrams that a socket keeps for a paused process."""
-SPINS_MAX: Final = 50
-"""More wake-ups in a row without time passing are a busy loop."""
+SPINS_MAX: Final = 20
+"""More wake-ups in a row, each within a millisecond of the last one, are a busy loop."""
 CLIENT: Final = b"client"
 Waiting = Event | Envelope
 _UNTRACED: Final = (BeatsHeard, Woken, DiskRead, DiskFailed)
@@ -90,6 +90,7 @@ class Daemon:
         self._waiting: list[Waiting] = []
         self._last_turn: Millis = host.local_now
         self._wake_ms: Millis | None = None
+        self._woken_ms: Millis = 0
         self._spins = 0
         self.has_store_failed = False
         self.node = Node(host.local_now, settings, stored, self._timeline.between)
@@ -188,10 +189,10 @@ class Daemon:
         if deadline is not None and self._host.virtual(deadline) > self._timeline.now:
             self._arm()
             return
-        is_spinning = self._timeline.now == self._host.virtual(self._last_turn)
-        self._spins = self._spins + 1 if is_spinning else 0
+        self._spins = self._spins + 1 if wake_ms - self._woken_ms <= 1 else 0
+        self._woken_ms = wake_ms
         if self._spins > SPINS_MAX:
-            raise Violation(0, f"{self._host.name}: deadline() stays at {deadline}: the loop would spin")
+            raise Violation(0, f"{self._host.name} wakes every millisecond: one of its deadlines stays in the past")
         self.take(Woken())
 
     # -- effects
