@@ -98,9 +98,9 @@ class Journal:
         groups = {group for noted in self.left_over() if (group := _group_of(noted))}
         for deadline_ms, number in ((KILL_AFTER_MS, signal.SIGTERM), (ORPHANS_GONE_MS, signal.SIGKILL)):
             for group in groups:
-                _signal_group(group, number)
+                signal_group(group, number)
             self._wait(groups, deadline_ms)
-        remaining = [found.pid for found in _members(groups)]
+        remaining = [found.pid for found in members(groups)]
         if not remaining:
             os.ftruncate(self._handle, 0)
         return remaining
@@ -112,7 +112,7 @@ class Journal:
     def _wait(self, groups: set[int], span_ms: Millis) -> None:
         idle = select.poll()
         deadline = self._clock.now() + span_ms
-        while any(_members(groups)) and self._clock.now() < deadline:
+        while any(members(groups)) and self._clock.now() < deadline:
             idle.poll(_POLL_MS)
 
     def _write(self, line: str) -> None:
@@ -138,7 +138,7 @@ def processes() -> Iterator[ProcessStat]:
             yield found
 
 
-def _members(groups: set[int]) -> Iterator[ProcessStat]:
+def members(groups: set[int]) -> Iterator[ProcessStat]:
     """The living processes of these groups."""
     return (found for found in processes() if found.group in groups) if groups else iter(())
 
@@ -152,8 +152,7 @@ def _group_of(noted: Noted) -> int:
     if leader is not None:
         return noted.group if leader.start == noted.start else 0
     # The leader has ended. This may be the same group without its leader, or a newer one with the same number.
-    members = _members({noted.group})
-    return noted.group if any(_is_marked(found.pid, noted.token) for found in members) else 0
+    return noted.group if any(_is_marked(found.pid, noted.token) for found in members({noted.group})) else 0
 
 
 def _is_marked(pid: int, token: str) -> bool:
@@ -169,7 +168,8 @@ def has_variable(pid: int, name: str, value: str) -> bool:
     return os.fsencode(f"{name}={value}") in environment.split(b"\0")
 
 
-def _signal_group(group: int, number: int) -> None:
+def signal_group(group: int, number: int) -> None:
+    """Send a signal to a process group, if it still exists."""
     assert group > 1
     try:
         os.killpg(group, number)

@@ -7,6 +7,7 @@ import os
 import select
 import signal
 import stat
+from contextlib import suppress
 from heapq import heappop, heappush
 from pathlib import Path
 from typing import Final
@@ -15,7 +16,7 @@ from hashelld.agents.kinds import SYSTEM_PATH
 from hashelld.config.limits import AGENTS_MAX, KILL_AFTER_MS, OUTPUT_BYTES_MAX, STDIN_BYTES_MAX
 from hashelld.core.effects import RunAgent
 from hashelld.core.events import AgentEnded
-from hashelld.io.journal import NODE_VARIABLE, TOKEN_VARIABLE, Journal
+from hashelld.io.journal import NODE_VARIABLE, TOKEN_VARIABLE, Journal, members, signal_group
 from hashelld.io.secrets import Secrets
 from hashelld.model.ids import Millis
 from hashelld.model.secret import SECRETS_DIR, SecretRefused, Told
@@ -61,7 +62,7 @@ class _Output:
 class _Run:
     """One running agent."""
 
-    __slots__ = ("begun_ms", "effect", "is_killed", "outputs", "pid", "pidfd", "resolved")
+    __slots__ = ("begun_ms", "effect", "gone_by_ms", "is_killed", "outputs", "pid", "pidfd", "resolved")
 
     def __init__(
         self, effect: RunAgent, resolved: Told, pid: int, outputs: tuple[_Output, _Output], begun_ms: Millis
@@ -70,9 +71,12 @@ class _Run:
         self.resolved = resolved
         self.pid = pid
         self.pidfd = os.pidfd_open(pid)
+        """The process whose end is awaited: the agent, and after it was killed each of its children."""
         self.outputs = outputs
         self.begun_ms = begun_ms
         self.is_killed = False
+        self.gone_by_ms: Millis | None = None
+        """The children of a killed agent are awaited until then: one that hangs in the kernel may never end."""
 
 
 class Processes:
@@ -139,24 +143,23 @@ class Processes:
             if run is None:
                 continue
             _kill(run, what)
+            if run.gone_by_ms is not None:
+                self._watch(run, os.pidfd_open(run.pid))  # It has ended, so `on_ready` looks at the run again.
             if what == signal.SIGTERM:
                 heappush(self._deadlines, (now + KILL_AFTER_MS, number, signal.SIGKILL))
 
     def on_ready(self, now: Millis) -> list[AgentEnded]:
         """Read the output of agents. Returns those that have ended."""
-        ended = []
+        over = []
         for handle, _ in self._epoll.poll(0):
-            number = self._by_handle.get(handle)
-            if number is None:
-                continue
-            run = self._runs[number]
+            run = self._runs[self._by_handle[handle]]
             if handle == run.pidfd:
-                ended.append(self._end(now, run))
+                over.append(run)
                 continue
             output = next(output for output in run.outputs if output.handle == handle)
             if not output.read():
                 self._epoll.unregister(handle)
-        return ended
+        return [self._end(now, run) for run in over if not (run.is_killed and self._awaits_child(now, run))]
 
     def close(self) -> None:
         """Stop watching the agents that are still running. The next daemon finds them in the journal."""
@@ -173,10 +176,26 @@ class Processes:
             return f"{path}: its input is longer than {STDIN_BYTES_MAX} bytes"
         return _path_objection(path)
 
+    def _awaits_child(self, now: Millis, run: _Run) -> bool:
+        """Kill the rest of the group, and watch a process that is still alive: the next agent must not meet it."""
+        if run.gone_by_ms is None:
+            run.gone_by_ms = now + KILL_AFTER_MS
+            heappush(self._deadlines, (run.gone_by_ms, run.effect.run, signal.SIGKILL))
+            signal_group(run.pid, signal.SIGKILL)  # Its children may have ignored SIGTERM.
+        for child in members({run.pid}) if now < run.gone_by_ms else ():
+            with suppress(OSError):  # It has just ended.
+                self._watch(run, os.pidfd_open(child.pid))
+                return True
+        return False
+
+    def _watch(self, run: _Run, pidfd: int) -> None:
+        self._close(run.pidfd)
+        run.pidfd = pidfd
+        self._by_handle[pidfd] = run.effect.run
+        self._epoll.register(pidfd, select.EPOLLIN)
+
     def _end(self, now: Millis, run: _Run) -> AgentEnded:
         """The process itself has ended. Do not wait for other processes that still hold its pipes."""
-        if run.is_killed:
-            _signal_group(run.pid, signal.SIGKILL)  # Its children may have ignored SIGTERM.
         _, status = os.waitpid(run.pid, 0)
         for output in run.outputs:
             output.read()
@@ -195,10 +214,13 @@ class Processes:
 
     def _release(self, run: _Run) -> None:
         for handle in (run.pidfd, *(output.handle for output in run.outputs)):
-            del self._by_handle[handle]
-            # Closing a pipe removes it from the epoll set only if no child inherited it.
-            _unregister(self._epoll, handle)
-            os.close(handle)
+            self._close(handle)
+
+    def _close(self, handle: int) -> None:
+        del self._by_handle[handle]
+        # Closing a pipe removes it from the epoll set only if no child inherited it.
+        _unregister(self._epoll, handle)
+        os.close(handle)
 
 
 def _spawn(argv: tuple[str, ...], stdin: str, environment: dict[str, str]) -> tuple[int, tuple[_Output, _Output]]:
@@ -264,15 +286,7 @@ def _path_objection(path: str) -> str:
 
 def _kill(run: _Run, number: int) -> None:
     run.is_killed = True
-    _signal_group(run.pid, number)
-
-
-def _signal_group(group: int, number: int) -> None:
-    assert group > 1
-    try:
-        os.killpg(group, number)
-    except (ProcessLookupError, PermissionError):
-        return
+    signal_group(run.pid, number)
 
 
 def _unregister(epoll: select.epoll, handle: int) -> None:

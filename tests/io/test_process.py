@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import signal
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -130,6 +131,19 @@ def test_a_timeout_ends_the_whole_group(processes: Processes, tmp_path: Path) ->
     (found,) = ended(processes, ahead_ms=60_000)
     assert found.rc is None
     until(lambda: not is_alive(child))
+
+
+def test_a_killed_agent_has_ended_only_when_its_children_have(processes: Processes, tmp_path: Path) -> None:
+    """The kernel needs some time to end a large process, which keeps its files and locks meanwhile."""
+    note = tmp_path / "child"
+    large = "import os, signal; signal.signal(15, signal.SIG_IGN); a = b'x' * 10**8; print(os.getpid()); signal.pause()"
+    run(processes, script(tmp_path, f'{sys.executable} -u -c "{large}" > {note} & wait'), timeout_ms=60_000)
+    until(lambda: note.exists() and note.read_text().endswith("\n"))
+    child = int(note.read_text())
+    processes.on_time(CLOCK.now() + 60_000)
+    (found,) = ended(processes)
+    assert not is_alive(child)
+    assert (found.rc, len(processes)) == (None, 0)
 
 
 def test_an_agent_that_ignores_sigterm_is_killed(processes: Processes, tmp_path: Path) -> None:
