@@ -302,7 +302,7 @@ class ClusterNodes:
             self._confirming.discard(change.node)
             status = self.statuses.pop(change.node, None)
             if isinstance(change, Confirmation):
-                is_news = self.arrivals.on_off(change.node, status, self.statuses)
+                is_news = self.arrivals.on_off(change.node, status)
             self._joined.pop(change.node, None)
             self.fence_requests.discard(change.node)
             self._end_leave(change.node)
@@ -376,8 +376,8 @@ class ClusterNodes:
 
     def views(self, now: Millis, own: NodeStatus, *, is_leaving: bool) -> tuple[NodeView, ...]:
         """The state of all nodes."""
-        views = (self._node_view(now, node, own, is_leaving=is_leaving) for node in self.places)
-        return tuple(self.fabric_paths.shown(self.arrivals.shown(view)) for view in views)
+        views = [self._node_view(now, node, own, is_leaving=is_leaving) for node in self.places]
+        return tuple(map(self.fabric_paths.shown, self.arrivals.shown(views)))
 
     def _node_view(self, now: Millis, node: NodeId, own: NodeStatus, *, is_leaving: bool) -> NodeView:
         state = self._state

@@ -9,6 +9,7 @@ from hashelld.cib.edit import Delete, Put
 from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
 from hashelld.model.resource import Agent, AttributeSet, NvPair, Primitive
+from hashelld.wire.client import Cleanup
 from hashelld.wire.peer import LeaveGranted, Order
 from tests.sim.configuration import device, primitive, properties
 from tests.sim.faults.settings import Faults
@@ -319,3 +320,37 @@ def test_the_copy_on_the_target_is_found(*, is_dc: bool) -> None:
     world.until(is_settled, 2 * FINISH_MS, "vm runs on the third node")
     assert most == 1
     finish(world)
+
+
+@pytest.mark.parametrize("seed", [1, 2, 3])
+@pytest.mark.parametrize("is_dc", [True, False])
+@pytest.mark.parametrize("nodes", [2, 3])
+def test_the_copy_is_found_when_the_daemon_that_sent_it_restarts(nodes: int, seed: int, *, is_dc: bool) -> None:
+    """The agent ends while no daemon runs, and the cluster prefers the source again by then."""
+    world = settled(nodes, seed=seed)
+    dc, member = pair(world)
+    source, target = (dc, member) if is_dc else (member, dc)
+    send(world, source, target)
+    world.committed(dc, preferred(source))
+    world.run(1_500)
+    world.host(source).crash_daemon(restart_after_ms=600)
+    world.until(lambda: world.active_on("vm") == [target], FINISH_MS, "vm has arrived")
+    finish(world, tidy=False)
+    assert world.active_on("vm") == [source]
+
+
+@pytest.mark.parametrize("is_dc", [True, False])
+def test_the_copy_is_found_after_a_cleanup_on_the_source(*, is_dc: bool) -> None:
+    """Maintenance begins during a migration, so the target does not take the resource over."""
+    world = settled(3)
+    dc, member = pair(world)
+    source, target = (dc, member) if is_dc else (member, dc)
+    send(world, source, target)
+    world.committed(dc, preferred(source), properties(maintenance_mode="true"))
+    world.run(3_000)
+    world.answer(dc, Cleanup(resource=VM.id, node=NodeId(source)))
+    world.run(1_000)
+    assert world.active_on("vm") == [target]
+    world.committed(dc, properties(maintenance_mode="false"))
+    finish(world, tidy=False)
+    assert world.active_on("vm") == [source]
