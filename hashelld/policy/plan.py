@@ -22,7 +22,8 @@ from hashelld.policy.placing.tickets import apply_tickets
 from hashelld.policy.state.expand import expand
 from hashelld.policy.state.situation import Ledger, Situation
 from hashelld.policy.transition.choose_steps import emit
-from hashelld.policy.transition.propagate import held_by_stuck, propagate
+from hashelld.policy.transition.propagate import propagate
+from hashelld.policy.transition.stuck import held_by_stuck
 
 
 class Plan:
@@ -35,13 +36,17 @@ class Plan:
     transition: Transition
 
     def __init__(self, view: ClusterView, ledger: Ledger | None = None) -> None:
-        held = self._make(view, ledger, frozenset(), frozenset())
-        if ledger is not None:  # Scores are to be explained, and the first plan tells best why something cannot stop.
-            held = frozenset()
-        broken = broken_migrations(self.situation, self.graph)
-        if broken or held:
-            notices = self.transition.blocked
-            self._make(view, ledger, broken, held)
+        held: frozenset[str] = frozenset()
+        broken: frozenset[str] = frozenset()
+        kept = self._make(view, ledger, broken, held)
+        while True:  # Each round adds a resource to one of the sets. With one held, others may be placed differently.
+            if ledger is not None:  # Scores are to be explained, and the first plan tells best why a stop must wait.
+                kept = frozenset()
+            given_up = broken_migrations(self.situation, self.graph)
+            if kept <= held and given_up <= broken:
+                return
+            held, broken, notices = held | kept, broken | given_up, self.transition.blocked
+            kept = self._make(view, ledger, broken, held)
             if held:
                 names = {self.situation.by_id[name].history_id for name in held}
                 self.transition = replace(self.transition, blocked=_explained(notices, self.transition.blocked, names))

@@ -250,6 +250,8 @@ class _Planner:
         self._order_reloads(item, stops)
         if item.stage is Stage.PROMOTED or item.top.is_promotable:
             down = Edge.SEQUENCE | Edge.PROMOTED_THEN_IMPLIES_FIRST
+            if self._maker.is_own:
+                down |= Edge.UNRUNNABLE_BLOCKS
             graph.link_all(graph.find(item, "demote"), stops, down)
             up = Edge.SEQUENCE | Edge.UNRUNNABLE_BLOCKS
             if self._maker.is_own and item.stage is item.next is Stage.PROMOTED:

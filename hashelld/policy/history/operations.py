@@ -153,7 +153,7 @@ class Reading:
     def _succeed(self, result: ActionResult, rc: int) -> None:
         """Update the resource's state after a success, and clear the failures that it resolves."""
         operation = result.operation
-        self.item.is_undemoted = False
+        self.item.may_be_promoted = False
         is_resolved = True
         if rc == OCF_NOT_RUNNING:
             pass
@@ -235,6 +235,7 @@ class Reading:
             self.stage = Stage.STOPPED
         elif self.stage < Stage.STARTED:
             self.rise()
+            item.may_be_promoted |= is_probe
         if on_fail == "stop" or (on_fail == "reset-remote" and item.reconnect_ms):
             ban(item, None, failure_text(result, node.id))
 
@@ -258,7 +259,7 @@ class Reading:
             case "demote":
                 # The next step is a stop. If it still counted as promoted, it would be demoted again and again.
                 self.stage = Stage.UNPROMOTED
-                self.item.is_undemoted = True
+                self.item.may_be_promoted = True
             case _:
                 pass
 

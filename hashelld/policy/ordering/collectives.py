@@ -7,7 +7,7 @@ from typing import Final
 from hashelld.policy.ordering.link_steps import Orderer
 from hashelld.policy.ordering.steps import MIGRATABLE, OPTIONAL, PSEUDO, RUNNABLE, Edge, Graph
 from hashelld.policy.state.items import Item, Replica
-from hashelld.policy.state.stages import Kind
+from hashelld.policy.state.stages import Kind, Stage
 
 
 _BASIC: Final = ("start", "running", "stop", "stopped")
@@ -195,10 +195,22 @@ def _order_roles(orderer: Orderer, clone: Item) -> None:
             between(previous, "promote", instance, "promote", Edge.SEQUENCE)
             between(instance, "demote", previous, "demote", Edge.SEQUENCE)
         previous = instance
-        if not orderer.situation.view.feature_set and any(part.is_undemoted for part in instance.primitives()):
-            for other in clone.children:
-                if other is not instance:
-                    between(instance, "stop", other, "promote", _BLOCKS)
+        if not orderer.situation.view.feature_set:
+            _order_successors(orderer, clone, instance)
+
+
+def _order_successors(orderer: Orderer, clone: Item, instance: Item) -> None:
+    """No other instance takes the promoted role if this one is to give it up, and cannot."""
+    for part in instance.primitives():
+        if part.may_be_promoted:
+            steps = orderer.graph.find(part, "stop")
+        elif part.stage is Stage.PROMOTED and part.next is not Stage.PROMOTED:
+            steps = orderer.graph.find(part, "demote")
+        else:
+            continue
+        for other in clone.primitives():
+            if other is not part and other.base_id == part.base_id and other.stage < Stage.PROMOTED:
+                orderer.graph.link_all(steps, orderer.graph.find(other, "promote"), _BLOCKS)
 
 
 def _order_restarts(orderer: Orderer, item: Item) -> None:

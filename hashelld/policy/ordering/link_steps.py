@@ -19,6 +19,8 @@ CONFIRMED: Final = "confirmed-post_notify_"
 _SPREAD: Final = (Kind.CLONE, Kind.BUNDLE)
 DOWN: Final = frozenset({"stop", "demote"})
 """After these tasks, less is running."""
+GOING_DOWN: Final = DOWN | {DONE[task] for task in DOWN}
+"""The same tasks, and their events."""
 
 
 class Interleaved:

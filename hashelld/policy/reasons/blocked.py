@@ -51,6 +51,8 @@ class Obstacles:
         own = self._own(step)
         if own:
             return own
+        if step.task in {"promote", "stop"} and step.blocker is not None and _is_own_demote(step.blocker, step):
+            return self.why_not_now(step.blocker)
         chain = list(blockers_of(step))
         for cause in chain:
             if cause.item is None:
@@ -214,6 +216,12 @@ class Obstacles:
         """Are only probes under way? (A start that is under way does not block itself.)"""
         pending = [r for results in item.results.values() for r in results if r.status is OpStatus.PENDING]
         return bool(pending) and all(result.operation == "monitor" for result in pending)
+
+
+def _is_own_demote(blocker: Step, step: Step) -> bool:
+    """Does a step wait for a demote in its own clone? Then both wait for the same reason."""
+    one, other = blocker.item, step.item
+    return blocker.task == "demote" and one is not None and other is not None and one.top is other.top
 
 
 def _waits_for_look(step: Step) -> bool:

@@ -98,8 +98,8 @@ class Item:
     """The operation that is under way on `pending_node`; recurring monitors do not count."""
     pending_node: int | None = None
     is_start_pending: bool = False
-    is_undemoted: bool = False
-    """Its demote failed: until it has stopped, it may still be promoted."""
+    may_be_promoted: bool = False
+    """Its demote or its probe failed: until it has stopped, nobody knows that it is not promoted."""
     migrating_from: int | None = None
     migrating_to: int | None = None
     """The target of a half-finished migration. It continues if this node is still chosen."""

@@ -9,7 +9,7 @@ from typing import Final
 from hashelld.model.action import ActionKind
 from hashelld.model.ids import ResourceId
 from hashelld.policy.graph import Placed, Transition
-from hashelld.policy.ordering.link_steps import DONE, DOWN
+from hashelld.policy.ordering.link_steps import DOWN, GOING_DOWN
 from hashelld.policy.ordering.probe_waits import add_restart_waits
 from hashelld.policy.ordering.steps import BUSY, MIGRATABLE, OPTIONAL, PSEUDO, RUNNABLE, SHOWN, Edge, Graph, Step
 from hashelld.policy.ordering.under_way import hold_back
@@ -21,7 +21,6 @@ from hashelld.policy.transition.write_actions import Writer
 
 
 _HELD: Final = frozenset({"start", "promote", "migrate_to", "migrate_from"})
-_STOPPING: Final = DOWN | {DONE[task] for task in DOWN}
 _BROKEN: Final = PSEUDO | OPTIONAL | RUNNABLE
 _BOUND: Final = Edge.REQUIRED_SAME_NODE | Edge.SAME_NODE_OR_TARGET
 
@@ -142,7 +141,7 @@ def _merged(situation: Situation, then: Step, kept: dict[int, Step]) -> dict[int
         at = first.index
         if at in kept:
             edges[at] = edges.get(at, 0) | edge
-        elif first.flags & _BROKEN == PSEUDO and first.task in _STOPPING and not situation.view.feature_set:
+        elif first.flags & _BROKEN == PSEUDO and first.task in GOING_DOWN and not situation.view.feature_set:
             for index in _ahead(situation, first, kept):
                 edges.setdefault(index, Edge.SEQUENCE)
     return edges
@@ -163,7 +162,7 @@ def _ahead(situation: Situation, event: Step, kept: dict[int, Step]) -> list[int
             seen.add(first.index)
             if first.index in kept:
                 found.append(first.index)
-            elif first.flags & _BROKEN == PSEUDO and first.task in _STOPPING:
+            elif first.flags & _BROKEN == PSEUDO and first.task in GOING_DOWN:
                 pending.append(first)
     return found
 

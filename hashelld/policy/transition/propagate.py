@@ -12,7 +12,7 @@ from typing import Final
 
 from hashelld.model.score import INFINITY
 from hashelld.policy.ordering.collectives import restarts
-from hashelld.policy.ordering.link_steps import TASK_OF, is_inside
+from hashelld.policy.ordering.link_steps import GOING_DOWN, TASK_OF
 from hashelld.policy.ordering.steps import (
     BUSY,
     MIGRATABLE,
@@ -29,6 +29,7 @@ from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind, Stage
 from hashelld.policy.transition.effects import is_blocking, migrate, require_then, restart
 from hashelld.policy.transition.places import node_of, same_node
+from hashelld.policy.transition.stuck import BINDING, Holds
 from hashelld.policy.transition.wholes import PLAIN, Whole, summed
 
 
@@ -38,29 +39,14 @@ _QUIET: Final = (
 )
 NEWS: Final = ((Edge.UNLESS_MIGRATING << 1) - 1) & ~_QUIET
 """The bits of an edge that can change a step."""
-_STOPPED: Final = frozenset({"stop", "stopped"})
-_BOUND: Final = Edge.FIRST_IMPLIES_THEN | Edge.THEN_IMPLIES_FIRST | Edge.INTERMEDIATE_STOP
 _TASKS: Final = ("start", "running", "stop", "stopped", "promote", "promoted", "demote", "demoted")
 _NOTICES: Final = ("pre_notify_", "confirmed-pre_notify_", "post_notify_", "confirmed-post_notify_")
 _ENDS: Final = tuple(TASK_OF)
-_DOWN: Final = frozenset({"stop", "stopped", "demote", "demoted"})
 
 
 def propagate(situation: Situation, graph: Graph) -> None:
     """Change the flags of all steps until nothing changes any more."""
     _Propagation(situation, graph).run()
-
-
-def held_by_stuck(situation: Situation, graph: Graph) -> list[Item]:
-    """What should stop, and cannot, because something needs it that cannot stop itself."""
-    items = list(situation.primitives())
-    if situation.view.feature_set or not any(item.is_stuck for item in items):
-        return []
-    return [
-        item
-        for item in items
-        if item.is_managed and any(stop.flags & PLAIN == 0 for stop in graph.find(item, "stop") if not stop.is_busy)
-    ]
 
 
 class _Propagation:
@@ -72,8 +58,7 @@ class _Propagation:
         self._wholes: list[Whole | None] = [None] * len(graph.steps)
         self._above: dict[int, list[Whole]] = {}
         """By part: the events that stand for it."""
-        self._kept: set[int] = set()
-        """Steps that cannot happen because something stuck needs what they would stop."""
+        self._holds = Holds(self._wholes, is_own=not situation.view.feature_set)
 
     def run(self) -> None:
         self._sum_up()
@@ -139,7 +124,7 @@ class _Propagation:
             steps = self._graph.find(child, own)
             parts += steps
             has_all = has_all and bool(steps)
-        whole = Whole(event, parts, has_all=has_all or task in _DOWN)
+        whole = Whole(event, parts, has_all=has_all or task in GOING_DOWN)
         self._wholes[event.index] = whole
         for part in parts:
             self._above.setdefault(part.index, []).append(whole)
@@ -216,8 +201,8 @@ class _Propagation:
             then.flags |= SHOWN
         if edge & Edge.SHOWS_FIRST and not self._flags(then, node_of(first)) & OPTIONAL and self._has_effect(then):
             first.flags |= SHOWN
-        if edge & _BOUND and first.task in _DOWN and not first.flags & RUNNABLE:
-            self._hold(then, first)
+        if edge & BINDING and first.task in GOING_DOWN:
+            self._hold(first, then)
         if edge & Edge.MIN_RUNNABLE and then.flags & NEEDS_ANY:
             self._push_if_counted(then)
 
@@ -265,39 +250,17 @@ class _Propagation:
         if step.block(cause):
             self._changed(step, before)
 
-    def _hold(self, then: Step, first: Step) -> None:
-        """What cannot stop still needs `then`, and this in turn what is below it.
-
-        As in Pacemaker, a group or clone does not wait for a single resource, and nobody waits for a whole clone.
-        """
-        is_kept = then.task in _DOWN and self._is_kept(first)
-        if not is_kept and not _is_stuck(first):
-            return
-        assert first.item is not None
-        is_apart = then.item is None or not is_inside(first.item, then.item)
-        is_whole = then.item is not None and then.item.is_collective and then.item.parent is None
-        if is_apart and (is_kept or first.task == "stopped" or not is_whole):
-            self._keep(then, first)
-        else:
-            self._block(then, first)
-
-    def _keep(self, step: Step, cause: Step) -> None:
-        if step.task in _DOWN and step.index not in self._kept:
-            self._kept.add(step.index)
-            self._push_with_above(step)
-        self._block(step, cause)
-        whole = self._wholes[step.index]
-        for part in () if whole is None else whole.parts:
-            self._keep(part, cause)
+    def _hold(self, first: Step, then: Step) -> None:
+        """What cannot stop still needs `then`, and this in turn what is below it."""
+        for step, cause, holds_others in self._holds.behind(first, then):
+            if holds_others:
+                self._push_with_above(step)
+            self._block(step, cause)
 
     def _push_with_above(self, step: Step) -> None:
         self._push(step)
         for whole in self._above.get(step.index, ()):
             self._push_with_above(whole.event)
-
-    def _is_kept(self, step: Step) -> bool:
-        whole = self._wholes[step.index]
-        return step.index in self._kept or (whole is not None and any(map(self._is_kept, whole.parts)))
 
     def _changed(self, step: Step, before: int) -> None:
         if (before ^ step.flags) & ~SHOWN == 0:
@@ -356,11 +319,6 @@ class _Propagation:
             self._block(step, cause)
         for child in item.children:
             self._keep_down(child, task, cause)
-
-
-def _is_stuck(step: Step) -> bool:
-    item = step.item
-    return step.task in _STOPPED and item is not None and item.kind is not Kind.CLONE and item.is_stuck
 
 
 def _is_promoted(item: Item | None) -> bool:

@@ -110,3 +110,72 @@ failed log stop on n1 rc=1
 def test_nobody_waits_for_an_instance_that_cannot_stop() -> None:
     labels = [action.label for action in plan(cluster(COPIES)).actions if action.operation == "stop"]
     assert labels == ["web_stop_0@n1", "pool_stop_0@n1", "disk_stop_0@n1"]
+
+
+def changes(description: str) -> list[str]:
+    return [a.label for a in plan(cluster(description)).actions if a.node is not None and not a.interval_ms]
+
+
+MIRROR = """
+cluster nodes=n1,n2 fencing=no
+  primitive disk ocf:pacemaker:Stateful
+  clone mirror disk meta promotable=true
+  location able mirror rule $role=Promoted 5: defined #uname
+  primitive fs ocf:pacemaker:Dummy
+  primitive web ocf:pacemaker:Dummy
+  group apps fs web
+  order o Mandatory: mirror:promote apps:start
+active disk on n2
+"""
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        "node n1 standby",
+        "  location move mirror role=Promoted inf: n2",
+        "  location ban mirror -inf: n1",
+        "failed disk monitor on n1 rc=9 interval=10s",
+    ],
+)
+def test_a_promoted_instance_stays_for_a_stuck_group(change: str) -> None:
+    """It is not stopped without a demote, and no second one is promoted."""
+    healthy = f"{MIRROR}promoted disk on n1\nactive fs on n1\n{change}\n"
+    stuck = f"{healthy}failed fs stop on n1 rc=1\n"
+    assert "disk_demote_0@n1" in changes(healthy)
+    assert changes(stuck) == []
+    reasons = [notice.reason for notice in plan(cluster(stuck)).blocked if notice.resource == "disk"]
+    assert any("fs: stop failed on n1" in reason for reason in reasons), reasons
+
+
+def test_nothing_is_promoted_beside_a_stuck_instance_whose_role_is_unknown() -> None:
+    unknown = f"{MIRROR}failed disk monitor on n1 rc=1 interval=0 count=0\nnode n1 standby\n"
+    assert changes(unknown)[:2] == ["disk_stop_0@n1", "disk_promote_0@n2"]
+    assert changes(f"{unknown}failed disk stop on n1 rc=1\n") == []
+
+
+def test_a_promoted_instance_goes_on_beside_one_whose_role_is_unknown() -> None:
+    unknown = "failed disk monitor on n1 rc=1 interval=0 count=0\nfailed disk stop on n1 rc=1\n"
+    assert changes(f"{MIRROR}promoted disk on n2\ngroup apps on n2\n{unknown}") == []
+
+
+LAYERS = """
+cluster nodes=n1,n2 fencing=no
+  primitive disk ocf:pacemaker:Dummy
+  {base} base disk meta target-role=Stopped
+  primitive pool ocf:pacemaker:Dummy
+  clone pools pool
+  primitive web ocf:pacemaker:Dummy
+  clone webs web meta interleave=true
+  order o1 Mandatory: base pools
+  order o2 Mandatory: pools webs
+active disk on {nodes}
+active pool on n1 n2
+active web on n1
+failed web stop on n1 rc=1
+"""
+
+
+@pytest.mark.parametrize(("base", "nodes", "stops"), [("group", "n2", []), ("clone", "n1 n2", ["disk_stop_0@n2"])])
+def test_an_instance_that_has_to_stay_keeps_what_it_needs(base: str, nodes: str, stops: list[str]) -> None:
+    assert [label for label in changes(LAYERS.format(base=base, nodes=nodes)) if label.startswith("disk")] == stops

@@ -1,0 +1,103 @@
+"""What has to stay as it is, because a resource that needs it cannot stop (hashelld-policy(7), Stuck resources)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from hashelld.policy.ordering.link_steps import DOWN, GOING_DOWN, is_inside
+from hashelld.policy.ordering.steps import Edge, Graph, Step
+from hashelld.policy.state.items import Item
+from hashelld.policy.state.situation import Situation
+from hashelld.policy.state.stages import Kind
+from hashelld.policy.transition.wholes import PLAIN, Whole
+
+
+BINDING: Final = (
+    Edge.FIRST_IMPLIES_THEN | Edge.THEN_IMPLIES_FIRST | Edge.INTERMEDIATE_STOP | Edge.PROMOTED_THEN_IMPLIES_FIRST
+)
+"""The edges along which a stop or demote that cannot happen holds back the next step."""
+_STOPPED: Final = frozenset({"stop", "stopped"})
+
+
+def held_by_stuck(situation: Situation, graph: Graph) -> list[Item]:
+    """What should stop or be demoted, and cannot, because something needs it that cannot stop itself."""
+    items = list(situation.primitives())
+    if situation.view.feature_set or not any(item.is_stuck for item in items):
+        return []
+    return [
+        item
+        for item in items
+        if item.is_managed
+        and any(step.flags & PLAIN == 0 and not step.is_busy for task in DOWN for step in graph.find(item, task))
+    ]
+
+
+class Holds:
+    """Follows orderings from stuck resources to all that they need."""
+
+    def __init__(self, wholes: list[Whole | None], *, is_own: bool) -> None:
+        self._wholes = wholes
+        self._is_own = is_own
+        """The cluster runs hashelld. Pacemaker follows neither demotes nor single instances."""
+        self._kept: set[int] = set()
+        """Steps that cannot happen because something stuck needs what they would stop."""
+
+    def behind(self, first: Step, then: Step) -> Iterator[tuple[Step, Step, bool]]:
+        """The steps that a binding edge makes impossible: each with its cause, and whether it newly holds others.
+
+        As in Pacemaker, a group or clone does not wait for a single resource, and nobody waits for a whole clone.
+        """
+        if first.is_runnable:
+            if self._kept and self._is_own and then.task in GOING_DOWN:
+                yield from self._behind_instances(first, then)
+            return
+        is_kept = then.task in GOING_DOWN and self._is_kept(first)
+        if not is_kept and not _is_stuck(first):
+            return
+        assert first.item is not None
+        if first.item is then.item and first.task == "demote":
+            yield from self._keep(then, first) if self._is_own else ()
+            return
+        is_apart = then.item is None or not is_inside(first.item, then.item)
+        is_whole = then.item is not None and then.item.is_collective and then.item.parent is None
+        if is_apart and (is_kept or first.task == "stopped" or not is_whole):
+            yield from self._keep(then, first)
+        else:
+            yield then, first, False
+
+    def _behind_instances(self, first: Step, then: Step) -> Iterator[tuple[Step, Step, bool]]:
+        """A healthy instance that has to stay keeps what its clone needs; of another clone, the instance beside it."""
+        for part in self._instances(first):
+            assert part.item is not None
+            if part.item.is_stuck or not self._is_kept(part):
+                continue
+            nodes = part.item.active_nodes()
+            others = self._instances(then) if then.task == "stop" else []
+            beside = [step for step in others if step.item is not None and step.item.active_nodes() == nodes]
+            for step in beside or [then]:
+                yield from self._keep(step, part)
+
+    def _instances(self, event: Step) -> list[Step]:
+        is_clone = event.item is not None and event.item.kind is Kind.CLONE
+        return self._parts(event) if is_clone else []
+
+    def _parts(self, step: Step) -> list[Step]:
+        whole = self._wholes[step.index]
+        return [] if whole is None else whole.parts
+
+    def _keep(self, step: Step, cause: Step) -> Iterator[tuple[Step, Step, bool]]:
+        is_new = step.task in GOING_DOWN and step.index not in self._kept
+        if is_new:
+            self._kept.add(step.index)
+        yield step, cause, is_new
+        for part in self._parts(step):
+            yield from self._keep(part, cause)
+
+    def _is_kept(self, step: Step) -> bool:
+        return step.index in self._kept or any(map(self._is_kept, self._parts(step)))
+
+
+def _is_stuck(step: Step) -> bool:
+    item = step.item
+    return step.task in _STOPPED and item is not None and item.kind is not Kind.CLONE and item.is_stuck
