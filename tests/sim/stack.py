@@ -95,6 +95,11 @@ class Stack:
     # -- what changes
 
     def change(self, cib: Cib) -> tuple[Edit, ...]:
+        """Change one thing; returns the edits that bring this document up to date."""
+        self.vary()
+        return self._edits(cib)
+
+    def vary(self) -> None:
         """Change one thing: a parameter, a monitor, a target-role, a preferred node."""
         random = self._random
         unit, chance = random.choice(self.units), random.random()
@@ -107,7 +112,6 @@ class Stack:
             self._stopped ^= {unit.name}
         else:
             self._places[unit.name] = random.choice(self._nodes)
-        return self._edits(cib)
 
     def restore(self, cib: Cib) -> tuple[Edit, ...]:
         """Start all resources again."""

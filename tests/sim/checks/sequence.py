@@ -136,9 +136,10 @@ class Sequence:
             raise Violation("A3", f"{node} stops or demotes {first.name}, which {active} need")
 
     def _is_held(self, node: NodeId, part: str) -> bool:
-        """Can it not stop, or a later member of its group?"""
-        parts = self._unit_of[part].parts
-        return any((node, other) in self._stuck for other in parts[parts.index(part) :])
+        """Can it not stop, or a later member of its group? After a live migration, the stop may fail on the source."""
+        unit = self._unit_of[part]
+        nodes = self._where.nodes() if unit.migrates else (node,)
+        return any((at, other) in self._stuck for at in nodes for other in unit.parts[unit.parts.index(part) :])
 
     # -- what may start
 

@@ -1,0 +1,33 @@
+"""Promises hold in plans around resources that cannot stop."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.e2e.liverun.dry import failure_of
+from tests.sim.faults.guards import Guard, without
+
+
+@pytest.mark.parametrize("seed", range(1, 41))
+def test_seeds(seed: int) -> None:
+    assert failure_of(seed) == ""
+
+
+@pytest.mark.parametrize(
+    "seed",
+    [
+        90,  # One instance has to stay for a stuck one, and needs another clone.
+        131,  # An instance that cannot be demoted is to stop.
+        372,  # The promoted role is to move away from a stuck group.
+        755,  # The probe of the promoted instance fails, and then its stop.
+        1111,  # A cleanup on the source of a migration that did not go on.
+        1244,  # The stop on the source fails after a migration.
+    ],
+)
+def test_known_seeds(seed: int) -> None:
+    assert failure_of(seed) == ""
+
+
+def test_a_missing_guard_is_found() -> None:
+    with without(Guard.UNDER_WAY):
+        assert any("invariant A" in failure_of(seed) for seed in range(1, 41))
