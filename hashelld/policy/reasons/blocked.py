@@ -172,6 +172,8 @@ class Obstacles:
             return [Blocked(name, None, item.block_reason or "blocked by a failure")]
         if not item.is_managed:
             return self._of_unmanaged(item, name)
+        if self._waits_for_stuck(item):
+            return self._of_steps(item)
         if item.is_unplaceable:
             reason = self.objections.why_missed(item)
             return [Blocked(name, None, reason)] if reason else []
@@ -180,6 +182,11 @@ class Obstacles:
         if item.is_frozen and not item.active:
             return [Blocked(name, None, self.objections.whole(item))]
         return self._of_steps(item)
+
+    def _waits_for_stuck(self, item: Item) -> bool:
+        """Should it stop, but something needs it that cannot? That matters more than why it should stop."""
+        stops = (step for step in self._graph.find(item, "stop") if not step.flags & (OPTIONAL | RUNNABLE))
+        return any(cause.item is not None and cause.item.is_stuck for stop in stops for cause in blockers_of(stop))
 
     def _of_unmanaged(self, item: Item, name: ResourceId) -> list[Blocked]:
         """If a resource is not managed, this is not reported; but it is if the resource should stop."""

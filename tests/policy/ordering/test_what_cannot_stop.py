@@ -145,7 +145,7 @@ def test_a_promoted_instance_stays_for_a_stuck_group(change: str) -> None:
     assert "disk_demote_0@n1" in changes(healthy)
     assert changes(stuck) == []
     reasons = [notice.reason for notice in plan(cluster(stuck)).blocked if notice.resource == "disk"]
-    assert any("fs: stop failed on n1" in reason for reason in reasons), reasons
+    assert any(reason.startswith("cannot demote") and "fs: stop failed on n1" in reason for reason in reasons), reasons
 
 
 def test_nothing_is_promoted_beside_a_stuck_instance_whose_role_is_unknown() -> None:
@@ -179,3 +179,10 @@ failed web stop on n1 rc=1
 @pytest.mark.parametrize(("base", "nodes", "stops"), [("group", "n2", []), ("clone", "n1 n2", ["disk_stop_0@n2"])])
 def test_an_instance_that_has_to_stay_keeps_what_it_needs(base: str, nodes: str, stops: list[str]) -> None:
     assert [label for label in changes(LAYERS.format(base=base, nodes=nodes)) if label.startswith("disk")] == stops
+
+
+def test_what_was_told_to_stop_names_the_stuck_resource_that_needs_it() -> None:
+    blocked = plan(cluster(LAYERS.format(base="group", nodes="n2"))).blocked
+    (reason,) = (notice.reason for notice in blocked if notice.resource == "disk")
+    assert reason.startswith("cannot stop: waits for pool")
+    assert "web: stop failed on n1" in reason
