@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from hashelld.model.action import ActionKind
 from hashelld.policy.ordering.collectives import settle_events
 from hashelld.policy.ordering.link_steps import DONE, DOWN, TASK_OF, Interleaved
 from hashelld.policy.ordering.steps import OPTIONAL, RUNNABLE, Edge, Graph, Step
@@ -126,5 +127,7 @@ def _keep_down(situation: Situation, graph: Graph, instance: Item, home: int, fi
             start.block(cause)
             start.flags |= OPTIONAL
         for monitor in graph.find(part, "monitor"):
+            if monitor.kind is ActionKind.CANCEL:
+                continue  # A demote waits for it.
             if monitor.interval_ms and monitor.op is not None and monitor.op.role != "stopped":
                 monitor.flags &= ~RUNNABLE
