@@ -127,6 +127,15 @@ class _Members:
             if member.active:
                 last_active = member
             previous = member
+        if group.is_ordered and not self._orderer.situation.view.feature_set:
+            self._await_starts()
+
+    def _await_starts(self) -> None:
+        """A start that is under way holds back all later members, also if one in between was found running."""
+        graph, members = self._orderer.graph, self._group.children
+        for at, member in enumerate(members):
+            for later in members[at + 2 :] if member.is_start_pending else ():
+                graph.link_all(graph.find(member, "start"), graph.find(later, "start"), Edge.SEQUENCE)
 
     def _add_member(self, member: Item, *, is_first: bool) -> None:
         group, between = self._group, self._orderer.between
