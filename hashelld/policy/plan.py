@@ -23,7 +23,7 @@ from hashelld.policy.state.expand import expand
 from hashelld.policy.state.situation import Ledger, Situation
 from hashelld.policy.transition.choose_steps import emit
 from hashelld.policy.transition.propagate import propagate
-from hashelld.policy.transition.stuck import held_by_stuck
+from hashelld.policy.transition.stuck import held_by_stuck, hold
 
 
 class Plan:
@@ -64,7 +64,7 @@ class Plan:
         for name in broken:
             situation.by_id[name].allows_migration = False
         for name in held:
-            situation.by_id[name].is_managed = False
+            hold(situation.by_id[name])
         read_ties(situation)
         apply_locations(situation)  # Scores: locations, health…
         apply_tickets(situation)

@@ -26,6 +26,8 @@ def pair_instances(situation: Situation, graph: Graph, orderings: list[Interleav
             if not ordering.edge & _MANDATORY or _is_down(ordering):
                 continue
             for instance in instances_of(ordering.then):
+                if not situation.view.feature_set and all(part.is_stuck for part in instance.primitives()):
+                    continue  # It stays where it is, with or without a partner.
                 home = home_of(instance)
                 if home is not None and partner_on(ordering.first, home, is_now=False) is None:
                     _keep_down(situation, graph, instance, home, ordering.first)

@@ -33,6 +33,13 @@ def held_by_stuck(situation: Situation, graph: Graph) -> list[Item]:
     ]
 
 
+def hold(item: Item) -> None:
+    """Plan nothing for it. If it has failed, it cannot be recovered, and so nothing may start after it."""
+    item.is_managed = False
+    if item.is_recovering:
+        item.is_blocked, item.block_reason = True, "it has failed, and something that needs it cannot stop"
+
+
 class Holds:
     """Follows orderings from stuck resources to all that they need."""
 

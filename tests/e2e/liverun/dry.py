@@ -19,7 +19,7 @@ from hashelld.core.dc.orders import Ordered, Orders, unsettled
 from hashelld.core.effects import KillAgent, RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.core.lrm.lrm import Lrm
-from hashelld.core.lrm.queues import LrmOutput, OrderDone, OrderKey
+from hashelld.core.lrm.queues import LrmOutput, OrderDone, OrderKey, StatusChanged
 from hashelld.core.settings import Settings
 from hashelld.core.transition import TransitionRun
 from hashelld.model.action import Action
@@ -195,12 +195,12 @@ class DryRun:
 
     def _report(self, run: int, rc: int | None) -> None:
         node, _ = self._agents.pop(run)
-        lrm = self._lrms[node]
         self._now += 1
-        failures = lrm.status().failures
-        self._take(node, lrm.on_agent_ended(self._now, self._now, AgentEnded(run=run, rc=rc)))
-        if lrm.status().failures != failures:
-            self._execution = None
+        outputs = self._lrms[node].on_agent_ended(self._now, self._now, AgentEnded(run=run, rc=rc))
+        self._take(node, outputs)
+        kinds = set(map(type, outputs))
+        if rc is not None and StatusChanged in kinds and OrderDone not in kinds:
+            self._execution = None  # A monitor has news.
 
     def _say(self, node: NodeId, agent: RunAgent, what: str, *more: str) -> None:
         """Write the line that the toy agent would."""

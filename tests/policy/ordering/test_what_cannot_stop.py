@@ -186,3 +186,21 @@ def test_what_was_told_to_stop_names_the_stuck_resource_that_needs_it() -> None:
     (reason,) = (notice.reason for notice in blocked if notice.resource == "disk")
     assert reason.startswith("cannot stop: waits for pool")
     assert "web: stop failed on n1" in reason
+
+
+UNRECOVERED = """
+cluster nodes=n1 fencing=no
+  primitive disk ocf:pacemaker:Dummy op monitor interval=5s
+  primitive web ocf:pacemaker:Dummy
+  primitive log ocf:pacemaker:Dummy
+  order o1 Mandatory: disk web
+  order o2 Mandatory: disk log
+active disk on n1
+active web on n1
+failed web stop on n1 rc=1
+"""
+
+
+def test_nothing_starts_after_a_failed_resource_that_has_to_stay() -> None:
+    assert changes(UNRECOVERED) == ["log_start_0@n1"]
+    assert changes(f"{UNRECOVERED}failed disk monitor on n1 rc=7\n") == []
