@@ -34,16 +34,16 @@ class _Ledger:
     """The contributions to the scores of each item. When a placement is tried again, the last attempt counts."""
 
     def __init__(self) -> None:
-        self._entries: dict[int, dict[tuple[str, int | None], Score]] = {}
+        self._entries: dict[Item, dict[tuple[str, int | None], Score]] = {}
 
     def take(self, item: Item, source: str, node: int | None, score: Score) -> None:
-        self._entries.setdefault(item.index, {})[source, node] = score
+        self._entries.setdefault(item, {})[source, node] = score
 
     def has(self, item: Item, source: str) -> bool:
-        return (source, None) in self._entries.get(item.index, {})
+        return (source, None) in self._entries.get(item, {})
 
     def of(self, item: Item, node: int) -> list[Contribution]:
-        found = self._entries.get(item.index, {})
+        found = self._entries.get(item, {})
         return [Contribution(source, score) for (source, at), score in found.items() if at is None or at == node]
 
 
@@ -116,6 +116,8 @@ class _Explainer:
         where = ", ".join(self._node(at).id for at in item.active)
         if item.pending and item.pending_node is not None:
             return f"{item.pending} is under way on {self._node(item.pending_node).id}"
+        if item.why_held:
+            return f"stays on {where} and {item.why_held}"
         if item.is_blocked:
             at = f" on {where}" if where and where not in item.block_reason else ""
             return f"is blocked{at}: {item.block_reason}"

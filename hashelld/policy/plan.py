@@ -36,15 +36,11 @@ class Plan:
     transition: Transition
 
     def __init__(self, view: ClusterView, ledger: Ledger | None = None) -> None:
-        held: frozenset[str] = frozenset()
+        held: dict[str, str] = {}
         broken: frozenset[str] = frozenset()
         kept = self._make(view, ledger, broken, held)
-        while True:  # Each round adds a resource to one of the sets. With one held, others may be placed differently.
-            if ledger is not None:  # Scores are to be explained, and the first plan tells best why a stop must wait.
-                kept = frozenset()
-            given_up = broken_migrations(self.situation, self.graph)
-            if kept <= held and given_up <= broken:
-                return
+        # Each round adds a resource to `held` or `broken`. When one is held, others may be placed differently.
+        while (given_up := broken_migrations(self.situation, self.graph) - broken) or kept:
             held, broken, notices = held | kept, broken | given_up, self.transition.blocked
             kept = self._make(view, ledger, broken, held)
             if held:
@@ -52,19 +48,19 @@ class Plan:
                 self.transition = replace(self.transition, blocked=_explained(notices, self.transition.blocked, names))
 
     def _make(
-        self, view: ClusterView, ledger: Ledger | None, broken: frozenset[str], held: frozenset[str]
-    ) -> frozenset[str]:
+        self, view: ClusterView, ledger: Ledger | None, broken: frozenset[str], held: dict[str, str]
+    ) -> dict[str, str]:
         """Plan. `broken`: resources whose migration has begun, but does not go on.
 
-        Returns what cannot stop, because something stuck needs it. If this is given back as `held`, nothing restarts
-        for the sake of a stop that does not happen; otherwise, it would restart again in each plan.
+        Returns what else cannot stop, because something stuck needs it, with the reason. If this is given back as
+        `held`, nothing restarts for the sake of a stop that does not happen; otherwise, it would in each plan.
         """
         situation = expand(view, ledger)  # Resources and nodes, with their options parsed.
         observe(situation)  # The histories: what runs where, what failed, what is unknown.
         for name in broken:
             situation.by_id[name].allows_migration = False
-        for name in held:
-            hold(situation.by_id[name])
+        for name, reason in held.items():
+            hold(situation.by_id[name], reason)
         read_ties(situation)
         apply_locations(situation)  # Scores: locations, health…
         apply_tickets(situation)
@@ -84,7 +80,7 @@ class Plan:
         self.colocations = colocations
         self.graph = graph
         self.transition = emit(situation, graph)
-        return frozenset(item.id for item in kept)
+        return {name: reason for name, reason in kept.items() if name not in held}
 
 
 def _explained(before: tuple[Blocked, ...], now: tuple[Blocked, ...], held: set[str]) -> tuple[Blocked, ...]:

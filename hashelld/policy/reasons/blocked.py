@@ -139,6 +139,8 @@ class Obstacles:
         settings = self._situation.settings
         if self._lacks_device:
             return item.why_stopped
+        if item.why_held:
+            return "something that needs it cannot stop"
         if item.is_removed:
             return "not configured any more, and stop-orphan-resources is false"
         if settings.is_maintenance:

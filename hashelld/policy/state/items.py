@@ -98,6 +98,8 @@ class Item:
     """The operation that is under way on `pending_node`; recurring monitors do not count."""
     pending_node: int | None = None
     is_start_pending: bool = False
+    why_held: str = ""
+    """Why it stays as it is for the sake of a stuck resource: `cannot stop: waits for …`."""
     may_be_promoted: bool = False
     """Its demote or its probe failed: until it has stopped, nobody knows that it is not promoted."""
     migrating_from: int | None = None

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from hashelld.policy.ordering.link_steps import DOWN, GOING_DOWN, is_inside
+from hashelld.policy.ordering.link_steps import GOING_DOWN, is_inside
 from hashelld.policy.ordering.steps import Edge, Graph, Step
+from hashelld.policy.reasons.blocked import Obstacles
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind
@@ -20,22 +21,24 @@ BINDING: Final = (
 _STOPPED: Final = frozenset({"stop", "stopped"})
 
 
-def held_by_stuck(situation: Situation, graph: Graph) -> list[Item]:
-    """What should stop or be demoted, and cannot, because something needs it that cannot stop itself."""
+def held_by_stuck(situation: Situation, graph: Graph) -> dict[str, str]:
+    """What should stop or be demoted, and cannot, because something needs it that cannot stop itself; and why."""
     items = list(situation.primitives())
     if situation.view.feature_set or not any(item.is_stuck for item in items):
-        return []
-    return [
-        item
+        return {}
+    obstacles = Obstacles(situation, graph)
+    return {
+        item.id: f"cannot {verb}: {obstacles.why_not_now(step)}"
         for item in items
-        if item.is_managed
-        and any(step.flags & PLAIN == 0 and not step.is_busy for task in DOWN for step in graph.find(item, task))
-    ]
+        for task, verb in (("demote", "be demoted"), ("stop", "stop"))
+        for step in graph.find(item, task)
+        if item.is_managed and step.flags & PLAIN == 0 and not step.is_busy
+    }
 
 
-def hold(item: Item) -> None:
+def hold(item: Item, reason: str) -> None:
     """Plan nothing for it. If it has failed, it cannot be recovered, and so nothing may start after it."""
-    item.is_managed = False
+    item.is_managed, item.why_held = False, reason
     if item.is_recovering:
         item.is_blocked, item.block_reason = True, "it has failed, and something that needs it cannot stop"
 

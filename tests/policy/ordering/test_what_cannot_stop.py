@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from hashelld.policy.explain import explain
 from hashelld.policy.plan import plan
 from tests.build import cluster
 
@@ -146,6 +147,10 @@ def test_a_promoted_instance_stays_for_a_stuck_group(change: str) -> None:
     assert changes(stuck) == []
     reasons = [notice.reason for notice in plan(cluster(stuck)).blocked if notice.resource == "disk"]
     assert any(reason.startswith("cannot demote") and "fs: stop failed on n1" in reason for reason in reasons), reasons
+    why = explain(cluster(stuck), "mirror")
+    assert [(part.node, part.role) for part in why.parts] == [("n1", "Promoted"), ("n2", "Unpromoted")]
+    assert "promoted on n1" in why.summary
+    assert "fs: stop failed on n1" in why.parts[0].summary
 
 
 def test_nothing_is_promoted_beside_a_stuck_instance_whose_role_is_unknown() -> None:
