@@ -29,6 +29,7 @@ from hashelld.core.outbox import Outbox
 from hashelld.core.state import NodeState
 from hashelld.model.action import Action
 from hashelld.model.ids import NO_EPOCH, NO_VERSION, Epoch, Incarnation, Millis, NodeId, ResourceId, Version
+from hashelld.policy.ordering import collectives
 from hashelld.policy.ordering.steps import BUSY, RUNNABLE, Step
 from hashelld.policy.transition import choose_steps
 from hashelld.wire.peer import Order
@@ -206,7 +207,10 @@ REPLACED: Final[dict[Guard, tuple[Replacement, ...]]] = {
         (QuorumDisk, "_read_one", _read_as_if_written),
     ),
     Guard.UNDER_WAY: ((choose_steps, "hold_back", _holds_nothing_back),),
-    Guard.BEHIND_UNDER_WAY: ((choose_steps, "hold_back", _holds_next_back),),
+    Guard.BEHIND_UNDER_WAY: (
+        (choose_steps, "hold_back", _holds_next_back),
+        (collectives, "_order_successors", _silent),  # It puts a promotion directly after the demote.
+    ),
     Guard.ONE_AGENT: ((Lrm, "_pump", _pump_at_once),),
 }
 
