@@ -37,6 +37,8 @@ class NodeView(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """Those of them that confirmed it. Resources with such a `fencing-device` can do no more harm on the node."""
     can_cut: tuple[ResourceId, ...] = ()
     """The devices used as `fencing-device` that can cut the node off. If one has failed, the node is fenced instead."""
+    outdated: tuple[ResourceId, ...] = ()
+    """Resources that it has reported as stopped, but that a live migration may have brought here since."""
     was_fenced: bool = False
     """It is a remote node that was fenced after its connection was lost."""
     was_in_maintenance: bool = False

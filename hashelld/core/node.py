@@ -10,7 +10,6 @@ from typing import Final
 
 from hashelld.agents.kinds import Read, read_nothing
 from hashelld.core.consensus.first_entries import first_entries, founding_by
-from hashelld.core.dc.arrivals import sent_to
 from hashelld.core.dc.dc import Dc
 from hashelld.core.dc.summary import last_summary
 from hashelld.core.effects import Announce, Effect, SetBeat, Stored
@@ -182,7 +181,6 @@ class Node:
                 state.note(name, peer=change.peer)
             if change.is_new_incarnation:
                 state.on_new_incarnation(change.peer)
-                self._forget_sent(now, change.peer)
                 if change.before is not Presence.NEVER:
                     state.note("peer.restarted", peer=change.peer)
             if self.role.dc is not None:
@@ -190,15 +188,6 @@ class Node:
         moved = [c for c in changes if {c.before, c.after} & {Presence.LOST, Presence.SILENT, Presence.NEVER}]
         if moved:
             self._announce()
-
-    def _forget_sent(self, now: Millis, peer: NodeId) -> None:
-        """What a peer was migrating here when its daemon ended has to be probed. If the peer is the next DC, it knows
-        nothing of that.
-        """
-        lrm = self.machines.lrm
-        for resource in sent_to(self.state.node, peer, self.role.picture):
-            if resource not in lrm.active():
-                self._on_lrm(now, lrm.cleanup(resource))
 
     def _announce(self) -> None:
         """If an address moved without an announcement, clients cannot reach the service: announce all of them again."""

@@ -86,6 +86,7 @@ class _Nodes:
         match action.kind:
             case ActionKind.RESOURCE:
                 is_done = self._book(node).run(action, rc)
+                self._refresh(node, action.resource)
                 if is_done and self._locks and action.operation == "stop":
                     self._reserve(node, action)
                 return is_done
@@ -103,6 +104,13 @@ class _Nodes:
             case ActionKind.PSEUDO:
                 self._happen(node, action)
         return True
+
+    def _refresh(self, node: NodeId, resource: ResourceId | None) -> None:
+        """After an action, the state of its resource on the node is no longer out of date."""
+        view = self._after.get(node)
+        if view is not None and resource in view.outdated:
+            left = tuple(other for other in view.outdated if other != resource)
+            self._after[node] = msgspec.structs.replace(view, outdated=left)
 
     def _happen(self, node: NodeId, action: Action) -> None:
         if action.resource is None and action.operation in _OFF:

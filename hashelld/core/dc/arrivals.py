@@ -2,7 +2,7 @@
 
 Only the history of the source tells of such a copy until the target has taken it over. That history ends when the
 source is off, when its daemon restarts, and with a cleanup. If the target reported the resource as stopped, that is out
-of date then: plans are made as if it had not reported it, so that the resource is probed there.
+of date then, and the resource is probed there again (hashelld-safety(7), Look for what a node has sent).
 """
 
 from __future__ import annotations
@@ -11,38 +11,54 @@ from collections.abc import Iterable
 
 from msgspec.structs import replace
 
+from hashelld.cib.document import Cib
 from hashelld.cib.view import NodeView
-from hashelld.model.history import OCF_NOT_RUNNING, ActionResult, NodeStatus, OpStatus
+from hashelld.core.dc.orders import Orders
+from hashelld.core.dc.services import migratable
+from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import NodeId, ResourceId
 
 
 class Arrivals:
     """What targets reported before a copy may have arrived."""
 
-    def __init__(self) -> None:
+    def __init__(self, orders: Orders) -> None:
+        self._orders = orders
         self._last: dict[NodeId, NodeStatus] = {}
-        self._doubts: dict[NodeId, set[ResourceId]] = {}
-        """By target: what may have arrived. A target may join this DC only later."""
-        self._old: dict[NodeId, set[ActionResult]] = {}
+        self._has_gap = True
+        """A migration may have begun that this DC has never heard of."""
+        self._doubts: dict[NodeId, dict[ResourceId, ActionResult | None]] = {}
+        """By target: what may have arrived, and the result that is out of date; None until the target has reported."""
 
     def remember(self, picture: Iterable[NodeView]) -> None:
         """What the last DC knew. A node that is lost, or whose daemon restarts, does not report that to the new one."""
         self._last = {view.node: view.status for view in picture}
 
-    def on_off(self, source: NodeId, status: NodeStatus | None) -> bool:
+    def on_join(self) -> None:
+        """A node has joined. If its daemon has restarted, it does not know what it was doing before."""
+        self._has_gap = True
+
+    def on_off(self, source: NodeId, status: NodeStatus | None, cib: Cib) -> bool:
         """A node is off; `status` is what it has reported to this DC. May anything have to be probed now?"""
+        self._has_gap = True
         last = self._last.pop(source, NodeStatus(node=source))
         sent = _sent(status or last)
         for resource, target in sent.items():
-            self._doubts.setdefault(target, set()).add(resource)
-        return bool(sent)
+            self._doubt(target, resource)
+        return bool(sent or migratable(cib))
 
-    def shown(self, views: list[NodeView]) -> list[NodeView]:
-        """The views of all nodes without what is out of date."""
-        for view in views:
-            if view.online:
-                self._follow(view.node, view.status)
-        return [self._current(view) for view in views]
+    def shown(self, views: list[NodeView], cib: Cib) -> list[NodeView]:
+        """The views of all nodes, each with the resources whose state is out of date there."""
+        online = [view for view in views if view.online]
+        for view in online:
+            self._follow(view.node, view.status)
+        if self._has_gap and not any(view.pending for view in views):  # Nothing starts while a node is joining.
+            self._has_gap = False
+            self._look_everywhere(online, migratable(cib))
+        return [self._marked(view) for view in views]
+
+    def _doubt(self, target: NodeId, resource: ResourceId) -> None:
+        self._doubts.setdefault(target, {})[resource] = None
 
     def _follow(self, source: NodeId, status: NodeStatus) -> None:
         """Notice the migrations that a node has forgotten."""
@@ -51,25 +67,31 @@ class Arrivals:
             return
         for resource, target in _sent(last).items():
             if not any(result.resource == resource and result.migrate_target == target for result in status.operations):
-                self._doubts.setdefault(target, set()).add(resource)
+                self._doubt(target, resource)
 
-    def _current(self, view: NodeView) -> NodeView:
-        operations = view.status.operations
-        for resource in self._doubts.pop(view.node, ()) if view.online else ():
-            ended = [one for one in operations if one.resource == resource and one.status is not OpStatus.PENDING]
-            if ended and _says_stopped(max(ended, key=lambda result: result.call)):
-                self._old.setdefault(view.node, set()).update(ended)
-        old = self._old.get(view.node)
-        if not old:
+    def _look_everywhere(self, online: list[NodeView], resources: set[ResourceId]) -> None:
+        """Those of the resources that no node reports as active may have arrived on any node."""
+        if not resources:
+            return
+        found = {name for view in online for name, result in _newest(view.status).items() if _says_active(result)}
+        for view in online:
+            for resource in resources - found:
+                self._doubt(view.node, resource)
+
+    def _marked(self, view: NodeView) -> NodeView:
+        doubts = self._doubts.get(view.node)
+        if not doubts or not view.online:
             return view
-        kept = tuple(result for result in operations if result not in old)
-        return replace(view, status=replace(view.status, operations=kept))
-
-
-def sent_to(target: NodeId, source: NodeId, picture: Iterable[NodeView]) -> list[ResourceId]:
-    """What one node was migrating to another one, as far as the DC has told."""
-    sent = next((_sent(view.status) for view in picture if view.node == source), {})
-    return [resource for resource, node in sent.items() if node == target]
+        newest, ordered = _newest(view.status), self._orders.expected_on(view.node)
+        for resource, old in list(doubts.items()):
+            if (resource, "monitor", 0) in ordered:
+                continue  # If this probe began before the doubt, its result will be out of date, too.
+            result = newest.get(resource)
+            if result is not None and old in (None, result) and _says_stopped(result):
+                doubts[resource] = result
+            else:
+                del doubts[resource]
+        return replace(view, outdated=tuple(sorted(doubts)))
 
 
 def _sent(status: NodeStatus) -> dict[ResourceId, NodeId]:
@@ -80,6 +102,16 @@ def _sent(status: NodeStatus) -> dict[ResourceId, NodeId]:
         if is_later and result.operation != "monitor" and not (result.is_failed or result.status is OpStatus.PENDING):
             del sent[result.resource]
     return {resource: result.migrate_target for resource, result in sent.items() if result.migrate_target is not None}
+
+
+def _newest(status: NodeStatus) -> dict[ResourceId, ActionResult]:
+    """Of each resource, the last operation that has ended."""
+    ended = (result for result in status.operations if result.status not in (OpStatus.PENDING, OpStatus.CANCELLED))
+    return {result.resource: result for result in sorted(ended, key=lambda result: result.call)}
+
+
+def _says_active(result: ActionResult) -> bool:
+    return result.status is OpStatus.COMPLETE and result.rc == OCF_OK and result.operation != "stop"
 
 
 def _says_stopped(result: ActionResult) -> bool:

@@ -8,7 +8,7 @@ import msgspec
 
 from hashelld.core.dc.fencing import DcFencing
 from hashelld.core.dc.nodes import ClusterNodes
-from hashelld.core.dc.orders import Ordered, Orders, unsettled
+from hashelld.core.dc.orders import Ordered, unsettled
 from hashelld.core.dc.summary import Phase, Summary
 from hashelld.core.dc.voters import Voters
 from hashelld.core.effects import Effect
@@ -52,7 +52,7 @@ class Controller:
         """An order of an earlier transition was carried out since the plan was made."""
         self._given_up: dict[int, TransitionRun] = {}
         """By number: transitions that ended early, but still have to notify of what they did."""
-        self.orders = Orders()
+        self.orders = cluster_nodes.orders
         self._entries: dict[int, tuple[int, int]] = {}
         """Serial of an ordered entry -> (transition number, index) of the action that waits for it."""
         self._plan_after_ms: Millis = 0

@@ -17,6 +17,7 @@ from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.consensus.replication import DcReplication
 from hashelld.core.dc.arrivals import Arrivals
 from hashelld.core.dc.fabric import FabricPaths
+from hashelld.core.dc.orders import Orders
 from hashelld.core.dc.rejoin import Rejoins
 from hashelld.core.fencing.agents import FenceAgents
 from hashelld.core.fencing.watchdog import counts_on_watchdogs
@@ -56,7 +57,8 @@ class ClusterNodes:
         self._awaits_ms = state.met_ms(now)  # For nodes that were never heard.
         self.replication = DcReplication(state, disk, now)
         self.fabric_paths = FabricPaths(state, agents)
-        self.arrivals = Arrivals()
+        self.orders = Orders()
+        self.arrivals = Arrivals(self.orders)
         self.rejoins = Rejoins(state, self.replication, self.is_joined)
         self.statuses: dict[NodeId, NodeStatus] = {}
         self.fence_requests: set[NodeId] = set()
@@ -110,6 +112,7 @@ class ClusterNodes:
         self.fence_requests.discard(node)
         self.survivors.pop(node, None)
         self.fabric_paths.settled(node)
+        self.arrivals.on_join()
         if self.leaving.get(node) != incarnation:  # A node that wants to leave still does, however often it joins.
             self._end_leave(node)
         self.is_changed = True
@@ -302,7 +305,7 @@ class ClusterNodes:
             self._confirming.discard(change.node)
             status = self.statuses.pop(change.node, None)
             if isinstance(change, Confirmation):
-                is_news = self.arrivals.on_off(change.node, status)
+                is_news = self.arrivals.on_off(change.node, status, self._state.log.cib)
             self._joined.pop(change.node, None)
             self.fence_requests.discard(change.node)
             self._end_leave(change.node)
@@ -361,7 +364,8 @@ class ClusterNodes:
         """What plans are made from."""
         state = self._state
         self._planned_for = frozenset(state.members)
-        nodes = self.views(now, own, is_leaving=is_leaving)
+        views = [self._node_view(now, node, own, is_leaving=is_leaving) for node in self.places]
+        nodes = tuple(map(self.fabric_paths.shown, self.arrivals.shown(views, state.log.cib)))
         return ClusterView(
             cib=state.log.cib,
             nodes=nodes,
@@ -373,11 +377,6 @@ class ClusterNodes:
             can_unfence=True,
             fabric=self._agents.fabric,
         )
-
-    def views(self, now: Millis, own: NodeStatus, *, is_leaving: bool) -> tuple[NodeView, ...]:
-        """The state of all nodes."""
-        views = [self._node_view(now, node, own, is_leaving=is_leaving) for node in self.places]
-        return tuple(map(self.fabric_paths.shown, self.arrivals.shown(views)))
 
     def _node_view(self, now: Millis, node: NodeId, own: NodeStatus, *, is_leaving: bool) -> NodeView:
         state = self._state

@@ -1,4 +1,4 @@
-"""Where resources work, as the record of incidents sees it: what an operation says, and whether it matters."""
+"""Resources as the DC follows them between plans: what the configuration says, and what an operation means."""
 
 from __future__ import annotations
 
@@ -8,11 +8,11 @@ from typing import Final
 
 import msgspec
 
-from hashelld.cib.document import Cib
+from hashelld.cib.document import RSC_DEFAULTS, Cib, Properties
 from hashelld.model.history import OCF_ERR_INSTALLED, OCF_NOT_RUNNING, OCF_RUNNING_PROMOTED, ActionResult, OpStatus
-from hashelld.model.ids import NodeId
+from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.option import parse_boolean
-from hashelld.model.resource import Bundle, Clone, Group, Primitive, Template, value_of
+from hashelld.model.resource import AttributeSet, Bundle, Clone, Group, Primitive, Template, value_of
 
 
 _OFF_ROLES: Final = frozenset({"stopped"})
@@ -87,6 +87,28 @@ def nature_of(cib: Cib, name: str) -> Nature:
         is_stopped=not roles.isdisjoint(_OFF_ROLES),
         is_wanted=roles.isdisjoint(off),
         is_device=agent is not None and agent.standard == "stonith",
+    )
+
+
+def migratable(cib: Cib) -> set[ResourceId]:
+    """The primitives that may be migrated live. If rules, references or precedence decide, they are included."""
+    defaults = [found.set for found in cib.objects if isinstance(found, Properties) and found.kind == RSC_DEFAULTS]
+    is_default = _may_allow_migration(defaults)
+    allowing = {found.id for found in cib.resources if is_default or _may_allow_migration(found.meta)}
+    names = set()
+    for found in cib.resources if allowing else ():
+        around = _containers(cib, found.id)
+        if not isinstance(found, Primitive) or any(isinstance(one, Clone | Bundle) for one in around):
+            continue
+        if not allowing.isdisjoint((found.id, found.template, *(one.id for one in around))):
+            names.add(found.id)
+    return names
+
+
+def _may_allow_migration(sets: Sequence[AttributeSet]) -> bool:
+    pairs = (pair for one in sets for pair in one.pairs)
+    return any(one.id_ref for one in sets) or any(
+        pair.id_ref or (pair.name == "allow-migrate" and parse_boolean(pair.value or "") is not False) for pair in pairs
     )
 
 

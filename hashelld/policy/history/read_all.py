@@ -60,11 +60,14 @@ def _read_node(notes: Observation, node: Node) -> None:
     if node.is_remote:
         judge(node, notes.situation.nodes)
         heed_state(notes.situation, node)
+    outdated = () if node.view is None else node.view.outdated
     for name, results in notes.histories[node.index].items():
         is_idle = len(results) == 1 and _is_plain_probe(results[0])
         item = item_of(notes, name, node, is_idle=is_idle)
         if item is not None and not _is_harmless(node, item):
             _read_item(notes, item, node, results, is_idle=is_idle)
+            if name in outdated and node.index not in item.active:
+                item.known.discard(node.index)
     if notes.situation.settings.locks_on_shutdown and node.view is not None:
         for resource, since_ms in node.view.status.locks.items():
             item = item_of(notes, resource, node, has_results=False)

@@ -63,7 +63,7 @@ class DryRun:
         self._moves: dict[str, str] = {}
         self._cib = self._configured()
         self._orders = Orders()
-        self._arrivals = Arrivals()
+        self._arrivals = Arrivals(self._orders)
         self._transition = Transition()
         self._execution: TransitionRun | None = None
         """None: a new plan is needed."""
@@ -127,7 +127,7 @@ class DryRun:
     def view(self) -> ClusterView:
         """What the next plan is made from."""
         nodes = [NodeView(node=name, online=True, status=lrm.status()) for name, lrm in self._lrms.items()]
-        shown = tuple(map(self._orders.shown, self._arrivals.shown(nodes)))
+        shown = tuple(map(self._orders.shown, self._arrivals.shown(nodes, self._cib)))
         return ClusterView(cib=self._cib, nodes=shown, now_ms=self._now, has_quorum=True, dc=self._names[0])
 
     def _walk(self) -> None:

@@ -275,13 +275,13 @@ def preferred(node: str) -> Put:
     return Put(Location(id=ConstraintId("there"), resource=ResourceId("vm"), score="1000", node=NodeId(node)))
 
 
-def send(world: SimWorld, source: str, target: str) -> None:
+def send(world: SimWorld, source: str, target: str, span_ms: int = 2_000) -> None:
     """Begin a slow live migration."""
     agents = world.host(source).agents
     world.committed(world.dc(), Put(VM), preferred(source))
     world.until(lambda: agents.running.get("vm") is Running.YES, FINISH_MS, "vm runs")
     world.run(2_000)
-    agents.slow_ms["vm", "migrate_to"] = 2_000
+    agents.slow_ms["vm", "migrate_to"] = span_ms
     world.committed(world.dc(), preferred(target))
     world.until(lambda: any(p.operation == "migrate_to" for p in agents.processes), FINISH_MS, "vm is being sent")
 
@@ -352,5 +352,39 @@ def test_the_copy_is_found_after_a_cleanup_on_the_source(*, is_dc: bool) -> None
     world.run(1_000)
     assert world.active_on("vm") == [target]
     world.committed(dc, properties(maintenance_mode="false"))
+    finish(world, tidy=False)
+    assert world.active_on("vm") == [source]
+
+
+@pytest.mark.parametrize("is_dc", [True, False])
+def test_a_migration_that_no_other_node_heard_of(*, is_dc: bool) -> None:
+    """The source is cut off as the migration begins, and the target may not run the resource any more."""
+    world = settled(3)
+    dc, member = pair(world)
+    third = other(world, dc, member)
+    source, target = (dc, member) if is_dc else (member, dc)
+    for name in world.names:
+        world.host(name).agents.slow_ms[source, "reboot"] = 8_000
+    send(world, source, target)
+    world.isolate(source)
+    world.run(5_000)
+    assert world.active_on("vm") == [target]
+    world.committed(third, preferred(third))
+    world.until(lambda: third in world.active_on("vm"), FINISH_MS, "vm runs on the third node")
+    assert world.active_on("vm") == [third]
+    finish(world)
+
+
+@pytest.mark.parametrize("is_dc", [True, False])
+def test_all_daemons_restart_during_a_migration(*, is_dc: bool) -> None:
+    """The target is probed before the resource arrives, and the source after it has left."""
+    world = settled(3)
+    dc, member = pair(world)
+    source, target = (dc, member) if is_dc else (member, dc)
+    send(world, source, target, SLOW_MS)
+    world.committed(dc, preferred(source))
+    for name in world.names:
+        world.host(name).crash_daemon(restart_after_ms=SLOW_MS + 100 if name == source else 100)
+    world.until(lambda: world.active_on("vm") == [target], FINISH_MS, "vm has arrived")
     finish(world, tidy=False)
     assert world.active_on("vm") == [source]
