@@ -20,7 +20,7 @@ pytestmark = pytest.mark.slow
 
 HEARTBEAT = {"keepalive": "2s", "warntime": "10s", "deadtime": "30s", "initdead": "60s", "restart_grace": "30s"}
 """As they are imported from an ha.cf."""
-TROUBLES = ("quorum.lost", "peer.lost", "fence.")
+TROUBLES = ("quorum.lost", "peer.lost", "fence.", "agent.failed", "action.failed")
 KILLS = 6
 BACK_S = 0.5
 
@@ -38,7 +38,7 @@ def test_a_killed_and_restarted_daemon_of_two_interrupts_nothing(tmp_path, timer
 
 
 def troubles(cluster: LoopbackCluster) -> list[str]:
-    """Lines of the daemons' logs that tell of a lost quorum, or of a node that was given up or fenced."""
+    """Lines of the daemons' logs that tell of a lost quorum, a node that was given up or fenced, or a failed action."""
     lines = (line for daemon in cluster.daemons.values() for line in daemon.log.read_text().splitlines())
     return [line for line in lines if any(f"event={name}" in line for name in TROUBLES)]
 

@@ -16,7 +16,7 @@ from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.member import CLEANUP
 from hashelld.core.lrm.queues import OrderDone, OrderKey, StatusChanged
-from hashelld.core.lrm.results import UNRECORDED
+from hashelld.core.lrm.results import UNRECORDED, is_finding
 from hashelld.core.properties import actions_at_once, is_in_maintenance
 from hashelld.core.state import NodeState
 from hashelld.core.transition import TransitionRun
@@ -117,7 +117,7 @@ class Controller:
         if order.action.kind is ActionKind.RESOURCE and is_recorded:
             self.nodes.merge_result(peer, result)
         is_ok = order.is_expected(result)
-        if not is_ok:
+        if not is_ok and not is_finding(result):
             self._state.note("action.failed", action=order.action.label, rc=result.rc, reason=result.reason[:200])
         if order.index == _SWITCH:
             self.dc_fencing.on_switched(peer, result)

@@ -8,16 +8,15 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.view import NodeView
-from hashelld.core.lrm.results import UNRECORDED, local_result
+from hashelld.core.lrm.results import UNRECORDED, is_finding, local_result
 from hashelld.core.transition import ENDING, under_first_look
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED, ActionResult, OpStatus
+from hashelld.model.history import ActionResult, OpStatus
 from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId
 from hashelld.policy.graph import Transition
 
 
 _STARTING: Final = frozenset({"start", "migrate_from"})
-_PROBE_FOUND: Final = frozenset({OCF_OK, OCF_NOT_RUNNING, OCF_RUNNING_PROMOTED})
 
 
 class Ordered:
@@ -41,8 +40,7 @@ class Ordered:
 
     def is_expected(self, result: ActionResult) -> bool:
         """Did it end as planned? A probe did if it found what the plan assumed."""
-        is_probe = self.action.operation == "monitor" and self.action.interval_ms == 0
-        if is_probe and result.status is OpStatus.COMPLETE and result.rc in _PROBE_FOUND:
+        if is_finding(result):
             return result.rc == self.action.expected_rc
         return not result.is_failed
 

@@ -34,6 +34,7 @@ RELOADS: Final = frozenset({"reload", "reload-agent"})
 
 _BEGINS: Final = frozenset({"start", "migrate_from", "monitor"})
 _ALIVE: Final = frozenset({OCF_OK, OCF_RUNNING_PROMOTED, OCF_FAILED_PROMOTED})
+_PROBE_FOUND: Final = frozenset({OCF_OK, OCF_NOT_RUNNING, OCF_RUNNING_PROMOTED})
 
 
 class Began(msgspec.Struct, frozen=True):
@@ -128,6 +129,12 @@ def _as_found(action: Action, result: ActionResult) -> ActionResult:
 def as_heard(result: ActionResult) -> ActionResult:
     """The answer to a notification: it was delivered. What the agent made of it is in the log."""
     return msgspec.structs.replace(result, status=OpStatus.COMPLETE, expected_rc=result.rc)
+
+
+def is_finding(result: ActionResult) -> bool:
+    """Did a probe find the resource running or stopped? Whatever the plan assumed, that is no failure."""
+    is_probe = result.operation == "monitor" and result.interval_ms == 0
+    return is_probe and result.status is OpStatus.COMPLETE and result.rc in _PROBE_FOUND
 
 
 def fields_of(result: ActionResult) -> dict[str, object]:
