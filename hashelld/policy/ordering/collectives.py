@@ -165,7 +165,9 @@ class _Members:
         if member.active and not previous.active:
             between(member, "stop", previous, "start", _BLOCKS | Edge.THEN_IMPLIES_FIRST)
             if last_active is not None:
-                between(member, "stop", last_active, "stop", Edge.SEQUENCE)
+                # Pacemaker stops the earlier member even if this one cannot stop.
+                binding = 0 if self._orderer.situation.view.feature_set else Edge.INTERMEDIATE_STOP
+                between(member, "stop", last_active, "stop", Edge.SEQUENCE | binding)
 
 
 def _order_instances(orderer: Orderer, clone: Item) -> None:

@@ -22,7 +22,7 @@ _STOPPED: Final = frozenset({"stop", "stopped"})
 
 
 def held_by_stuck(situation: Situation, graph: Graph) -> dict[str, str]:
-    """What should stop or be demoted, and cannot, because something needs it that cannot stop itself; and why."""
+    """What should stop, be demoted or start, and cannot, because something else cannot stop; and why."""
     items = list(situation.primitives())
     if situation.view.feature_set or not any(item.is_stuck for item in items):
         return {}
@@ -30,10 +30,16 @@ def held_by_stuck(situation: Situation, graph: Graph) -> dict[str, str]:
     return {
         item.id: f"cannot {verb}: {obstacles.why_not_now(step)}"
         for item in items
-        for task, verb in (("demote", "be demoted"), ("stop", "stop"))
+        for task, verb in (("demote", "be demoted"), ("stop", "stop"), ("start", "start"))
         for step in graph.find(item, task)
         if item.is_managed and step.flags & PLAIN == 0 and not step.is_busy
+        if task != "start" or _awaits_stop(item, step)
     }
+
+
+def _awaits_stop(item: Item, start: Step) -> bool:
+    """Does a member of a cloned group wait for a later one to stop? The clone would count as starting."""
+    return item.clone is not None and not item.active and start.cause is not None and start.cause.task == "stop"
 
 
 def hold(item: Item, reason: str) -> None:

@@ -22,6 +22,7 @@ def test_seeds(seed: int) -> None:
         755,  # The probe of the promoted instance fails, and then its stop.
         1111,  # A cleanup on the source of a migration that did not go on.
         1244,  # The stop on the source fails after a migration.
+        62002021,  # A member of a cloned group cannot start, because a later one has to stay.
     ],
 )
 def test_known_seeds(seed: int) -> None:

@@ -209,3 +209,19 @@ failed web stop on n1 rc=1
 def test_nothing_starts_after_a_failed_resource_that_has_to_stay() -> None:
     assert changes(UNRECOVERED) == ["log_start_0@n1"]
     assert changes(f"{UNRECOVERED}failed disk monitor on n1 rc=7\n") == []
+
+
+GAP = """
+cluster nodes=n1 fencing=no
+  primitive disk ocf:pacemaker:Dummy
+  primitive fs ocf:pacemaker:Dummy
+  primitive web ocf:pacemaker:Dummy
+  group apps disk fs web meta target-role=Stopped
+active disk on n1
+active web on n1
+"""
+
+
+def test_a_stuck_member_keeps_the_earlier_ones_although_one_in_between_is_stopped() -> None:
+    assert changes(GAP) == ["web_stop_0@n1", "disk_stop_0@n1"]
+    assert changes(f"{GAP}failed web stop on n1 rc=1\n") == []
