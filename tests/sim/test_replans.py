@@ -38,6 +38,7 @@ def test_seeds(seed: int) -> None:
         (1008, 2, Mode.PLAIN),  # What a resource must run with is on different nodes.
         (1026, 2, Mode.PLAIN),  # An instance is still starting on the node that leaves.
         (1039, 3, Mode.PLAIN),  # The promoted role moves away from a resource that need not run with it.
+        (61000030, 4, Mode.PING),  # The same, because of the stickiness of a colocated resource.
         (30000152, 2, Mode.TIE_BREAKER),  # The instance to which the promoted role moves has to start first.
         (12000004, 2, Mode.WAIT_FOR_ALL),  # What needs a resource may still run where a daemon has just restarted.
         (30010004, 2, Mode.SHRINKING_ARBITER),  # The last node leaves, and the arbiter hands the DC role to it.

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING
 
 from hashelld.cib.document import Cib
-from hashelld.model.constraint import Location
+from hashelld.model.constraint import Colocation, Location
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import value_of
 from hashelld.model.rule import AttributeTest
@@ -60,14 +60,13 @@ class SimWhereabouts:
         world, host, first = self._world, self._world.hosts[node], tie.first
         logs = [h.daemon.node.state.log for h in world.hosts.values() if h.daemon is not None]
         cib = max(logs, key=lambda log: log.acknowledged).cib if logs else Cib()
-        place = cib.find(f"place-{first.name}")
-        if tie.is_near or not isinstance(place, Location) or host.daemon is None or host.daemon.node.state.is_leaving:
+        if tie.is_near or host.daemon is None or host.daemon.node.state.is_leaving:
             return False
         is_standby = _is_standby(cib, node)
         names = {name for unit in (first, tie.then) for name in (unit.name, *unit.parts)}
         if is_standby or any(value_of(found.meta, "target-role") for found in cib.resources if found.id in names):
             return False
-        others = [other for name, other in world.hosts.items() if name != node and _prefers(place, name)]
+        others = [other for name, other in world.hosts.items() if name != node and _may_prefer(cib, first, name)]
         able = (other for other in others if other.agents.is_active(first.parts[0]) or _is_able(cib, other))
         return any(other.is_powered for other in able)
 
@@ -115,6 +114,11 @@ def _is_able(cib: Cib, host: Host) -> bool:
     return is_staying and not _is_standby(cib, host.name)
 
 
-def _prefers(place: Location, node: NodeId) -> bool:
-    tests = (test for rule in place.rules for test in rule.conditions)
+def _may_prefer(cib: Cib, unit: Unit, node: NodeId) -> bool:
+    """Does its location name the node? A resource that is colocated with it passes on its own preferences, too."""
+    if any(isinstance(found, Colocation) and found.with_resource == unit.name for found in cib.constraints):
+        return True
+    place = cib.find(f"place-{unit.name}")
+    rules = place.rules if isinstance(place, Location) else ()
+    tests = (test for rule in rules for test in rule.conditions)
     return any(isinstance(test, AttributeTest) and test.value == node for test in tests)
