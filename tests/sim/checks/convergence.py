@@ -108,7 +108,10 @@ def _look(world: SimWorld) -> tuple[str, CibIs | None]:
     status = {host.name: world.ask(host.name, GetStatus()) for host in up}
     world.run(ANSWER_MS)
     reason, shown = _judge(world, documents, status, dcs[0])
-    return (reason, shown) if reason or not (wrong := wrong_record(up)) else (wrong, None)
+    if shown is None:
+        return reason, None
+    wrong = wrong_record(up, lambda resource: _cannot_run(world, shown.cib, resource))
+    return (wrong, None) if wrong else ("", shown)
 
 
 def _judge(
@@ -139,13 +142,17 @@ def _judge(
 
 def _misplaced(world: SimWorld, cib: Cib) -> str:
     """A resource that is not active on exactly one node, though it could be."""
-    where = SimWhereabouts(world)
     for resource in wanted(cib):
         places = world.active_on(resource)
-        is_right = len(places) == 1 or resource in world.cloned or (not places and is_torn(where, cib, resource))
+        is_right = len(places) == 1 or resource in world.cloned or _cannot_run(world, cib, resource)
         if not is_right:
             return f"{resource} is active on {places}"
     return ""
+
+
+def _cannot_run(world: SimWorld, cib: Cib, resource: str) -> bool:
+    """Is it stopped, because its constraints contradict each other?"""
+    return not world.active_on(resource) and is_torn(SimWhereabouts(world), cib, resource)
 
 
 def _no_commit_is_lost(world: SimWorld, shown: CibIs) -> None:
