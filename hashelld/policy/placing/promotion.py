@@ -91,10 +91,12 @@ def choose_roles(placement: Placement, clone: Item, instances: list[Item]) -> No
     ranked.sort(key=lambda instance: (-instance.sort_index, -instance.highest_stage()))
     clone.ranked = ranked
     clone.counts = {}
-    promoted = 0
+    is_own = not placement.situation.view.feature_set
+    promoted = {instance.index for instance in instances if is_own and _stays_promoted(instance)}
     for instance in ranked:
         chosen = None
-        if instance.sort_index >= 0 and (promoted < clone.promoted_max or not clone.is_managed):
+        has_room = len(promoted) < clone.promoted_max or instance.index in promoted
+        if instance.sort_index >= 0 and (has_room or not clone.is_managed):
             chosen = _place_to_be_promoted(placement, clone, instance)
         is_new = instance.highest_stage() < Stage.PROMOTED
         settings = placement.situation.settings
@@ -104,7 +106,7 @@ def choose_roles(placement: Placement, clone: Item, instances: list[Item]) -> No
             _set_unpromoted(instance)
             continue
         clone.counts[chosen] = clone.counts.get(chosen, 0) + 1
-        promoted += 1
+        promoted.add(instance.index)
         _set_promoted(instance)
     for instance, priority in own:
         instance.promotion_priority = instance.sort_index
@@ -206,6 +208,11 @@ def _apply_role_colocations(placement: Placement, clone: Item) -> None:
 
 def _is_managed(instance: Item) -> bool:
     return all(part.is_managed for part in instance.primitives())
+
+
+def _stays_promoted(instance: Item) -> bool:
+    """An unmanaged instance is never demoted, so it counts for `promoted-max` even if constraints leave it no node."""
+    return any(part.active and part.stage is Stage.PROMOTED and not part.is_managed for part in instance.primitives())
 
 
 def _place_to_be_promoted(placement: Placement, clone: Item, instance: Item) -> int | None:

@@ -23,6 +23,7 @@ def test_seeds(seed: int) -> None:
         1111,  # A cleanup on the source of a migration that did not go on.
         1244,  # The stop on the source fails after a migration.
         62002021,  # A member of a cloned group cannot start, because a later one has to stay.
+        63000032,  # A promoted instance has to stay, and the instance that it must run with is stuck.
     ],
 )
 def test_known_seeds(seed: int) -> None:

@@ -225,3 +225,23 @@ active web on n1
 def test_a_stuck_member_keeps_the_earlier_ones_although_one_in_between_is_stopped() -> None:
     assert changes(GAP) == ["web_stop_0@n1", "disk_stop_0@n1"]
     assert changes(f"{GAP}failed web stop on n1 rc=1\n") == []
+
+
+PAIRED = """
+cluster nodes=n1,n2 fencing=no
+  primitive lock ocf:pacemaker:Dummy
+  clone locks lock
+  primitive disk ocf:pacemaker:Stateful
+  clone mirror disk meta promotable=true interleave=true
+  location able mirror rule $role=Promoted 5: defined #uname
+  colocation with inf: mirror locks
+active lock on n1 n2
+promoted disk on n1
+active disk on n2
+failed lock stop on n1 rc=1
+"""
+
+
+def test_an_unmanaged_promoted_instance_counts_although_it_has_lost_its_partner() -> None:
+    assert "disk_promote_0@n2" in changes(PAIRED)
+    assert changes(f"{PAIRED}node n1 maintenance\n") == []
