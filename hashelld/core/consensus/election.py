@@ -235,6 +235,8 @@ class Election:
         state = self._state
         if state.node not in self._voters:
             return
+        if state.epoch.node:  # Another node has won. By an electorate that it made smaller, these votes may be enough.
+            return
         disk = self._disk
         if self._forced is not None:
             self.is_elected = state.in_sync = self._forced <= self._voters
