@@ -35,7 +35,6 @@ from hashelld.core.lrm.results import (
     Began,
     as_heard,
     fields_of,
-    is_finding,
     local_result,
     rc_without_agent,
     result_of,
@@ -284,8 +283,7 @@ class Lrm:
             if is_recorded:
                 self._history.take(job.action, result, wall_ms)
             if result.is_failed or job.recurring is None:
-                event = "agent.failed" if result.is_failed and not is_finding(result) else "agent.done"
-                self._note(event, job.action, fields_of(result))
+                self._note("agent.failed" if result.is_failed else "agent.done", job.action, fields_of(result))
         if job.action.operation in MERELY_TOLD:
             result = as_heard(result)
         if job.key is not None:
