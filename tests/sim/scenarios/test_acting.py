@@ -286,6 +286,17 @@ def send(world: SimWorld, source: str, target: str, span_ms: int = 2_000) -> Non
     world.until(lambda: any(p.operation == "migrate_to" for p in agents.processes), FINISH_MS, "vm is being sent")
 
 
+def send_with_slow_fencing(world: SimWorld, fencing_ms: int, *, is_dc: bool) -> tuple[str, str, str]:
+    """Begin a migration from the DC, or to it; returns the source, the target and the third node."""
+    dc, member = pair(world)
+    third = other(world, dc, member)
+    source, target = (dc, member) if is_dc else (member, dc)
+    for name in world.names:
+        world.host(name).agents.slow_ms[source, "reboot"] = fencing_ms
+    send(world, source, target)
+    return source, target, third
+
+
 def test_a_node_without_a_dc_ends_after_it_has_sent_a_resource() -> None:
     world = settled(3, stonith=False)
     dc, member = pair(world)
@@ -300,13 +311,8 @@ def test_a_node_without_a_dc_ends_after_it_has_sent_a_resource() -> None:
 def test_the_copy_on_the_target_is_found(*, is_dc: bool) -> None:
     """A node is lost while it sends a resource to another one, and the cluster then prefers a third one."""
     world = settled(3)
-    dc, member = pair(world)
-    third = other(world, dc, member)
-    source, target = (dc, member) if is_dc else (member, dc)
-    for name in world.names:
-        world.host(name).agents.slow_ms[source, "reboot"] = 4_000
-    send(world, source, target)
-    world.committed(dc, preferred(third))
+    source, _, third = send_with_slow_fencing(world, 4_000, is_dc=is_dc)
+    world.committed(world.dc(), preferred(third))
     world.run(500)
     world.isolate(source)
     most = 0
@@ -358,14 +364,9 @@ def test_the_copy_is_found_after_a_cleanup_on_the_source(*, is_dc: bool) -> None
 
 @pytest.mark.parametrize("is_dc", [True, False])
 def test_a_migration_that_no_other_node_heard_of(*, is_dc: bool) -> None:
-    """The source is cut off as the migration begins, and the target may not run the resource any more."""
+    """The source is cut off as the migration begins, and the cluster then prefers a third node."""
     world = settled(3)
-    dc, member = pair(world)
-    third = other(world, dc, member)
-    source, target = (dc, member) if is_dc else (member, dc)
-    for name in world.names:
-        world.host(name).agents.slow_ms[source, "reboot"] = 8_000
-    send(world, source, target)
+    source, target, third = send_with_slow_fencing(world, 8_000, is_dc=is_dc)
     world.isolate(source)
     world.run(5_000)
     assert world.active_on("vm") == [target]
