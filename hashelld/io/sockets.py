@@ -118,8 +118,7 @@ class _Link:
         self._link = link
         self._keys = keys
         self._key = 0
-        self._socket = self._connect()
-        self._monitor = self._socket.get_monitor_socket(_LINK_EVENTS)
+        self._socket, self._monitor = self._connect()
         self.rejected = 0
         """How many times in a row the peer has closed the connection during the handshake."""
 
@@ -141,14 +140,11 @@ class _Link:
     def _reconnect(self, key: int) -> None:
         self.close(0)
         self._key = key
-        self._socket = self._connect()
-        self._monitor = self._socket.get_monitor_socket(_LINK_EVENTS)
+        self._socket, self._monitor = self._connect()
 
     def close(self, linger_ms: int) -> None:
         """Close the connection. Queued messages may still be sent for this long."""
-        self._socket.disable_monitor()
-        self._monitor.close()
-        self._socket.close(linger=linger_ms)
+        _close(self._socket, self._monitor, linger_ms)
 
     def watch(self) -> None:
         """Set the TCP options of new connections, and count those that the peer does not accept."""
@@ -166,7 +162,8 @@ class _Link:
                 case _:
                     self.rejected += value in HUNG_UP
 
-    def _connect(self) -> Opened:
+    def _connect(self) -> tuple[Opened, Opened]:
+        """A socket and its monitor. The monitor comes first, or it would miss a connection that is made at once."""
         opened = self._context.socket(zmq.DEALER)
         opened.set(zmq.ROUTING_ID, self._config.node.encode() + _LINK_MARK + str(self._link).encode())
         _harden(opened, self._config)
@@ -184,8 +181,9 @@ class _Link:
         opened.curve_secretkey = self._keys[0].curve_secret
         opened.curve_publickey = self._keys[0].curve_public
         opened.curve_serverkey = self._keys[self._key].curve_public
+        monitor = opened.get_monitor_socket(_LINK_EVENTS)
         opened.connect(_endpoint(self._peer.addresses[self._link], self._peer.port))
-        return opened
+        return opened, monitor
 
 
 class PeerSockets:
@@ -215,15 +213,16 @@ class PeerSockets:
         router.set(zmq.ZAP_ENFORCE_DOMAIN, 1)
         router.curve_server = True
         router.curve_secretkey = keys[0].curve_secret
+        monitor = router.get_monitor_socket(MONITORED)  # Before the first peer can connect.
         try:
             for endpoint in self._endpoints():
                 _bind(router, endpoint, tries)
         except zmq.ZMQError:
-            router.close()
+            _close(router, monitor)
             raise
         self._router = router
-        self._monitor = router.get_monitor_socket(MONITORED)
-        self._handshakes = Handshakes(self._monitor)
+        self._monitor = monitor
+        self._handshakes = Handshakes(monitor)
 
     def _endpoints(self) -> list[str]:
         return [_endpoint(address, self._config.own.port) for address in self._config.own.addresses]
@@ -236,9 +235,7 @@ class PeerSockets:
         for endpoint in self._endpoints():
             self._router.unbind(endpoint)
         self._broken += self._handshakes.broken
-        self._router.disable_monitor()
-        self._monitor.close()
-        self._router.close(linger=0)
+        _close(self._router, self._monitor)
         self._listen(keys, tries=REBIND_TRIES)
         for links in self._links.values():
             for link in links:
@@ -312,9 +309,7 @@ class PeerSockets:
 
     def close(self) -> None:
         """Give queued messages a moment to leave, then close everything."""
-        self._router.disable_monitor()
-        self._monitor.close()
-        self._router.close(linger=0)
+        _close(self._router, self._monitor)
         for links in self._links.values():
             for link in links:
                 link.close(FLUSH_MS)
@@ -331,6 +326,12 @@ def _bind(opened: Opened, endpoint: str, tries: int) -> None:
             select.poll().poll(REBIND_WAIT_MS)
         else:
             return
+
+
+def _close(opened: Opened, monitor: Opened, linger_ms: int = 0) -> None:
+    opened.disable_monitor()
+    monitor.close()
+    opened.close(linger=linger_ms)
 
 
 def _cut(data: bytes) -> list[bytes]:

@@ -5,7 +5,8 @@ from __future__ import annotations
 import os
 import socket
 from collections.abc import Iterator
-from contextlib import suppress
+from contextlib import closing, suppress
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -195,17 +196,29 @@ def persistent() -> int:
     return found
 
 
-def test_every_connection_retransmits_at_even_intervals(pair: tuple[Node, Node, DaemonConfig]) -> None:
-    one, two, _ = pair
-    exchange(one, two, envelope("a", "b"))
-    exchange(two, one, envelope("b", "a"))
+@pytest.fixture
+def one_core() -> Iterator[None]:
+    """On one core, the thread of libzmq often makes a connection before the call that asked for it has returned."""
+    cores = os.sched_getaffinity(0)
+    os.sched_setaffinity(0, {min(cores)})
+    yield
+    os.sched_setaffinity(0, cores)
 
-    def are_both_ends_of_both() -> bool:
-        for node in (one, two):
-            node.sockets.watch(0)
-        return persistent() == 4
 
-    until(are_both_ends_of_both)
+@pytest.mark.usefixtures("one_core")
+def test_every_connection_retransmits_at_even_intervals(tmp_path: Path) -> None:
+    for _ in range(20):
+        one_config, two_config = configs(tmp_path, ("a", "b"))
+        with closing(Node(one_config)) as one, closing(Node(two_config)) as two:
+            exchange(one, two, envelope("a", "b"))
+            exchange(two, one, envelope("b", "a"))
+            until(partial(are_all_ends_persistent, one, two))
+
+
+def are_all_ends_persistent(one: Node, two: Node) -> bool:
+    for node in (one, two):
+        node.sockets.watch(0)
+    return persistent() == 4
 
 
 def test_persist_ignores_handles_that_are_not_connections() -> None:
