@@ -12,7 +12,7 @@ from xml.etree import ElementTree as ET
 
 from tests.e2e.harness import Ran, environment
 from tests.e2e.hosts.netns import Host, Network
-from tests.e2e.waiting import wait_until
+from tests.e2e.waiting import TookTooLong, wait_until
 
 
 OWN = ("/etc/corosync", "/var/lib/corosync", "/var/lib/pacemaker", "/var/log/corosync", "/var/log/pacemaker")
@@ -96,6 +96,7 @@ class PacemakerCluster:
         self.network = Network(folder / "net", names)
         self.names = names
         self._has_ended = threading.Event()
+        self._switching = threading.Lock()
         self._rack = threading.Thread(target=self._serve, daemon=True)
 
     def __enter__(self) -> PacemakerCluster:
@@ -180,8 +181,13 @@ class PacemakerCluster:
         )
 
     def await_ready(self, *names: str) -> None:
-        """Wait until these nodes (by default all) are online and the DC is idle."""
-        wait_until(lambda: self._is_ready(names or self.names), READY_LIMIT_S, "the cluster is idle", 0.1)
+        """Wait until these nodes (by default all) are online, none is unclean, and the DC is idle."""
+        try:
+            wait_until(lambda: self._is_ready(names or self.names), READY_LIMIT_S, "the cluster is idle", 0.1)
+        except TookTooLong as failure:
+            for name in self.names:
+                failure.add_note(f"--- {name}\n{self._describe(name)}")
+            raise
 
     def leader(self, node: str = "") -> str:
         """The DC, according to `crm_mon`."""
@@ -194,6 +200,18 @@ class PacemakerCluster:
         self.network[name].boot()
         self.run(name, "sh", "-ec", PREPARE).ok()
         self.start(name)
+
+    def cut_power(self, name: str) -> None:
+        """Switch a host off. A test and the fencing agent may ask for that at the same time."""
+        with self._switching:
+            self.network[name].cut_power()
+
+    def power_cycle(self, name: str) -> None:
+        """Switch a host off, and on again when the others have fenced it. Wait until it has joined."""
+        self.cut_power(name)
+        self.await_ready(*(other for other in self.names if other != name))
+        self.boot(name)
+        self.await_ready()
 
     def stop(self, name: str) -> None:
         """Stop the cluster software of a host."""
@@ -208,9 +226,17 @@ class PacemakerCluster:
         dc = None if seen is None else seen.find("summary/current_dc")
         if seen is None or dc is None or dc.get("present") != "true":
             return False
+        if seen.find("nodes/node[@unclean='true']") is not None:
+            return False
         online = {one.get("name") for one in seen.iterfind("nodes/node") if one.get("online") == "true"}
         leader = str(dc.get("name"))
         return online == set(names) and "S_IDLE" in self.run(leader, "crmadmin", "--status", leader).out
+
+    def _describe(self, name: str) -> str:
+        """What a node says about the cluster, with its newest warnings."""
+        host = self.network[name]
+        seen = host.run("sh", "-c", f"crm_mon -1; crmadmin --timeout 5 --status {name}").out if host.pid else "off"
+        return "\n".join([seen, *_troubles(host.path(LOG))[-10:]])
 
     def _format(self, host: Host) -> None:
         """The disk of a host: configuration of Corosync, first CIB, fencing agent."""
@@ -250,7 +276,7 @@ class PacemakerCluster:
         while not self._has_ended.wait(0.05):
             for wish in (self.folder / "ask").iterdir():
                 if wish.name in self.names:
-                    self.network[wish.name].cut_power()
+                    self.cut_power(wish.name)
                 wish.unlink()
 
 

@@ -94,18 +94,18 @@ def test_an_acknowledged_commit_survives_the_death_of_the_dc(cluster: PacemakerC
     names = [f"{how}{number}" for number in range(MANY)]
     script = "".join(f"node attribute node1 set {name} 1\n" for name in names)
     shell = cluster.begin(node, *SHELL, "--json", text=script)
-    wait_until(lambda: f'name="{names[2]}"' in cluster.run(node, "cibadmin", "--query").out, LIMIT_S, "it has begun")
+    # When the fourth change can be seen, three have been acknowledged.
+    wait_until(lambda: f'name="{names[3]}"' in cluster.run(node, "cibadmin", "--query").out, LIMIT_S, "it has begun")
     if how == "process":
         # A child that writes the configuration to disk may have ended before it is killed, too.
         cluster.run(dc, "sh", "-c", "kill -9 $(pidof pacemaker-based)")
     else:
-        cluster[dc].cut_power()
+        cluster.cut_power(dc)
     out, _ = shell.communicate(timeout=LIMIT_S)
     answers = [json.loads(line) for line in out.splitlines()]
-    for name in NAMES:
-        if not cluster[name].pid:
-            cluster.boot(name)
-    cluster.await_ready()
+    # Pacemaker 2.1.5 does not always respawn the daemons that end with pacemaker-based. Such a node looks healthy,
+    # but shuts down when it becomes the DC.
+    cluster.power_cycle(dc)
     kept = {pair.get("name") for pair in cluster.cib().iterfind("configuration/nodes/node//nvpair")}
     done = [name for name, answer in zip(names, answers, strict=False) if answer["type"] == "said"]
     assert len(done) > 2
