@@ -60,7 +60,7 @@ class TransitionRun:
         self._free: list[int] = []
         self._limited: list[int] = []
         self._in_flight: set[int] = set()
-        self._restarts = _restarts(actions)
+        self._restarts = _prompt_restarts(actions, self._unlock)
         self._load = 0
         self._done = 0
         self._is_aborted = False
@@ -76,8 +76,8 @@ class TransitionRun:
 
         Nothing is stopped on the nodes in `unsettled`, nor on a node that is being probed (by this transition, or by an
         earlier one: `looked_at`): what a probe finds may have to stop first. Until all probes are done, nothing is
-        stopped on other nodes either, unless it starts there again: a node that was not probed yet seems to have room,
-        and what moved there would move back.
+        stopped on other nodes either, unless it can start there again meanwhile: a resource that was not probed yet
+        seems to be stopped, and its node seems to have room, so the reason for the stop may be a mistake.
         """
         begun: list[int] = []
         while self._free:
@@ -191,17 +191,30 @@ class TransitionRun:
         return len(reached)
 
 
-def _restarts(actions: tuple[Action, ...]) -> frozenset[int]:
-    """Indexes of resources that stop on a node and start there again."""
-    begun = {(a.resource, a.node, a.operation) for a in actions if a.kind is ActionKind.RESOURCE}
-    return frozenset(
-        index
+def _prompt_restarts(actions: tuple[Action, ...], unlock: list[list[int]]) -> frozenset[int]:
+    """Indexes of resources that stop on a node and start there again, without waiting for a probe or a move."""
+    at = {(a.resource, a.node, a.operation): index for index, a in enumerate(actions) if a.kind is ActionKind.RESOURCE}
+    endings = {
+        index: at.get((action.resource, action.node, _AGAIN.get(action.operation, "")))
         for index, action in enumerate(actions)
-        if (action.resource, action.node, _AGAIN.get(action.operation)) in begun
-    )
+        if action.operation in ENDING
+    }
+    restarts = {index: again for index, again in endings.items() if again is not None}
+    if not restarts:
+        return frozenset()
+    pending = [i for i, action in enumerate(actions) if _is_probe(action) or (i in endings and i not in restarts)]
+    late = set(pending)
+    while pending:
+        waiting = set(unlock[pending.pop()]) - late
+        late |= waiting
+        pending += waiting
+    return frozenset(index for index, again in restarts.items() if again not in late)
 
 
 def under_first_look(orders: Iterable[Action]) -> frozenset[NodeId]:
     """On which nodes do some of these actions probe?"""
-    looks = (a for a in orders if a.kind is ActionKind.RESOURCE and a.operation == "monitor" and not a.interval_ms)
-    return frozenset(action.node for action in looks if action.node is not None)
+    return frozenset(action.node for action in orders if _is_probe(action) and action.node is not None)
+
+
+def _is_probe(action: Action) -> bool:
+    return action.kind is ActionKind.RESOURCE and action.operation == "monitor" and not action.interval_ms

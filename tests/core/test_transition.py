@@ -62,6 +62,21 @@ def test_only_restarts_on_other_nodes_stop_resources_during_a_probe():
     assert under_first_look([stop, msgspec.structs.replace(probe, interval_ms=10_000)]) == frozenset()
 
 
+@pytest.mark.parametrize("operation", ["monitor", "stop"], ids=["probe", "move"])
+def test_a_restart_does_not_begin_during_a_probe_if_it_could_not_end(operation: str):
+    """What its start waits for may be a mistake that the probe corrects."""
+    probe = msgspec.structs.replace(step(), operation="monitor")
+    cause = msgspec.structs.replace(step(), resource=ResourceId("cause"), operation=operation)
+    stop = msgspec.structs.replace(step(), node=NodeId("m"), resource=ResourceId("other"), operation="stop")
+    again = msgspec.structs.replace(stop, operation="start", after=(2, 3))
+    run = execution(probe, cause, step(1, kind=ActionKind.PSEUDO), stop, again)
+    begun = indexes(run)
+    assert 3 not in begun
+    for index in begun:
+        run.on_done(index, True)
+    assert 3 in indexes(run)
+
+
 def test_the_limit_of_actions_on_a_node():
     there = msgspec.structs.replace(step(), node=NodeId("m"))
     run = TransitionRun(Transition(actions=(step(), step(), step(), there, step())), 3, 1)
