@@ -7,7 +7,7 @@ from enum import Enum
 import msgspec
 
 from hashelld.agents.kinds import Invocation
-from hashelld.model.ids import Incarnation, Millis, NodeId, Version
+from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId, Version
 from hashelld.model.incident import Incident
 from hashelld.wire.access_tokens import AccessToken, TokenIs
 from hashelld.wire.client import Answer
@@ -78,6 +78,14 @@ class Stored(msgspec.Struct, frozen=True, kw_only=True):
     incidents: tuple[Incident, ...] = ()
     tokens: dict[str, AccessToken] = {}
     """Access tokens by their hashes."""
+    devices: frozenset[ResourceId] = frozenset()
+    """The last `KeepDevices` since this machine booted."""
+
+
+class KeepDevices(msgspec.Struct, frozen=True):
+    """These fencing devices are started here. Keep that for the next daemon, until a reboot; nothing waits for it."""
+
+    started: frozenset[ResourceId]
 
 
 class KeepTokens(msgspec.Struct, frozen=True):
@@ -238,6 +246,7 @@ Effect = (
     | Persist
     | Record
     | KeepTokens
+    | KeepDevices
     | RunAgent
     | KillAgent
     | Ping

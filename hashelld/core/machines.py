@@ -42,7 +42,7 @@ class Machines:
         self.election = Election(state, disk)
         self.force = ForcedStart(state, self.election, self.clients)
         self.member_replication = MemberReplication(state)
-        self.lrm = Lrm(settings.node, settings, lambda: next(runs), read)
+        self.lrm = Lrm(settings, lambda: next(runs), read, stored.devices)
         self.fencer = Fencer(settings, lambda: next(runs), lambda high_ms: draw(0, high_ms), WatchdogFencing(state))
         self.alerts = Alerts(state, lambda: next(runs))
         self.claim = TwoNodeClaim(state, self.fencer, self._claim_delay_ms)

@@ -10,6 +10,7 @@ from hashelld.core.effects import (
     DiskRound,
     Effect,
     Exit,
+    KeepDevices,
     KeepTokens,
     KillAgent,
     Note,
@@ -24,7 +25,7 @@ from hashelld.core.effects import (
 from hashelld.wire.peer import Pulse
 
 
-_FREE: Final = (RunAgent, KillAgent, DiskRound, Ping, Arm, SelfFence, Record, KeepTokens)
+_FREE: Final = (RunAgent, KillAgent, DiskRound, Ping, Arm, SelfFence, Record, KeepTokens, KeepDevices)
 
 
 class Outbox:

@@ -30,6 +30,10 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     ),
     "io.keys-unread": (Level.ERROR, "the key files cannot be used: the previous keys stay in use"),
     "io.dropped": (Level.WARNING, "datagrams or messages were dropped because they were forged, replayed or malformed"),
+    "io.devices-unnoted": (
+        Level.WARNING,
+        "the started fencing devices cannot be noted: if the daemon restarts, they may start again on another node",
+    ),
     "io.no-announce": (
         Level.WARNING,
         "the system does not allow raw sockets: moved addresses are not announced by ARP",

@@ -19,6 +19,7 @@ from hashelld.core.effects import (
     DiskRound,
     Effect,
     Exit,
+    KeepDevices,
     KeepTokens,
     KillAgent,
     Note,
@@ -36,7 +37,7 @@ from hashelld.core.effects import (
 from hashelld.core.events import Event
 from hashelld.io import keys
 from hashelld.io.agents.shims import write_shims
-from hashelld.io.agents.state_folder import SYSTEM, open_state_folder
+from hashelld.io.agents.state_folder import SYSTEM, keep_devices, open_state_folder, started_devices
 from hashelld.io.announce import announce
 from hashelld.io.beats import BeatThread
 from hashelld.io.clients import ClientSocket
@@ -89,12 +90,13 @@ class World:
                 self.journal = Journal(config.state, clock)
                 settings = to_settings(config)
                 write_shims(Path(settings.shims_dir), config.socket)
-                open_state_folder(Path(config.state), Path(settings.state_dir or SYSTEM))
+                self._state_folder = Path(settings.state_dir or SYSTEM)
+                open_state_folder(Path(config.state), self._state_folder)
             except OSError as failure:
                 raise StartFailed(f"{failure.filename}: {failure.strerror}") from failure
             opened.callback(self.journal.close)
             _end_orphans(self.journal)
-            self.stored = self.store.load()
+            self.stored = msgspec.structs.replace(self.store.load(), devices=started_devices(self._state_folder))
             self.processes = Processes(self.journal, Secrets(config.secrets))
             opened.callback(self.processes.close)
             self.pings = Pinger()
@@ -148,7 +150,7 @@ class World:
         failed, self._failed_at_once = self._failed_at_once, []
         return failed
 
-    def _do(self, effect: Effect) -> None:  # noqa: C901, PLR0912 - one case for each effect
+    def _do(self, effect: Effect) -> None:  # noqa: C901, PLR0912, PLR0915 - one case for each effect
         match effect:
             case Send():
                 self._send(effect)
@@ -158,6 +160,8 @@ class World:
                 self.store.write(effect)
             case Record() | KeepTokens():
                 self.store.keep(effect)
+            case KeepDevices():
+                self._keep_devices(effect)
             case RunAgent():
                 self._run_agent(effect)
             case KillAgent():
@@ -244,6 +248,12 @@ class World:
             act()
         except OSError as failure:
             self.exit = Exit(1, f"the watchdog cannot be armed: {failure}")
+
+    def _keep_devices(self, effect: KeepDevices) -> None:
+        try:
+            keep_devices(self._state_folder, effect.started)
+        except OSError as failure:
+            self.note("io.devices-unnoted", folder=str(self._state_folder), reason=failure.strerror)
 
     def _run_agent(self, effect: RunAgent) -> None:
         if effect.is_unprivileged:

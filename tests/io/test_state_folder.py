@@ -8,7 +8,8 @@ from pathlib import Path
 import msgspec
 
 from hashelld.config.file import to_settings
-from hashelld.io.agents.state_folder import open_state_folder
+from hashelld.io.agents.state_folder import keep_devices, open_state_folder, started_devices
+from hashelld.model.ids import ResourceId
 from tests.io.build import configs
 
 
@@ -22,6 +23,17 @@ def test_an_own_folder_is_emptied_by_a_reboot_only(tmp_path: Path):
     assert noted.exists()
     open_state_folder(tmp_path, folder, boot="2")
     assert [path.name for path in folder.iterdir()] == [".boot"]
+
+
+def test_started_fencing_devices_are_noted_until_a_reboot(tmp_path: Path):
+    folder, both = tmp_path / "run", frozenset(map(ResourceId, ("power", "büro")))
+    open_state_folder(tmp_path, folder, boot="1")
+    for started in (both, frozenset(), both):
+        keep_devices(folder, started)
+        open_state_folder(tmp_path, folder, boot="1")
+        assert started_devices(folder) == started
+    open_state_folder(tmp_path, folder, boot="2")
+    assert started_devices(folder) == frozenset()
 
 
 def test_the_systems_folder_is_created_and_left_as_it_is(tmp_path: Path):

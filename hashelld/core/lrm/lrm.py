@@ -16,6 +16,7 @@ from hashelld.core.effects import KillAgent, Note, RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.core.log_events import MESSAGES
 from hashelld.core.lrm.attributes import Attributes
+from hashelld.core.lrm.devices import StartedDevices
 from hashelld.core.lrm.history import Operation, OperationHistory
 from hashelld.core.lrm.queues import (
     Job,
@@ -43,14 +44,14 @@ from hashelld.core.lrm.results import (
 )
 from hashelld.core.lrm.said import said
 from hashelld.core.settings import Settings
+from hashelld.core.transition import ENDING
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import OCF_OK, ActionResult, NodeStatus, OpStatus
-from hashelld.model.ids import Epoch, Millis, NodeId, ResourceId
+from hashelld.model.ids import Epoch, Millis, ResourceId
 
 
-_ENDING: Final = frozenset({"stop", "demote", "migrate_to"})
-"""Before these operations, all monitors end: what they check is about to change."""
-_SHOWN_PENDING: Final = frozenset({"start", "stop", "promote", "demote", "migrate_to", "migrate_from"})
+_CHANGING: Final = ENDING | {"start", "promote", "migrate_from"}
+"""Before these operations, all monitors end, also those that a cleanup has hidden from the DC: the role changes."""
 _LOOKING: Final = UNRECORDED | {"monitor"}
 """Operations that do not make a resource active."""
 
@@ -59,14 +60,18 @@ class Lrm:
     """Give it orders and the results of agents; carry out what it returns, in order."""
 
     def __init__(
-        self, node: NodeId, settings: Settings, next_run: Callable[[], int], read: Read = read_nothing
+        self,
+        settings: Settings,
+        next_run: Callable[[], int],
+        read: Read = read_nothing,
+        devices: frozenset[ResourceId] = frozenset(),
     ) -> None:
-        self._node = node
         self._settings = settings
         self._next_run = next_run
         self._read = read
         self._exists: Exists = lambda path: read(path) is not None
-        self._history = OperationHistory(node)
+        self._history = OperationHistory(settings.node)
+        self._devices = StartedDevices(devices)
         self._attributes = Attributes(self._history)
         self._queues: dict[ResourceId, Queue] = {}
         self._runs: dict[int, Run] = {}
@@ -83,7 +88,7 @@ class Lrm:
     def on_order(self, now: Millis, wall_ms: int, key: OrderKey, action: Action) -> list[LrmOutput]:
         """Carry out an order, once; if the order comes again, it gets its first answer."""
         assert action.resource is not None, action.label
-        assert action.node in (None, self._node), action.label
+        assert action.node in (None, self._settings.node), action.label
         if (answered := self._orders.answer(key)) is not None:
             return [OrderDone(key, answered)]
         if not self._orders.accept(key):
@@ -229,7 +234,7 @@ class Lrm:
                 return
             self._queue(resource).jobs.append(Job(action, key, now, recurring))
         else:
-            if action.operation in _ENDING:
+            if action.operation in _CHANGING:
                 self._interrupt(now, wall_ms, resource)
             self._queue(resource).jobs.append(Job(action, key, now + action.start_delay_ms))
         self._pump(now, wall_ms, resource)
@@ -246,19 +251,18 @@ class Lrm:
             del self._queues[resource]
 
     def _begin(self, now: Millis, wall_ms: int, queue: Queue, job: Job) -> None:
-        if job.action.operation in _ENDING:
+        if job.action.operation in _CHANGING:
             self._end_all_recurring(now, wall_ms, _resource(job.action))
-            job.action = self._history.as_started(job.action)
-        action = job.action
+        action = job.action = self._history.as_started(job.action) if job.action.operation in ENDING else job.action
         self._calls += 1
         run = Run(job, Began(action, self._calls, wall_ms), now)
-        local = rc_without_agent(action, is_running=action.resource in self._history.running)
-        if local is not None:
+        is_running = action.resource in self._history.running or action.resource in self._devices
+        if (local := rc_without_agent(action, is_running=is_running)) is not None:
             self._finish(run, wall_ms, result_of(run.began, wall_ms, OpStatus.COMPLETE, local))
             return
         try:
             told = msgspec.structs.replace(action, operation=job.word) if job.word else action
-            called = invocation(told, self._node, self._settings, self._exists)
+            called = invocation(told, self._settings.node, self._settings, self._exists)
         except AgentRefused as refusal:
             self._note("agent.refused", action, {"reason": str(refusal)})
             self._finish(run, wall_ms, result_of(run.began, wall_ms, OpStatus.ERROR, refusal.rc, str(refusal)))
@@ -266,7 +270,7 @@ class Lrm:
             return
         queue.run = self._next_run()
         self._runs[queue.run] = run
-        if action.operation in _SHOWN_PENDING:
+        if action.operation in _CHANGING:
             self._history.put(result_of(run.began, 0, OpStatus.PENDING, OCF_OK))
         self._note("agent.begun", action, {})
         self._out.append(RunAgent.of(called, queue.run, action.label))
@@ -277,10 +281,10 @@ class Lrm:
         """Record a result and answer its order."""
         job = run.job
         result = job.with_last_good(result)
-        is_recorded = job.action.operation not in UNRECORDED
+        self._out += self._devices.on_result(job.action, result)
         if self._is_news(job, result):
             self.news.append(result)
-            if is_recorded:
+            if job.action.operation not in UNRECORDED:
                 self._history.take(job.action, result, wall_ms)
             if result.is_failed or job.recurring is None:
                 self._note("agent.failed" if result.is_failed else "agent.done", job.action, fields_of(result))
@@ -315,7 +319,7 @@ class Lrm:
         self._wakes.add(at, resource, recurring)
 
     def _interrupt(self, now: Millis, wall_ms: int, resource: ResourceId) -> None:
-        """Make way for a stop: end the monitor that is running, and take waiting ones out of the queue."""
+        """Make way for a change: end the monitor that is running, and take waiting ones out of the queue."""
         queue = self._queue(resource)
         for job in queue.take(lambda job: job.recurring is not None):
             self._give_up(job, wall_ms)
@@ -350,7 +354,7 @@ class Lrm:
         self._kill(queue, recurring)
 
     def _end_all_recurring(self, now: Millis, wall_ms: int, resource: ResourceId) -> None:
-        """Before a stop: no monitor is left; failed results remain visible."""
+        """Before a change of the role: no monitor is left; failed results remain visible."""
         for operation in [op for op in self._recurring if op[0] == resource]:
             self._end_recurring(now, wall_ms, operation)
             last = self._history.newest(operation)

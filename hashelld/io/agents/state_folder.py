@@ -9,10 +9,13 @@ import shutil
 from pathlib import Path
 from typing import Final
 
+from hashelld.model.ids import ResourceId
+
 
 SYSTEM: Final = Path("/run/resource-agents")
 """/run is empty after a reboot."""
 _MARK: Final = ".boot"
+_DEVICES: Final = "hashelld.devices"
 _BOOT_ID: Final = Path("/proc/sys/kernel/random/boot_id")
 _OLD: Final = ("*.state", "*.pid", "iface-*", "pingd-*", "*_tomcatstate")
 """What agents left in the daemon's state directory, which earlier versions gave them as this folder."""
@@ -30,6 +33,22 @@ def open_state_folder(state: Path, folder: Path, boot: str | None = None) -> Non
     else:
         folder.mkdir(mode=0o755, parents=True, exist_ok=True)
     _move_old_files(state, folder)
+
+
+def started_devices(folder: Path) -> frozenset[ResourceId]:
+    """The fencing devices that `keep_devices` noted last. If that cannot be read, they are just started again."""
+    try:
+        return frozenset(map(ResourceId, (folder / _DEVICES).read_text(encoding="utf-8").splitlines()))
+    except (OSError, UnicodeDecodeError):
+        return frozenset()
+
+
+def keep_devices(folder: Path, started: frozenset[ResourceId]) -> None:
+    """Note which fencing devices are started, one on each line. `OSError` if that fails."""
+    file = folder / _DEVICES
+    file.unlink(missing_ok=True)
+    if started:
+        file.write_text("".join(f"{device}\n" for device in sorted(started)), encoding="utf-8")
 
 
 def _move_old_files(state: Path, folder: Path) -> None:

@@ -8,7 +8,7 @@ from types import MappingProxyType
 
 import msgspec
 
-from hashelld.core.effects import KillAgent, Note, RunAgent
+from hashelld.core.effects import KeepDevices, KillAgent, Note, RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.queues import LrmOutput, OrderDone, OrderKey, StatusChanged
@@ -44,12 +44,16 @@ def watch(resource: ResourceId = VIP, interval_ms: int = 10_000, **more: object)
 class Rig:
     """A local resource manager with a clock, and agents that end when the test says so."""
 
-    def __init__(self, files: Mapping[str, str] = MappingProxyType({})) -> None:
+    def __init__(
+        self, files: Mapping[str, str] = MappingProxyType({}), devices: frozenset[ResourceId] = frozenset()
+    ) -> None:
         settings = Settings(
             node=NODE, cluster_name="c", file_digest="", founding=Electorate(votes={NODE: 1}), own_ocf_root="/own"
         )
         numbers = count(1)
-        self.lrm = Lrm(NODE, settings, lambda: next(numbers), files.get)
+        self.lrm = Lrm(settings, lambda: next(numbers), files.get, devices)
+        self.devices = devices
+        """What the next daemon would be given."""
         self.now = 0
         self.done: dict[int, ActionResult] = {}
         self.running: dict[int, RunAgent] = {}
@@ -70,6 +74,8 @@ class Rig:
                     begun.append(label)
                 case KillAgent(run=run):
                     self.killed.append(run)
+                case KeepDevices(started=started):
+                    self.devices = started
                 case StatusChanged():
                     self.changes += 1
                 case Note(event="agent.said"):

@@ -293,6 +293,19 @@ def test_starting_a_fencing_device_monitors_it_and_stopping_it_runs_nothing(rig)
     assert rig.lrm.active() == frozenset()
 
 
+@pytest.mark.parametrize(("start_rc", "is_stopped", "found"), [(0, False, 0), (0, True, 7), (1, False, 7)])
+def test_the_next_daemon_finds_a_fencing_device_as_it_was(rig, start_rc, is_stopped, found):
+    rig.started(WEB)
+    rig.order(act("start", agent=FENCE))
+    rig.end("vip_start", rc=start_rc)
+    if is_stopped:
+        rig.order(act("stop", agent=FENCE))
+    assert WEB not in rig.devices
+    later = Rig(devices=rig.devices)
+    later.order(probe(agent=FENCE))
+    assert later.done[1].rc == found
+
+
 def test_attributes_can_be_set_and_deleted(rig):
     rig.take(rig.lrm.set_attribute(0, "pingd", "100"))
     assert rig.lrm.status().attributes == {"pingd": "100"}

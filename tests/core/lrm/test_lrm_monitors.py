@@ -6,7 +6,7 @@ import pytest
 
 from hashelld.model.action import ActionKind
 from hashelld.model.history import OpStatus
-from tests.core.lrm.lrm_rig import Rig, act, watch
+from tests.core.lrm.lrm_rig import VIP, Rig, act, watch
 
 
 @pytest.fixture
@@ -56,9 +56,20 @@ def test_a_monitor_goes_on_after_a_failure(rig):
 def test_a_monitor_waits_for_other_agents_of_its_resource(rig):
     rig.order(watch())
     rig.end("vip_monitor")
-    rig.order(act("promote"))
+    rig.order(act("reload-agent"))
     assert rig.at(10_000) == []
-    assert rig.end("vip_promote") == ["vip_monitor_10000@node1"]
+    assert rig.end("vip_reload-agent") == ["vip_monitor_10000@node1"]
+
+
+@pytest.mark.parametrize("operation", ["start", "promote", "migrate_from"])
+def test_a_monitor_that_a_cleanup_has_hidden_ends_when_the_role_changes(rig, operation):
+    """The DC cannot cancel it. It would report the new role as a failure."""
+    rig.order(watch())
+    rig.end("vip_monitor")
+    rig.take(rig.lrm.cleanup(VIP))
+    rig.order(act(operation))
+    rig.end(f"vip_{operation}")
+    assert rig.at(60_000) == []
 
 
 def test_a_monitor_begins_after_its_delay(rig):

@@ -77,7 +77,7 @@ def test_a_resource_is_demoted_and_stopped_with_the_parameters_of_its_start(rig)
         rig.end(f"vip_{operation}")
 
 
-def test_monitors_of_both_roles_run_until_they_are_cancelled(rig):
+def test_a_promotion_ends_the_monitor_of_the_other_role(rig):
     rig.started()
     rig.order(watch(interval_ms=11_000))
     rig.end("vip_monitor_11000")
@@ -85,9 +85,18 @@ def test_monitors_of_both_roles_run_until_they_are_cancelled(rig):
     rig.end("vip_promote")
     rig.order(watch(interval_ms=10_000, expected_rc=8))
     rig.end("vip_monitor_10000", rc=8)
-    assert list(rig.shown()) == ["vip_start_0", "vip_monitor_11000", "vip_promote_0", "vip_monitor_10000"]
+    assert list(rig.shown()) == ["vip_start_0", "vip_promote_0", "vip_monitor_10000"]
     assert rig.at(11_000) == ["vip_monitor_10000@node1"]
-    assert rig.end("vip_monitor_10000", rc=8) == ["vip_monitor_11000@node1"]
+    assert rig.end("vip_monitor_10000", rc=8) == []
+
+
+def test_monitors_with_different_intervals_take_turns(rig):
+    rig.started()
+    for interval_ms in (11_000, 10_000):
+        rig.order(watch(interval_ms=interval_ms))
+        rig.end(f"vip_monitor_{interval_ms}")
+    assert rig.at(11_000) == ["vip_monitor_10000@node1"]
+    assert rig.end("vip_monitor_10000") == ["vip_monitor_11000@node1"]
 
 
 def test_a_demotion_cancels_all_monitors(rig):

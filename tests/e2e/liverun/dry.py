@@ -57,7 +57,7 @@ class DryRun:
         self._judge = Judge(names, self.stack.units, self.stack.ties)
         runs, electorate = count(1), founding(names, Mode.PLAIN)
         settings = (Settings(node=name, cluster_name="dry", file_digest="", founding=electorate) for name in names)
-        self._lrms = {one.node: Lrm(one.node, one, runs.__next__) for one in settings}
+        self._lrms = {one.node: Lrm(one, runs.__next__) for one in settings}
         self._roles = {(name, part): "Stopped" for name in names for part in self.stack.parts}
         self._agents: dict[int, tuple[NodeId, RunAgent]] = {}
         self._moves: dict[str, str] = {}

@@ -16,7 +16,7 @@ from hashelld.model.history import (
     OCF_OK,
     OCF_RUNNING_PROMOTED,
 )
-from hashelld.model.ids import Millis, NodeId
+from hashelld.model.ids import Millis, NodeId, ResourceId
 from tests.sim.faults.settings import Faults
 from tests.sim.machines.timeline import Timeline
 
@@ -113,6 +113,8 @@ class Agents:
         self._surroundings = surroundings
         self.faults = faults
         self.running: dict[str, Running] = {}
+        self.devices: frozenset[ResourceId] = frozenset()
+        """The fencing devices that a daemon has noted as started."""
         self.processes: list[Process] = []
         self.broken: set[tuple[str, str]] = set()
         """(instance, operation) that always fails; `*` stands for every instance."""
@@ -179,6 +181,7 @@ class Agents:
             process.is_over = True
         self.processes.clear()
         self.running.clear()
+        self.devices = frozenset()
         self.has_failed_stop = False
 
     # -- resource agents

@@ -13,6 +13,7 @@ from hashelld.core.effects import (
     DiskRound,
     Effect,
     Exit,
+    KeepDevices,
     KillAgent,
     Note,
     Persist,
@@ -75,7 +76,7 @@ class Daemon:
         self._settings = settings
         self._timeline = world.timeline
         token = f"{self._timeline.random.getrandbits(32):08x}"
-        stored = host.disk.load(token)
+        stored = msgspec.structs.replace(host.disk.load(token), devices=host.agents.devices)
         self.incarnation: Incarnation = stored.incarnation
         self.heartbeats = Heartbeats(settings.node, self.incarnation)
         self.content: BeatContent | None = None
@@ -222,6 +223,8 @@ class Daemon:
                 self._timeline.after(self._settings.initdead_ms, lambda: self._judge_disk(effect.token))
             case Record():
                 host.disk.content.keep(effect)
+            case KeepDevices(started=started):
+                host.agents.devices = started
             case DiskRound():
                 assert world.qdisk is not None
                 world.qdisk.begin(host.name, effect, self.take)
