@@ -2,6 +2,7 @@
 
 All disturbances make the DC plan again while actions are under way: commits that change nothing, parameters, monitors
 that end, cleanups, moves, nodes in standby, daemons that restart, a DC that ends. `sequence` checks the agents.
+When the cluster has come to rest, the events of `harmless` follow.
 """
 
 from __future__ import annotations
@@ -18,6 +19,7 @@ from tests.sim.checks.simulated import SequenceWatch
 from tests.sim.checks.violation import Violation
 from tests.sim.configuration import device, mark, properties, with_attribute
 from tests.sim.faults.settings import Faults
+from tests.sim.harmless import Harmless
 from tests.sim.machines.clients import Commission
 from tests.sim.stack import Stack
 from tests.sim.world import SimWorld
@@ -166,3 +168,7 @@ def play(world: SimWorld, disturbed_ms: Millis) -> None:
     if edits:
         raise Violation(7, f"these edits are not committed {SETTLE_MS} ms after healing: {edits}")
     converge(world, CONVERGE_MS, tidy=True)
+    harmless = Harmless(world, stack.parts)
+    places = [name for name in world.names if name != world.arbiter]
+    harmless.rest(world.timeline.random.choice(places) if places[1:] and world.timeline.chance(0.5) else None)
+    harmless.play()

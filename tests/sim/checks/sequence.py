@@ -7,6 +7,7 @@
 | A3 | mandatory order: the second starts when the first is up, and the first does not stop while the second is active |
 | A4 | the same for the members of a group, on their node |
 | A5 | on a node, a resource has only one running agent at a time |
+| A6 | in a cluster at rest, nothing is stopped, demoted or migrated without a change or a failure |
 
 A cluster knows only what agents report: a resource that has just died still counts as up here, too.
 
@@ -50,6 +51,8 @@ class Sequence:
         """Without fencing: instances whose stop failed, and which wait for a cleanup."""
         self._moving: set[str] = set()
         """Primitives whose live migration has begun: nothing that needs them has to wait for its end."""
+        self.is_at_rest = False
+        """Everything runs where it should, and from now on nothing is changed and nothing fails."""
 
     # -- what happens
 
@@ -59,6 +62,8 @@ class Sequence:
         if unit is None:
             return
         self._is_alone(node, part, operation)
+        if self.is_at_rest and operation in MOVING:
+            raise Violation("A6", f"{node} {operation}s {part}, although nothing was changed and nothing has failed")
         if operation == "start":
             self._may_start(node, unit, part)
         elif operation == "stop":

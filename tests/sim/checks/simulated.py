@@ -76,7 +76,7 @@ class SequenceWatch:
 
     def __init__(self, world: SimWorld, units: Iterable[Unit], ties: Iterable[Tie]) -> None:
         units = tuple(units)
-        self._rules = Sequence(SimWhereabouts(world), units, ties)
+        self.rules = Sequence(SimWhereabouts(world), units, ties)
         self._parts = {part for unit in units for part in unit.parts}
         self.on_action: Callable[[], None] | None = None
         """Called when an agent that changes something begins or ends."""
@@ -88,14 +88,14 @@ class SequenceWatch:
 
     def runs(self, machine: NodeId, process: Process) -> None:
         """An agent begins."""
-        self._rules.begins(machine, process.instance, process.operation)
+        self.rules.begins(machine, process.instance, process.operation)
         if process.instance in self._parts:
             self._tell(process.operation)
 
     def ended(self, machine: NodeId, process: Process, rc: int | None) -> None:
         """An agent ended; `rc` is None when it was killed."""
         is_probe = process.effect.environment.get("OCF_RESKEY_CRM_meta_interval") == "0"
-        self._rules.ended(machine, process.instance, process.operation, rc, is_probe=is_probe)
+        self.rules.ended(machine, process.instance, process.operation, rc, is_probe=is_probe)
         self._tell(process.operation)
 
     def _tell(self, operation: str) -> None:

@@ -16,21 +16,31 @@ from typing import Any, Final
 import msgspec
 
 from hashelld.cib.document import Cib
+from hashelld.cib.view import ClusterView
+from hashelld.core import transition
 from hashelld.core.consensus.disk_sectors import Sectors
+from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.effects import Effect, Stored
 from hashelld.core.events import MessageHeard
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.fencing.requests import FencingDone
+from hashelld.core.lrm.devices import StartedDevices
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.member import Member, is_cleanup
 from hashelld.core.lrm.queues import OrderKey
 from hashelld.core.message_checks import MessageChecks
+from hashelld.core.node import Node
 from hashelld.core.outbox import Outbox
+from hashelld.core.shutdown.no_quorum import NoQuorum
 from hashelld.core.state import NodeState
 from hashelld.model.action import Action
 from hashelld.model.ids import NO_EPOCH, NO_VERSION, Epoch, Incarnation, Millis, NodeId, ResourceId, Version
+from hashelld.policy.history.migrations import Migrating
 from hashelld.policy.ordering import collectives
+from hashelld.policy.ordering.make_steps import Maker, under_way
 from hashelld.policy.ordering.steps import BUSY, RUNNABLE, Step
+from hashelld.policy.ordering.under_way import hold_back
+from hashelld.policy.state.items import Item
 from hashelld.policy.transition import choose_steps
 from hashelld.wire.peer import Order
 from hashelld.wire.sector import DiskHeader
@@ -65,11 +75,25 @@ class Guard(Enum):
     """The actions of a new plan do not wait for those under way."""
     BEHIND_UNDER_WAY = "behind-under-way"
     """Only actions directly after one under way wait for it, and not those after them."""
+    BEHIND_DEMOTE = "behind-demote"
+    """A demote waits for an action under way, but the stop and the promotion after it do not."""
     ONE_AGENT = "one-agent"
     """Operations of a resource do not wait for each other."""
+    PROBES_FIRST = "probes-first"
+    """Resources stop while probes are under way on other nodes."""
+    PROBED_MAY_RUN = "probed-may-run"
+    """While a resource is probed, it counts as unable to start."""
+    AWAIT_JOIN = "await-join"
+    """The DC plans as usual while a node has not joined yet."""
+    DC_BY_JOIN = "dc-by-join"
+    """A restarted daemon stops what it finds until it hears the heartbeat of a DC."""
+    PAST_MIGRATION = "past-migration"
+    """A live migration counts as failed when the daemon on its target has forgotten it."""
+    KEPT_DEVICES = "kept-devices"
+    """A restarted daemon has forgotten which fencing devices are started."""
 
 
-Replacement = tuple[type | ModuleType, str, Callable[..., Any]]
+Replacement = tuple[type | ModuleType, str, Callable[..., Any] | property]
 """A class or module, the name of its method or function, and the replacement."""
 
 BEGUN_WITHOUT: Final = "order.unguarded"
@@ -80,6 +104,8 @@ _reason = MessageChecks._reason
 _on_order = Member.on_order
 _read_one = QuorumDisk._read_one
 _pump = Lrm._pump
+_is_possible = Maker.is_possible
+_view = ClusterNodes.view
 
 
 def _load_without_vote(disk: Disk, token: str) -> Stored:
@@ -174,9 +200,37 @@ def _holds_next_back(kept: dict[int, Step], before: dict[int, set[int]]) -> bool
     return bool(busy)
 
 
+def _holds_back_until_demote(kept: dict[int, Step], before: dict[int, set[int]]) -> bool:
+    demotes = {i for i, step in kept.items() if step.task == ("demoted" if step.is_pseudo else "demote")}
+    return hold_back(kept, {index: firsts - demotes for index, firsts in before.items()})
+
+
 def _pump_at_once(lrm: Lrm, now: Millis, wall_ms: int, resource: ResourceId) -> None:
     lrm._queue(resource).run = None
     _pump(lrm, now, wall_ms, resource)
+
+
+def _all_prompt(actions: tuple[Action, ...], unlock: list[list[int]]) -> frozenset[int]:
+    del unlock
+    return frozenset(range(len(actions)))
+
+
+def _is_possible_unless_probed(maker: Maker, item: Item, task: str, node: int | None) -> bool:
+    is_probed = "monitor" in under_way(maker.situation, item).values()
+    return _is_possible(maker, item, task, node) and not (is_probed and task == "start")
+
+
+def _view_without_waiting(nodes: ClusterNodes, *given: Any, **named: Any) -> ClusterView:
+    return msgspec.structs.replace(_view(nodes, *given, **named), may_start=True)
+
+
+def _due_at_once(no_quorum: NoQuorum) -> Millis | None:
+    return None if no_quorum.is_applied else no_quorum._machines.role.missed_ms
+
+
+def _never(*asked: object) -> bool:
+    del asked
+    return False
 
 
 def _silent(*said: object) -> None:
@@ -211,7 +265,17 @@ REPLACED: Final[dict[Guard, tuple[Replacement, ...]]] = {
         (choose_steps, "hold_back", _holds_next_back),
         (collectives, "_order_successors", _silent),  # It puts a promotion directly after the demote.
     ),
+    Guard.BEHIND_DEMOTE: ((choose_steps, "hold_back", _holds_back_until_demote),),
     Guard.ONE_AGENT: ((Lrm, "_pump", _pump_at_once),),
+    Guard.PROBES_FIRST: ((transition, "_prompt_restarts", _all_prompt),),
+    Guard.PROBED_MAY_RUN: (
+        (Maker, "is_possible", _is_possible_unless_probed),
+        (transition, "_prompt_restarts", _all_prompt),  # It holds the needless stops back.
+    ),
+    Guard.AWAIT_JOIN: ((ClusterNodes, "view", _view_without_waiting),),
+    Guard.DC_BY_JOIN: ((Node, "_on_joined", _silent), (NoQuorum, "_due_ms", _due_at_once)),
+    Guard.PAST_MIGRATION: ((Migrating, "_is_own", property(_never)),),
+    Guard.KEPT_DEVICES: ((StartedDevices, "__contains__", _never),),
 }
 
 
