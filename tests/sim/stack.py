@@ -11,6 +11,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put
 from hashelld.model.ids import NodeId
 from tests.build import configuration
+from tests.sim.sets import gathered, ordered
 
 
 class Unit(msgspec.Struct, frozen=True):
@@ -54,11 +55,12 @@ class Stack:
         self._nodes = nodes
         self.units = [self._unit(place) for place in range(random.randint(3, 5))]
         self.ties: list[Tie] = []
-        self._colocations: list[str] = []
         for at, then in enumerate(self.units):
             for first in self.units[:at]:
                 if random.random() < 0.5:
                     self._tie(first, then)
+        self.has_sets = Random(repr(self.ties)).random() < 0.5
+        """The constraints are written with resource sets. Nothing else that a seed decides depends on this."""
         self._stickiness = random.choice((0, 1, 100))
         self._parameters: dict[str, int] = {}
         self._intervals: dict[str, int] = {}
@@ -88,9 +90,6 @@ class Stack:
         is_promotion = bool(first.promoted_max) and not then.is_clone and self._random.random() < 0.7
         is_near = self._random.random() < 0.5 and (first.is_clone or not then.is_clone)
         self.ties.append(Tie(first, then, is_promotion, is_near))
-        if is_near:
-            role = ":Promoted" if is_promotion else ""
-            self._colocations.append(f"colocation with{len(self._colocations)} inf: {then.name} {first.name}{role}")
 
     # -- what changes
 
@@ -124,10 +123,8 @@ class Stack:
     def text(self) -> str:
         """The configuration in the configure language."""
         lines = [line for unit in self.units for line in self._lines(unit)]
-        for at, tie in enumerate(self.ties):
-            tasks = ("promote", "start") if tie.is_promotion else ("start", "start")
-            lines.append(f"order after{at} Mandatory: {tie.first.name}:{tasks[0]} {tie.then.name}:{tasks[1]}")
-        lines += self._colocations
+        lines += [f"order after{at} Mandatory: {words}" for at, words in enumerate(self._orders())]
+        lines += [f"colocation with{at} inf: {words}" for at, words in enumerate(self._colocations())]
         if self._agent:
             able = (unit.name for unit in self.units if unit.promoted_max)
             lines += [f"location able-{name} {name} rule $role=Promoted 5: defined #uname" for name in able]
@@ -135,6 +132,19 @@ class Stack:
             role = "rule $role=Promoted 200: #uname eq " if name.startswith("roles") else "200: "
             lines.append(f"location place-{name} {name} {role}{node}")
         return "\n".join((*lines, f"rsc_defaults resource-stickiness={self._stickiness}"))
+
+    def _orders(self) -> list[str]:
+        in_sets = [tie for tie in self.ties if self.has_sets and not tie.is_promotion]
+        plain = [
+            f"{tie.first.name}:{'promote' if tie.is_promotion else 'start'} {tie.then.name}:start"
+            for tie in self.ties
+            if tie not in in_sets
+        ]
+        return plain + ordered([(tie.first.name, tie.then.name) for tie in in_sets])
+
+    def _colocations(self) -> list[str]:
+        pairs = [(tie.then.name, tie.first.name + ":Promoted" * tie.is_promotion) for tie in self.ties if tie.is_near]
+        return gathered(pairs) if self.has_sets else [" ".join(pair) for pair in pairs]
 
     def _lines(self, unit: Unit) -> list[str]:
         lines = [self._primitive(unit, part) for part in unit.parts]

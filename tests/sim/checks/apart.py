@@ -9,22 +9,23 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hashelld.cib.document import Cib
-from hashelld.model.constraint import Colocation, Order
+from hashelld.model.constraint import Colocation
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import Primitive
 from tests.sim.checks.whereabouts import Whereabouts
+from tests.sim.sets import colocations_of, orders_of
 
 
 def is_torn(where: Whereabouts, cib: Cib, resource: str) -> bool:
     """Is everything there that a primitive must run with, but never on one node? Or does it wait for such a one?"""
     names = set(_names(cib, resource))
-    for order in cib.constraints:
-        is_needed = isinstance(order, Order) and order.then in names and order.kind in {None, "Mandatory"}
+    for order in orders_of(cib):
+        is_needed = order.then in names and order.kind in {None, "Mandatory"}
         if is_needed and order.first is not None and _is_missing(where, cib, order.first):
             return True
     places = []
-    for found in cib.constraints:
-        if isinstance(found, Colocation) and found.resource in names and _is_mandatory(found):
+    for found in colocations_of(cib):
+        if found.resource in names and _is_mandatory(found):
             assert found.with_resource is not None
             places.append(_places(where, cib, found.with_resource, is_promoted=found.with_role == "Promoted"))
             if not places[-1]:

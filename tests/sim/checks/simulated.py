@@ -6,11 +6,12 @@ from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING
 
 from hashelld.cib.document import Cib
-from hashelld.model.constraint import Colocation, Location
+from hashelld.model.constraint import Location
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import value_of
 from hashelld.model.rule import AttributeTest
 from tests.sim.checks.sequence import MOVING, Sequence
+from tests.sim.sets import colocations_of
 
 
 if TYPE_CHECKING:
@@ -116,7 +117,7 @@ def _is_able(cib: Cib, host: Host) -> bool:
 
 def _may_prefer(cib: Cib, unit: Unit, node: NodeId) -> bool:
     """Does its location name the node? A resource that is colocated with it passes on its own preferences, too."""
-    if any(isinstance(found, Colocation) and found.with_resource == unit.name for found in cib.constraints):
+    if any(found.with_resource == unit.name for found in colocations_of(cib)):
         return True
     place = cib.find(f"place-{unit.name}")
     rules = place.rules if isinstance(place, Location) else ()
