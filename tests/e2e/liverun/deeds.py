@@ -74,6 +74,15 @@ class Deeds:
         done.append(self._commit(self._stack.restore))
         return all(done) and self._shell("resource", "cleanup") == 0
 
+    def probe_all(self) -> bool:
+        """Find resources that have died, and forget all failures. False if the cluster refuses it now."""
+        return all(self._shell("resource", "cleanup", part) == 0 for part in self._stack.parts)
+
+    def act_harmlessly(self) -> None:
+        """Do something that is no reason to interrupt any resource."""
+        self.count += 1
+        self._random.choice((self._commit_nothing, self._clean_up, self._clean_up, self._kill_daemon))()
+
     # -- asking
 
     def ask(self, name: str, request: Request) -> Answer | None:

@@ -85,6 +85,22 @@ class DryRun:
         if self._agents:
             raise Violation(7, "the cluster does not come to rest")
 
+    def clean_up_at_rest(self) -> None:
+        """Another run: after some changes without failures, cleanups must interrupt nothing."""
+        for _ in range(CHANGES // 3):
+            self.stack.vary()
+            self._cib, self._execution = self._configured(), None
+            self._work(RESULTS_MAX)
+        self._judge.rules.is_at_rest = True
+        for _ in range(CHANGES):
+            part, only = self._random.choice(self.stack.parts), self._random.choice((None, *self._names))
+            self.log.append(f"- cleanup ({only or 'everywhere'}, {part})")
+            for name in self._names if only is None else (only,):
+                self._lrms[name].cleanup(ResourceId(part))
+            self._execution = None
+            self._work(self._random.choice(RESULTS_BETWEEN))
+        self._work(RESULTS_MAX)
+
     def _work(self, results: int) -> None:
         self._walk()
         for _ in range(results):
@@ -212,11 +228,12 @@ class DryRun:
 
 def failure_of(seed: int) -> str:
     """The broken promise, followed by the configuration and the end of the log; empty if all were kept."""
-    run = DryRun(seed)
-    try:
-        run.play()
-    except Violation as violation:
-        return "\n".join((f"seed {seed}: {violation}", run.stack.text(), *run.log[-LOG_LINES:]))
+    for play in (DryRun.play, DryRun.clean_up_at_rest):
+        run = DryRun(seed)
+        try:
+            play(run)
+        except Violation as violation:
+            return "\n".join((f"seed {seed}: {violation}", run.stack.text(), *run.log[-LOG_LINES:]))
     return ""
 
 

@@ -29,7 +29,7 @@ class Judge:
         self._running: dict[tuple[NodeId, str], str] = {}
         """The operation whose agent is running."""
         self._probes: set[tuple[NodeId, str]] = set()
-        self._rules = Sequence(self, units, ties, has_fencing=False)
+        self.rules = Sequence(self, units, ties, has_fencing=False)
         self.operations = 0
 
     def take(self, line: Line) -> None:
@@ -53,18 +53,18 @@ class Judge:
         if alone != "alone":
             raise Violation("A5", f"{node} {operation}s {part} during its {earlier or 'operation before a restart'}")
         if earlier is not None:
-            self._rules.ended(node, part, earlier, None, is_probe=key in self._probes)
+            self.rules.ended(node, part, earlier, None, is_probe=key in self._probes)
         self._running[key] = operation
         (self._probes.add if operation == "monitor" and interval == "0" else self._probes.discard)(key)
         self._check_number(node, part, operation)
-        self._rules.begins(node, part, operation)
+        self.rules.begins(node, part, operation)
 
     def _end(self, key: tuple[NodeId, str], operation: str, role: str, rc: str, target: str = "") -> None:
         self._roles[key] = role
         self._running.pop(key, None)
         if target:
             self._roles[NodeId(target), key[1]] = "Started"
-        self._rules.ended(*key, operation, int(rc), is_probe=key in self._probes)
+        self.rules.ended(*key, operation, int(rc), is_probe=key in self._probes)
 
     def _check_number(self, node: NodeId, part: str, operation: str) -> None:
         unit, others = self._unit_of[part], [other for other in self._nodes if other != node]

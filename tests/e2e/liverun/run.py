@@ -3,7 +3,8 @@
 The daemons run on loopback, with toy agents that log when each operation begins and ends. The seed decides what is
 configured, and what happens: commits, moves, standby, cleanups, slow and failing agents, resources that die, daemons
 that are killed, a DC that leaves. The log alone is judged, by the simulator's rules (tests/sim/checks/sequence.py).
-In the end everything must run again. A seed takes half a minute; with `--minutes`, more seeds follow.
+Then everything must run again, and further cleanups and killed daemons must interrupt nothing. A seed takes half a
+minute; with `--minutes`, more seeds follow.
 """
 
 from __future__ import annotations
@@ -13,6 +14,7 @@ import io
 import shutil
 import tempfile
 import time
+from collections.abc import Callable
 from contextlib import redirect_stdout
 from pathlib import Path
 from random import Random
@@ -42,6 +44,7 @@ TIMERS: Final = {
 }
 """A daemon that was killed is back in time, and a busy machine does not make nodes look dead."""
 DISTURBED_S: Final = 20.0
+HARMLESS_S: Final = 3.0
 CALM_LIMIT_S: Final = 150.0
 RESTORE_EVERY_S: Final = 15.0
 STEP_S: Final = 0.01
@@ -77,9 +80,14 @@ class LiveRun:
             script = f"configure\nproperty stonith-enabled=false\n{self._stack.text()}\ncommit\n"
             next(iter(self.cluster.daemons.values())).shell("--force", "-f", "-", text=script).ok()
             with self._supervisor:
-                self._disturb(time.monotonic() + DISTURBED_S)
+                self._disturb(self.deeds.act, DISTURBED_S)
                 self.deeds.end_all()
-                self._settle()
+                self._settle(self.deeds.restore)
+                self._settle(self.deeds.probe_all)
+                self.toys.note("at rest")
+                self.judge.rules.is_at_rest = True
+                self._disturb(self.deeds.act_harmlessly, HARMLESS_S)
+                self._settle(lambda: not self._supervisor.absent())
 
     def _look(self) -> bool:
         """Judge what is new in the log. Did an agent do anything but monitor?"""
@@ -88,24 +96,26 @@ class LiveRun:
             self.judge.take(line)
         return any(line.node and line.words[1] in MOVING for line in lines)
 
-    def _disturb(self, until: float) -> None:
+    def _disturb(self, act: Callable[[], None], span_s: float) -> None:
+        until = time.monotonic() + span_s
         while time.monotonic() < until:
             end = time.monotonic() + self._random.random() * PATIENCE_S
             while not self._look() and time.monotonic() < end:
                 let_pass(STEP_S)
             let_pass(self._random.choice(REST_S))
-            self.deeds.act()
+            act()
 
-    def _settle(self) -> None:
-        """Wait until nothing is left to do and everything runs."""
+    def _settle(self, restore: Callable[[], bool]) -> None:
+        """Wait until `restore` has succeeded, nothing is left to do and everything runs."""
         end, restored, reason = time.monotonic() + CALM_LIMIT_S, -RESTORE_EVERY_S, "not restored"
         is_restored = False
         while time.monotonic() < end:
-            if time.monotonic() - restored > RESTORE_EVERY_S:
-                is_restored = self.deeds.restore() or is_restored
+            if not is_restored or time.monotonic() - restored > RESTORE_EVERY_S:
+                is_restored = restore() or is_restored
                 restored = time.monotonic()
             self._look()
             reason = self._unsettled()
+            self._look()  # What the agents did until the DC was idle.
             if is_restored and not reason:
                 return
             let_pass(0.2)
