@@ -13,7 +13,7 @@ from hashell.errors import TimedOut, Unreachable
 from hashelld.wire.client import GetStatus, StatusIs
 from tests.e2e.harness import PATIENT, START_LIMIT_S, LoopbackCluster
 from tests.e2e.test_loopback import add_tick, signatures
-from tests.e2e.waiting import let_pass, wait_until
+from tests.e2e.waiting import let_pass, stays, wait_until
 
 
 pytestmark = pytest.mark.slow
@@ -35,6 +35,28 @@ def test_a_killed_and_restarted_daemon_of_two_interrupts_nothing(tmp_path, timer
             kill_and_restart(cluster, chance.choice(("node1", "node2")))
         assert len(signatures(file)) == 1
         assert troubles(cluster) == []
+
+
+@pytest.mark.needs("fence_dummy")
+def test_a_fencing_device_stays_where_it_is_and_no_resource_makes_room_for_it(tmp_path):
+    """Without stickiness, only the load keeps the service on node1."""
+    with LoopbackCluster(tmp_path, names=("node1", "node2"), quorum="two_node = true", timers=PATIENT) as cluster:
+        cluster.start()
+        shell, file = cluster["node1"].shell, tmp_path / "ticks"
+        script = f"""\
+configure
+primitive power stonith:fence_dummy params status_file={tmp_path}/power pcmk_host_list="node1 node2"
+primitive tick ocf:hashell:Tick params file={file}
+location for-now power 100: node2
+commit
+"""
+        shell("-f", "-", text=script).ok()
+        cluster.await_place("power", "node2")
+        cluster.await_place("tick", "node1")
+        shell("configure", "delete", "for-now").ok()
+        cluster.bring_back("node2", seer="node1")
+        cluster.await_place("power", "node2")
+        stays(lambda: len(signatures(file)) == 1, 2.0, "the same process of tick")
 
 
 def troubles(cluster: LoopbackCluster) -> list[str]:
