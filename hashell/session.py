@@ -87,7 +87,7 @@ class Session:
         """The last version that the current command committed."""
         self.before: wire.StatusIs | None = None
         """The status before the commit, if its effect is waited for."""
-        self.touched: frozenset[str] = frozenset()
+        self.touched: frozenset[str] = frozenset()  # The objects that the current command names or has changed.
         self.is_finished = False
         self.window = Window()
         self.on_leave: Callable[[], bool] | None = None
@@ -106,7 +106,7 @@ class Session:
     def begin(self, command_line: str, status: wire.StatusIs | None = None) -> None:
         """Start a new command, and drop the data that the last one cached. With a `status`, that one counts."""
         self.command_line = command_line
-        self.committed = self.before = None
+        self.committed, self.before, self.touched = None, None, frozenset()
         self.forget()
         self._status = status
 
@@ -364,8 +364,8 @@ class Session:
         since = self.applied().version if base is None else base
         if not edits:
             return Settled(since)
-        self.touched = touched(edits)
-        if self.options.wait:
+        self.touched |= touched(edits)
+        if self.options.wait and self.client.has_cluster:
             self.before = self.before or self.status()
         request = wire.MakeCommit(
             id=os.urandom(16).hex(), base=since, edits=edits, command=self._log_line(), force=self.options.force

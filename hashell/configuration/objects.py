@@ -94,11 +94,17 @@ def node_of(location: Location) -> NodeId | None:
 
 
 def carry_out(session: Session, edits: tuple[Edit, ...], text: str, *, wait: bool = False) -> Said:
-    """Commit edits at once and report it; with `wait`, return when the cluster is idle."""
-    if not edits:
-        return Said(text=UNCHANGED, data={"changed": False})
-    if wait and session.client.has_cluster:
+    """Commit edits at once and report it; with `wait`, return when the cluster is idle.
+
+    It also waits if there is nothing to commit: an earlier command may have asked for the same, and not be done.
+    """
+    is_waited_for = wait or (session.options.wait and not edits)
+    if is_waited_for and session.client.has_cluster:
         session.before = session.status()
+    if not edits:
+        if is_waited_for:
+            settle(session)
+        return Said(text=UNCHANGED, data={"changed": False})
     settled = session.commit(edits)
     if wait:
         settle(session, settled.version)

@@ -3,45 +3,80 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import product
 
-from hashell.configuration.objects import listed, members_of
+from hashell.configuration.objects import CLI_BAN, leftovers_of, listed, members_of, node_of
 from hashell.errors import Failed
 from hashell.outcomes import UNKNOWN, Instance
 from hashell.planning.failures import base_of, failures_of
 from hashell.session import Session
-from hashell.status.overview import instances
+from hashell.status.overview import TO_BE_STOPPED, active_nodes, instances, node_lines
+from hashelld.model.ids import NodeId
 from hashelld.policy.history.report import failure_text
 from hashelld.wire.client import StatusIs
 
 
 def complain(session: Session) -> None:
     """Raise `Failed` if the change of the current command did not work. Without a change, do nothing."""
+    if found := troubles(session):
+        raise Failed("\n".join(("The change was made, but:", *found)))
+
+
+def troubles(session: Session) -> tuple[str, ...]:
+    """What is not as the current command wanted it, a sentence each."""
     if session.before is None:
-        return
-    status, cib = session.status(), session.applied().cib
+        return ()
+    status, cib, shown = session.status(), session.applied().cib, instances(session)
     before, now = failures_of(session.before), failures_of(status)
     meant = {name for one in session.touched for name in (one, *members_of(cib, one))}
+    emptied = {line.node for line in node_lines(session, shown) if line.state == "standby"} & session.touched
+    left = set(_to_leave(session)) if session.options.wait else set()
+    unclean = {view.node for view in status.nodes if view.unclean}  # Without fencing, a lost node counts as off.
     found: list[str] = []
-    for one in instances(session):
+    for one in shown:
         failed = [failure for failure in now if base_of(failure[1]) == one.resource]
         fresh = [failure for failure in failed if failure not in before]
-        if one.is_managed and (fresh or one.resource in meant):
-            reasons = [failure_text(result, node) for node, result in fresh or failed] or [_blocked(one, status)]
-            found += _trouble(one, "; ".join(reasons), has_failed=bool(failed), is_fresh=bool(fresh))
-    if found:
-        raise Failed("\n".join(("The change was made, but:", *dict.fromkeys(found))))
+        is_stuck = any(result.operation == "stop" for _, result in failed)  # Without fencing, it is then not managed.
+        if not one.is_managed and not is_stuck:
+            continue
+        reason = "; ".join(failure_text(result, node) for node, result in fresh or failed) or _blocked(one, status)
+        if fresh or one.resource in meant:
+            is_doubted = bool(failed) or not unclean.isdisjoint(one.may_run_on)
+            found += _trouble(one, reason, is_doubted=is_doubted, is_fresh=bool(fresh))
+        if staying := tuple(node for node in one.nodes if node in emptied or (one.resource, node) in left):
+            found.append(f"{one.resource} is still running on {listed(staying)}: {reason}")
+    return tuple(dict.fromkeys(found))
+
+
+def _to_leave(session: Session) -> Iterator[tuple[str, NodeId]]:
+    """The primitives that the command has moved or banned, with each node that they have to leave."""
+    cib = session.applied().cib
+    for location in leftovers_of(cib):
+        node = node_of(location)
+        if location.id not in session.touched or location.resource is None or node is None:
+            continue
+        parts = (location.resource, *members_of(cib, location.resource))
+        if location.id.startswith(CLI_BAN):
+            nodes: tuple[NodeId, ...] = (node,) if location.role is None else ()
+        else:
+            running = active_nodes(session, location.resource)
+            nodes = () if node in running else running
+        yield from product(parts, nodes)
 
 
 def _blocked(one: Instance, status: StatusIs) -> str:
-    """Why a resource is not started, according to the DC."""
+    """Why a resource is not started or stopped, according to the DC."""
+    otherwise = "no node may run it" if one.role == "Stopped" else f"see resource why {one.resource}"
     told = (text.partition(": ") for text in status.blocked)
-    return next((reason for name, _, reason in told if name == one.resource), "no node may run it")
+    return next((reason for name, _, reason in told if name == one.resource), otherwise)
 
 
-def _trouble(one: Instance, reason: str, *, has_failed: bool, is_fresh: bool) -> Iterator[str]:
-    if one.role == UNKNOWN and has_failed:
+def _trouble(one: Instance, reason: str, *, is_doubted: bool, is_fresh: bool) -> Iterator[str]:
+    if one.role == UNKNOWN and is_doubted:
         yield f"It is not known whether {one.resource} runs on {listed(one.may_run_on)}: {reason}"
     elif one.role == "Stopped" and not one.note:
         yield f"{one.resource} is not running: {reason}"
+    elif one.nodes and one.note.endswith(TO_BE_STOPPED):
+        yield f"{one.resource} is still running on {listed(one.nodes)}: {reason}"
     elif "clone" in one.container and is_fresh:
         yield f"{one.resource} is not running everywhere: {reason}"

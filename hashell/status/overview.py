@@ -26,6 +26,7 @@ if TYPE_CHECKING:
     from hashelld.policy.history.report import InstanceState
 
 
+TO_BE_STOPPED = "to be stopped"
 REMOVED = "not in the configuration"
 
 
@@ -230,7 +231,7 @@ def _note(cib: Cib, name: str) -> str:
         found = cib.find(place)
         role = value_of(found.meta, "target-role") if isinstance(found, Primitive | Group | Clone | Bundle) else None
         if role is not None and role.lower() == "stopped":
-            return "to be stopped" if place == name else f"{place} is to be stopped"
+            return TO_BE_STOPPED if place == name else f"{place} is {TO_BE_STOPPED}"
         parent = cib.parent_of(place)
         place = parent.id if parent is not None else None
     return ""

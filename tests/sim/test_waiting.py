@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import pytest
 
-from hashell.errors import Failed, TimedOut
+from hashell.errors import Failed, Refused, TimedOut
 from hashell.run import run_line
 from hashell.session import Session
 from hashelld.model.ids import NodeId
+from hashelld.wire.client import Cleanup
 from tests.sim.checks.witness import SimClient, runs_on
-from tests.sim.scenarios.steps import settled
+from tests.sim.scenarios.steps import settled, starts
+from tests.sim.scenarios.test_truth import resource_of
 from tests.sim.world import SimWorld
 
 
@@ -20,6 +22,12 @@ def world() -> SimWorld:
 
 def say(world: SimWorld, line: str) -> None:
     run_line(Session(SimClient(world, NodeId("n1"))), line)
+
+
+def silence(world: SimWorld, node: str) -> None:
+    """Kill a daemon, and let the others notice. It is back before they give the node up."""
+    world.host(node).crash_daemon(restart_after_ms=2_500)
+    world.run(1_000)
 
 
 def test_wait_returns_when_the_change_is_done(world: SimWorld) -> None:
@@ -59,3 +67,122 @@ def test_wait_ends_at_its_time_limit(world: SimWorld) -> None:
     with pytest.raises(TimedOut, match="not idle after 1ms") as late:
         say(world, "resource stop beta --wait 1ms")
     assert late.value.exit_code == 4
+
+
+def test_wait_goes_on_while_the_daemon_of_the_resource_restarts(world: SimWorld) -> None:
+    """The DC has nothing to do meanwhile, but the resource is still running."""
+    resource = resource_of(world, "n3")
+    silence(world, "n3")
+    say(world, f"resource stop {resource} --wait")
+    assert runs_on(world, resource) == []
+
+
+def test_wait_goes_on_while_nothing_may_move_because_another_daemon_restarts(world: SimWorld) -> None:
+    silence(world, "n3")
+    say(world, "node standby n2 --wait")
+    assert world.host("n2").agents.active() == []
+
+
+def test_the_time_limit_names_the_node_that_is_waited_for(world: SimWorld) -> None:
+    silence(world, "n3")
+    with pytest.raises(TimedOut, match="waits for n3"):
+        say(world, "resource stop beta --wait 1ms")
+
+
+def test_wait_does_not_wait_for_a_node_in_maintenance_mode(world: SimWorld) -> None:
+    """Its daemon may stay away for as long as the maintenance lasts."""
+    say(world, "configure property maintenance-mode=true --wait")
+    world.host("n3").crash_daemon()
+    world.run(1_000)
+    say(world, "resource stop beta --wait")
+    assert world.host("n3").daemon is None
+
+
+def test_wait_does_not_claim_a_stop_on_a_node_that_cannot_be_fenced(world: SimWorld) -> None:
+    resource = resource_of(world, "n3")
+    for host in world.hosts.values():
+        host.agents.broken |= {("*", "reboot"), ("*", "off")}
+    world.isolate("n3")
+    world.run(3_000)
+    with pytest.raises((Failed, TimedOut), match="n3"):
+        say(world, f"resource stop {resource} --wait 1s")
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "resource stop disk --wait",
+        "resource restart disk",
+        "resource move stack n3 --wait",
+        "resource move stack n3 for 1h --wait",
+        "resource ban stack --wait",
+        "node standby n1 --wait",
+        "node standby n1 for reboot --wait",
+    ],
+)
+def test_a_resource_that_a_stuck_one_needs_is_reported(line: str) -> None:
+    world, home = settled(3, stonith=False), "n1"
+    assert runs_on(world, "disk") == [home]
+    world.host(home).agents.broken.add(("service", "stop"))
+    with pytest.raises(Failed, match=f"service.* stop failed on {home}"):
+        say(world, "resource stop service --wait")
+    with pytest.raises(Failed, match=f"disk is still running on {home}: .*service"):
+        say(world, line)
+    world.host(home).agents.broken.clear()
+    world.ask(home, Cleanup())
+    world.run(3_000)
+    assert (runs_on(world, "disk") == [home]) == ("restart" in line)
+
+
+@pytest.mark.parametrize("node", ["n1", "n2", "n3"])
+def test_wait_follows_a_standby_until_reboot(world: SimWorld, node: str) -> None:
+    say(world, f"node standby {node} for reboot --wait")
+    assert world.host(node).agents.active() == []
+    say(world, f"node online {node} --wait")
+    assert world.host(node).agents.active()
+
+
+def test_wait_reports_a_move_to_a_node_that_may_not_run_the_resource(world: SimWorld) -> None:
+    resource = resource_of(world, "n2")
+    say(world, "node standby n3 --wait")
+    with pytest.raises(Failed, match=f"{resource} is still running on .*: see resource why {resource}"):
+        say(world, f"resource move {resource} n3 --wait")
+
+
+def test_a_repeated_command_waits_and_fails_like_the_first_one(world: SimWorld) -> None:
+    for host in world.hosts.values():
+        host.agents.slow_ms["beta", "stop"] = 5_000
+        host.agents.broken.add(("beta", "start"))
+    say(world, "resource stop beta")
+    say(world, "resource stop beta --wait")
+    assert runs_on(world, "beta") == []
+    for _ in range(2):
+        with pytest.raises(Failed, match="beta is not running: start failed"):
+            say(world, "resource start beta --wait")
+
+
+def test_a_restart_waits_for_the_daemon_of_the_resource(world: SimWorld) -> None:
+    resource, began = resource_of(world, "n3"), world.timeline.now
+    silence(world, "n3")
+    say(world, f"resource restart {resource}")
+    assert len(starts(world, resource, began)) == 1
+
+
+@pytest.mark.parametrize(
+    "line", ["resource unmanage service", "resource maintenance stack", "configure property maintenance-mode=true"]
+)
+def test_a_resource_that_is_not_managed_is_not_restarted(world: SimWorld, line: str) -> None:
+    say(world, f"{line} --wait")
+    with pytest.raises(Refused, match=r"(disk|service) is not managed"):
+        say(world, "resource restart stack")
+
+
+def test_without_fencing_a_lost_node_does_not_make_commands_fail() -> None:
+    """Status still doubts it, but stonith-enabled=false asks the cluster to take it for off."""
+    world = settled(3, stonith=False)
+    resource = resource_of(world, "n3")
+    world.host("n3").power_cut()
+    world.until(lambda: bool(runs_on(world, resource)), what="it is taken over")
+    say(world, f"resource restart {resource}")
+    say(world, f"resource stop {resource} --wait")
+    assert runs_on(world, resource) == []

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from importlib import import_module
 from typing import Annotated
 
 from msgspec.structs import replace
@@ -19,7 +20,7 @@ from hashelld.cib.edit import Edit, Put
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
 from hashelld.model.resource import value_of, with_value
-from hashelld.wire.client import Done, SetAttribute
+from hashelld.wire.client import Done, SetAttribute, StatusIs
 
 
 AllNodes = Annotated[bool, flag("every node of the cluster")]
@@ -112,18 +113,33 @@ def _wish(session: Session, words: tuple[str, ...], *, is_all: bool) -> Wish:
 def _switch(session: Session, wish: Wish, name: str, value: str, told: str, *, wait: bool, dry_run: bool) -> Outcome:
     text = f"{listed(wish.nodes)} {'is' if len(wish.nodes) == 1 else 'are'} {told}{wish.told}."
     passing = _passing(session, wish, name)
+    session.touched |= set(wish.nodes)
     if wish.until_reboot and not dry_run:
-        for node in wish.nodes:
-            session.expect(SetAttribute(node=node, name=name, value=value), Done)
-        return Said(text=text, data={"changed": True})
+        return _set_passing(session, wish.nodes, name, value, text)
     cib = session.applied().cib
     edits = tuple(edit for node in wish.nodes for edit in _edits(session, cib, node, wish, name, value))
+    if passing and not edits and not dry_run:
+        return _set_passing(session, passing, name, None, text)
     if not dry_run:
         for node in passing:
             session.expect(SetAttribute(node=node, name=name), Done)
-    if passing and not edits and not dry_run:
-        return Said(text=text, data={"changed": True})
     return carry_out_or_preview(session, edits, text, wait=wait, dry_run=dry_run)
+
+
+def _set_passing(session: Session, nodes: tuple[NodeId, ...], name: str, value: str | None, text: str) -> Said:
+    """Set a transient attribute, or (None) delete it. With --wait, return when the cluster has acted on that."""
+
+    def shows_change(status: StatusIs) -> bool:
+        there = (view for view in status.nodes if view.node in nodes and view.online)
+        return all(view.status.attributes.get(name) == value for view in there)
+
+    before = session.status()
+    for node in nodes:
+        session.expect(SetAttribute(node=node, name=name, value=value), Done)
+    if session.options.wait and session.client.has_cluster:
+        session.before = before
+        import_module("hashell.planning.wait").settle(session, shows_change=shows_change)
+    return Said(text=text, data={"changed": True})
 
 
 def _passing(session: Session, wish: Wish, name: str) -> tuple[NodeId, ...]:

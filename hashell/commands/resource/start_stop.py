@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from importlib import import_module
+
 from hashell.configuration.changes import carry_out_or_preview
 from hashell.configuration.objects import (
     carry_out,
@@ -12,12 +14,12 @@ from hashell.configuration.objects import (
     settle,
     with_meta,
 )
-from hashell.errors import Refused
+from hashell.errors import Failed, Refused
 from hashell.grammar.kinds import DryRun, OnOff, ResourceRef, Wait
 from hashell.grammar.registry import command
 from hashell.outcomes import Outcome, Said
 from hashell.session import Session
-from hashell.status.overview import whereabouts
+from hashell.status.overview import instances, whereabouts
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit
 from hashelld.model.ids import ResourceId
@@ -34,6 +36,7 @@ def resource_start(
 ) -> Outcome:
     """Start resources by setting their target-role. Members that were stopped one by one start, too."""
     cib = session.applied().cib
+    session.touched |= {resource, *more}
     edits: dict[str, Edit] = {}
     for name in (resource, *more):
         wanted: list[tuple[str, str | None]] = [(name, "Started")]
@@ -75,7 +78,7 @@ def resource_demote(session: Session, resource: ResourceRef, *, wait: Wait = Fal
 def resource_restart(session: Session, resource: ResourceRef) -> Outcome:
     """Stop a resource, wait until it is stopped, and start it again.
 
-    The target-role is restored afterwards, even if something fails.
+    The target-role is restored afterwards, even if something fails. A resource that is not managed is refused.
     """
     if not session.client.has_cluster:
         raise Refused(f"{session.client.name} is not a cluster: nothing runs there that could be restarted.")
@@ -83,11 +86,16 @@ def resource_restart(session: Session, resource: ResourceRef) -> Outcome:
     before = _meta(cib, resource, TARGET_ROLE)
     if before == "Stopped":
         raise Refused(f"{resource} is stopped: resource start {resource}")
+    parts = (resource, *members_of(cib, resource))
+    if unmanaged := next((one for one in instances(session) if one.resource in parts and not one.is_managed), None):
+        name = unmanaged.resource
+        raise Refused(f"{name} is not managed, so the cluster would not stop it. To see why: resource why {name}")
     try:
         carry_out(session, with_meta(cib, resource, TARGET_ROLE, "Stopped"), "", wait=True)
+        if found := import_module("hashell.status.complaint").troubles(session):
+            raise Failed("\n".join((f"{resource} was not restarted:", *found)))
     finally:
-        back = with_meta(session.applied().cib, resource, TARGET_ROLE, before)
-        carry_out(session, back, "")
+        session.commit(with_meta(session.applied().cib, resource, TARGET_ROLE, before))
     settle(session)
     return Said(
         text=f"{resource} was restarted; it runs {whereabouts(session, resource)}.", data={"resource": resource}
@@ -138,6 +146,7 @@ def _meta(cib: Cib, name: str, option: str) -> str | None:
 def _set_role(
     session: Session, names: tuple[ResourceId, ...], role: str, told: str, *, wait: bool, dry_run: bool
 ) -> Outcome:
+    session.touched |= set(names)
     return _set_meta(session, names, TARGET_ROLE, role, told, wait=wait, dry_run=dry_run)
 
 
