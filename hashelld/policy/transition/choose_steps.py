@@ -90,8 +90,31 @@ def _hold_starts(kept: dict[int, Step]) -> list[Step]:
             if then.index in kept and not edge & _BOUND:
                 del kept[then.index]
                 pending.append(then)
+    _hold_restarts(kept)
     _drop_announcements(kept)
     return held
+
+
+def _hold_restarts(kept: dict[int, Step]) -> None:
+    """Remove the stops and demotes of healthy resources that no other action waits for, unless they have a reason of
+    their own. They follow from a resource that seems to be stopped, but may run on the node that is waited for.
+    """
+    actions = [step for step in kept.values() if step.node is not None and step.task != "notify"]
+    doubtful = {step.index for step in actions if _is_implied_stop(step)}
+    pending = [step for step in actions if step.index not in doubtful] if doubtful else []
+    needed = {step.index for step in pending}
+    while pending:
+        for first, _edge in pending.pop().before:
+            if first.index not in needed and (first.index in kept or first.task in GOING_DOWN):
+                needed.add(first.index)
+                pending.append(first)
+    for index in doubtful - needed:
+        del kept[index]
+
+
+def _is_implied_stop(step: Step) -> bool:
+    is_healthy = step.item is not None and not step.item.is_failed
+    return step.task in DOWN and step.cause is not None and is_healthy and not step.flags & (BUSY | PSEUDO)
 
 
 def _drop_announcements(kept: dict[int, Step]) -> None:
