@@ -101,14 +101,14 @@ class _Judge:
         return role if newest.rc == OCF_OK and newest.operation != "migrate_to" else None
 
     def _may_run(self, first: Item, items: list[Item], node: NodeId) -> bool:
-        """May it be running on a node whose history does not mention it?"""
-        if node in self._unseen:
-            begun = self._unseen[node]
-            return begun is None or any(item.history_id in begun or item.base_id in begun for item in items)
+        """May it be running on a node whose history does not say so? Yes, if it was never probed there."""
+        begun = self._unseen.get(node, ())
+        if begun is None or any(item.history_id in begun or item.base_id in begun for item in items):
+            return True
         at = self._situation.node_by_id[node]
         found = self._situation.nodes[at]
         is_looked_for = not (first.is_removed or first.container is not None or first.top.kind is Kind.BUNDLE)
-        is_there = (found.is_online or found.is_pending) and found.discovers
+        is_there = (found.is_online or found.is_pending or node in self._unseen) and found.discovers
         is_known = any(at in item.known for item in items)
         return is_there and is_looked_for and not is_known and is_discovered(first.top, first, at)
 

@@ -1,8 +1,8 @@
 """Runs in which plans are replaced all the time, with order constraints, and slow and failing agents.
 
 All disturbances make the DC plan again while actions are under way: commits that change nothing, parameters, monitors
-that end, cleanups, moves, nodes in standby, daemons that restart, a DC that ends. `sequence` checks the agents.
-When the cluster has come to rest, the events of `harmless` follow.
+that end, cleanups, moves, nodes in standby, daemons that restart, a DC that ends. `sequence` checks the agents,
+and `witness` the status. When the cluster has come to rest, the events of `harmless` follow.
 """
 
 from __future__ import annotations
@@ -17,6 +17,7 @@ from hashelld.wire.client import Cleanup
 from tests.sim.checks.convergence import calm, converge
 from tests.sim.checks.simulated import SequenceWatch
 from tests.sim.checks.violation import Violation
+from tests.sim.checks.witness import Witness
 from tests.sim.configuration import device, mark, properties, with_attribute
 from tests.sim.faults.settings import Faults
 from tests.sim.harmless import Harmless
@@ -28,6 +29,8 @@ from tests.sim.world import SimWorld
 SETTLE_MS: Final[Millis] = 30_000
 COMMIT_MS: Final[Millis] = 2_000
 CONVERGE_MS: Final[Millis] = 90_000
+WITNESS_MS: Final[Millis] = 330
+"""Every status is checked so often. It costs as much as a plan."""
 SLOWNESS_MS: Final = (0, 0, 0, 500, 2_000, 4_000)
 PROMPTNESS: Final = 0.7
 """The share of actions whose beginning or end is followed by a disturbance."""
@@ -118,7 +121,7 @@ class Interferer:
         if active:
             part = self._random.choice(active)
             self._world.timeline.record(host.name, f"resource dies {part}")
-            host.agents.running.pop(part, None)
+            host.agents.let_die(part)
 
     def _is_complete(self, for_ms: Millis) -> bool:
         """Are all nodes there, so that one may be away for this long?"""
@@ -145,6 +148,7 @@ def stacked(world: SimWorld) -> Stack:
     stack = Stack(world.timeline.random, world.names)
     world.timeline.record("configuration", "first", stack.text())
     SequenceWatch(world, stack.units, stack.ties)
+    Witness(world, WITNESS_MS)
     world.boot()
     fenced = (properties(stonith_enabled="true"), Put(device(world.names)))
     first = Commission(world, "configuration", (*fenced, *stack.restore(Cib())))

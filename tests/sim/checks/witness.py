@@ -22,6 +22,7 @@ LOOK_EVERY_MS: Final = 100
 NEWS_MS: Final = 1_200
 """News of another node may take this long, deadtime included. A node knows at once what it does itself."""
 _DEVICE: Final = "fencing"
+Places = frozenset[tuple[str, NodeId]]
 
 
 class SimClient:
@@ -85,16 +86,22 @@ def shown_on(world: SimWorld, node: str) -> dict[str, Instance]:
 class Witness:
     """Compares as long as the world runs; raises a `Violation` when a status is not true."""
 
-    def __init__(self, world: SimWorld) -> None:
+    def __init__(self, world: SimWorld, every_ms: Millis = LOOK_EVERY_MS) -> None:
         self._world = world
-        self._truth: list[tuple[Millis, frozenset[tuple[str, NodeId]]]] = []
-        """What ran on which node, newest last."""
+        self._every_ms = every_ms
+        self._truth: list[tuple[Millis, Places, Places]] = []
+        """What ran on which node, and what had died there unnoticed; newest last."""
         self.looks = 0
+        self._note()
         self._look()
+
+    def _note(self) -> None:
+        self._world.timeline.after(LOOK_EVERY_MS, self._note)
+        self._remember()
 
     def _look(self) -> None:
         world = self._world
-        world.timeline.after(LOOK_EVERY_MS, self._look)
+        world.timeline.after(self._every_ms, self._look)
         self._remember()
         for name in world.running():
             try:
@@ -111,8 +118,9 @@ class Witness:
         running = (
             (what, h.name) for h in hosts if h.is_powered for what, s in h.agents.running.items() if s.value != 7
         )
-        self._truth.append((now, frozenset(running)))
-        self._truth = [(at, truth) for at, truth in self._truth if now - at <= NEWS_MS]
+        died = ((what, h.name) for h in hosts for what in h.agents.died)
+        self._truth.append((now, frozenset(running), frozenset(died)))
+        self._truth = [truth for truth in self._truth if now - truth[0] <= NEWS_MS]
 
     def _judge(self, viewer: NodeId, one: Instance) -> None:
         for node in one.nodes:
@@ -126,9 +134,9 @@ class Witness:
             self._object(viewer, one, "it is not said where it may run")
 
     def _was(self, viewer: NodeId, resource: str, node: NodeId, *, is_running: bool) -> bool:
-        """Is it true, or was it a moment ago?"""
+        """Is it true, or was it a moment ago? No cluster knows of a death before an agent has seen it."""
         known = self._truth[-1:] if node == viewer else self._truth
-        return any(((resource, node) in truth) is is_running for _, truth in known)
+        return any(((resource, node) in ran) is is_running or (resource, node) in died for _, ran, died in known)
 
     def _object(self, viewer: NodeId, one: Instance, truth: str) -> None:
         said = f"{one.resource} {one.role} on {list(one.nodes)}, perhaps on {list(one.may_run_on)}"

@@ -113,6 +113,8 @@ class Agents:
         self._surroundings = surroundings
         self.faults = faults
         self.running: dict[str, Running] = {}
+        self.died: set[str] = set()
+        """Instances that have ended by themselves, which no agent has seen yet."""
         self.devices: frozenset[ResourceId] = frozenset()
         """The fencing devices that a daemon has noted as started."""
         self.processes: list[Process] = []
@@ -137,6 +139,11 @@ class Agents:
     def active(self) -> list[str]:
         """Every instance that runs."""
         return sorted(name for name, state in self.running.items() if state is not Running.NO)
+
+    def let_die(self, instance: str) -> None:
+        """An instance ends by itself."""
+        self.running.pop(instance, None)
+        self.died.add(instance)
 
     def run(self, effect: RunAgent, report: Callable[[AgentEnded], None]) -> None:
         """Start a process."""
@@ -181,6 +188,7 @@ class Agents:
             process.is_over = True
         self.processes.clear()
         self.running.clear()
+        self.died.clear()
         self.devices = frozenset()
         self.has_failed_stop = False
 
@@ -197,6 +205,8 @@ class Agents:
         if process.is_over:
             return
         rc = self._rc(process)
+        if process.operation not in _HARMLESS:
+            self.died.discard(process.instance)
         if process.agent == "Stateful":
             self._say_score(process, rc)
         self._end(process, rc)

@@ -160,6 +160,18 @@ def a_daemon_restarts(world: SimWorld) -> None:
     world.until(lambda: seen(world, member, resource) == ("Started", (member,)), LATER_MS, "it is found")
 
 
+def a_restarted_daemon_is_lost_before_it_has_probed_everything(world: SimWorld) -> None:
+    dc, member = pair(world)
+    resource = resource_of(world, member)
+    world.host(dc).agents.slow_ms["*", "reboot"] = 5_000
+    world.host(member).agents.slow_ms[resource, "monitor"] = 4_000
+    world.host(member).crash_daemon(restart_after_ms=100)
+    world.run(SOON_MS)
+    world.isolate(member)
+    world.run(SOON_MS)
+    assert doubted(world, dc, resource) == (member,)
+
+
 def the_daemon_of_the_dc_restarts(world: SimWorld) -> None:
     world.host(world.dc()).crash_daemon(restart_after_ms=1_000)
 
@@ -311,6 +323,7 @@ SITUATIONS: tuple[Callable[[SimWorld], None], ...] = (
     fencing_fails,
     a_node_joins,
     a_daemon_restarts,
+    a_restarted_daemon_is_lost_before_it_has_probed_everything,
     the_daemon_of_the_dc_restarts,
     a_daemon_restarts_without_quorum,
     maintenance,
@@ -362,3 +375,15 @@ def test_status_is_true_of_a_pair_that_claims() -> None:
     Witness(world)
     world.isolate("n1")
     world.run(2 * LATER_MS)
+
+
+def test_status_is_true_when_a_restarted_daemon_has_joined_but_no_probe_has_ended() -> None:
+    """A fencing device would be probed at once."""
+    world = settled(3, stonith=False)
+    Witness(world)
+    dc, member = pair(world)
+    resource = resource_of(world, member)
+    world.host(member).agents.slow_ms["*", "monitor"] = 4_000
+    world.host(member).crash_daemon(restart_after_ms=100)
+    world.run(2 * SOON_MS)
+    assert doubted(world, dc, resource) == (member,)
