@@ -114,7 +114,7 @@ def _hold_restarts(kept: dict[int, Step]) -> None:
 
 def _is_implied_stop(step: Step) -> bool:
     is_healthy = step.item is not None and not step.item.is_failed
-    return step.task in DOWN and step.cause is not None and is_healthy and not step.flags & (BUSY | PSEUDO)
+    return step.task in DOWN and step.cause is not None and is_healthy and not step.is_pseudo
 
 
 def _drop_announcements(kept: dict[int, Step]) -> None:
