@@ -22,6 +22,7 @@ from hashelld.policy.placing.tickets import apply_tickets
 from hashelld.policy.state.expand import expand
 from hashelld.policy.state.situation import Ledger, Situation
 from hashelld.policy.transition.choose_steps import emit
+from hashelld.policy.transition.drawn_roles import drawn_clones, ignore_dependents
 from hashelld.policy.transition.propagate import propagate
 from hashelld.policy.transition.stuck import held_by_stuck, hold
 
@@ -29,7 +30,7 @@ from hashelld.policy.transition.stuck import held_by_stuck, hold
 class Plan:
     """A transition, with the data that explains it."""
 
-    __slots__ = ("colocations", "graph", "situation", "transition")
+    __slots__ = ("_drawn", "colocations", "graph", "situation", "transition")
     colocations: Colocations
     graph: Graph
     situation: Situation
@@ -38,7 +39,11 @@ class Plan:
     def __init__(self, view: ClusterView, ledger: Ledger | None = None) -> None:
         held: dict[str, str] = {}
         broken: frozenset[str] = frozenset()
+        self._drawn: frozenset[str] = frozenset()
         kept = self._make(view, ledger, broken, held)
+        self._drawn = drawn_clones(self.situation, self.graph)
+        if self._drawn:
+            kept = self._make(view, ledger, broken, held)
         # Each round adds a resource to `held` or `broken`. When one is held, others may be placed differently.
         while (given_up := broken_migrations(self.situation, self.graph) - broken) or kept:
             held, broken, notices = held | kept, broken | given_up, self.transition.blocked
@@ -62,6 +67,8 @@ class Plan:
         for name, reason in held.items():
             hold(situation.by_id[name], reason)
         read_ties(situation)
+        for name in self._drawn:
+            ignore_dependents(situation.by_id[name])
         apply_locations(situation)  # Scores: locations, health…
         apply_tickets(situation)
         apply_criteria(situation)  # …failures, locks, stickiness.

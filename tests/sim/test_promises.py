@@ -18,6 +18,7 @@ from tests.sim.checks.violation import Violation
 from tests.sim.configuration import device, properties, with_attribute
 from tests.sim.faults.guards import Guard, without
 from tests.sim.harmless import LIMIT_MS, NOTICED_MS, Harmless
+from tests.sim.scenarios.steps import starts
 from tests.sim.stack import Tie, Unit
 from tests.sim.world import SimWorld
 
@@ -160,3 +161,24 @@ def test_a_promise_holds_by_its_guard(case: Callable[[], None], guard: Guard, wo
     case()
     with without(guard), pytest.raises(Violation, match=words):
         case()
+
+
+def test_the_promoted_role_does_not_move_for_a_resource_that_it_would_stop() -> None:
+    """The stickiness of `app` would draw the role to its node. For that, `app` has to stop, and loses it."""
+    text = f"""\
+primitive db {ROLES}
+clone dbs db meta promotable=true
+primitive fs {PLAIN}
+primitive app {PLAIN}
+order after-db Mandatory: dbs:promote fs:start
+order after-fs Mandatory: fs app
+colocation with-db inf: app dbs
+location there app 20: n2
+location here dbs rule $role=Promoted 50: #uname eq n1
+rsc_defaults resource-stickiness=100
+"""
+    world = cluster(2, text, (DBS, FS, APP))
+    assert world.host(N1).agents.is_promoted("db")
+    assert starts(world, "app", 0) == [N2]
+    configure(world, "location here dbs rule $role=Promoted 50: #uname eq n2")
+    assert world.host(N2).agents.is_promoted("db")
