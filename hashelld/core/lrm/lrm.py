@@ -29,6 +29,7 @@ from hashelld.core.lrm.queues import (
     Run,
     StatusChanged,
     Wakes,
+    resource_of,
 )
 from hashelld.core.lrm.results import (
     MERELY_TOLD,
@@ -116,7 +117,7 @@ class Lrm:
     def on_agent_ended(self, now: Millis, wall_ms: int, event: AgentEnded) -> list[LrmOutput]:
         """Record the result of an agent, answer its order, and begin what waited for it."""
         run = self._runs.pop(event.run)
-        resource = _resource(run.job.action)
+        resource = resource_of(run.job.action)
         queue = self._queues[resource]
         queue.run = None
         self._out += said(run, event)
@@ -204,26 +205,26 @@ class Lrm:
     def active(self) -> frozenset[ResourceId]:
         """The resources that are running here, or may be: after a failed start, stop or probe, this is unclear."""
         return frozenset(self._history.running).union(
-            _resource(action) for action in self.in_flight() if action.operation not in _LOOKING
+            resource_of(action) for action in self.in_flight() if action.operation not in _LOOKING
         )
 
     def promoted(self) -> frozenset[ResourceId]:
         """The active resources that are promoted, or may be."""
         return frozenset(self._history.promoted).union(
-            _resource(action) for action in self.in_flight() if action.operation == "promote"
+            resource_of(action) for action in self.in_flight() if action.operation == "promote"
         )
 
     def active_actions(self) -> tuple[Action, ...]:
         """For each active resource the start (or probe) that found it: its agent and parameters, with which it is
         stopped.
         """
-        starting = {_resource(a): a for a in self.in_flight() if a.operation not in _LOOKING}
+        starting = {resource_of(a): a for a in self.in_flight() if a.operation not in _LOOKING}
         return tuple((starting | self._history.running).values())
 
     # Orders.
 
     def _accept(self, now: Millis, wall_ms: int, key: OrderKey, action: Action) -> None:
-        resource = _resource(action)
+        resource = resource_of(action)
         if action.interval_ms > 0:
             operation = (resource, action.operation, action.interval_ms)
             self._end_recurring(now, wall_ms, operation)
@@ -252,7 +253,11 @@ class Lrm:
 
     def _begin(self, now: Millis, wall_ms: int, queue: Queue, job: Job) -> None:
         if job.action.operation in _CHANGING:
-            self._end_all_recurring(now, wall_ms, _resource(job.action))
+            self._end_all_recurring(now, wall_ms, resource_of(job.action))
+        elif job.action.operation == "monitor" and job.recurring is None:  # A probe ends what a cleanup has hidden.
+            for operation in [op for op in self._recurring if op[0] == job.action.resource]:
+                if self._recurring[operation].key is None and self._history.newest(operation) is None:
+                    self._end_recurring(now, wall_ms, operation)
         action = job.action = self._history.as_started(job.action) if job.action.operation in ENDING else job.action
         self._calls += 1
         run = Run(job, Began(action, self._calls, wall_ms), now)
@@ -312,7 +317,7 @@ class Lrm:
             return
         recurring.key = None
         at = max(now, run.started + recurring.action.interval_ms)
-        self._wake_at(at, _resource(recurring.action), recurring)
+        self._wake_at(at, resource_of(recurring.action), recurring)
 
     def _wake_at(self, at: Millis, resource: ResourceId, recurring: Recurring) -> None:
         recurring.due = at
@@ -373,7 +378,7 @@ class Lrm:
         if recurring is not None:
             recurring.is_ended = True
             action = recurring.action
-            self._recurring.pop((_resource(action), action.operation, action.interval_ms), None)
+            self._recurring.pop((resource_of(action), action.operation, action.interval_ms), None)
 
     def _forget(self, now: Millis, wall_ms: int, resource: ResourceId) -> None:
         self._end_all_recurring(now, wall_ms, resource)
@@ -392,8 +397,3 @@ class Lrm:
             self._reported_serial = self._history.serial
             out.insert(0, StatusChanged())
         return out
-
-
-def _resource(action: Action) -> ResourceId:
-    assert action.resource is not None, action.label
-    return action.resource

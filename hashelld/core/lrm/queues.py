@@ -176,3 +176,9 @@ class Wakes:
         while self._heap and not self._heap[0][2].is_wanted:
             heapq.heappop(self._heap)
         return self._heap[0][0] if self._heap else None
+
+
+def resource_of(action: Action) -> ResourceId:
+    """The resource in whose queue an action belongs."""
+    assert action.resource is not None, action.label
+    return action.resource

@@ -6,7 +6,7 @@ import pytest
 
 from hashelld.model.action import ActionKind
 from hashelld.model.history import OpStatus
-from tests.core.lrm.lrm_rig import VIP, Rig, act, watch
+from tests.core.lrm.lrm_rig import VIP, Rig, act, probe, watch
 
 
 @pytest.fixture
@@ -70,6 +70,18 @@ def test_a_monitor_that_a_cleanup_has_hidden_ends_when_the_role_changes(rig, ope
     rig.order(act(operation))
     rig.end(f"vip_{operation}")
     assert rig.at(60_000) == []
+
+
+@pytest.mark.parametrize(("is_cleaned_up", "later"), [(True, []), (False, ["vip_monitor_10000@node1"])])
+def test_a_probe_ends_the_monitors_that_a_cleanup_has_hidden(rig, is_cleaned_up, later):
+    """It finds the resource stopped, so no stop follows that would end them. They would fail again and again."""
+    rig.order(watch())
+    rig.end("vip_monitor")
+    if is_cleaned_up:
+        rig.take(rig.lrm.cleanup(VIP))
+    rig.order(probe())
+    rig.end("vip_monitor_0", rc=7)
+    assert rig.at(10_000) == later
 
 
 def test_a_monitor_begins_after_its_delay(rig):
