@@ -225,11 +225,10 @@ class ClusterNodes:
         if now - state.membership.since_ms(target) < RECHECK_FACTOR * settings.keepalive_ms:
             # However few they are: if the network was cut, the nodes on the other side are lost one by one.
             return WAIT
-        return (
-            min(hearing, key=lambda peer: rank(state, peer))
-            if is_quorum(state.electorate, frozenset({target, *hearing}))
-            else None
-        )
+        side, tail = frozenset({target, *hearing}), state.log.tail
+        was_many = tail is not None and not state.log.is_settled and is_quorum(tail.previous_electorate, side)
+        is_many = was_many or is_quorum(state.electorate, side)
+        return min(hearing, key=lambda peer: rank(state, peer)) if is_many else None
 
     def _waits_for_disk(self, target: NodeId) -> bool:
         """Does the quorum depend on the quorum disk, as read before the loss? Another node may have its vote now."""
