@@ -47,6 +47,7 @@ class PresenceChanged(msgspec.Struct, frozen=True):
 class _Peer:
     __slots__ = (
         "content",
+        "deaf_ms",
         "expected_ms",
         "heard_ms",
         "incarnation",
@@ -69,6 +70,8 @@ class _Peer:
         self.message_ms: Millis = now
         self.is_still = False
         """Its beats arrive, but its messages do not: it counts as not heard until one arrives."""
+        self.deaf_ms: Millis | None = None
+        """Since when it has missed this node's messages, as its beats say."""
         self.lossy_ms: Millis | None = None
         """When many of its newest beats were last lost on the way here."""
         self.expected_ms: Millis | None = None
@@ -188,7 +191,11 @@ class Membership:
             peer.expected_ms = now if peer.expected_ms is not None else None
             peer.refused_ms = now  # Its daemon is back: restart_grace applies now, not the silence.
         self.has_news = self.has_news or is_new or peer.content != beat.content
+        had_heard = not is_new and peer.content is not None and self._settings.node in peer.content.hears
         peer.content = beat.content
+        hears = self._settings.node in beat.content.hears
+        if hears or is_new:
+            peer.deaf_ms = None
         if beat.missed > MISSED_MAX:
             peer.lossy_ms = now
         is_fresh = now - beat.at_ms < self._settings.deadtime_ms
@@ -198,6 +205,8 @@ class Membership:
                 return []
             peer.heard_ms = now  # It lives, whatever happened to its earlier incarnation.
             return self._moved(now, beat.sender, peer, Presence.SILENT, is_new=True)
+        if had_heard and not hears and not beat.content.is_quorate_dc:
+            peer.deaf_ms = now  # It echoes the beats of this node, so it can only miss its messages.
         peer.heard_ms, peer.refused_ms = beat.at_ms, None
         peer.wall_offset_ms = beat.wall_ms - beat.at_ms
         if beat.content.is_quorate_dc:
@@ -216,8 +225,11 @@ class Membership:
     def on_message(self, now: Millis, peer: NodeId) -> None:
         """A message of the peer was accepted."""
         found = self._peers.get(peer)
-        if found is not None:
-            found.message_ms, found.is_still = now, False
+        if found is None:
+            return
+        if found.is_still and found.deaf_ms is not None:
+            found.deaf_ms = now  # The link may work again: it has to hear this node before it can say so.
+        found.message_ms, found.is_still = now, False
 
     def expect_messages(self, now: Millis, peers: frozenset[NodeId]) -> None:
         """From now on, these peers are expected to send messages regularly, and no others."""
@@ -261,7 +273,10 @@ class Membership:
         return silent_ms if peer.expected_ms is None else min(silent_ms, self._still_ms(peer))
 
     def _still_ms(self, peer: _Peer) -> Millis:
+        """When it is lost because messages do not arrive, in either direction."""
         deadtime_ms = self._settings.deadtime_ms
+        if peer.deaf_ms is not None:
+            return max(peer.deaf_ms, peer.expected_ms or 0) + deadtime_ms
         since_ms = max(peer.message_ms, peer.expected_ms or 0)
         if peer.lossy_ms is None or peer.lossy_ms < since_ms:
             return since_ms + MESSAGES_STILL_FACTOR * deadtime_ms

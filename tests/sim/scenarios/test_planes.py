@@ -173,6 +173,18 @@ def test_beats_ok_messages_dead() -> None:
     finish(world)
 
 
+@pytest.mark.parametrize("nodes", [2, 3])
+def test_a_member_that_gets_no_messages_is_lost_although_it_sends_some(nodes: int) -> None:
+    world = settled(nodes, mode=Mode.WAIT_FOR_ALL)
+    dc, member = pair(world)
+    world.cut_way(dc, member, (MESSAGES,))
+    for number in range(8):
+        mark_commit(world, member, f"mark{number}")
+        world.run(500)
+    assert dc not in world.dcs()
+    finish(world)
+
+
 def test_a_repaired_link_between_members_is_noticed() -> None:
     """The DC misses a node's messages and hands over. As DC again, it hears that node, and does not fence it."""
     world = settled(3)
