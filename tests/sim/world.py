@@ -27,7 +27,7 @@ from tests.sim.machines.clients import Asked
 from tests.sim.machines.daemon import Daemon
 from tests.sim.machines.ground import Ground
 from tests.sim.machines.host import Host
-from tests.sim.machines.network import PLANES, Network
+from tests.sim.machines.network import MESSAGES, PLANES, Network
 from tests.sim.machines.qdisk import INTERVAL_MS, TKO, QuorumDisk
 from tests.sim.machines.timeline import Timeline
 from tests.sim.modes import Mode, founding, ping_settings
@@ -226,7 +226,7 @@ class SimWorld:
     # -- links
 
     def _is_connected(self, one: NodeId, other: NodeId, planes: tuple[str, ...] = PLANES) -> bool:
-        if self.network.lags(one, other, MESSAGE_DEADLINE_FACTOR * self.deadtime_ms):
+        if MESSAGES in planes and self.network.lags(one, other, MESSAGE_DEADLINE_FACTOR * self.deadtime_ms):
             return False  # Its orders are too late, and its messages count as standing still.
         is_turning = self.hosts[one].is_running and self.hosts[other].is_running
         return is_turning and self.network.is_whole(one, other, planes)

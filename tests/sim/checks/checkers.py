@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from hashelld.cib.digest import digest
 from hashelld.core.effects import Persist
-from hashelld.core.membership.presence import MESSAGES_STILL_FACTOR
+from hashelld.core.membership.heartbeats import RECENT
+from hashelld.core.membership.presence import LOSSY_STILL_FACTOR, MESSAGES_STILL_FACTOR
 from hashelld.model.ids import NO_VERSION, Epoch, Millis, NodeId, Version
 from hashelld.wire.client import CibIs
 from hashelld.wire.log import Entry
@@ -207,14 +207,12 @@ class Checkers:
 
     def has_quorum(self, machine: NodeId) -> bool:
         """Could the machine reach, a moment ago, a DC that could reach a quorum of the machine's electorate?"""
-        world, now = self._world, self._world.timeline.now
+        world = self._world
         electorate = world.hosts[machine].disk.content.electorate or world.founding
         if world.ignores_quorum:
             return True
         window = DEADTIMES_OF_GRACE * world.deadtime_ms
-        # A node whose heartbeats arrive is lost later: when no message has come for so many deadtimes.
-        messages_ms = window + (MESSAGES_STILL_FACTOR - 1) * world.deadtime_ms
-        within = partial(world.ground.within, now, window_ms=window, messages_ms=messages_ms)
+        within = self._were_connected
         for dc in world.names:
             if within(machine, dc):
                 heard = [node for node in world.names if within(dc, node)]
@@ -224,6 +222,19 @@ class Checkers:
                 if is_quorum(heard, electorate) or (settled is not None and is_quorum(heard, settled)):
                     return True
         return world.is_unsafe and electorate.two_node
+
+    def _were_connected(self, one: NodeId, other: NodeId) -> bool:
+        """A moment ago? A node whose heartbeats arrive is lost later: when no message has come for some deadtimes.
+
+        If heartbeats get lost as well, it has longer (hashelld-safety(7), Heartbeats and messages both have to flow).
+        """
+        world, deadtime_ms = self._world, self._world.deadtime_ms
+        window = DEADTIMES_OF_GRACE * deadtime_ms
+        messages_ms = window + (MESSAGES_STILL_FACTOR - 1) * deadtime_ms
+        counted_ms = RECENT * world.hosts[one].settings.keepalive_ms
+        if world.network.is_lossy(one, other, messages_ms + counted_ms):
+            messages_ms = window + (LOSSY_STILL_FACTOR - 1) * deadtime_ms
+        return world.ground.within(world.timeline.now, one, other, window, messages_ms=messages_ms)
 
     # -- 6: fencing
 
