@@ -15,6 +15,7 @@ from tests.build import configuration
 from tests.sim.checks.convergence import converge
 from tests.sim.checks.simulated import SequenceWatch
 from tests.sim.checks.violation import Violation
+from tests.sim.checks.witness import Witness
 from tests.sim.configuration import device, properties, with_attribute
 from tests.sim.faults.guards import Guard, without
 from tests.sim.harmless import LIMIT_MS, NOTICED_MS, Harmless
@@ -182,3 +183,14 @@ rsc_defaults resource-stickiness=100
     assert starts(world, "app", 0) == [N2]
     configure(world, "location here dbs rule $role=Promoted 50: #uname eq n2")
     assert world.host(N2).agents.is_promoted("db")
+
+
+def test_a_death_is_not_forgotten_because_the_parameters_have_changed() -> None:
+    """The restart for the new parameters waits for a slow stop. Meanwhile a monitor finds the resource dead."""
+    world = cluster(3, SERVICE, (BASE, APP))
+    Witness(world)
+    world.host(N2).agents.slow_ms["app", "stop"] = 9_000
+    world.host(N1).agents.let_die("base")
+    configure(world, "primitive base ocf:heartbeat:Dummy params fake=1 op monitor interval=5s")
+    assert world.active_on("base") == [N1]
+    assert starts(world, "base", 0) == [N1, N1]

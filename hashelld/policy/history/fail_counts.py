@@ -87,7 +87,7 @@ def heed_parameters(notes: Observation, item: Item, at: int, result: ActionResul
     op = item.ops.get((result.operation, result.interval_ms))
     if is_own:
         is_changed = result.digest != _own_digest(situation, item, op, at, result)
-        if is_changed and _is_counted(notes, item, at, result):
+        if is_changed and _is_counted(notes, item, at, result) and not _awaits_recovery(item, at, result):
             _clear(notes, item, at)
         return is_changed
     is_known = not needs_host(item, item.params_by_node.get(None, {}))
@@ -113,6 +113,15 @@ def _is_counted(notes: Observation, item: Item, at: int, result: ActionResult) -
     """Does this failure still count? If it was cleared, its result is kept, but must not clear later failures."""
     counts = notes.counts[at].get(item.base_id if item.is_anonymous else item.id, ())
     return any((one.operation, one.interval_ms) == (result.operation, result.interval_ms) for one in counts)
+
+
+def _awaits_recovery(item: Item, at: int, result: ActionResult) -> bool:
+    """Did a monitor find it dead, and is it still to be stopped? Clearing the failure would make it seem to run."""
+    results = item.results.get(at, [])
+    if not result.interval_ms or result.rc != OCF_NOT_RUNNING or is_to_block(item, results):
+        return False
+    ended = (one for one in results if one.status is not OpStatus.PENDING and not one.interval_ms)
+    return not any(one.operation != "demote" and one.call > result.call for one in ended)
 
 
 def _awaits_fencing(notes: Observation, item: Item, result: ActionResult) -> bool:
