@@ -1,4 +1,4 @@
-"""What a node without quorum does on its own: stops and demotions, in the order of constraints and groups."""
+"""What a node without quorum does on its own: probes, then stops and demotions in the configured order."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from hashelld.cib.document import DEFAULT_SETS, PROPERTY, Cib, Properties
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import ActionResult, NodeStatus, Role
-from hashelld.model.ids import NodeId
+from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import AttributeSet, NvPair
 from hashelld.policy.graph import Transition
 from hashelld.policy.history.report import active
@@ -18,7 +18,19 @@ from hashelld.policy.plan import plan
 
 
 _ALONE: Final = (("stonith-enabled", "false"), ("stop-orphan-resources", "true"))
+_STOP_ALL: Final = ("stop-all-resources", "true")
 _DOWN: Final = frozenset({"stop", "demote"})
+
+
+def all_probes(cib: Cib, node: NodeId, now_ms: int) -> tuple[Action, ...]:
+    """The probes that a DC would order on a node of which nothing is known."""
+    blank = NodeView(node=node, online=True, status=NodeStatus(node=node))
+    view = ClusterView(cib=_with_properties(cib, (_STOP_ALL, *_ALONE)), nodes=(blank,), now_ms=now_ms, dc=node)
+    return tuple(
+        msgspec.structs.replace(action, after=(), reason="no quorum")
+        for action in plan(view).actions
+        if action.kind is ActionKind.RESOURCE and action.operation == "monitor" and not action.interval_ms
+    )
 
 
 def stop_everything(cib: Cib, status: NodeStatus, node: NodeId) -> Transition:
@@ -27,7 +39,7 @@ def stop_everything(cib: Cib, status: NodeStatus, node: NodeId) -> Transition:
     This is decided by the node's own report; an operation that is under way counts as active, and a failed stop is
     tried again.
     """
-    return _down(cib, status, node, ("stop-all-resources", "true"), has_quorum=True)
+    return _down(cib, status, node, _STOP_ALL, has_quorum=True)
 
 
 def demote_everything(cib: Cib, status: NodeStatus, node: NodeId) -> Transition:
@@ -37,6 +49,17 @@ def demote_everything(cib: Cib, status: NodeStatus, node: NodeId) -> Transition:
     requires=nothing (Pacemaker's no_quorum_demote).
     """
     return _down(cib, status, node, ("no-quorum-policy", "demote"), has_quorum=False)
+
+
+def independent_of(transition: Transition, resources: frozenset[ResourceId]) -> Transition:
+    """The actions of a transition that are not for these resources, and do not wait for one that is."""
+    kept: dict[int, int] = {}
+    actions: list[Action] = []
+    for index, action in enumerate(transition.actions):
+        if action.resource not in resources and all(first in kept for first in action.after):
+            kept[index] = len(actions)
+            actions.append(msgspec.structs.replace(action, after=tuple(kept[first] for first in action.after)))
+    return Transition(tuple(actions))
 
 
 def as_without_dc(view: ClusterView) -> ClusterView:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.policy.explain import explain
-from hashelld.policy.no_quorum import as_without_dc, demote_everything, stop_everything
+from hashelld.policy.no_quorum import all_probes, as_without_dc, demote_everything, independent_of, stop_everything
 from tests.build import cluster
 
 
@@ -116,3 +116,36 @@ active a on n1
     assert found.planned_on == ()
     assert "quorum" in found.summary
     assert explain(as_without_dc(view), ResourceId("a")).running_on == (NODE,)
+
+
+def test_a_node_probes_everything_that_a_dc_would_probe_there():
+    view = cluster("""
+cluster nodes=n1,n2
+  primitive a ocf:heartbeat:Dummy meta target-role=Stopped
+  primitive b ocf:heartbeat:Dummy
+  primitive elsewhere ocf:heartbeat:Dummy
+  primitive same ocf:heartbeat:Dummy
+  primitive own ocf:heartbeat:Dummy
+  group g a b
+  clone anonymous same
+  clone unique own meta globally-unique=true clone-max=2
+  location never elsewhere resource-discovery=never -inf: n1
+""")
+    probes = all_probes(view.cib, NODE, 0)
+    assert sorted(probe.label for probe in probes) == [
+        f"{name}_monitor_0@n1" for name in ("a", "b", "own:0", "own:1", "same")
+    ]
+
+
+def test_only_the_stops_that_come_after_an_unknown_resource_wait():
+    view = cluster("""
+cluster nodes=n1
+  primitive a ocf:heartbeat:Dummy
+  primitive b ocf:heartbeat:Dummy
+  primitive c ocf:heartbeat:Dummy
+  primitive d ocf:heartbeat:Dummy
+  group g a b c d
+group g on n1
+""")
+    left = independent_of(stop_everything(view.cib, view.nodes[0].status, NODE), frozenset({ResourceId("b")}))
+    assert [(action.resource, action.after) for action in left.actions] == [("d", ()), ("c", (0,))]

@@ -1,21 +1,26 @@
-"""What a node does on its own without quorum, or before it ends: it stops or demotes its resources in order."""
+"""What a node does on its own without quorum, or before it ends: it stops or demotes its resources in order.
+
+Rule: a resource that was not probed yet may be running. It is probed, and what it needs is not stopped before that.
+"""
 
 from __future__ import annotations
 
+from collections import deque
 from typing import Final
 
 import msgspec
 
 from hashelld.core.effects import Effect
 from hashelld.core.lrm.lrm import Lrm
-from hashelld.core.lrm.queues import OrderDone, OrderKey, StatusChanged
+from hashelld.core.lrm.own_probes import OwnProbes
+from hashelld.core.lrm.queues import OrderDone, OrderKey, StatusChanged, resource_of
 from hashelld.core.state import NodeState
 from hashelld.core.transition import TransitionRun
 from hashelld.model.action import Action
 from hashelld.model.history import ActionResult, NodeStatus
 from hashelld.model.ids import Epoch, Millis, NodeId, ResourceId
 from hashelld.policy.graph import Transition
-from hashelld.policy.no_quorum import demote_everything, stop_everything
+from hashelld.policy.no_quorum import demote_everything, independent_of, stop_everything
 
 
 RETRY_MS: Final = 5_000
@@ -33,8 +38,10 @@ class StopAll:
         self._number = 0
         self._calls: dict[int, int] = {}
         self._call = 0
-        self._looks: dict[ResourceId, tuple[int, Action]] = {}
-        """Stops that wait for a probe: if it finds the resource active, it is stopped, otherwise not."""
+        self._probes = OwnProbes(state, lrm)
+        self._to_probe: deque[Action] = deque()
+        self._awaited: set[ResourceId] = set()
+        """When the probes of these resources are done, the remaining stops are planned."""
         self._retry_ms: Millis | None = None
         self._only_demotes = False
         self._has_failed = False
@@ -55,6 +62,15 @@ class StopAll:
         """Is anything active, or about to be?"""
         return bool(self._lrm.active() or self._lrm.in_flight())
 
+    def is_unsure(self, now: Millis) -> bool:
+        """Is there a resource that was not probed here, so that it may be running?"""
+        return bool(self._probes.missing(now + self._state.wall_offset_ms))
+
+    def left_running(self) -> frozenset[ResourceId]:
+        """What is still active after an attempt to stop everything has ended."""
+        is_over = self._retry_ms is not None and self._execution is None and not self._lrm.in_flight()
+        return self._lrm.active() if is_over else frozenset()
+
     def is_serving(self) -> bool:
         """Is anything active that must not be left behind? A fencing device runs nothing."""
         actions = (*self._lrm.active_actions(), *self._lrm.in_flight())
@@ -72,57 +88,55 @@ class StopAll:
             return
         self._only_demotes = only_demote
         self._lrm.drop_queued()
-        transition = self._down(only_demote=only_demote)
         self._retry_ms = now + RETRY_MS
         self._number += 1
         self._forget_orders()
+        self._to_probe.extend(self._probes.missing(now + self._state.wall_offset_ms))
+        unknown = self._probes.under_way().union(resource_of(probe) for probe in self._to_probe)
+        self._awaited.update(unknown)
+        transition = independent_of(self._down(unknown, only_demote=only_demote), unknown)
         self._execution = TransitionRun(transition, self._state.settings.plan_batch_max)
         self._walk(now)
+        self._probe(now)
 
     def is_owing(self, *, only_demote: bool) -> bool:
         """Is there anything left to stop or demote?"""
-        return bool(self._lrm.in_flight() or self._down(only_demote=only_demote).actions)
+        return bool(self._lrm.in_flight() or self._down(frozenset(), only_demote=only_demote).actions)
 
-    def _down(self, *, only_demote: bool) -> Transition:
+    def _down(self, unknown: frozenset[ResourceId], *, only_demote: bool) -> Transition:
         down = demote_everything if only_demote and not self._has_failed else stop_everything
-        return down(self._state.log.cib, self._status(), self._state.node)
+        return down(self._state.log.cib, self._status(unknown), self._state.node)
 
-    def _status(self) -> NodeStatus:
+    def _status(self, unknown: frozenset[ResourceId]) -> NodeStatus:
         """The lrm's status, with everything that is running or promoted: the history alone does not say it after a
         cleanup, or after a migration whose source has not stopped yet.
 
-        A resource that is being probed for the first time may be running, and may need what would be stopped before it.
+        An unknown resource counts as running in its highest role, so that the plan shows what has to wait for it.
         """
         status = self._lrm.status()
         call = max((result.call for result in status.operations), default=0) + 1
         sent = {result.resource for result in status.operations if result.operation == "migrate_to"}
         known = {result.resource for result in status.operations} - sent
-        looked_at = tuple(
-            ActionResult(resource=resource, operation="start", call=call) for resource in sorted(self._looked_at())
-        )
         running = tuple(
             ActionResult(resource=action.resource, operation="start", call=call)
             for action in self._lrm.active_actions()
             if action.resource is not None and action.resource not in known
         )
         promoted = tuple(
-            ActionResult(resource=resource, operation="promote", call=call) for resource in sorted(self._lrm.promoted())
+            ActionResult(resource=resource, operation="promote", call=call)
+            for resource in sorted(self._lrm.promoted() | unknown)
         )
         as_demoted = tuple(
             ActionResult(resource=resource, operation="demote", call=call + 1)
             for resource in sorted(self._undemotable & self._lrm.active())
         )
-        operations = (*status.operations, *running, *looked_at, *promoted, *as_demoted)
+        operations = (*status.operations, *running, *promoted, *as_demoted)
         return msgspec.structs.replace(status, operations=operations)
-
-    def _looked_at(self) -> frozenset[ResourceId]:
-        """What is being probed, and not known to be active."""
-        looks = (action for action in self._lrm.in_flight() if action.operation == "monitor")
-        return frozenset(action.resource for action in looks if action.resource is not None) - self._lrm.active()
 
     def _forget_orders(self) -> None:
         self._calls.clear()
-        self._looks.clear()
+        self._to_probe.clear()
+        self._awaited.clear()
 
     def end(self) -> None:
         """A DC is heard: it decides from here on."""
@@ -145,11 +159,10 @@ class StopAll:
                 self._state.emit(outcome)
 
     def on_done(self, now: Millis, outcome: OrderDone) -> None:
-        """One of the stops ended, or a probe that one of them waits for."""
-        if outcome.key.epoch.node != _LOCAL:
-            self._on_look(now, outcome.result.resource)
-            return
-        index = self._calls.pop(outcome.key.call, None)
+        """One of the stops ended, or a probe that they wait for."""
+        if outcome.result.resource in self._awaited and outcome.result.resource not in self._probes.under_way():
+            self._on_probed(now, outcome.result.resource)
+        index = self._calls.pop(outcome.key.call, None) if outcome.key.epoch.node == _LOCAL else None
         if index is None or self._execution is None:
             return
         self._note_failure(outcome.result)
@@ -164,32 +177,29 @@ class StopAll:
         if result.operation == "demote":
             self._undemotable.add(result.resource)
 
-    def _on_look(self, now: Millis, resource: ResourceId) -> None:
-        if self._execution is None or resource not in self._looks or resource in self._looked_at():
-            return
-        index, action = self._looks.pop(resource)
-        if resource in self._lrm.active():
-            self._order(now, index, action)
-        else:
-            self._execution.on_done(index, ok=True)
-        self._walk(now)
+    def _on_probed(self, now: Millis, resource: ResourceId) -> None:
+        self._awaited.discard(resource)
+        if not self._awaited:
+            self._retry_ms = None
+        self._probe(now)
+
+    def _probe(self, now: Millis) -> None:
+        while self._to_probe and len(self._probes.under_way()) < self._state.settings.plan_batch_max:
+            self._order(now, self._to_probe.popleft())
 
     def _walk(self, now: Millis) -> None:
         while (execution := self._execution) is not None:
             ready = execution.ready()
-            looked_at = self._looked_at()
             for index, action in ready:
-                if action.resource in looked_at:
-                    self._looks[action.resource] = (index, action)
-                else:
-                    self._order(now, index, action)
+                self._order(now, action, index)
             if execution.is_finished and self._execution is execution:
                 self._execution = None
             if not ready:
                 return
 
-    def _order(self, now: Millis, index: int, action: Action) -> None:
+    def _order(self, now: Millis, action: Action, index: int | None = None) -> None:
         self._call += 1
-        self._calls[self._call] = index
+        if index is not None:
+            self._calls[self._call] = index
         key = OrderKey(Epoch(self._number, _LOCAL), self._call)
         self.on_outcomes(now, self._lrm.on_order(now, now + self._state.wall_offset_ms, key, action))

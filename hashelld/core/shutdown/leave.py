@@ -14,7 +14,7 @@ from hashelld.core.properties import is_in_maintenance, panics_when_fenced
 
 if TYPE_CHECKING:
     from hashelld.core.machines import Machines
-    from hashelld.model.ids import Millis
+    from hashelld.model.ids import Millis, ResourceId
 
 
 class Leave:
@@ -25,6 +25,7 @@ class Leave:
         self._since_ms: Millis | None = None
         self._kept = ""
         """The reason that was logged last why the DC does not let this node leave."""
+        self._left_running: frozenset[ResourceId] = frozenset()
 
     def on_terminate(self, now: Millis) -> None:
         """SIGTERM: leave the cluster; a DC hands its role over first."""
@@ -89,23 +90,24 @@ class Leave:
         # It was deleted while it was only assumed to be off: no DC plans for it, so nobody else stops its resources.
         is_deleted = state.node not in state.members and machines.stop_all.is_serving()
         if state.is_store_broken or is_unheard or is_outside or is_blank or is_deleted:
-            if self._has_to_stop():
+            if self._has_to_stop(now):
                 if state.is_store_broken:
                     machines.stop_all.begin(now)
                 else:
                     machines.member.stop_alone(now)
+                self._tell_left_running()
             else:
                 machines.member.goodbye = Goodbye.GRANTED
                 is_running = machines.stop_all.is_needed()
                 done = "ended in maintenance; resources go on running" if is_running else "stopped everything and ended"
                 state.emit(Exit(int(state.is_store_broken), f"{done} without a DC"))
 
-    def _has_to_stop(self) -> bool:
+    def _has_to_stop(self, now: Millis) -> bool:
         """Is anything left to stop? In maintenance, only an operation that is under way has to end."""
         stop_all = self._machines.stop_all
         if is_in_maintenance(self._machines.state.log.cib):
             return stop_all.is_owing(only_demote=False)
-        return stop_all.is_needed()
+        return stop_all.is_needed() or stop_all.is_unsure(now)
 
     def _tell_kept(self) -> None:
         """Log it on this node, too: whoever stopped the daemon looks here, and not at the status of the DC."""
@@ -115,6 +117,15 @@ class Leave:
         if kept and kept != self._kept:
             self._machines.state.note("node.kept", reason=kept)
         self._kept = kept
+
+    def _tell_left_running(self) -> None:
+        """Without a DC, only this node's log can say why the daemon does not end."""
+        state, left = self._machines.state, self._machines.stop_all.left_running()
+        if left and left != self._left_running:
+            self._left_running = left
+            names = ", ".join(sorted(left))
+            reason = f"still running: {names}. A stop has failed, or a resource is not managed"
+            state.note("node.kept", reason=f"{state.node}: {CANNOT_LEAVE}: {reason}")
 
     def _patience_ms(self) -> Millis:
         """How long to wait for a DC: not for deadtime if the nodes that stay are too few for a quorum."""

@@ -57,5 +57,14 @@ class NoQuorum:
             self.is_applied = True
             if not state.log.is_empty:
                 state.note("quorum.lost", policy=policy)
-        if self.is_applied and policy not in ("freeze", "ignore") and machines.stop_all.is_needed():
+        if self.is_applied and policy not in ("freeze", "ignore") and self._may_run_anything(now):
             machines.member.stop_alone(now, only_demote=policy == "demote" and not state.is_leaving)
+
+    def _may_run_anything(self, now: Millis) -> bool:
+        """Is anything active, or unknown? A daemon that has just started first gives the others time to elect a DC."""
+        machines, settings = self._machines, self._machines.state.settings
+        if machines.stop_all.is_needed():
+            return True
+        patience_ms = settings.initdead_ms + settings.deadtime_ms + settings.restart_grace_ms
+        is_starting = not machines.lrm.status().operations and now < machines.state.started_ms + patience_ms
+        return not is_starting and machines.stop_all.is_unsure(now)

@@ -91,17 +91,16 @@ class SelfFencing:
                 return f"no quorum, and no-quorum-policy={policy}"
             if machines.stop_all.has_failed_stop:
                 return "without quorum, and a resource could not be stopped"
-        return "without quorum, and not everything was stopped in time" if is_late and self._is_running(policy) else ""
+        is_broken = is_late and self._is_running(now, policy)
+        return "without quorum, and not everything was stopped in time" if is_broken else ""
 
     def _is_cut_off(self) -> bool:
         """Are there too few nodes for a quorum? If there are enough, one of them is about to become DC."""
         state = self._state
         return not state.has_quorum(frozenset({state.node, *state.membership.heard}))
 
-    def _is_running(self, policy: str) -> bool:
-        """Is anything still active? Before the first probes, what an earlier incarnation started may be."""
-        machines = self._machines
-        if policy == "demote":
-            return machines.stop_all.is_owing(only_demote=True)
-        is_unknown = bool(self._state.log.cib.resources) and not machines.lrm.status().operations
-        return is_unknown or machines.stop_all.is_needed()
+    def _is_running(self, now: Millis, policy: str) -> bool:
+        """Is anything still active? Until all resources are probed, what an earlier incarnation started may be."""
+        stop_all = self._machines.stop_all
+        is_active = stop_all.is_owing(only_demote=True) if policy == "demote" else stop_all.is_needed()
+        return is_active or stop_all.is_unsure(now)

@@ -64,6 +64,22 @@ def test_a_node_that_is_cut_off_stops_its_resources_in_time_and_is_not_reset() -
     assert resets(world) == []
 
 
+def test_a_restarted_daemon_that_is_cut_off_after_its_first_probe_stops_the_other_resources_too() -> None:
+    """The other nodes rely on the watchdog, so the node must not take what it has not probed for stopped."""
+    world = made(batch_limit="1")
+    victim = home(world, "service")
+    world.host(victim).crash_daemon(restart_after_ms=100)
+    world.run(150)
+    lrm = world.daemon(victim).node.machines.lrm
+    world.host(victim).agents.slow_ms["alpha", "monitor"] = 700
+    world.until(lambda: bool(lrm.in_flight()), LIMIT_MS, "the first probe")
+    world.run(500)
+    world.isolate(victim)
+    world.run(2 * ENDED_MS)
+    assert home(world, "service") != victim
+    assert resets(world) == []
+
+
 @pytest.mark.parametrize("stonith", [True, False])
 @pytest.mark.parametrize("way", ["pause", "stick"])
 def test_a_node_whose_daemon_hangs_is_reset_before_others_take_over(way: str, stonith: bool) -> None:

@@ -1,0 +1,41 @@
+"""The probes of a node without a DC: to stop everything, it has to know what an earlier daemon left running."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from hashelld.core.properties import is_in_maintenance
+from hashelld.policy.no_quorum import all_probes
+
+
+if TYPE_CHECKING:
+    from hashelld.cib.document import Cib
+    from hashelld.core.lrm.lrm import Lrm
+    from hashelld.core.state import NodeState
+    from hashelld.model.action import Action
+    from hashelld.model.ids import ResourceId
+
+
+class OwnProbes:
+    """Which resources may be running on this node without its knowledge."""
+
+    def __init__(self, state: NodeState, lrm: Lrm) -> None:
+        self._state = state
+        self._lrm = lrm
+        self._planned: tuple[Cib, tuple[Action, ...]] | None = None
+
+    def missing(self, wall_ms: int) -> list[Action]:
+        """The probes that have not begun. In maintenance there are none, because nothing would be stopped."""
+        state, lrm = self._state, self._lrm
+        cib = state.log.cib
+        if not cib.resources or state.is_arbiter(state.node) or is_in_maintenance(cib):
+            return []
+        if self._planned is None or self._planned[0] is not cib:
+            self._planned = (cib, all_probes(cib, state.node, wall_ms))
+        known = {result.resource for result in lrm.status().operations} | lrm.active() | self.under_way()
+        return [probe for probe in self._planned[1] if probe.resource not in known]
+
+    def under_way(self) -> frozenset[ResourceId]:
+        """What is being probed, and not known to be active."""
+        probes = (action for action in self._lrm.in_flight() if action.operation == "monitor")
+        return frozenset(action.resource for action in probes if action.resource is not None) - self._lrm.active()
