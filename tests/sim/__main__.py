@@ -8,11 +8,14 @@ With `--without GUARD` a guard of the core is missing, and the run ends with the
 from __future__ import annotations
 
 import argparse
+import os
 import sys
 from collections.abc import Callable, Iterator
 from concurrent.futures import ProcessPoolExecutor
 from functools import partial
 from itertools import count, islice
+from multiprocessing import parent_process
+from threading import Thread
 from time import monotonic
 
 from tests.sim.faults.guards import Guard
@@ -112,12 +115,24 @@ def _shrink(jobs: Iterator[Job], end: float | None, *, is_hostile: bool) -> int:
 
 
 def _pooled(run: Callable[..., Verdict], jobs: Iterator[Job], end: float | None, processes: int) -> Iterator[Verdict]:
-    with ProcessPoolExecutor(processes) as pool:
+    with ProcessPoolExecutor(processes, initializer=_end_with_parent) as pool:
         waiting = [pool.submit(run, *job) for job in islice(jobs, 2 * processes)]
         while waiting:
             yield waiting.pop(0).result()
             if end is None or monotonic() < end:
                 waiting.extend(pool.submit(run, *job) for job in islice(jobs, 1))
+
+
+def _end_with_parent() -> None:
+    """A worker would wait for jobs for ever after its parent was killed."""
+
+    def watch() -> None:
+        parent = parent_process()
+        assert parent is not None
+        parent.join()
+        os._exit(1)
+
+    Thread(target=watch, daemon=True).start()
 
 
 def _show(verdict: Verdict, *, detailed: bool, flags: str) -> None:
