@@ -105,8 +105,9 @@ class Interferer:
     def _stand_by(self) -> None:
         world = self._world
         cib = world.promises.cib
-        name, value = self._random.choice(world.names), self._random.choice(("on", None))
-        others = (with_attribute(cib, other, "standby", None) for other in world.names if other != name)
+        places = [name for name in world.names if name != world.arbiter]
+        name, value = self._random.choice(places), self._random.choice(("on", None))
+        others = (with_attribute(cib, other, "standby", None) for other in places if other != name)
         self.commit(with_attribute(cib, name, "standby", value), *others)
 
     def _slow_down(self) -> None:
