@@ -59,6 +59,32 @@ commit
         stays(lambda: len(signatures(file)) == 1, 2.0, "the same process of tick")
 
 
+def test_a_restarted_daemon_that_stays_without_quorum_stops_what_it_finds(tmp_path):
+    with LoopbackCluster(tmp_path, timers={"initdead": "2s"}) as cluster:
+        cluster.start()
+        file = add_tick(cluster)
+        for daemon in cluster.daemons.values():
+            daemon.end(signal.SIGKILL)
+        first = cluster["node1"]
+        first.start()
+        wait_until(lambda: "event=agent.done action=tick_stop_0" in first.log.read_text(), START_LIMIT_S, "the stop")
+        ticks = file.read_text()
+        stays(lambda: file.read_text() == ticks, 1.0, "tick has ended")
+
+
+@pytest.mark.needs("fence_dummy")
+def test_a_fencing_device_that_cannot_be_noted_starts_with_a_warning(tmp_path):
+    with LoopbackCluster(tmp_path, names=("node1",)) as cluster:
+        cluster.start()
+        daemon = cluster["node1"]
+        (mark,) = daemon.folder.rglob(".boot")
+        (mark.parent / "hashelld.devices").mkdir()
+        device = f"primitive power stonith:fence_dummy params status_file={tmp_path}/power pcmk_host_list=node1"
+        daemon.shell("configure", *device.split()).ok()
+        cluster.await_place("power", "node1")
+        assert "event=io.devices-unnoted" in daemon.log.read_text()
+
+
 def troubles(cluster: LoopbackCluster) -> list[str]:
     """Lines of the daemons' logs that tell of a lost quorum, a node that was given up or fenced, or a failed action."""
     lines = (line for daemon in cluster.daemons.values() for line in daemon.log.read_text().splitlines())
