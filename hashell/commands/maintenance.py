@@ -16,6 +16,7 @@ from hashell.session import Session
 from hashelld.cib.change import set_property, unset_property
 from hashelld.cib.edit import Edit
 from hashelld.model.ids import ResourceId
+from hashelld.model.option import parse_boolean
 
 
 MODE = "maintenance-mode"
@@ -62,8 +63,8 @@ def maintenance_action(session: Session, primitive: PrimitiveRef, action: Action
     cib = session.applied().cib
     is_harmless = action in ("monitor", "validate-all")
     containers = (primitive, *_containers(session, primitive))
-    is_quiet = cib.property_value(MODE) == "true" or any(
-        pair.name == "maintenance" and pair.value == "true"
+    is_quiet = cib.is_in_maintenance or any(
+        pair.name == "maintenance" and parse_boolean(pair.value or "")
         for found in cib.resources
         if found.id in containers
         for one in found.meta

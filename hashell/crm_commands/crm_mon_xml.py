@@ -80,7 +80,7 @@ def _summary(situation: Situation, numbers: dict[NodeId, str], change: LastChang
         "stonith-enabled": settings.has_fencing,
         "symmetric-cluster": settings.is_symmetric,
         "no-quorum-policy": situation.cib.property_value("no-quorum-policy") or "stop",
-        "maintenance-mode": parse_boolean(situation.cib.property_value("maintenance-mode") or "") is True,
+        "maintenance-mode": situation.cib.is_in_maintenance,
         "stop-all-resources": parse_boolean(situation.cib.property_value("stop-all-resources") or "") is True,
     }
     return _element(

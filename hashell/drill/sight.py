@@ -14,7 +14,6 @@ from hashelld.cib.document import Cib
 from hashelld.cib.view import ClusterView
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import NodeId, ResourceId
-from hashelld.model.option import parse_boolean
 from hashelld.wire.client import Fenced, QuorumStatus, StatusIs
 
 
@@ -102,7 +101,7 @@ def objections(status: StatusIs, cib: Cib) -> Iterator[str]:
     if status.in_flight or status.pending:
         yield f"the cluster is not idle: {', '.join(status.in_flight) or status.phase}"
     yield from (*status.blocked, *status.fencing)
-    if parse_boolean(cib.property_value("maintenance-mode") or "") is True:
+    if cib.is_in_maintenance:
         yield "the cluster is in maintenance mode, so it does not recover anything"
 
 

@@ -11,7 +11,6 @@ from hashell.outcomes import Instance, StatusReport
 from hashelld.cib.document import Cib
 from hashelld.cib.numbers import node_numbers
 from hashelld.model.constraint import Location
-from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Primitive
 from hashelld.model.score import INFINITY, parse_score
 from hashelld.policy.attributes import Attributes
@@ -51,7 +50,7 @@ def cluster_metrics(report: StatusReport, cib: Cib, changed_ms: int) -> Iterator
         f"{_PREFIX}_pacemaker_location_constraints", "The scores of location constraints", tuple(_locations(cib))
     )
     yield Metric(f"{_PREFIX}_pacemaker_stonith_enabled", "Are lost nodes fenced?", (({}, is_fencing_on(cib)),))
-    is_maintained = parse_boolean(cib.property_value("maintenance-mode") or "") is True
+    is_maintained = cib.is_in_maintenance
     yield Metric(
         f"{_PREFIX}_pacemaker_maintenance_mode_enabled", "Is the cluster in maintenance?", (({}, is_maintained),)
     )

@@ -16,7 +16,6 @@ from hashelld.policy.explanation import Explanation
 from hashelld.policy.graph import Transition
 from hashelld.policy.no_quorum import as_without_dc
 from hashelld.policy.plan import plan
-from hashelld.policy.settings import truth
 from hashelld.policy.simulate import carry_out
 
 
@@ -68,7 +67,7 @@ def left_running(view: ClusterView, node: str) -> str:
 
     Pacemaker lets a node leave even if it leaves something running.
     """
-    if view.feature_set or truth(view.cib.property_value("maintenance-mode"), default=False):
+    if view.feature_set or view.cib.is_in_maintenance:
         return ""
     nodes = tuple(replace(one, is_leaving=True) if one.node == node else one for one in view.nodes)
     actions = plan(replace(view, nodes=nodes)).actions

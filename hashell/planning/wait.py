@@ -14,7 +14,6 @@ from hashell.session import Session
 from hashelld.model.action import ActionKind
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import Version
-from hashelld.model.option import parse_boolean
 from hashelld.policy.plan import plan
 from hashelld.wire.client import StatusIs
 
@@ -73,8 +72,7 @@ def _awaited(session: Session) -> tuple[str, ...]:
     names = [view.node for view in status.nodes if view.pending]
     if not names or session.view().feature_set:
         return ()
-    is_in_maintenance = parse_boolean(session.applied().cib.property_value("maintenance-mode") or "") is True
-    return () if is_in_maintenance else (f"the DC waits for {', '.join(names)}",)
+    return () if session.applied().cib.is_in_maintenance else (f"the DC waits for {', '.join(names)}",)
 
 
 def _left(session: Session) -> bool:

@@ -48,7 +48,7 @@ def report(session: Session, words: tuple[str, ...] = ()) -> StatusReport:
             )
             for c in leftovers_of(session.applied().cib)
         ),
-        is_in_maintenance=parse_boolean(session.applied().cib.property_value("maintenance-mode") or "") is True,
+        is_in_maintenance=session.applied().cib.is_in_maintenance,
         words=words,
         operations=details.operations(session) if details is not None and shows_operations else (),
         tickets=details.tickets(session) if details is not None and "tickets" in words else (),

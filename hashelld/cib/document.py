@@ -9,6 +9,7 @@ from hashelld.model.administration import AclRole, AclTarget, Alert, Topology, U
 from hashelld.model.constraint import Colocation, Constraint, Location, Order, TicketConstraint
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
+from hashelld.model.option import parse_boolean
 from hashelld.model.resource import AttributeSet, Bundle, Clone, Group, Primitive, Resource, Tag, Template, Unknown
 from hashelld.model.written import Written
 
@@ -120,6 +121,11 @@ class Cib(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
     def property_value(self, name: str, kind: str = PROPERTY) -> str | None:
         """The configured value of a cluster property (or of a default, with `kind`); None if it is not set."""
         return self._properties.get((kind, name))
+
+    @property
+    def is_in_maintenance(self) -> bool:
+        """The property `maintenance-mode`, by default false."""
+        return parse_boolean(self.property_value("maintenance-mode") or "") is True
 
     @cached_property
     def _properties(self) -> dict[tuple[str, str], str | None]:

@@ -41,11 +41,6 @@ def panics_when_fenced(cib: Cib) -> bool:
     return (cib.property_value("fence-reaction") or "").strip().lower() == "panic"
 
 
-def is_in_maintenance(cib: Cib) -> bool:
-    """`maintenance-mode`, by default false."""
-    return is_true(cib.property_value("maintenance-mode"), default=False)
-
-
 def actions_at_once(cib: Cib, default: int) -> tuple[int, int]:
     """How many actions may be under way: in the cluster (`batch-limit`), and on a node (`node-action-limit`)."""
     words = (cib.property_value("batch-limit"), cib.property_value("node-action-limit"))

@@ -16,7 +16,7 @@ from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.fencing.requests import FencingDone
 from hashelld.core.log import TAKEOVER_DELAY
 from hashelld.core.membership.presence import Presence
-from hashelld.core.properties import fencing_operation, has_fencing, is_in_maintenance
+from hashelld.core.properties import fencing_operation, has_fencing
 from hashelld.core.quorum.ping_nodes import Reach
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Incarnation, Millis, NodeId
@@ -122,7 +122,7 @@ class TwoNodeClaim:
         elif not has_fencing(state.log.cib):
             if now >= self._takeover_ms(peer):
                 self._confirm(peer, incarnation, TAKEOVER_DELAY)
-        elif not is_in_maintenance(state.log.cib):
+        elif not state.log.cib.is_in_maintenance:
             self._fence(now, peer, incarnation)
 
     def _is_qualified(self, now: Millis, peer: NodeId) -> bool:

@@ -17,7 +17,7 @@ from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.member import CLEANUP
 from hashelld.core.lrm.queues import OrderDone, OrderKey, StatusChanged
 from hashelld.core.lrm.results import UNRECORDED, is_finding
-from hashelld.core.properties import actions_at_once, is_in_maintenance
+from hashelld.core.properties import actions_at_once
 from hashelld.core.state import NodeState
 from hashelld.core.transition import TransitionRun
 from hashelld.model.action import LEFT_RUNNING, Action, ActionKind
@@ -362,7 +362,7 @@ class Controller:
         state = self._state
         assert action.node is not None
         running = action.meta.get(LEFT_RUNNING, "")
-        if action.node == state.node and (not running or is_in_maintenance(state.log.cib)):
+        if action.node == state.node and (not running or state.log.cib.is_in_maintenance):
             self.may_exit, self.may_leave_running = True, bool(running)
             self.finished(self.transition_number, index, is_ok=True)
             return

@@ -23,7 +23,7 @@ from hashelld.core.fencing.agents import FenceAgents
 from hashelld.core.fencing.watchdog import counts_on_watchdogs
 from hashelld.core.log import TAKEOVER_DELAY
 from hashelld.core.membership.presence import Presence
-from hashelld.core.properties import has_fencing, is_in_maintenance
+from hashelld.core.properties import has_fencing
 from hashelld.core.quorum.votes import is_quorum
 from hashelld.core.state import NodeState
 from hashelld.model.history import ActionResult, NodeStatus
@@ -349,7 +349,7 @@ class ClusterNodes:
         A departure says that nothing runs on the node: all that it left running would be started elsewhere, too, as
         soon as the maintenance ends. Without maintenance, the node would be fenced for having left, so it has to wait.
         """
-        if is_in_maintenance(self._state.log.cib):
+        if self._state.log.cib.is_in_maintenance:
             self.kept.pop(node, None)
             self._state.send(node, LeaveGranted(is_running=True))
         else:

@@ -9,7 +9,7 @@ from hashelld.core.dc.nodes import CANNOT_LEAVE
 from hashelld.core.dc.summary import last_summary
 from hashelld.core.effects import Exit
 from hashelld.core.lrm.member import Goodbye
-from hashelld.core.properties import is_in_maintenance, panics_when_fenced
+from hashelld.core.properties import panics_when_fenced
 
 
 if TYPE_CHECKING:
@@ -105,7 +105,7 @@ class Leave:
     def _has_to_stop(self, now: Millis) -> bool:
         """Is anything left to stop? In maintenance, only an operation that is under way has to end."""
         stop_all = self._machines.stop_all
-        if is_in_maintenance(self._machines.state.log.cib):
+        if self._machines.state.log.cib.is_in_maintenance:
             return stop_all.is_owing(only_demote=False)
         return stop_all.is_needed() or stop_all.is_unsure(now)
 

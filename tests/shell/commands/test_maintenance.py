@@ -80,6 +80,13 @@ def test_maintenance_of_the_group_is_enough() -> None:
     text(shell, "maintenance action cache stop")
 
 
+@pytest.mark.parametrize("line", ["configure property maintenance-mode=yes", "resource meta web set maintenance on"])
+def test_maintenance_counts_however_true_is_written(line: str) -> None:
+    shell = Shell()
+    shell.run(line)
+    assert text(shell, "maintenance action web stop") == "stop of web: done (done)"
+
+
 def test_agents_check_their_parameters() -> None:
     shell = Shell()
     assert "accept the parameters" in text(shell, "configure validate-all web cache")

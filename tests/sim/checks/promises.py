@@ -36,7 +36,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
 from hashelld.core.effects import Persist
 from hashelld.core.fencing.watchdog import WATCHDOG
-from hashelld.core.properties import is_in_maintenance, no_quorum_policy
+from hashelld.core.properties import no_quorum_policy
 from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK
 from hashelld.model.ids import NO_VERSION, Incarnation, Millis, NodeId, Version
 from hashelld.model.resource import Clone, Group, Primitive, value_of
@@ -184,7 +184,7 @@ class Promises:
 
     def _follow_management(self) -> None:
         now = self._world.timeline.now
-        alone = {""} if is_in_maintenance(self.cib) else set()
+        alone = {""} if self.cib.is_in_maintenance else set()
         for found in self.cib.objects:
             if isinstance(found, Primitive) and _is_unmanaged(found):
                 alone.add(found.id)
