@@ -79,6 +79,8 @@ class SequenceWatch:
         units = tuple(units)
         self.rules = Sequence(SimWhereabouts(world), units, ties)
         self._parts = {part for unit in units for part in unit.parts}
+        self.on_ended: Callable[[], None] | None = None
+        """Called when any agent has ended."""
         self.on_action: Callable[[], None] | None = None
         """Called when an agent that changes something begins or ends."""
         world.sequence = self
@@ -97,6 +99,8 @@ class SequenceWatch:
         """An agent ended; `rc` is None when it was killed."""
         is_probe = process.effect.environment.get("OCF_RESKEY_CRM_meta_interval") == "0"
         self.rules.ended(machine, process.instance, process.operation, rc, is_probe=is_probe)
+        if self.on_ended is not None:
+            self.on_ended()
         self._tell(process.operation)
 
     def _tell(self, operation: str) -> None:

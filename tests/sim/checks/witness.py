@@ -92,6 +92,8 @@ class Witness:
         self._truth: list[tuple[Millis, Places, Places]] = []
         """What ran on which node, and what had died there unnoticed; newest last."""
         self.looks = 0
+        if world.sequence is not None:  # In these runs, a resource may be stopped for a millisecond only.
+            world.sequence.on_ended = self._remember
         self._note()
         self._look()
 
