@@ -22,6 +22,8 @@ ENDING: Final = frozenset({"stop", "demote", "migrate_to"})
 """Operations after which less is running."""
 
 _AGAIN: Final = {"stop": "start", "demote": "promote"}
+_NEVER: Final = -1
+"""In place of the number of actions that an action waits for: counting down does not bring it to zero."""
 
 
 class TransitionRun:
@@ -106,17 +108,33 @@ class TransitionRun:
 
     def on_done(self, index: int, ok: bool) -> None:  # noqa: FBT001 -- the result is the second half of the event
         """The result of an action; after a failure, nothing more is dispatched. A repeated result is ignored."""
-        if index not in self._in_flight:
+        if not self._take_back(index):
             return
+        if ok:
+            self._complete(index)
+        else:
+            self.abort()
+
+    def give_up(self, index: int) -> None:
+        """An action has failed: leave out what waits for it, and go on with the rest."""
+        left_out = [index] if self._take_back(index) else []
+        for failed in left_out:
+            self._done += 1
+            for waiting in self._unlock[failed]:
+                if self._blockers[waiting] > 0:
+                    self._blockers[waiting] = _NEVER
+                    left_out.append(waiting)
+
+    def _take_back(self, index: int) -> bool:
+        """Note that an action has ended; False if it was not under way."""
+        if index not in self._in_flight:
+            return False
         self._in_flight.discard(index)
         action = self._transition.actions[index]
         if action.kind not in _UNLIMITED:
             self._load -= 1
             self._load_of[action.node] -= 1
-        if ok:
-            self._complete(index)
-        else:
-            self.abort()
+        return True
 
     def abort(self) -> None:
         """Dispatch only notifications of what is done; wait for what is under way."""

@@ -47,6 +47,17 @@ def test_actions_start_when_their_predecessors_are_done():
     assert not run.is_aborted
 
 
+def test_giving_up_an_action_leaves_out_only_what_waits_for_it():
+    run = execution(step(), step(), step(0, 1), step(2), step(1))
+    assert indexes(run) == [0, 1]
+    run.give_up(0)
+    run.on_done(1, True)
+    assert indexes(run) == [4]
+    assert not run.is_finished
+    run.on_done(4, True)
+    assert run.is_finished
+
+
 def test_only_restarts_on_other_nodes_stop_resources_during_a_probe():
     probe = msgspec.structs.replace(step(), operation="monitor")
     stop = msgspec.structs.replace(step(), operation="stop")

@@ -63,6 +63,7 @@ def test_a_restarted_daemon_that_stays_without_quorum_stops_what_it_finds(tmp_pa
     with LoopbackCluster(tmp_path, timers={"initdead": "2s"}) as cluster:
         cluster.start()
         file = add_tick(cluster)
+        cluster["node1"].shell("--force", "configure", "primitive", "absent", "ocf:nobody:Nothing").ok()
         for daemon in cluster.daemons.values():
             daemon.end(signal.SIGKILL)
         first = cluster["node1"]
@@ -70,6 +71,8 @@ def test_a_restarted_daemon_that_stays_without_quorum_stops_what_it_finds(tmp_pa
         wait_until(lambda: "event=agent.done action=tick_stop_0" in first.log.read_text(), START_LIMIT_S, "the stop")
         ticks = file.read_text()
         stays(lambda: file.read_text() == ticks, 1.0, "tick has ended")
+        assert "absent_monitor_0" in first.log.read_text()
+        assert "absent_stop_0" not in first.log.read_text()
 
 
 @pytest.mark.needs("fence_dummy")

@@ -1,6 +1,7 @@
 """What a node does on its own without quorum, or before it ends: it stops or demotes its resources in order.
 
 Rule: a resource that was not probed yet may be running. It is probed, and what it needs is not stopped before that.
+A stop that fails keeps only what its resource needs from being stopped.
 """
 
 from __future__ import annotations
@@ -17,7 +18,7 @@ from hashelld.core.lrm.queues import OrderDone, OrderKey, StatusChanged, resourc
 from hashelld.core.state import NodeState
 from hashelld.core.transition import TransitionRun
 from hashelld.model.action import Action
-from hashelld.model.history import ActionResult, NodeStatus
+from hashelld.model.history import ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import Epoch, Millis, NodeId, ResourceId
 from hashelld.policy.graph import Transition
 from hashelld.policy.no_quorum import demote_everything, independent_of, stop_everything
@@ -112,11 +113,13 @@ class StopAll:
         cleanup, or after a migration whose source has not stopped yet.
 
         An unknown resource counts as running in its highest role, so that the plan shows what has to wait for it.
+        An agent that could not be executed, usually because it is not installed here, has not started anything.
         """
         status = self._lrm.status()
         call = max((result.call for result in status.operations), default=0) + 1
-        sent = {result.resource for result in status.operations if result.operation == "migrate_to"}
-        known = {result.resource for result in status.operations} - sent
+        results = tuple(result for result in status.operations if result.status is not OpStatus.ERROR)
+        sent = {result.resource for result in results if result.operation == "migrate_to"}
+        known = {result.resource for result in results} - sent
         running = tuple(
             ActionResult(resource=action.resource, operation="start", call=call)
             for action in self._lrm.active_actions()
@@ -130,7 +133,7 @@ class StopAll:
             ActionResult(resource=resource, operation="demote", call=call + 1)
             for resource in sorted(self._undemotable & self._lrm.active())
         )
-        operations = (*status.operations, *running, *promoted, *as_demoted)
+        operations = (*results, *running, *promoted, *as_demoted)
         return msgspec.structs.replace(status, operations=operations)
 
     def _forget_orders(self) -> None:
@@ -165,13 +168,14 @@ class StopAll:
         index = self._calls.pop(outcome.key.call, None) if outcome.key.epoch.node == _LOCAL else None
         if index is None or self._execution is None:
             return
-        self._note_failure(outcome.result)
-        self._execution.on_done(index, not outcome.result.is_failed)
+        if outcome.result.is_failed:
+            self._note_failure(outcome.result)
+            self._execution.give_up(index)
+        else:
+            self._execution.on_done(index, ok=True)
         self._walk(now)
 
     def _note_failure(self, result: ActionResult) -> None:
-        if not result.is_failed:
-            return
         self._has_failed = True
         self.has_failed_stop = self.has_failed_stop or result.operation == "stop"
         if result.operation == "demote":

@@ -170,3 +170,15 @@ def test_a_daemon_without_a_dc_logs_why_it_does_not_end() -> None:
     world.run(4_000)
     assert world.host(home).agents.active() == ["alpha"]
     assert f"{home}: cannot leave: still running: alpha." in world.timeline.tail(2_000)
+
+
+def test_a_failed_stop_does_not_delay_unrelated_stops() -> None:
+    world = settled(3)
+    (home,) = world.active_on("service")
+    agents = world.host(home).agents
+    agents.broken.add(("alpha", "stop"))
+    agents.slow_ms["service", "stop"] = 800
+    assert agents.active() == ["alpha", "disk", "service"]
+    switch_off_all_but(world, home)
+    world.run(3_000)
+    assert agents.active() == ["alpha"]
