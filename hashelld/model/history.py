@@ -50,6 +50,8 @@ OCF_ERR_CONFIGURED = 6
 OCF_NOT_RUNNING = 7
 OCF_RUNNING_PROMOTED = 8
 OCF_FAILED_PROMOTED = 9
+CANNOT_RUN = frozenset({OCF_ERR_ARGS, OCF_ERR_INSTALLED})
+"""From a probe, these mean that the resource is stopped, and cannot run on this node."""
 
 
 class ActionResult(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, gc=False):
@@ -97,6 +99,18 @@ class ActionResult(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
             and self.status is not OpStatus.CANCELLED
             and (self.status is not OpStatus.COMPLETE or self.rc != self.expected_rc)
         )
+
+    @property
+    def finds_stopped(self) -> bool:
+        """Is this a probe or monitor that shows that the resource is not running?
+
+        A missing program shows this only to a probe: a resource that was started may run on without its files.
+        """
+        if self.operation != "monitor":
+            return False
+        if not self.interval_ms and (self.rc in CANNOT_RUN or self.status is OpStatus.NOT_INSTALLED):
+            return True
+        return self.status is OpStatus.COMPLETE and self.rc == OCF_NOT_RUNNING
 
 
 class FailureCount(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):

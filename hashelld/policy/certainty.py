@@ -13,8 +13,6 @@ from typing import Final
 from hashelld.cib.view import ClusterView
 from hashelld.model.constraint import Location
 from hashelld.model.history import (
-    OCF_ERR_INSTALLED,
-    OCF_NOT_RUNNING,
     OCF_OK,
     OCF_RUNNING_PROMOTED,
     ActionResult,
@@ -34,7 +32,6 @@ Unseen = Mapping[NodeId, Collection[ResourceId] | None]
 """Nodes out of sight: None if nothing is known, otherwise what each may have started beyond its history."""
 
 _FOUND: Final = frozenset({OCF_OK, 190, OCF_RUNNING_PROMOTED, 191})
-_ABSENT: Final = frozenset({OCF_NOT_RUNNING, OCF_ERR_INSTALLED})
 _TURNING: Final = frozenset({"promote", "demote"})
 """An active resource keeps running meanwhile, in an unknown role."""
 _TELLING: Final = frozenset({"start", "stop", "promote", "demote", "monitor", "migrate_to", "migrate_from"})
@@ -97,7 +94,7 @@ class _Judge:
         if newest.status is not OpStatus.COMPLETE:
             return None
         if newest.operation == "monitor":
-            return role if newest.rc in _FOUND else Role.STOPPED if newest.rc in _ABSENT else None
+            return role if newest.rc in _FOUND else Role.STOPPED if newest.finds_stopped else None
         return role if newest.rc == OCF_OK and newest.operation != "migrate_to" else None
 
     def _may_run(self, first: Item, items: list[Item], node: NodeId) -> bool:

@@ -212,7 +212,7 @@ def _is_active(history: _History) -> bool:
     newest = max(results, key=lambda result: result.call, default=None)
     if newest is None or (newest.operation == "stop" and not newest.is_failed):
         return False
-    return not (newest.operation == "monitor" and not newest.interval_ms and newest.rc in _ABSENT)
+    return bool(newest.interval_ms) or not newest.finds_stopped
 
 
 def _settle(history: _History) -> None:

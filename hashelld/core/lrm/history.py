@@ -9,9 +9,7 @@ import msgspec
 from hashelld.core.lrm.results import RELOADS
 from hashelld.model.action import Action
 from hashelld.model.history import (
-    OCF_ERR_INSTALLED,
     OCF_FAILED_PROMOTED,
-    OCF_NOT_RUNNING,
     OCF_OK,
     OCF_RUNNING_PROMOTED,
     ActionResult,
@@ -30,7 +28,6 @@ Operation: TypeAlias = tuple[ResourceId, str, int]
 _STARTING: Final = frozenset({"start", "migrate_from"})
 _COUNTED: Final = frozenset({"start", "stop", "promote", "demote"})
 _PROMOTED: Final = frozenset({OCF_RUNNING_PROMOTED, OCF_FAILED_PROMOTED})
-_ABSENT: Final = frozenset({OCF_NOT_RUNNING, OCF_ERR_INSTALLED})
 
 
 class OperationHistory:
@@ -99,7 +96,7 @@ class OperationHistory:
 
     def _look(self, action: Action, result: ActionResult) -> None:
         resource = result.resource
-        if result.rc in _ABSENT:
+        if result.finds_stopped:
             self._is_gone(resource)
             return
         self.running.setdefault(resource, action)

@@ -5,8 +5,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from hashelld.model.history import (
-    OCF_ERR_ARGS,
-    OCF_ERR_INSTALLED,
+    CANNOT_RUN,
     OCF_NOT_RUNNING,
     OCF_OK,
     OCF_RUNNING_PROMOTED,
@@ -23,7 +22,6 @@ from hashelld.policy.state.parameters import covered_now, needs_host, own_digest
 from hashelld.policy.state.situation import Situation
 
 
-CANNOT_RUN = frozenset({OCF_ERR_ARGS, OCF_ERR_INSTALLED})
 """Return codes of a probe that mean that the resource cannot run on the node, and so does not run there."""
 _COUNTED = frozenset({"start", "promote", "monitor"})
 _PLAIN_PROBES = frozenset({OCF_OK, OCF_NOT_RUNNING, OCF_RUNNING_PROMOTED, 190, 191})

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from hashelld.model.history import (
+    CANNOT_RUN,
     OCF_ERR_ARGS,
     OCF_ERR_CONFIGURED,
     OCF_ERR_INSTALLED,
@@ -16,7 +17,7 @@ from hashelld.model.history import (
     ActionResult,
     OpStatus,
 )
-from hashelld.policy.history.fail_counts import CANNOT_RUN, heed_parameters, is_expired
+from hashelld.policy.history.fail_counts import heed_parameters, is_expired
 from hashelld.policy.history.migrations import Migrating
 from hashelld.policy.history.observation import Observation, ban, block
 from hashelld.policy.history.on_fail import can_fence, is_graver, on_fail_of

@@ -9,9 +9,7 @@ import msgspec
 
 from hashelld.cib.view import ClusterView
 from hashelld.model.history import (
-    OCF_ERR_INSTALLED,
     OCF_FAILED_PROMOTED,
-    OCF_NOT_RUNNING,
     OCF_OK,
     OCF_RUNNING_PROMOTED,
     ActionResult,
@@ -85,9 +83,7 @@ def _role_after(result: ActionResult) -> Role | None:
     if result.status is OpStatus.PENDING:
         return None if result.operation in _SILENT else Role.STARTED
     if result.operation == "monitor" and result.interval_ms == 0:
-        is_absent = result.status is OpStatus.NOT_INSTALLED or result.rc in {OCF_NOT_RUNNING, OCF_ERR_INSTALLED}
-        is_answer = result.status in {OpStatus.COMPLETE, OpStatus.NOT_INSTALLED}
-        return Role.STOPPED if is_answer and is_absent else _FOUND.get(result.rc, Role.STARTED)
+        return Role.STOPPED if result.finds_stopped else _FOUND.get(result.rc, Role.STARTED)
     if result.is_failed:
         return Role.STARTED
     if result.operation == "monitor":

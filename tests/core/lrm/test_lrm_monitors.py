@@ -6,6 +6,7 @@ import pytest
 
 from hashelld.model.action import ActionKind
 from hashelld.model.history import OpStatus
+from hashelld.policy.history.report import active
 from tests.core.lrm.lrm_rig import VIP, Rig, act, probe, watch
 
 
@@ -231,3 +232,19 @@ def test_a_monitor_that_never_ran_is_dropped_with_its_order(rig, delay_ms):
     assert rig.end("vip_start") == []
     assert rig.at(60_000) == []
     assert rig.lrm.deadline() is None
+
+
+@pytest.mark.parametrize(("rc", "is_active"), [(2, False), (5, False), (1, True), (6, True)])
+def test_a_probe_that_says_that_a_resource_cannot_run_here_finds_it_stopped(rig, rc, is_active):
+    """As in the DC's plans. The DC would never stop it, so the node could not leave if it counted as active."""
+    rig.order(probe())
+    rig.end("vip_monitor", rc=rc)
+    assert (VIP in rig.lrm.active()) is is_active
+    assert (VIP in active(rig.lrm.status())) is is_active
+
+
+def test_a_resource_whose_program_was_removed_may_still_be_running(rig):
+    rig.started()
+    rig.order(watch())
+    rig.end("vip_monitor", rc=5)
+    assert rig.lrm.active() == {VIP}
