@@ -22,7 +22,6 @@ from hashelld.policy.state.parameters import covered_now, needs_host, own_digest
 from hashelld.policy.state.situation import Situation
 
 
-"""Return codes of a probe that mean that the resource cannot run on the node, and so does not run there."""
 _COUNTED = frozenset({"start", "promote", "monitor"})
 _PLAIN_PROBES = frozenset({OCF_OK, OCF_NOT_RUNNING, OCF_RUNNING_PROMOTED, 190, 191})
 

@@ -112,6 +112,14 @@ def leave(world: SimWorld, name: str, within_ms: Millis = 30_000) -> None:
     world.until(lambda: world.host(name).daemon is None, within_ms, f"{name} leaves")
 
 
+def switch_off_all_but(world: SimWorld, kept: str) -> None:
+    """Cut the power of all other machines; they do not boot again."""
+    for name in world.names:
+        if name != kept:
+            world.host(name).is_wanted = False
+            world.host(name).power_cut()
+
+
 def mark_commit(world: SimWorld, by: str, name: str) -> Asked:
     """Send a commit that adds an object with this name."""
     return world.commit(by, mark(name), commit=name)

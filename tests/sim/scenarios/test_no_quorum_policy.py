@@ -9,7 +9,7 @@ from hashelld.core.events import Terminate
 from hashelld.model.ids import ResourceId
 from hashelld.model.resource import AttributeSet, NvPair, Primitive
 from tests.sim.configuration import MARK_AGENT, properties
-from tests.sim.scenarios.steps import finish, leave, settled, shots, starts
+from tests.sim.scenarios.steps import finish, leave, settled, shots, starts, switch_off_all_but
 from tests.sim.scenarios.test_roles import add_database, promote, promoted_on
 from tests.sim.world import SimWorld
 
@@ -74,13 +74,6 @@ def test_a_node_without_quorum_becomes_idle() -> None:
         world.run(7)
     assert max(turns) > 20
     assert min(turns) >= 0
-
-
-def switch_off_all_but(world: SimWorld, home: str) -> None:
-    for name in world.names:
-        if name != home:
-            world.host(name).is_wanted = False
-            world.host(name).power_cut()
 
 
 def restarted_alone(policy: str) -> tuple[SimWorld, str]:

@@ -12,7 +12,7 @@ from hashelld.model.resource import AttributeSet, Clone, NvPair
 from hashelld.wire.client import Cleanup
 from tests.sim.checks.witness import Witness, runs_on, shown_on
 from tests.sim.configuration import primitive, properties, with_attribute, with_target_role
-from tests.sim.scenarios.steps import leave, other, pair, settled
+from tests.sim.scenarios.steps import leave, other, pair, settled, switch_off_all_but
 from tests.sim.scenarios.test_roles import add_database, promote
 from tests.sim.world import SimWorld
 
@@ -46,18 +46,12 @@ def resource_of(world: SimWorld, node: str) -> str:
     return next(name for name in ("alpha", "beta", "gamma", "service") if runs_on(world, name) == [node])
 
 
-def boots_not(world: SimWorld, *names: str) -> None:
-    for name in names:
-        world.host(name).is_wanted = False
-        world.host(name).power_cut()
-
-
 def alone(world: SimWorld, policy: str) -> tuple[str, str]:
     """Power off all nodes but one member; return its name and a resource that runs there."""
     world.committed(world.dc(), properties(no_quorum_policy=policy, stonith_enabled="true"))
     _, member = pair(world)
     resource = resource_of(world, member)
-    boots_not(world, *(name for name in world.names if name != member))
+    switch_off_all_but(world, member)
     world.run(SOON_MS)
     return member, resource
 
@@ -89,7 +83,7 @@ def without_quorum_it_demotes(world: SimWorld) -> None:
     _, member = pair(world)
     promote(world, member, 50)
     world.committed(world.dc(), properties(no_quorum_policy="demote", stonith_enabled="true"))
-    boots_not(world, *(name for name in world.names if name != member))
+    switch_off_all_but(world, member)
     world.run(LATER_MS)
     assert seen(world, member, "db") == ("Unpromoted", (member,))
 
