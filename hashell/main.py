@@ -240,13 +240,13 @@ def _concerns_shadows(arguments: Arguments) -> bool:
 
 def _add_stores(session: Session, arguments: Arguments) -> None:
     """Set up shadows and, in an interactive shell, saved drafts."""
-    from hashell.client.draft_files import shelf_of
+    from hashell.client.draft_files import draft_store_of
     from hashell.client.shadow import shadows_of
 
     cluster = _cluster(arguments)
     session.shadows = shadows_of(os.environ, cluster)
     if session.is_interactive:
-        session.shelf = shelf_of(os.environ, cluster)
+        session.draft_store = draft_store_of(os.environ, cluster)
     if "shadow" in arguments.values:
         session.use_shadow(arguments.values["shadow"])
 
@@ -295,9 +295,9 @@ def _client(arguments: Arguments, *, tells: bool = False) -> Client:
         from hashell.client.pacemaker.client import PacemakerClient
 
         return PacemakerClient()
-    from hashell.client.one_shot import QuickClient
+    from hashell.client.one_shot import OneShotClient
 
-    return QuickClient(cluster)
+    return OneShotClient(cluster)
 
 
 def _ask_user(question: str) -> bool:
@@ -326,7 +326,7 @@ def _script(session: Session, path: str, *, commits: bool = False) -> int:
     Uncommitted changes at its end are an error; with `commits` (`hashell configure <FILE`) they are committed.
     """
     from hashell.grammar.pasted import script
-    from hashell.outcomes import Said
+    from hashell.outcomes import Message
     from hashell.reading import name_of, read_file
     from hashell.run import run_line
     from hashelld.model.text import COMMANDS
@@ -340,7 +340,7 @@ def _script(session: Session, path: str, *, commits: bool = False) -> int:
         except HashellError as error:
             raise type(error)(f"{name}:{number}: {error}") from error
         _show(ran)
-        if isinstance(ran.outcome, Said) and ran.exit_code:
+        if isinstance(ran.outcome, Message) and ran.exit_code:
             raise Refused(f"{name}:{number}: the script stops here")
         if session.is_finished:
             return 0

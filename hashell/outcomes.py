@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from hashelld.wire.client import StatusIs
 
 
-class Said(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="said"):
+class Message(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="said"):
     """A short message; `data` has the same information for programs."""
 
     text: str
@@ -262,4 +262,4 @@ class Candidate(msgspec.Struct, frozen=True):
     description: str = ""
 
 
-Outcome = Said | Table | Incidents | Listing | StatusReport | Planned | Why | Simulation | Checked
+Outcome = Message | Table | Incidents | Listing | StatusReport | Planned | Why | Simulation | Checked

@@ -11,7 +11,7 @@ from hashell.errors import Refused
 from hashell.grammar.bind import Call, Target, call_of
 from hashell.grammar.registry import EVERYWHERE
 from hashell.options import Options
-from hashell.outcomes import Checked, Listing, Outcome, Said, Simulation
+from hashell.outcomes import Checked, Listing, Message, Outcome, Simulation
 from hashell.session import Session
 from hashelld.wire.client import StatusIs
 
@@ -30,7 +30,7 @@ class Ran(msgspec.Struct, frozen=True):
         """1 if the command found a problem, or could only answer in part; else 0. `check` has its own codes."""
         if isinstance(self.outcome, Checked):
             return self.outcome.state.exit_code
-        if isinstance(self.outcome, Said):
+        if isinstance(self.outcome, Message):
             return int(self.outcome.is_bad)
         return int(isinstance(self.outcome, Simulation) and any(one.error for one in self.outcome.files))
 
@@ -64,13 +64,13 @@ def _wait(session: Session) -> None:
     if session.options.wait and session.committed is not None and session.client.has_cluster:
         import_module("hashell.planning.wait").settle(session, session.committed)
     if session.before is not None:
-        import_module("hashell.status.complaint").complain(session)
+        import_module("hashell.status.failed_actions").complain(session)
 
 
-def _left_behind(session: Session) -> Said | None:
+def _left_behind(session: Session) -> Message | None:
     """A message about an uncommitted draft that the user could resume."""
     text = session.left_behind()
-    return Said(text=text) if text else None
+    return Message(text=text) if text else None
 
 
 def _carry_out(session: Session, call: Call) -> Outcome | None:
@@ -88,9 +88,9 @@ def _carry_out(session: Session, call: Call) -> Outcome | None:
     finally:
         if is_visit:
             session.discard()
-    message = outcome if isinstance(outcome, Said) else Said(text="")
+    message = outcome if isinstance(outcome, Message) else Message(text="")
     warnings = (*message.warnings, settled.warning) if settled.warning else message.warnings
-    return Said(text=message.text, data={**message.data, "version": str(settled.version)}, warnings=warnings)
+    return Message(text=message.text, data={**message.data, "version": str(settled.version)}, warnings=warnings)
 
 
 def _from(session: Session, call: Call) -> Outcome | None:

@@ -25,7 +25,7 @@ from hashelld.wire import client as wire
 
 
 if TYPE_CHECKING:
-    from hashell.client.port import Client, Kept, Programs, Shadows, Shelf
+    from hashell.client.port import Client, DraftStore, Programs, SavedDraft, Shadows
     from hashell.grammar.scope import AgentSource
 
 
@@ -71,7 +71,7 @@ class Session:
         *,
         ask_user: Callable[[str], bool] | None = None,
         agents: AgentSource | None = None,
-        shelf: Shelf | None = None,
+        draft_store: DraftStore | None = None,
         shadows: Shadows | None = None,
         programs: Programs | None = None,
         patience: retry.Patience | None = None,
@@ -94,7 +94,7 @@ class Session:
         self._ask_user = ask_user
         self._agents = agents
         self._programs = programs
-        self.shelf = shelf
+        self.draft_store = draft_store
         self._applied: wire.CibIs | None = None
         self._status: wire.StatusIs | None = None
         self._draft: Draft | None = None
@@ -277,33 +277,33 @@ class Session:
 
     def discard(self) -> None:
         """Delete the draft and its saved copy."""
-        if self._draft is not None and self.shelf is not None and self.level == "configure" and not self.shadow:
-            self.shelf.drop()
-        self.shelve()
+        if self._draft is not None and self.draft_store is not None and self.level == "configure" and not self.shadow:
+            self.draft_store.drop()
+        self.set_aside()
 
-    def shelve(self) -> None:
+    def set_aside(self) -> None:
         """Leave the draft, but keep its saved copy: this shell and later ones offer to resume it."""
         self._draft = None
         self._undo.clear()
         self._redo.clear()
         self.forget()
 
-    def shelved(self) -> Kept | None:
+    def saved_draft(self) -> SavedDraft | None:
         """The uncommitted draft that this user left; None while another one has changes, or if it changes nothing."""
-        if self.shelf is None or self.shadow or self.is_dirty:
+        if self.draft_store is None or self.shadow or self.is_dirty:
             return None
-        kept = self.shelf.kept()
+        kept = self.draft_store.kept()
         return None if kept is None or kept.cib in (kept.original, self.applied().cib) else kept
 
     def left_behind(self) -> str:
         """A message about the uncommitted draft that this user left; empty if there is none."""
-        kept = self.shelved()
+        kept = self.saved_draft()
         if kept is None:
             return ""
         saved = time.strftime("%Y-%m-%d %H:%M", time.localtime(kept.at_ms / 1000))
         return f"There is an uncommitted draft from {saved}. To continue with it: resume"
 
-    def resume(self, kept: Kept) -> Draft:
+    def resume(self, kept: SavedDraft) -> Draft:
         """Resume a saved draft, and merge it with the present configuration if nobody changed the same objects."""
         self._draft = Draft(base=kept.base, original=kept.original, cib=kept.cib)
         self.merge()
@@ -326,12 +326,12 @@ class Session:
 
     def _keep(self) -> None:
         """Save the draft if it is edited at the prompt. A single command needs no copy: it commits or fails at once."""
-        if self.shelf is None or self._draft is None or self.level != "configure" or self.shadow:
+        if self.draft_store is None or self._draft is None or self.level != "configure" or self.shadow:
             return
         if self._draft.is_dirty:
-            self.shelf.keep(self._draft.base, self._draft.original, self._draft.cib)
+            self.draft_store.keep(self._draft.base, self._draft.original, self._draft.cib)
         else:
-            self.shelf.drop()
+            self.draft_store.drop()
 
     def commit_draft(self) -> Settled:
         """Commit the changes of the draft, and start a new one. If the commit is refused, the draft stays.

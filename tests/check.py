@@ -7,7 +7,6 @@ failed. The exit code is 1 when any did.
 from __future__ import annotations
 
 import argparse
-import os
 import subprocess
 import sys
 import time
@@ -79,8 +78,7 @@ def run(name: str, arguments: tuple[str, ...]) -> bool:
 
 def module(arguments: tuple[str, ...]) -> int:
     """Exit code of `python -m ARGUMENTS…` in the project's root, with this interpreter."""
-    environment = {**os.environ, "PYTHONDONTWRITEBYTECODE": "1"}
-    return subprocess.run([sys.executable, "-m", *arguments], cwd=ROOT, env=environment, check=False).returncode
+    return subprocess.run([sys.executable, "-m", *arguments], cwd=ROOT, check=False).returncode
 
 
 def say(text: str) -> None:

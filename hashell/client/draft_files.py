@@ -11,12 +11,12 @@ from pathlib import Path
 
 import msgspec
 
-from hashell.client.port import Kept
+from hashell.client.port import SavedDraft
 from hashelld.cib.document import Cib
 from hashelld.model.ids import Version
 
 
-class FileShelf:
+class FileDraftStore:
     """Saves the draft for one cluster. If the disk is full or read-only, the draft is just not saved."""
 
     __slots__ = ("_path",)
@@ -26,7 +26,7 @@ class FileShelf:
 
     def keep(self, base: Version, original: Cib, cib: Cib) -> None:
         """Save the draft. The file is replaced atomically."""
-        kept = Kept(base=base, original=original, cib=cib, at_ms=time.time_ns() // 1_000_000)
+        kept = SavedDraft(base=base, original=original, cib=cib, at_ms=time.time_ns() // 1_000_000)
         with suppress(OSError):
             self._path.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
             descriptor, name = tempfile.mkstemp(prefix=".draft-", dir=self._path.parent)
@@ -41,12 +41,12 @@ class FileShelf:
                 written.unlink(missing_ok=True)
                 raise
 
-    def kept(self) -> Kept | None:
+    def kept(self) -> SavedDraft | None:
         """The saved draft; None if there is none, or if the file is damaged or belongs to another user."""
         try:
             if self._path.stat().st_uid != os.getuid():
                 return None
-            return msgspec.msgpack.decode(self._path.read_bytes(), type=Kept)
+            return msgspec.msgpack.decode(self._path.read_bytes(), type=SavedDraft)
         except (OSError, msgspec.MsgspecError):
             return None
 
@@ -65,7 +65,7 @@ def place_of(environment: Mapping[str, str], kind: str, cluster: str) -> Path | 
     return Path(state) / "hashell" / kind / cluster.strip("/").replace("%", "%25").replace("/", "%2f")
 
 
-def shelf_of(environment: Mapping[str, str], cluster: str) -> FileShelf | None:
+def draft_store_of(environment: Mapping[str, str], cluster: str) -> FileDraftStore | None:
     """Where the draft for a cluster is saved; None if the user has no home directory."""
     place = place_of(environment, "drafts", cluster)
-    return None if place is None else FileShelf(place)
+    return None if place is None else FileDraftStore(place)

@@ -27,7 +27,7 @@ class _Gone(Exception):
     """The connection ended."""
 
 
-class QuickClient:
+class OneShotClient:
     """The client of one daemon, connected at the first request."""
 
     __slots__ = ("_buffer", "_connection", "_follower", "_socket", "_ticket")

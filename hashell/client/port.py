@@ -48,7 +48,7 @@ class Client(Protocol):
         """Close the connections."""
 
 
-class Kept(msgspec.Struct, frozen=True, kw_only=True):
+class SavedDraft(msgspec.Struct, frozen=True, kw_only=True):
     """A saved draft or shadow: the configuration that it started from, and its present content."""
 
     base: Version
@@ -60,13 +60,13 @@ class Kept(msgspec.Struct, frozen=True, kw_only=True):
     """For a shadow: the number of commits to it."""
 
 
-class Shelf(Protocol):
+class DraftStore(Protocol):
     """Saves the uncommitted draft for one cluster. Its methods never raise."""
 
     def keep(self, base: Version, original: Cib, cib: Cib) -> None:
         """Save the draft; it replaces the one before."""
 
-    def kept(self) -> Kept | None:
+    def kept(self) -> SavedDraft | None:
         """The saved draft."""
 
     def drop(self) -> None:
@@ -79,10 +79,10 @@ class Shadows(Protocol):
     def names(self) -> tuple[str, ...]:
         """The names of all shadows, sorted."""
 
-    def find(self, name: str) -> Kept | None:
+    def find(self, name: str) -> SavedDraft | None:
         """The shadow with this name."""
 
-    def put(self, name: str, kept: Kept) -> None:
+    def put(self, name: str, kept: SavedDraft) -> None:
         """Write a shadow; it replaces the one before."""
 
     def remove(self, name: str) -> None:

@@ -12,7 +12,7 @@ import msgspec
 
 from hashell.client.draft_files import place_of
 from hashell.client.offline_commit import Known, locked
-from hashell.client.port import Client, Kept
+from hashell.client.port import Client, SavedDraft
 from hashell.errors import Refused
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
@@ -37,11 +37,11 @@ class FileShadows:
         except OSError as error:
             raise Refused(f"{self.folder}: {error.strerror}") from None
 
-    def find(self, name: str) -> Kept | None:
+    def find(self, name: str) -> SavedDraft | None:
         """The shadow with this name."""
         path = self._path(name)
         try:
-            return msgspec.msgpack.decode(path.read_bytes(), type=Kept)
+            return msgspec.msgpack.decode(path.read_bytes(), type=SavedDraft)
         except FileNotFoundError:
             return None
         except OSError as error:
@@ -49,7 +49,7 @@ class FileShadows:
         except msgspec.MsgspecError as error:
             raise Refused(f"The shadow {name} cannot be read ({error}): cib delete {name}") from None
 
-    def put(self, name: str, kept: Kept) -> None:
+    def put(self, name: str, kept: SavedDraft) -> None:
         """Write a shadow. The file is replaced atomically."""
         dated = msgspec.structs.replace(kept, at_ms=time.time_ns() // 1_000_000)
         try:
@@ -159,7 +159,7 @@ class ShadowClient:
         self._known.add(_version(changed), after)
         return wire.Committed(_version(changed))
 
-    def _read(self) -> tuple[Version, Kept]:
+    def _read(self) -> tuple[Version, SavedDraft]:
         kept = self._shadows.find(self._name)
         if kept is None:
             raise Refused(f"The shadow '{self._name}' no longer exists. To return to the cluster: cib use")
@@ -167,7 +167,7 @@ class ShadowClient:
         return _version(kept), kept
 
 
-def _version(kept: Kept) -> Version:
+def _version(kept: SavedDraft) -> Version:
     return Version(NO_EPOCH, kept.serial)
 
 

@@ -8,7 +8,7 @@ from typing import Annotated
 
 from msgspec.structs import replace
 
-from hashell.client.port import Kept, Shadows
+from hashell.client.port import SavedDraft, Shadows
 from hashell.configuration.changes import with_members
 from hashell.configuration.checks import check_change
 from hashell.configuration.files import as_xml, from_xml, write_text
@@ -18,7 +18,7 @@ from hashell.grammar.kinds import DryRun, Kind, Path, ShowSecrets, flag
 from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
-from hashell.outcomes import Candidate, Listing, Outcome, Planned, Said, Table
+from hashell.outcomes import Candidate, Listing, Message, Outcome, Planned, Table
 from hashell.reading import read_file
 from hashell.session import Session
 from hashelld.cib.diff import difference, rebase, unified
@@ -27,8 +27,8 @@ from hashelld.cib.edit import apply
 from hashelld.cib.lang.diagnostic import errors, render
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.lang.lower import read_cib
-from hashelld.model.counted import counted
 from hashelld.model.ids import is_id
+from hashelld.model.wording import counted
 
 
 LEVEL = "cib"
@@ -49,9 +49,9 @@ def cib_new(session: Session, shadow: str, *, empty: Empty = False) -> Outcome:
     On the command line, choose the shadow with --shadow NAME.
     """
     live = session.live
-    _make(session, shadow, Kept(base=live.version, original=live.cib, cib=Cib() if empty else live.cib, at_ms=0))
+    _make(session, shadow, SavedDraft(base=live.version, original=live.cib, cib=Cib() if empty else live.cib, at_ms=0))
     session.use_shadow(shadow)
-    return Said(text=f"Created the shadow {shadow}. You are working on it now.", data={"shadow": shadow})
+    return Message(text=f"Created the shadow {shadow}. You are working on it now.", data={"shadow": shadow})
 
 
 @command(LEVEL, "use", examples=("cib use test", "cib use"))
@@ -62,7 +62,7 @@ def cib_use(session: Session, shadow: ShadowName = "") -> Outcome:
     """
     session.use_shadow(shadow)
     what = f"the shadow {shadow}" if shadow else "the cluster's configuration"
-    return Said(text=f"You are working on {what} now.", data={"shadow": shadow})
+    return Message(text=f"You are working on {what} now.", data={"shadow": shadow})
 
 
 @command(LEVEL, "list", aliases=("show",), examples=("cib list",))
@@ -91,7 +91,7 @@ def cib_diff(session: Session, shadow: ShadowName = "", *, show_secrets: ShowSec
     return (
         Listing(text=text, language="diff")
         if text
-        else Said(text=f"{name} is the same as the cluster's configuration.")
+        else Message(text=f"{name} is the same as the cluster's configuration.")
     )
 
 
@@ -122,7 +122,7 @@ def cib_commit(session: Session, shadow: ShadowName = "", *, dry_run: DryRun = F
     after = with_members(session, live.cib, apply(live.cib, taken))
     taken = difference(live.cib, after)
     if not taken:
-        return Said(text=f"Nothing to commit: {name} changes nothing.", data={"changed": False})
+        return Message(text=f"Nothing to commit: {name} changes nothing.", data={"changed": False})
     warnings = check_change(session, live.cib, after).settle(is_forced=session.options.force)
     if dry_run:
         return _foreseen(session, name, replace(kept, cib=after))
@@ -136,7 +136,7 @@ def cib_commit(session: Session, shadow: ShadowName = "", *, dry_run: DryRun = F
     _shadows(session).put(name, replace(kept, base=now.version, original=now.cib, cib=now.cib, serial=kept.serial + 1))
     warnings += (settled.warning,) if settled.warning else ()
     data: dict[str, object] = {"changed": True, "shadow": name, "version": str(settled.version)}
-    return Said(text=f"Committed {name} as version {settled.version}.", data=data, warnings=warnings)
+    return Message(text=f"Committed {name} as version {settled.version}.", data=data, warnings=warnings)
 
 
 @command(LEVEL, "reset", destroys=True, examples=("cib reset test",))
@@ -148,7 +148,7 @@ def cib_reset(session: Session, shadow: ShadowName = "") -> Outcome:
         session.confirm(f"Discard the changes in {name}?")
     made = replace(kept, base=live.version, original=live.cib, cib=live.cib, serial=kept.serial + 1)
     _shadows(session).put(name, made)
-    return Said(text=f"{name} is the same as the cluster's configuration.", data={"shadow": name})
+    return Message(text=f"{name} is the same as the cluster's configuration.", data={"shadow": name})
 
 
 @command(LEVEL, "delete", aliases=("rm",), destroys=True, examples=("cib delete test",))
@@ -160,7 +160,7 @@ def cib_delete(session: Session, shadow: ShadowName) -> Outcome:
     if session.shadow == name:
         session.use_shadow("")
     _shadows(session).remove(name)
-    return Said(text=f"Deleted the shadow {name}.", data={"shadow": name})
+    return Message(text=f"Deleted the shadow {name}.", data={"shadow": name})
 
 
 @command(LEVEL, "import", examples=("cib import cib.xml", "cib import saved.crm test"))
@@ -173,10 +173,10 @@ def cib_import(session: Session, path: Path, shadow: str | None = None) -> Outco
     name = shadow or (stem if is_id(stem) else "imported")
     live = session.live
     made, notes = _configuration(path)
-    _make(session, name, Kept(base=live.version, original=live.cib, cib=made, at_ms=0))
+    _make(session, name, SavedDraft(base=live.version, original=live.cib, cib=made, at_ms=0))
     session.use_shadow(name)
     text = f"The shadow {name} is made of {path} ({counted(len(made.objects), 'object')}), and is worked on."
-    return Said(text=text, data={"shadow": name, "objects": len(made.objects)}, warnings=notes)
+    return Message(text=text, data={"shadow": name, "objects": len(made.objects)}, warnings=notes)
 
 
 @command(LEVEL, "export", examples=("cib export cib.xml", "cib export - test", "cib export all.crm"))
@@ -187,7 +187,7 @@ def cib_export(session: Session, path: Path, shadow: ShadowName = "") -> Outcome
     if path == "-":
         return Listing(text=text, language="xml")
     write_text(path, text)
-    return Said(
+    return Message(
         text=f"Wrote {counted(len(cib.objects), 'object')} into {path}.",
         data={"path": path, "objects": len(cib.objects)},
     )
@@ -199,7 +199,7 @@ def _shadows(session: Session) -> Shadows:
     return session.shadows
 
 
-def _meant(session: Session, name: str) -> tuple[str, Kept]:
+def _meant(session: Session, name: str) -> tuple[str, SavedDraft]:
     """The named shadow, or the one in use."""
     wanted = name or session.shadow
     if not wanted:
@@ -211,7 +211,7 @@ def _meant(session: Session, name: str) -> tuple[str, Kept]:
     return wanted, kept
 
 
-def _make(session: Session, name: str, kept: Kept) -> None:
+def _make(session: Session, name: str, kept: SavedDraft) -> None:
     shadows = _shadows(session)
     if shadows.find(name) is not None and not session.options.force:
         raise Refused(f"The shadow '{name}' exists. Use it with: cib use {name}, or replace it with --force.")
@@ -231,7 +231,7 @@ def _configuration(path: str) -> tuple[Cib, tuple[str, ...]]:
     return cib, ()
 
 
-def _foreseen(session: Session, name: str, kept: Kept) -> Planned:
+def _foreseen(session: Session, name: str, kept: SavedDraft) -> Planned:
     live = session.live.cib
     diff = unified(*shown_pair(session, live, kept.cib), "cluster", name)
     foresight = import_module("hashell.planning.preview")

@@ -34,5 +34,5 @@ def demo(session: Session, *, script: Script | None = None, as_: Old | None = No
     """
     if script is not None and as_ is not None:
         raise Usage("--script and --as are two different scenes: choose one")
-    played: Outcome = import_module("hashell.demo.play").play(script, as_, as_json=session.options.json)
+    played: Outcome = import_module("hashell.demo.run").run_demo(script, as_, as_json=session.options.json)
     return played

@@ -13,7 +13,7 @@ from hashell.grammar.kinds import Kind
 from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import EVERYWHERE, LEVELS, command, commands_of, exact_command
 from hashell.grammar.scope import Scope
-from hashell.outcomes import Candidate, Listing, Outcome, Said
+from hashell.outcomes import Candidate, Listing, Message, Outcome
 from hashell.session import Session
 
 
@@ -40,7 +40,7 @@ Topic = Annotated[str, Kind(name="topic", help="a level, a command, or both", of
 def up(session: Session) -> Outcome:
     """Leave this level; at the top, stay."""
     session.enter("")
-    return Said(text="")
+    return Message(text="")
 
 
 @command(EVERYWHERE, "cd", examples=("cd resource", "cd ../node", "cd"))
@@ -57,7 +57,7 @@ def cd(session: Session, level: LevelPath = "..") -> Outcome:
         else:
             place = part
     session.enter(place)
-    return Said(text="")
+    return Message(text="")
 
 
 @command(EVERYWHERE, "ls", examples=("ls",))
@@ -68,7 +68,7 @@ def ls(session: Session) -> Outcome:
     names = sorted(name for name, one in found.items() if one.level != EVERYWHERE)
     common = sorted(name for name, one in found.items() if one.level == EVERYWHERE)
     text = _columns([*inner, *names, *common])
-    return Said(text=text, data={"levels": [name.rstrip("/") for name in inner], "commands": [*names, *common]})
+    return Message(text=text, data={"levels": [name.rstrip("/") for name in inner], "commands": [*names, *common]})
 
 
 @command(EVERYWHERE, "quit", aliases=("bye", "exit"), examples=("quit",))
@@ -76,7 +76,7 @@ def leave(session: Session) -> Outcome:
     """Leave the shell."""
     session.enter("")
     session.is_finished = True
-    return Said(text="")
+    return Message(text="")
 
 
 @command(EVERYWHERE, "help", aliases=("?",), examples=("help", "help resource move", "help commit"))

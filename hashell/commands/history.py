@@ -18,7 +18,7 @@ from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.grammar.secrecy import masked
 from hashell.options import Window
-from hashell.outcomes import Candidate, Listing, Outcome, Said, Table
+from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
 from hashell.session import Session
 from hashell.status.events import (
     Event,
@@ -154,7 +154,7 @@ def history_diff(
         # What it was is older than the log.
         lines += [f"-{name}" for name in sorted(ids_of(entries[last]) & set(unknown)) if new.find(name) is None]
     text = "".join(f"{line}\n" for line in lines) + unified(old, new, *names)
-    return Listing(text=text, language="diff") if text else Said(text="No difference.")
+    return Listing(text=text, language="diff") if text else Message(text="No difference.")
 
 
 @command(LEVEL, "transitions", aliases=("peinputs",), examples=("history transitions",))
@@ -182,7 +182,7 @@ def history_transition(session: Session, version: VersionRef | None = None) -> O
     entries, status = _entries(session), session.status()
     at = _newest_with_operations(session, entries) if version is None else find(entries, version)
     if at < 0:
-        return Said(text="No operation is known.", data={"operations": []})
+        return Message(text="No operation is known.", data={"operations": []})
     until_ms = entries[at + 1].at_ms if at + 1 < len(entries) else 0
     found = operations_between(status, entries[at].at_ms, until_ms)
     rows, words = (
@@ -242,7 +242,7 @@ def history_limit(session: Session, since: Moment | None = None, until: Moment |
     bounds = [f"since {written(since_ms)}"] if since_ms else []
     bounds += [f"until {written(until_ms)}"] if until_ms else []
     text = f"Shown is what happened {' '.join(bounds) or 'at any time'}."
-    return Said(text=text, data={"since_ms": since_ms, "until_ms": until_ms})
+    return Message(text=text, data={"since_ms": since_ms, "until_ms": until_ms})
 
 
 @command(LEVEL, "exclude", examples=("history exclude monitor", "history exclude", "history exclude clear"))
@@ -258,7 +258,7 @@ def history_exclude(session: Session, pattern: Pattern | None = None) -> Outcome
             raise Usage(f"'{pattern}' is not a regular expression: {error}") from None
         hidden = (*hidden, pattern)
     session.window = replace(session.window, hidden=hidden)
-    return Said(text=f"Hidden: {' '.join(hidden) or 'nothing'}.", data={"hidden": list(hidden)})
+    return Message(text=f"Hidden: {' '.join(hidden) or 'nothing'}.", data={"hidden": list(hidden)})
 
 
 def _entries(session: Session) -> tuple[HistoryEntry, ...]:

@@ -11,7 +11,7 @@ from hashell.configuration.objects import listed, with_meta
 from hashell.errors import Refused
 from hashell.grammar.kinds import DryRun, ResourceRef, Wait, choice
 from hashell.grammar.registry import command
-from hashell.outcomes import Outcome, Said
+from hashell.outcomes import Message, Outcome
 from hashell.session import Session
 from hashelld.cib.change import set_property, unset_property
 from hashelld.cib.edit import Edit
@@ -78,7 +78,7 @@ def maintenance_action(session: Session, primitive: PrimitiveRef, action: Action
     text = f"{action} of {primitive}: {answer}" + (f" ({said})" if said else "")
     if code != 0 and not (action == "monitor" and code is not None):
         raise Refused(text)
-    return Said(text=text, data={"resource": primitive, "operation": action, "code": code, "said": said})
+    return Message(text=text, data={"resource": primitive, "operation": action, "code": code, "said": said})
 
 
 def _containers(session: Session, name: str) -> tuple[str, ...]:

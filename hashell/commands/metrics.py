@@ -13,7 +13,7 @@ from hashell.grammar.registry import command
 from hashell.monitoring.cluster_metrics import cluster_metrics
 from hashell.monitoring.exposition import Metric, exposition
 from hashell.monitoring.own_metrics import incident_metrics, own_metrics, up
-from hashell.outcomes import Listing, Outcome, Said
+from hashell.outcomes import Listing, Message, Outcome
 from hashell.session import Session
 from hashell.status.overview import report
 from hashelld.wire.client import GetHistory, GetStatus, HistoryIs
@@ -47,7 +47,7 @@ def metrics(session: Session, *, listen: Address = "", rules: Rules = False, das
         return Listing(text=exposition(_all(session)).rstrip("\n"), language="text")
     exporter = import_module("hashell.monitoring.exporter")
     exporter.serve(exporter.parse_address(listen), lambda: current(session))
-    return Said(text="")
+    return Message(text="")
 
 
 def _file(name: str) -> Outcome:

@@ -11,7 +11,7 @@ from typing import Annotated
 from hashell.errors import Usage
 from hashell.grammar.kinds import Limit, flag
 from hashell.grammar.registry import command
-from hashell.outcomes import Outcome, Said, Table
+from hashell.outcomes import Message, Outcome, Table
 from hashell.session import Session
 from hashell.settings import read
 from hashelld.wire.client import GetHistory, HistoryIs
@@ -35,7 +35,7 @@ def mon(session: Session) -> Outcome:
         import_module("hashell.terminal.repeat").watch(session, "status", is_plain=True)
     else:
         import_module("hashell.terminal.mon.screen").monitor(session, settings)
-    return Said(text="")
+    return Message(text="")
 
 
 @command("events", examples=("events", "events --limit 5", "events --follow", "events --follow --json"))
@@ -48,7 +48,7 @@ def events(session: Session, *, follow: Follow = False, limit: Limit = 20) -> Ou
     events_view = import_module("hashell.views.events")
     if follow:
         import_module("hashell.terminal.follow").follow(session, sys.stdout, as_json=session.options.json)
-        return Said(text="")
+        return Message(text="")
     if limit < 1:
         raise Usage("--limit needs a number of at least 1")
     found = events_view.from_log(session.expect(GetHistory(limit), HistoryIs).entries)

@@ -10,7 +10,7 @@ from hashell.grammar.kinds import Kind, OnOff, choice, word
 from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
-from hashell.outcomes import Candidate, Outcome, Said, Table
+from hashell.outcomes import Candidate, Message, Outcome, Table
 from hashell.session import Session
 from hashell.settings import KNOWN, read_file, settings_path, write_file
 
@@ -62,7 +62,7 @@ def options_save(session: Session) -> Outcome:
     values = {name: KNOWN[name].read(value) for name, value in given.items() if value is not None}
     path = _path()
     write_file(path, values)
-    return Said(text=f"Wrote {path}.", data={"path": path})
+    return Message(text=f"Wrote {path}.", data={"path": path})
 
 
 @command(LEVEL, "reset", examples=("options reset", "options reset editor"))
@@ -77,7 +77,7 @@ def options_reset(session: Session, *names: OptionName) -> Outcome:
             del kept[name]
             os.environ.pop(KNOWN[name].variable, None)
     write_file(path, kept)
-    return Said(text=f"Deleted: {' '.join(names) or 'all preferences'}.")
+    return Message(text=f"Deleted: {' '.join(names) or 'all preferences'}.")
 
 
 @command(LEVEL, "editor", examples=("options editor nano",))
@@ -117,7 +117,7 @@ def options_user(session: Session, name: UserName) -> Outcome:
     return _set(session, "user", name)
 
 
-def _set(session: Session, name: str, value: str) -> Said:
+def _set(session: Session, name: str, value: str) -> Message:
     known = KNOWN.get(name)
     if known is None:
         raise NoSuch(f"There is no option '{name}'. {did_you_mean(name, KNOWN)}".strip())
@@ -125,10 +125,10 @@ def _set(session: Session, name: str, value: str) -> Said:
         raise Usage(f"{name} is {' or '.join(known.values)}, not '{value}'")
     os.environ[known.variable] = known.written(value)
     if session.level == LEVEL:
-        return Said(text=f"{name} is {value}; save keeps it.", data={"name": name, "value": value, "saved": False})
+        return Message(text=f"{name} is {value}; save keeps it.", data={"name": name, "value": value, "saved": False})
     path = _path()
     write_file(path, {**read_file(path), name: value})
-    return Said(text=f"{name} is {value}.", data={"name": name, "value": value, "saved": True})
+    return Message(text=f"{name} is {value}.", data={"name": name, "value": value, "saved": True})
 
 
 def _path() -> str:

@@ -14,7 +14,7 @@ from hashell.session import Session
 
 def _offered(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
     """What can follow in a line of pcs; its module is imported only for those who complete one."""
-    found: list[Candidate] = import_module("hashell.pcs.complete").candidates(scope, before)
+    found: list[Candidate] = import_module("hashell.compat.pcs.complete").candidates(scope, before)
     return found
 
 
@@ -36,5 +36,5 @@ def pcs(session: Session, *line: PcsWord) -> Outcome:
     The spellings of pcs 0.9 to 0.11 are understood. `-f FILE` changes a CIB file in place of the cluster.
     hashell-pcs(7) lists all commands with their counterparts.
     """
-    outcome: Outcome = import_module("hashell.pcs.run").run(session, line)
+    outcome: Outcome = import_module("hashell.compat.pcs.run").run(session, line)
     return outcome

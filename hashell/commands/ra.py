@@ -9,7 +9,7 @@ from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import AgentName, choice, word
 from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import command
-from hashell.outcomes import Listing, Outcome, Said, Table
+from hashell.outcomes import Listing, Message, Outcome, Table
 from hashell.session import Session
 from hashelld.model.metadata import Metadata, Parameter
 
@@ -91,7 +91,7 @@ def ra_validate(session: Session, agent: AgentName, *parameters: str) -> Outcome
     objection = validate(session, found, "validate", pairs)
     if objection:
         raise Refused(objection)
-    return Said(text=f"{found} accepts the parameters.", data={"agent": str(found), "objections": []})
+    return Message(text=f"{found} accepts the parameters.", data={"agent": str(found), "objections": []})
 
 
 def _described(agent: str, metadata: Metadata) -> str:

@@ -18,7 +18,7 @@ from hashell.errors import HashellError, Refused, Usage
 from hashell.grammar.kinds import number, path
 from hashell.grammar.registry import command
 from hashell.grammar.secrecy import STARS, is_secret, masked, masked_object, secrets_of
-from hashell.outcomes import Outcome, Said
+from hashell.outcomes import Message, Outcome
 from hashell.session import Session
 from hashelld import __version__
 from hashelld.cib.document import Cib
@@ -84,7 +84,7 @@ def report(session: Session, file: Archive | None = None, *, lines: Lines = 1_00
     data = archive(files, status.wall_ms // 1000, is_packed=path.suffix in (".gz", ".tgz"))
     write_private(path, data, replaces=session.options.force)
     listed = "".join(f"\n  {name:<18} {len(text)} bytes" for name, text in files.items())
-    return Said(
+    return Message(
         text=f"Wrote {path}. Check the contents before you send it:{listed}",
         data={"file": str(path), "contents": {name: len(text) for name, text in files.items()}},
     )

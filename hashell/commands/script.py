@@ -13,7 +13,7 @@ from hashell.grammar.kinds import Kind, Wait
 from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
-from hashell.outcomes import Candidate, Listing, Outcome, Said, Table
+from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
 from hashell.reading import read_file
 from hashell.session import Session
 from hashell.settings import settings_path
@@ -76,7 +76,7 @@ def script_run(session: Session, script: ScriptName, *values: Value, wait: Wait 
     _text, edits, warnings = _made(session, script, values)
     names = tuple(edit.object.id for edit in edits if hasattr(edit, "object"))
     said = carry_out(session, edits, f"{listed(names)} {'is' if len(names) == 1 else 'are'} configured.", wait=wait)
-    return Said(text=said.text, data={**said.data, "objects": list(names)}, warnings=(*warnings, *said.warnings))
+    return Message(text=said.text, data={**said.data, "objects": list(names)}, warnings=(*warnings, *said.warnings))
 
 
 def _made(session: Session, name: str, values: tuple[str, ...]) -> tuple[str, tuple[Edit, ...], tuple[str, ...]]:

@@ -7,7 +7,7 @@ from typing import Annotated
 
 from hashell.grammar.kinds import Flag, choice
 from hashell.grammar.registry import command
-from hashell.outcomes import Outcome, Said
+from hashell.outcomes import Message, Outcome
 from hashell.session import Session
 from hashell.status.overview import report
 
@@ -43,5 +43,5 @@ def status(session: Session, *words: View, watch: Flag = False) -> Outcome:
     """
     if watch:
         import_module("hashell.terminal.repeat").watch(session, " ".join(("status", *words)))
-        return Said(text="")
+        return Message(text="")
     return report(session, words)

@@ -8,7 +8,7 @@ from typing import Annotated
 from hashell.errors import HashellError
 from hashell.grammar.kinds import choice
 from hashell.grammar.registry import command
-from hashell.outcomes import Outcome, Said
+from hashell.outcomes import Message, Outcome
 from hashell.session import Session
 from hashelld import __version__
 from hashelld.wire.client import PROTOCOL
@@ -36,7 +36,7 @@ def version(session: Session) -> Outcome:
         daemon = ""
     software = session.client.software if daemon else ""
     told = f", {software} {daemon}" if daemon else ""
-    return Said(
+    return Message(
         text=f"hashell {__version__}{told}, protocol {PROTOCOL}",
         data={"shell": __version__, "daemon": daemon, "protocol": PROTOCOL, "cluster": software},
     )

@@ -1,0 +1,1 @@
+"""Changes and checks of the configuration that several commands share."""

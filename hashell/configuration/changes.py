@@ -6,7 +6,7 @@ from importlib import import_module
 from typing import TYPE_CHECKING
 
 from hashell.configuration.objects import UNCHANGED, carry_out
-from hashell.outcomes import Outcome, Said
+from hashell.outcomes import Message, Outcome
 from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, apply
@@ -20,40 +20,40 @@ if TYPE_CHECKING:
 CONFIGURE = "configure"
 
 
-def change_draft(session: Session, edits: tuple[Edit, ...], text: str, *, origin: Origin | None = None) -> Said:
+def change_draft(session: Session, edits: tuple[Edit, ...], text: str, *, origin: Origin | None = None) -> Message:
     """Apply edits to the draft."""
     if not edits:
-        return Said(text=UNCHANGED, data={"changed": False})
+        return Message(text=UNCHANGED, data={"changed": False})
     session.edit(edits)
     return _changed(session, text, origin)
 
 
-def set_at_once(session: Session, edits: tuple[Edit, ...], text: str) -> Said:
+def set_at_once(session: Session, edits: tuple[Edit, ...], text: str) -> Message:
     """Check edits to the applied configuration and commit them, without the draft."""
     before = session.applied().cib
     warnings = _checked(session, before, apply(before, edits)).settle(is_forced=session.options.force)
     done = carry_out(session, edits, text)
-    return Said(text=done.text, data=done.data, warnings=(*warnings, *done.warnings))
+    return Message(text=done.text, data=done.data, warnings=(*warnings, *done.warnings))
 
 
-def replace_draft(session: Session, cib: Cib, text: str, *, origin: Origin | None = None) -> Said:
+def replace_draft(session: Session, cib: Cib, text: str, *, origin: Origin | None = None) -> Message:
     """Replace the draft by a document. Everything that a commit would object to is reported at once."""
     before = session.draft.cib
     if cib == before:
-        return Said(text=UNCHANGED, data={"changed": False})
+        return Message(text=UNCHANGED, data={"changed": False})
     session.replace_draft(cib)
     if session.level != CONFIGURE:
         return _changed(session, text, origin)
     where = {} if origin is None else {"origin": origin}
-    return Said(text=text, data={"changed": True}, warnings=_checked(session, before, cib).foretold(**where))
+    return Message(text=text, data={"changed": True}, warnings=_checked(session, before, cib).foretold(**where))
 
 
-def _changed(session: Session, text: str, origin: Origin | None) -> Said:
+def _changed(session: Session, text: str, origin: Origin | None) -> Message:
     if session.level == CONFIGURE:
-        return Said(text=text, data={"changed": True})
+        return Message(text=text, data={"changed": True})
     checked = _checked(session, session.draft.original, session.draft.cib)
     where = {} if origin is None else {"origin": origin}
-    return Said(text=text, data={"changed": True}, warnings=checked.settle(is_forced=session.options.force, **where))
+    return Message(text=text, data={"changed": True}, warnings=checked.settle(is_forced=session.options.force, **where))
 
 
 def _checked(session: Session, before: Cib, after: Cib) -> Checked:

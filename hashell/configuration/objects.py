@@ -7,7 +7,7 @@ from importlib import import_module
 from msgspec.structs import replace
 
 from hashell.errors import NoSuch
-from hashell.outcomes import Said
+from hashell.outcomes import Message
 from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put
@@ -93,7 +93,7 @@ def node_of(location: Location) -> NodeId | None:
     return location.node
 
 
-def carry_out(session: Session, edits: tuple[Edit, ...], text: str, *, wait: bool = False) -> Said:
+def carry_out(session: Session, edits: tuple[Edit, ...], text: str, *, wait: bool = False) -> Message:
     """Commit edits at once and report it; with `wait`, return when the cluster is idle.
 
     It also waits if there is nothing to commit: an earlier command may have asked for the same, and not be done.
@@ -104,12 +104,12 @@ def carry_out(session: Session, edits: tuple[Edit, ...], text: str, *, wait: boo
     if not edits:
         if is_waited_for:
             settle(session)
-        return Said(text=UNCHANGED, data={"changed": False})
+        return Message(text=UNCHANGED, data={"changed": False})
     settled = session.commit(edits)
     if wait:
         settle(session, settled.version)
     warnings = (settled.warning,) if settled.warning else ()
-    return Said(text=text, data={"changed": True, "version": str(settled.version)}, warnings=warnings)
+    return Message(text=text, data={"changed": True, "version": str(settled.version)}, warnings=warnings)
 
 
 def settle(session: Session, version: Version | None = None) -> None:

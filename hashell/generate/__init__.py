@@ -1,0 +1,1 @@
+"""Writes the man pages and the shell completions: `python -m hashell.generate`."""

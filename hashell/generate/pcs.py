@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
+from hashell.compat.pcs.table import rows
 from hashell.generate.markdown import code, example, page, table
-from hashell.pcs.table import rows
 
 
 _TITLES: Final = {

@@ -28,7 +28,7 @@ ROWS: Final = r"""
   Check the whole configuration, as `configure verify` does; with `scores`, print the placement scores too.
 - version hashell.commands.verify
   Show the versions of the shell and of the cluster that answers, if any: hashelld or Pacemaker.
-- web hashell.commands.web
+- web hashell.web.command
   Show the cluster in a browser, until Ctrl-C: status, reasons, history, and buttons to act.
 resource ban hashell.commands.resource.move
   Ban a resource from a node (by default where it runs) until `resource clear`, or for a time (`for 30min`).
@@ -338,11 +338,11 @@ script show hashell.commands.script
   Show the parameters of a script, and the statements that it creates.
 script verify hashell.commands.script
   Check and print what a script would add to the configuration; nothing is changed.
-tools install hashell.commands.familiar
+tools install hashell.commands.tools
   Write programs with the names of other clusters' commands into a folder; by default all that `tools list` shows.
-tools list hashell.commands.familiar
+tools list hashell.commands.tools
   List the programs that can be installed, and with a folder whether they are there.
-tools remove hashell.commands.familiar
+tools remove hashell.commands.tools
   Remove the programs that `tools install` wrote into a folder. Files of others stay.
 options editor hashell.commands.options
   Choose the editor of `configure edit`.

@@ -42,7 +42,7 @@ LEVELS: Final[dict[str, Level]] = {
             "hashell.commands.check",
             "hashell.commands.metrics",
             "hashell.commands.mon",
-            "hashell.commands.web",
+            "hashell.web.command",
             "hashell.commands.simulate",
             "hashell.commands.demo",
             "hashell.commands.report",
@@ -113,7 +113,7 @@ LEVELS: Final[dict[str, Level]] = {
     ),
     "ra": Level(help="resource agents and their parameters", modules=("hashell.commands.ra",)),
     "script": Level(help="templates that create resources", modules=("hashell.commands.script",)),
-    "tools": Level(help="programs with the names of other clusters' commands", modules=("hashell.commands.familiar",)),
+    "tools": Level(help="programs with the names of other clusters' commands", modules=("hashell.commands.tools",)),
     "options": Level(help="preferences of this user", modules=("hashell.commands.options",)),
     EVERYWHERE: Level(help="in every level", modules=("hashell.commands.everywhere",)),
 }

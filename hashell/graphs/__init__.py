@@ -1,0 +1,1 @@
+"""Drawings of the configuration and of transitions."""

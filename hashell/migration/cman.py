@@ -7,10 +7,10 @@ from typing import Final
 from hashell.migration import objects
 from hashell.migration.cman_fencing import fencing_of
 from hashell.migration.cman_services import services_of
+from hashell.migration.findings import Findings
+from hashell.migration.heartbeat.primitives import Names
 from hashell.migration.membership import Membership, Peer, pair
 from hashelld.cib.document import Cib, Object
-from hashelld.cib.heartbeat.findings import Findings
-from hashelld.cib.heartbeat.primitives import Names
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.xml.tree import Element, XmlRefused, read_tree
 from hashelld.model.address import is_address

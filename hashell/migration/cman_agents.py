@@ -6,8 +6,8 @@ from collections.abc import Callable, Mapping
 from typing import Final
 
 from hashell.migration import objects
-from hashelld.cib.heartbeat.findings import Findings
-from hashelld.cib.heartbeat.primitives import Names
+from hashell.migration.findings import Findings
+from hashell.migration.heartbeat.primitives import Names
 from hashelld.cib.xml.tree import Element
 from hashelld.model.resource import Agent, Primitive
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import Final
 
 from hashell.migration import objects
+from hashell.migration.findings import Findings
+from hashell.migration.heartbeat.primitives import Names
 from hashelld.cib.document import Object
-from hashelld.cib.heartbeat.findings import Findings
-from hashelld.cib.heartbeat.primitives import Names
 from hashelld.cib.xml.tree import Element
 from hashelld.model.administration import FencingLevel, Topology
 from hashelld.model.ids import NodeId

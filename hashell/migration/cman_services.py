@@ -9,9 +9,9 @@ import msgspec
 
 from hashell.migration import objects
 from hashell.migration.cman_agents import primitive_of
+from hashell.migration.findings import Findings
+from hashell.migration.heartbeat.primitives import Names, attributes
 from hashelld.cib.document import Object
-from hashelld.cib.heartbeat.findings import Findings
-from hashelld.cib.heartbeat.primitives import Names, attributes
 from hashelld.cib.xml.tree import Element
 from hashelld.model.constraint import Colocation, Order
 from hashelld.model.ids import ConstraintId, ResourceId

@@ -6,8 +6,8 @@ from collections.abc import Iterator, Mapping
 from typing import Final
 
 from hashell.migration.corosync_syntax import Section, parse
+from hashell.migration.findings import Findings
 from hashell.migration.membership import Membership, Peer, pair
-from hashelld.cib.heartbeat.findings import Findings
 from hashelld.model.address import is_address
 
 

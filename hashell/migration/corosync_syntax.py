@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
-from hashelld.cib.heartbeat.findings import Findings
+from hashell.migration.findings import Findings
 
 
 class Value(msgspec.Struct, frozen=True):

@@ -8,13 +8,12 @@ from typing import Final
 import msgspec
 
 from hashell.migration import objects
-from hashell.migration.gaps import Gaps
+from hashell.migration.findings import Findings, Gaps
+from hashell.migration.heartbeat.primitives import Names, attributes
 from hashell.migration.keepalived_addresses import address_of, route_of
 from hashell.migration.keepalived_syntax import Statement, conditions, for_host
 from hashell.migration.membership import Membership, Peer
 from hashelld.cib.document import Cib, Object
-from hashelld.cib.heartbeat.findings import Findings
-from hashelld.cib.heartbeat.primitives import Names, attributes
 from hashelld.cib.lang.format import format_cib
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.node import Node

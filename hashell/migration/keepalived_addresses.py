@@ -6,9 +6,9 @@ from ipaddress import ip_address, ip_network
 from typing import Final
 
 from hashell.migration import objects
+from hashell.migration.findings import Findings
+from hashell.migration.heartbeat.primitives import Names
 from hashell.migration.keepalived_syntax import Statement
-from hashelld.cib.heartbeat.findings import Findings
-from hashelld.cib.heartbeat.primitives import Names
 from hashelld.model.resource import Agent, Primitive
 
 

@@ -8,7 +8,7 @@ from typing import Final
 
 import msgspec
 
-from hashelld.cib.heartbeat.findings import Findings
+from hashell.migration.findings import Findings
 
 
 _WORD: Final = re.compile(r'"([^"]*)"?|([{}])|([^\s{}"#!]+)|([#!])')

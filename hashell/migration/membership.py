@@ -7,9 +7,8 @@ from typing import Final
 
 import msgspec
 
-from hashell.migration.gaps import Gaps
-from hashelld.cib.heartbeat.daemonfile import KEY_PATH, PORT_DEFAULT, toml_text
-from hashelld.cib.heartbeat.findings import Findings
+from hashell.migration.findings import Findings, Gaps
+from hashell.migration.heartbeat.daemonfile import KEY_PATH, PORT_DEFAULT, toml_text
 from hashelld.model.address import is_address
 from hashelld.model.duration import format_duration
 

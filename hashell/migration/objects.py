@@ -6,9 +6,9 @@ from collections.abc import Mapping
 
 import msgspec
 
+from hashell.migration.findings import Findings
+from hashell.migration.heartbeat.primitives import Names, attributes
 from hashelld.cib.document import DEFAULT_SETS, PROPERTY, RSC_DEFAULTS, Properties
-from hashelld.cib.heartbeat.findings import Findings
-from hashelld.cib.heartbeat.primitives import Names, attributes
 from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
 from hashelld.model.resource import Agent, AttributeSet, Clone, NvPair, Operation, Primitive

@@ -9,18 +9,18 @@ from typing import Final
 
 import msgspec
 
+from hashell.cluster.host_names import address_of, reachable_address_of
 from hashell.errors import Refused
 from hashell.migration.cman import read_cman
 from hashell.migration.corosync import CIB, read_corosync
-from hashell.migration.gaps import Gaps
+from hashell.migration.findings import Gaps
+from hashell.migration.heartbeat import HeartbeatFiles, Imported
+from hashell.migration.heartbeat import read as read_heartbeat
+from hashell.migration.heartbeat.instances import FOLDER as INSTANCES
 from hashell.migration.keepalived import read_keepalived
 from hashell.migration.keepalived_syntax import parse
 from hashell.migration.membership import Membership, complete, toml_of
-from hashell.nodes.host_names import address_of, reachable_address_of
 from hashell.reading import read_file
-from hashelld.cib.heartbeat import HeartbeatFiles, Imported
-from hashelld.cib.heartbeat import read as read_heartbeat
-from hashelld.cib.heartbeat.instances import FOLDER as INSTANCES
 from hashelld.model.text import LINES, XML
 
 

@@ -1,0 +1,1 @@
+"""The state of the cluster as values: nodes, resources, failed actions and events."""

@@ -1,0 +1,1 @@
+"""What needs a terminal: the prompt, `mon`, the editor and the pager."""

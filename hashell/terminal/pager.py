@@ -7,7 +7,7 @@ import shlex
 import sys
 from typing import Final, TextIO
 
-from hashell.outcomes import Outcome, Said
+from hashell.outcomes import Message, Outcome
 from hashell.views.render import show, theme_of, written
 
 
@@ -16,7 +16,7 @@ PAGERS: Final = ("less", "more", "most", "pg")
 
 def show_paged(outcome: Outcome, stream: TextIO, *, as_json: bool, pager: str) -> None:
     """Write an outcome. If it does not fit on the screen, use the pager (a command; empty: none)."""
-    if pager and not isinstance(outcome, Said):
+    if pager and not isinstance(outcome, Message):
         text = written(outcome, theme_of(stream, is_tty=True), as_json=as_json)
         if _is_long(text) and _page(text, pager):
             return

@@ -1,0 +1,1 @@
+"""Shows the outcomes of commands as text or as JSON."""

@@ -13,9 +13,9 @@ from hashell.outcomes import (
     Checked,
     Incidents,
     Listing,
+    Message,
     Outcome,
     Planned,
-    Said,
     Simulation,
     StatusReport,
     Table,
@@ -33,7 +33,7 @@ WIDTH_PIPE = 10_000
 
 
 _VIEWS: Final = {
-    Said: ("hashell.views.tables", "render_said"),
+    Message: ("hashell.views.tables", "render_said"),
     Table: ("hashell.views.tables", "render_table"),
     Incidents: ("hashell.views.tables", "render_incidents"),
     Listing: ("hashell.views.listing", "render_listing"),
@@ -55,7 +55,7 @@ def render(outcome: Outcome, theme: Theme) -> list[str]:
 
 def show(outcome: Outcome, stream: TextIO, *, as_json: bool = False, is_tty: bool = False) -> None:
     """Write an outcome, and its warnings to standard error; an empty text writes nothing."""
-    if isinstance(outcome, Said):
+    if isinstance(outcome, Message):
         tell(*_warned(outcome.warnings), *outcome.notes)
     stream.write(written(outcome, theme_of(stream, is_tty=is_tty), as_json=as_json))
     stream.flush()

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from hashell.outcomes import Incidents, Said, Table
+from hashell.outcomes import Incidents, Message, Table
 from hashell.views.layout import Cell, clean, columns, paragraph
 from hashell.views.theme import Style, Theme
 
 
-def render_said(said: Said, theme: Theme) -> list[str]:
+def render_said(said: Message, theme: Theme) -> list[str]:
     """The lines of the message, unchanged."""
     return clean(said.text).split("\n") if said.text else []
 

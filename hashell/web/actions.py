@@ -20,7 +20,7 @@ from hashell.draft import edited
 from hashell.errors import HashellError, Refused, Usage
 from hashell.grammar.bind import Call, call_of
 from hashell.grammar.scope import AgentSource
-from hashell.outcomes import Outcome, Planned, Said
+from hashell.outcomes import Message, Outcome, Planned
 from hashell.planning import preview as planning
 from hashell.run import run_line
 from hashell.session import Session
@@ -159,11 +159,11 @@ def _run_all(session: Session, lines: Sequence[str], agents: AgentSource | None)
     edits = difference(original.cib, cib)
     session.begin(told(lines))
     if not edits:
-        return Said(text="Nothing to change.", data={"changed": False})
+        return Message(text="Nothing to change.", data={"changed": False})
     warnings = check_change(session, original.cib, cib).settle(is_forced=session.options.force)
     settled = session.commit(edits, base=original.version)
     warnings = (*warnings, settled.warning) if settled.warning else warnings
-    return Said(text="Done.", data={"changed": True, "version": str(settled.version)}, warnings=warnings)
+    return Message(text="Done.", data={"changed": True, "version": str(settled.version)}, warnings=warnings)
 
 
 def _collected(client: Client, lines: Sequence[str], agents: AgentSource | None) -> tuple[wire.CibIs, Cib]:
@@ -212,7 +212,7 @@ def _text(outcome: Outcome | None) -> str:
     """An outcome as text for people, with its warnings."""
     if outcome is None:
         return ""
-    if isinstance(outcome, Said):
+    if isinstance(outcome, Message):
         return "\n".join(part for part in (outcome.text, *outcome.warnings) if part)
     page = StringIO()
     show(outcome, page, as_json=False, is_tty=False)

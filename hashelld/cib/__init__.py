@@ -1,0 +1,1 @@
+"""The configuration (CIB) as a value: edits, checks, and questions about it."""

@@ -1,0 +1,1 @@
+"""The only part of the daemon with sockets, processes, disks, clocks and randomness."""

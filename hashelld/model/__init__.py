@@ -1,0 +1,1 @@
+"""Plain values that all other parts share: resources, constraints, scores, options."""

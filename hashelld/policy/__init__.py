@@ -1,0 +1,1 @@
+"""The policy engine: a pure function from the configuration and the status to a plan."""

@@ -17,12 +17,12 @@ from hashelld.policy.ordering.steps import Graph
 from hashelld.policy.placing.assign import place
 from hashelld.policy.placing.colocation_scores import Colocations
 from hashelld.policy.placing.location_scores import apply_criteria, apply_locations
-from hashelld.policy.placing.read_colocations import read_ties
+from hashelld.policy.placing.read_colocations import read_colocations
 from hashelld.policy.placing.tickets import apply_tickets
 from hashelld.policy.state.expand import expand
 from hashelld.policy.state.situation import Ledger, Situation
 from hashelld.policy.transition.choose_steps import emit
-from hashelld.policy.transition.drawn_roles import drawn_clones, ignore_dependents
+from hashelld.policy.transition.promotion_loops import drawn_clones, ignore_dependents
 from hashelld.policy.transition.propagate import propagate
 from hashelld.policy.transition.stuck import held_by_stuck, hold
 
@@ -66,7 +66,7 @@ class Plan:
             situation.by_id[name].allows_migration = False
         for name, reason in held.items():
             hold(situation.by_id[name], reason)
-        read_ties(situation)
+        read_colocations(situation)
         for name in self._drawn:
             ignore_dependents(situation.by_id[name])
         apply_locations(situation)  # Scores: locations, health…

@@ -1,0 +1,1 @@
+"""Messages between daemons and shells, and what is stored on disk."""

@@ -360,7 +360,7 @@ class AgentTold(msgspec.Struct, frozen=True, omit_defaults=True, tag="agent-told
     out: str = ""
     err: str = ""
     is_for_shell: bool = False
-    """The daemon does not answer this: run the same command with `hashell.crm_commands`."""
+    """The daemon does not answer this: run the same command with `hashell.compat.pacemaker`."""
 
 
 class Changed(msgspec.Struct, frozen=True, tag="changed"):

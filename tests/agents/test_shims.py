@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from hashelld.agents.shims.wishes import Ban, Fact, Get, Place, Said, Set, Shown, Slot, Style, Tell
-from hashelld.agents.shims.words import understand
+from hashelld.agents.shims.parse import understand
+from hashelld.agents.shims.requests import Ban, Fact, FixedAnswer, ForShell, Get, Place, Set, Slot, Style, Tell
 
 
 def slot(place: Place, name: str, owner: str = "") -> Slot:
@@ -88,7 +88,7 @@ def test_attributes(line, wish):
         ("attrd_updater -p -N n2 -n x -Q", Get(slot=slot(Place.STATUS, "x", "n2"), style=Style.QUOTED)),
         ("attrd_updater --query -n x -A", Get(slot=slot(Place.STATUS, "x"), style=Style.QUOTED, is_everywhere=True)),
         ("attrd_updater -S status -n free -B 3 -d 0", Set(slot=slot(Place.STATUS, "free"), value="3")),
-        ("attrd_updater -R", Said()),
+        ("attrd_updater -R", FixedAnswer()),
         ("crm_node -n", Tell(Fact.NAME)),
         ("crm_node --list", Tell(Fact.LIST)),
         ("crm_node -l -p", Tell(Fact.MEMBERS)),
@@ -132,7 +132,7 @@ def test_other_commands(line, wish):
 )
 def test_invalid_command_lines_are_usage_errors(line, message):
     said = understand(tuple(line.split()), "db")
-    assert isinstance(said, Said)
+    assert isinstance(said, FixedAnswer)
     assert (said.code, said.out) == (64, "")
     assert message in said.err
 
@@ -140,20 +140,20 @@ def test_invalid_command_lines_are_usage_errors(line, message):
 def test_a_promotion_score_needs_a_resource():
     for line in ("crm_attribute -p -v 1", "crm_master -v 1"):
         said = understand(tuple(line.split()))
-        assert isinstance(said, Said)
+        assert isinstance(said, FixedAnswer)
         assert said.code == 64
 
 
 @pytest.mark.parametrize("line", ["crm_attribute --version", "crm_node -$"])
 def test_versions(line):
     said = understand(tuple(line.split()))
-    assert isinstance(said, Said)
+    assert isinstance(said, FixedAnswer)
     assert said.out.startswith("Pacemaker 2.")
 
 
 def test_help_is_not_an_error():
     said = understand(("attrd_updater", "--help"))
-    assert isinstance(said, Said)
+    assert isinstance(said, FixedAnswer)
     assert (said.code, said.err) == (0, "")
 
 
@@ -165,4 +165,4 @@ def test_words_that_belong_to_no_option_are_ignored():
 
 @pytest.mark.parametrize("line", ["crm_resource -W -r db", "crm_resource --list-operations -N n1", "crm_resource -C"])
 def test_questions_about_the_whole_cluster_are_left_to_the_shell(line):
-    assert understand(tuple(line.split()), "db") == Shown()
+    assert understand(tuple(line.split()), "db") == ForShell()

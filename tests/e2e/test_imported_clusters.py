@@ -19,9 +19,9 @@ from hashelld.model.administration import Topology
 from hashelld.model.constraint import Location
 from hashelld.model.node import Node
 from hashelld.model.resource import Agent, Primitive
-from tests.cib.heartbeat.clusters import SHARED_FOLDER, UNICAST, imported
 from tests.e2e.harness import LoopbackCluster, end_agents
 from tests.shell.migration.convert import convert
+from tests.shell.migration.heartbeat.clusters import SHARED_FOLDER, UNICAST, imported
 
 
 pytestmark = pytest.mark.slow

@@ -80,7 +80,7 @@ def test_stop_and_start_with_wait(cluster: PacemakerCluster):
 
 def test_scripts_for_crmsh_and_rgmanager_run(cluster: PacemakerCluster):
     def call(*words: str) -> str:
-        program = cluster.begin(HERE, sys.executable, "-m", "hashell.familiar", *words)
+        program = cluster.begin(HERE, sys.executable, "-m", "hashell.compat", *words)
         out, _ = program.communicate(timeout=LIMIT_S * 4)
         assert program.returncode == 0, out
         return out

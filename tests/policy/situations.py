@@ -12,7 +12,7 @@ from hashelld.policy.ordering.steps import OPTIONAL, PSEUDO, RUNNABLE, Graph, St
 from hashelld.policy.placing.assign import place
 from hashelld.policy.placing.colocation_scores import Colocations
 from hashelld.policy.placing.location_scores import apply_criteria, apply_locations
-from hashelld.policy.placing.read_colocations import read_ties
+from hashelld.policy.placing.read_colocations import read_colocations
 from hashelld.policy.placing.tickets import apply_tickets
 from hashelld.policy.state.expand import expand
 from hashelld.policy.state.items import Item
@@ -57,7 +57,7 @@ def scored(text: str) -> Situation:
     """A described cluster with scores for locations, health, failures and stickiness, but not for colocations."""
     found = expand(cluster(text))
     observe(found)
-    read_ties(found)
+    read_colocations(found)
     apply_locations(found)
     apply_tickets(found)
     apply_criteria(found)

@@ -14,7 +14,18 @@ from hashell.client.shadow import FileShadows
 from hashell.errors import HashellError, Refused, Unreachable, Usage
 from hashell.grammar.helptext import is_statement
 from hashell.grammar.registry import EVERYWHERE, Command, all_commands
-from hashell.outcomes import Checked, Incidents, Listing, Outcome, Planned, Said, Simulation, StatusReport, Table, Why
+from hashell.outcomes import (
+    Checked,
+    Incidents,
+    Listing,
+    Message,
+    Outcome,
+    Planned,
+    Simulation,
+    StatusReport,
+    Table,
+    Why,
+)
 from hashell.run import run_line
 from hashell.session import Session
 from hashell.views.as_json import SCHEMA, to_json
@@ -24,7 +35,7 @@ from tests.shell.memory import TestAgents
 
 
 TYPES: Final = {
-    "said": Said,
+    "said": Message,
     "table": Table,
     "listing": Listing,
     "status": StatusReport,
@@ -311,7 +322,7 @@ def carry_out(shell: MemoryShell, tmp_path: Path, lines: tuple[str, ...]) -> Out
     *first, last = (placed(line, tmp_path) for line in lines)
     for line in first:
         found = run_line(shell.session, line).outcome
-        if isinstance(found, Said) and "token" in found.data:
+        if isinstance(found, Message) and "token" in found.data:
             (tmp_path / "token").write_text(str(found.data["token"]))
     ran = run_line(shell.session, f"{last} --json")
     assert ran.as_json

@@ -11,12 +11,12 @@ from pathlib import Path
 
 import pytest
 
-from hashell.client.draft_files import FileShelf
+from hashell.client.draft_files import FileDraftStore
 from hashell.draft import Stayed
 from hashell.errors import Refused, Usage
 from hashell.grammar.complete import complete
 from hashell.options import Options
-from hashell.outcomes import Listing, Planned, Said, StatusReport, Table
+from hashell.outcomes import Listing, Message, Planned, StatusReport, Table
 from hashelld.cib.lang.format import format_cib
 from hashelld.model.resource import Primitive, Tag, value_of
 from tests.shell.conftest import Run
@@ -27,9 +27,9 @@ HEAVY = ("zmq", "rich", "prompt_toolkit", "pygments", "hashelld.policy.placing",
 ROOT = Path(__file__).resolve().parents[2]
 
 
-def said(shell: Shell, line: str) -> Said:
+def said(shell: Shell, line: str) -> Message:
     found = shell.run(line)
-    assert isinstance(found, Said)
+    assert isinstance(found, Message)
     return found
 
 
@@ -179,7 +179,7 @@ def test_10_configuration_is_rewritten_in_silence() -> None:
 
 def test_11_leaving_configure_loses_the_work(tmp_path: Path) -> None:
     shell = Shell(answers=True)
-    shell.session.shelf = FileShelf(tmp_path / "draft")
+    shell.session.draft_store = FileDraftStore(tmp_path / "draft")
     shell.session.on_leave = lambda: False
     shell.enter("configure")
     shell.run("set web.port 81")
@@ -187,7 +187,7 @@ def test_11_leaving_configure_loses_the_work(tmp_path: Path) -> None:
         shell.run("up")
     assert shell.session.is_dirty
     later = Shell(answers=True)
-    later.session.shelf = FileShelf(tmp_path / "draft")
+    later.session.draft_store = FileDraftStore(tmp_path / "draft")
     assert "To continue with it: resume" in said(later, "configure").text
     later.run("resume")
     assert isinstance(later.run("diff"), Listing)

@@ -11,7 +11,7 @@ from hashell.client.programs import LocalPrograms
 from hashell.client.secret_files import keep_secret, read_secret, secret_flaw, secrets_dir
 from hashell.errors import Refused
 from hashell.options import Options
-from hashell.outcomes import Listing, Said, Table
+from hashell.outcomes import Listing, Message, Table
 from hashelld.model.secret import SecretRefused, told
 from tests.shell.memory import WEB, Shell
 
@@ -55,10 +55,10 @@ def test_verify_and_commit_warn_of_a_missing_secret() -> None:
     shell = Shell(SECRET.replace("password", "page"))
     shell.programs.flaws = MISSING
     said = shell.run("configure verify")
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     assert any("No such file" in warning for warning in said.warnings)
     said = shell.run("configure primitive safe2 ocf:test:Web params port=1 page=secret:bmc")
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     assert any("safe2" in warning and "No such file" in warning for warning in said.warnings)
     assert not any("safe:" in warning for warning in said.warnings)
 
@@ -117,7 +117,7 @@ def test_a_value_is_stashed_on_all_nodes_before_the_configuration_changes() -> N
     assert "port=80" in shell.run("configure show web").text  # type: ignore[union-attr]
     shell.programs.answers.clear()
     said = shell.run("resource secret web stash port")
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     assert said.text == "port of web is secret:web-port."
     assert any("history still contain it" in warning for warning in said.warnings)
     assert shell.programs.kept == {"web-port": "80"}

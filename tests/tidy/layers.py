@@ -34,10 +34,10 @@ _PIECES = (
     "hashell.planning",
     "hashell.status",
     "hashell.graphs",
-    "hashell.nodes",
+    "hashell.cluster",
     "hashell.monitoring",
     "hashell.migration",
-    "hashell.pcs",
+    "hashell.compat.pcs",
 )
 """Modules that commands may use."""
 
@@ -70,14 +70,14 @@ LAYERS = {
     "hashell.planning": Layer((*_SHARED, *_SHELL, *_PIECES), ("msgspec",)),
     "hashell.status": Layer((*_SHARED, *_SHELL, *_PIECES), ("msgspec",)),
     "hashell.graphs": Layer((*_SHARED, *_SHELL, *_PIECES), ("msgspec",)),
-    "hashell.nodes": Layer((*_SHARED, *_SHELL, *_PIECES), ("msgspec",)),
+    "hashell.cluster": Layer((*_SHARED, *_SHELL, *_PIECES), ("msgspec",)),
     "hashell.monitoring": Layer((*_SHARED, *_SHELL, *_PIECES), ("msgspec",)),
     "hashell.migration": Layer((*_SHARED, *_SHELL, *_PIECES), ("msgspec",)),
     "hashell.migration.export": Layer((*_SHARED, *_SHELL, *_PIECES, "hashelld.config"), ("msgspec",)),
-    "hashell.pcs": Layer((*_SHARED, *_SHELL, *_PIECES, "hashell.crm_commands.crm_mon_text"), ("msgspec",)),
+    "hashell.compat.pcs": Layer((*_SHARED, *_SHELL, *_PIECES, "hashell.compat.pacemaker.crm_mon_text"), ("msgspec",)),
     "hashell.commands": Layer((*_SHARED, *_SHELL, *_PIECES), ("msgspec",)),
-    "hashell.commands.familiar": Layer(
-        (*_SHARED, *_SHELL, "hashell.familiar.folder", "hashell.familiar.programs", "hashelld.agents.shims"),
+    "hashell.commands.tools": Layer(
+        (*_SHARED, *_SHELL, "hashell.compat.install", "hashell.compat.programs", "hashelld.agents.shims"),
         ("msgspec",),
     ),
     "hashell.client": Layer(
@@ -85,34 +85,39 @@ LAYERS = {
     ),
     "hashell.views": Layer((*_SHARED, "hashell.outcomes", "hashell.errors"), ("msgspec", "rich", "pygments")),
     "hashell.terminal": Layer((*_SHARED, *_SHELL, "hashell.views"), ("msgspec", "rich", "pygments", "prompt_toolkit")),
-    "hashell.drill": Layer((*_SHARED, *_SHELL, *_PIECES, "hashell.commands", "hashell.views"), ("msgspec",)),
+    "hashell.cluster.crash_test": Layer(
+        (*_SHARED, *_SHELL, *_PIECES, "hashell.commands", "hashell.views"), ("msgspec",)
+    ),
     "hashell.demo": Layer(
         (*_SHARED, *_SHELL, *_PIECES, "hashell.client", "hashell.commands", "hashell.views"), ("msgspec",)
     ),
-    "hashell.crm_commands": Layer(
+    "hashell.compat.pacemaker": Layer(
         (*_SHARED, *_SHELL, *_PIECES, "hashell.client", "hashell.start", "hashelld.agents.shims"), ("msgspec",)
     ),
-    "hashell.familiar.crm": Layer(
-        (*_SHARED, *_SHELL, *_PIECES, "hashell.client", "hashell.crm_commands", "hashell.familiar", "hashell.views"),
+    "hashell.compat.crmsh": Layer(
+        (*_SHARED, *_SHELL, *_PIECES, "hashell.client", "hashell.compat.pacemaker", "hashell.compat", "hashell.views"),
         ("msgspec",),
     ),
-    "hashell.familiar": Layer(
+    "hashell.compat": Layer(
         (
             *_SHARED,
             *_SHELL,
             *_PIECES,
             "hashell.client",
-            "hashell.crm_commands",
+            "hashell.compat.pacemaker",
             "hashell.start",
             "hashelld.agents.shims",
         ),
         ("msgspec",),
     ),
     "hashell.generate": Layer(
-        ("hashell.grammar", "hashell.commands", "hashell.pcs.table", "hashell.errors", "hashelld.model"), ("msgspec",)
+        ("hashell.grammar", "hashell.commands", "hashell.compat.pcs.table", "hashell.errors", "hashelld.model"),
+        ("msgspec",),
     ),
-    "hashell.founding": Layer((*_SHARED, *_SHELL, *_PIECES, "hashell.views"), ("msgspec",)),
-    "hashell.moving": Layer((*_SHARED, *_SHELL, *_PIECES, "hashell.founding", "hashell.views"), ("msgspec",)),
+    "hashell.cluster.init": Layer((*_SHARED, *_SHELL, *_PIECES, "hashell.views"), ("msgspec",)),
+    "hashell.migration.live": Layer(
+        (*_SHARED, *_SHELL, *_PIECES, "hashell.cluster.init", "hashell.views"), ("msgspec",)
+    ),
     "hashell.packaging": Layer(),
     "hashell.web": Layer((*_SHARED, *_SHELL, *_PIECES, "hashell.views"), ("msgspec",)),
     "hashell.web.pages": Layer(

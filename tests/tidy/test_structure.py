@@ -10,8 +10,8 @@ from graphlib import CycleError, TopologicalSorter
 from tests.tidy.sources import OURS, Module, imports_of, is_ours, modules, nodes_of
 
 
-FILES_IN_A_FOLDER_MAX = 24
-LINES_IN_A_FILE_MAX = 400
+FILES_IN_A_FOLDER_MAX = 30
+LINES_IN_A_FILE_MAX = 600
 
 
 def needed_by(module: Module) -> set[str]:

@@ -63,5 +63,7 @@ def cluster_crash_test(
     its time. The test is refused if the cluster is not healthy, unless you give --force. A split ends by itself, even
     if this shell is gone.
     """
-    played: Outcome = import_module("hashell.drill.play").play(session, test, target, for_ms=for_, within_ms=within)
+    played: Outcome = import_module("hashell.cluster.crash_test.run").crash_test(
+        session, test, target, for_ms=for_, within_ms=within
+    )
     return played

@@ -9,15 +9,15 @@ import time
 from importlib import import_module
 from typing import Annotated, Final
 
+from hashell.cluster.service import service_line
+from hashell.cluster.ssh import Machine, all_nodes, on_node, own_node, refuse_failures
 from hashell.configuration.objects import resource_names_of
 from hashell.errors import HashellError, Refused, TimedOut, Usage
 from hashell.grammar.kinds import flag, span
 from hashell.grammar.registry import command
-from hashell.nodes.service import service_line
-from hashell.nodes.ssh import Machine, all_nodes, on_node, own_node, refuse_failures
-from hashell.outcomes import Outcome, Said
+from hashell.outcomes import Message, Outcome
 from hashell.session import Session
-from hashelld.model.counted import counted
+from hashelld.model.wording import counted
 
 
 STARTUP_MS: Final = 60_000
@@ -70,7 +70,7 @@ def cluster_wait_for_startup(session: Session, limit: TimeLimit = STARTUP_MS) ->
             session.forget()
             status = session.status()
             if status.dc and status.quorum.has_quorum:
-                return Said(text=f"{status.cluster} is up: DC is {status.dc}.", data={"dc": status.dc})
+                return Message(text=f"{status.cluster} is up: DC is {status.dc}.", data={"dc": status.dc})
             trouble = "there is no DC" if status.quorum.has_quorum else f"no quorum: {status.quorum.reason}"
         except HashellError as silence:
             trouble = str(silence)
@@ -85,7 +85,7 @@ def _unit(session: Session, verb: str, nodes: tuple[str, ...], *, is_all: bool) 
     names = all_nodes(session) if is_all else nodes or (own_node(session),)
     line = service_line(verb)
     answers = [on_node(session, node, line) for node in names]
-    done = Said(text=f"hashelld on {', '.join(names)}: {verb} is done.", data={"nodes": list(names), "verb": verb})
+    done = Message(text=f"hashelld on {', '.join(names)}: {verb} is done.", data={"nodes": list(names), "verb": verb})
     return refuse_failures(answers, done)
 
 

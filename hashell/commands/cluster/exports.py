@@ -8,6 +8,7 @@ from pathlib import Path as FilePath
 from typing import Annotated, Final
 
 import hashelld
+from hashell.cluster import config_files
 from hashell.commands.cluster.init import Folder, OwnName, PrintOnly
 from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import choice, path
@@ -15,12 +16,11 @@ from hashell.grammar.registry import command
 from hashell.migration.export.kinds import NEXT, WRITERS
 from hashell.migration.export.origin import File, Origin, read_origin
 from hashell.migration.export.pacemaker_cib import AGENTS, own_agents
-from hashell.nodes import config_files
-from hashell.outcomes import Outcome, Said
+from hashell.migration.findings import Findings
+from hashell.outcomes import Message, Outcome
 from hashell.reading import read_file
 from hashell.session import Session
 from hashell.settings import PACEMAKER
-from hashelld.cib.heartbeat.findings import Findings
 from hashelld.model.text import TOML
 
 
@@ -68,7 +68,9 @@ def cluster_export(
     if not folder:
         if kind != PACEMAKER:
             raise Usage(f"cluster export {kind} needs a folder for the files: cluster export {kind} DIR")
-        moved: Outcome = import_module("hashell.moving.play").play(session, PACEMAKER, own=own, is_trial=dry_run)
+        moved: Outcome = import_module("hashell.migration.live.run").move_cluster(
+            session, PACEMAKER, own=own, is_trial=dry_run
+        )
         return moved
     findings = Findings()
     origin = _origin(session, dir_)
@@ -81,13 +83,13 @@ def cluster_export(
     data: dict[str, object] = {"folder": str(out), "written": not dry_run, "notices": list(findings.notices)}
     if dry_run:
         shown = [{"path": file.path, "text": file.text, "new_secret": bool(file.new_secret)} for file in files]
-        return Said(text=_preview(files), data={**data, "files": shown}, warnings=findings.notices)
+        return Message(text=_preview(files), data={**data, "files": shown}, warnings=findings.notices)
     contents = {out / file.path: (_content(file), file.mode) for file in files}
     replaced = config_files.write_all(contents, replaces=session.options.force)
     text = "\n".join((f"Wrote into {out}:", *(f"  {file.path}" for file in files), "", NEXT[kind]))
     told = tuple(f"replaced {name}" for name in replaced)
     data["files"] = [{"path": file.path} for file in files]
-    return Said(text=text, data={**data, "replaced": replaced}, warnings=(*findings.notices, *told))
+    return Message(text=text, data={**data, "replaced": replaced}, warnings=(*findings.notices, *told))
 
 
 def _origin(session: Session, folder: str) -> Origin:

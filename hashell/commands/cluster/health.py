@@ -10,13 +10,13 @@ from hashell.commands.cluster.quorum import unresolved
 from hashell.configuration.objects import is_fencing_on
 from hashell.configuration.secret_references import flaws
 from hashell.grammar.registry import command
-from hashell.outcomes import Outcome, Said, Table
+from hashell.outcomes import Message, Outcome, Table
 from hashell.session import Session
 from hashelld.cib.document import Cib
-from hashelld.model.counted import times
 from hashelld.model.duration import format_duration
 from hashelld.model.resource import Primitive
 from hashelld.model.score import INFINITY
+from hashelld.model.wording import times
 from hashelld.wire.client import QuorumStatus, StatusIs
 from hashelld.wire.drops import DROPS
 
@@ -237,5 +237,5 @@ def cluster_health(session: Session) -> Outcome:
     found: tuple[Finding, ...] = examine(status, cib, unresolved=unresolved(names), secrets=secrets)
     rows = tuple((one.level, one.text, one.advice) for one in found)
     if not rows:
-        return Said(text="No problems found.", data={"findings": []})
+        return Message(text="No problems found.", data={"findings": []})
     return Table(columns=("how bad", "what", "advice"), rows=rows)

@@ -6,13 +6,13 @@ from importlib import import_module
 from pathlib import Path as FilePath
 from typing import Annotated, Final
 
+from hashell.cluster import config_files
 from hashell.commands.cluster.init import Folder, OwnName, PrintOnly
 from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import Kind
 from hashell.grammar.registry import command
 from hashell.migration.sources import KINDS, Order, convert, kind_of, own_name
-from hashell.nodes import config_files
-from hashell.outcomes import Candidate, Listing, Outcome, Said
+from hashell.outcomes import Candidate, Listing, Message, Outcome
 from hashell.session import Session
 from hashell.settings import HASHELLD, PACEMAKER
 from hashelld.model.address import is_address
@@ -69,7 +69,9 @@ def cluster_import(
     if source == PACEMAKER:
         if file:
             raise Usage(f"cluster import pacemaker moves the running cluster; a file: configure load replace {file}")
-        moved: Outcome = import_module("hashell.moving.play").play(session, HASHELLD, own=own, is_trial=dry_run)
+        moved: Outcome = import_module("hashell.migration.live.run").move_cluster(
+            session, HASHELLD, own=own, is_trial=dry_run
+        )
         return moved
     kind = source
     if source not in KINDS:
@@ -93,7 +95,7 @@ def cluster_import(
 
 def _written(
     session: Session, toml: str, configuration: str, out: FilePath, name: str, notices: tuple[str, ...]
-) -> Said:
+) -> Message:
     """Write the files, and say what comes next."""
     key = config_files.new_key()
     config_files.write_files(out, config_files.moved_key(toml, out), key, replaces=session.options.force)
@@ -109,7 +111,7 @@ def _written(
         f"  hashelld run --config {config}{load}"
     )
     data: dict[str, object] = {"config": str(config), **({"configuration": str(crm)} if configuration else {})}
-    return Said(text=text, data=data, warnings=notices)
+    return Message(text=text, data=data, warnings=notices)
 
 
 def _given(words: tuple[str, ...]) -> tuple[dict[str, tuple[str, ...]], dict[str, str]]:

@@ -7,11 +7,11 @@ from importlib import import_module
 from pathlib import Path as FilePath
 from typing import Annotated
 
+from hashell.cluster import config_files
 from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import Kind, flag, number, path, word
 from hashell.grammar.registry import command
-from hashell.nodes import config_files
-from hashell.outcomes import Outcome, Said
+from hashell.outcomes import Message, Outcome
 from hashell.reading import read_file
 from hashell.session import Session
 from hashelld.model.address import is_address
@@ -76,8 +76,8 @@ def cluster_init(
     if members:
         here = _own_name(own, tuple(m.name for m in members), "--own NAME")
     if ssh or is_asked:
-        play = import_module("hashell.founding.play").play
-        founded: Outcome = play(session, name=name, members=members, own=here, port=port)
+        init_cluster = import_module("hashell.cluster.init.run").init_cluster
+        founded: Outcome = init_cluster(session, name=name, members=members, own=here, port=port)
         return founded
     toml = config_files.config_text(cluster=name, members=members, port=port, folder=folder, own=here)
     key = config_files.new_key()
@@ -91,7 +91,7 @@ def cluster_init(
         f"Then start the daemon on every node:\n\n{_start(folder, 'run')}"
         f"{f' (on {arbiter}: hashelld arbiter)' if arbiter else ''}"
     )
-    return Said(text=text, data={"config": str(folder / config_files.CONFIG_NAME), "node": here, "token": token})
+    return Message(text=text, data={"config": str(folder / config_files.CONFIG_NAME), "node": here, "token": token})
 
 
 def _start(folder: FilePath, verb: str) -> str:
@@ -110,7 +110,7 @@ def cluster_token(session: Session, *, dir_: Folder = config_files.DEFAULT_DIR) 
     key = read_file(str(folder / config_files.KEY_NAME), LINES)
     config_files.check_key(key)
     token = config_files.make_token(toml, key)
-    return Said(text=token, data={"token": token})
+    return Message(text=token, data={"token": token})
 
 
 @command(
@@ -140,7 +140,7 @@ def cluster_join(
     config = folder / config_files.CONFIG_NAME
     start = _start(folder, config_files.command_of(toml, here))
     text = f"Wrote {config} and {folder / config_files.KEY_NAME} for {here}. Start it:\n\n{start}"
-    return Said(text=text, data={"config": str(config), "node": here})
+    return Message(text=text, data={"config": str(config), "node": here})
 
 
 def _members(nodes: tuple[str, ...]) -> tuple[config_files.Member, ...]:

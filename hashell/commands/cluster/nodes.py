@@ -6,14 +6,14 @@ import time
 from importlib import import_module
 from pathlib import Path as FilePath
 
+from hashell.cluster import config_files
 from hashell.commands.cluster.init import Folder, NodeAddress, PrintOnly
 from hashell.commands.cluster.quorum import LOOK_MS, SETTLE_S
 from hashell.configuration.objects import carry_out
 from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import Cascade, NodeRef
 from hashell.grammar.registry import command
-from hashell.nodes import config_files
-from hashell.outcomes import Outcome, Said
+from hashell.outcomes import Message, Outcome
 from hashell.reading import read_file
 from hashell.session import Session
 from hashelld.model.address import is_address
@@ -50,7 +50,7 @@ def cluster_add(
         f"  on {name:<24}hashell cluster join TOKEN, and start hashelld\n"
         f"  once                       hashell configure node {name}"
     )
-    return Said(text=text, data={"config": str(path), "node": name, "changed": not dry_run})
+    return Message(text=text, data={"config": str(path), "node": name, "changed": not dry_run})
 
 
 @command("cluster", "remove", aliases=("delete",), destroys=True, examples=("cluster remove node3",))
@@ -78,7 +78,7 @@ def cluster_remove(session: Session, node: NodeRef, *, cascade: Cascade = False)
     if is_out and not quorum.two_node and list(quorum.voters.values()) == [1, 1]:
         told.append("Two votes are left, both needed. To let one node continue alone: cluster quorum set two_node on")
     data = {**said.data, "node": node, "votes": not is_out, "voters": dict(quorum.voters)}
-    return Said(text="\n".join(told), data=data, warnings=said.warnings)
+    return Message(text="\n".join(told), data=data, warnings=said.warnings)
 
 
 def _without(session: Session, node: NodeId) -> QuorumStatus:

@@ -12,7 +12,7 @@ from typing import Annotated, Final
 from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import choice, number, path, span, word
 from hashell.grammar.registry import command
-from hashell.outcomes import Outcome, Said
+from hashell.outcomes import Message, Outcome
 from hashell.session import Session
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import NO_EPOCH, NO_VERSION
@@ -103,7 +103,7 @@ def _create(session: Session, path: FilePath, header: DiskHeader) -> Outcome:
         "Add to hashelld.toml on every node:\n\n"
         f'  [quorum.disk]\n  path = "{where}"\n  interval = "{interval}"\n  tko = {header.tko}'
     )
-    return Said(text=text, data={"path": str(where), **_header_data(header)})
+    return Message(text=text, data={"path": str(where), **_header_data(header)})
 
 
 def _begin(path: FilePath, length: int) -> bytes:
@@ -155,7 +155,7 @@ def _dump(path: FilePath) -> Outcome:
         raise Refused(f"{path}: {failure.strerror or failure}") from failure
     except ProtocolError as failure:
         raise Refused(f"{path}: {failure}") from failure
-    return Said(text=_text(found), data=_data(found))
+    return Message(text=_text(found), data=_data(found))
 
 
 def _text(found: Image) -> str:

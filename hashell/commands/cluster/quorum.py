@@ -13,7 +13,7 @@ from hashell.errors import Usage
 from hashell.grammar.kinds import Kind, choice
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
-from hashell.outcomes import Candidate, Outcome, Said
+from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session import Session
 from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.ids import NodeId
@@ -190,7 +190,7 @@ def cluster_quorum(
     match action:
         case None:
             status = session.status()
-            return Said(text=quorum_text(status), data=quorum_data(status))
+            return Message(text=quorum_text(status), data=quorum_data(status))
         case "force-start":
             if option is not None:
                 raise Usage("cluster quorum force-start has no further words")
@@ -205,7 +205,7 @@ def _changed(session: Session, wish: ChangeQuorum) -> Outcome:
     done = session.expect(wish, Done, CHANGE_MS)
     session.forget()
     status = session.status()
-    return Said(text=f"{done.text}.\n{quorum_text(status)}", data={"done": done.text, **quorum_data(status)})
+    return Message(text=f"{done.text}.\n{quorum_text(status)}", data={"done": done.text, **quorum_data(status)})
 
 
 def _force_start(session: Session) -> Outcome:
@@ -213,7 +213,7 @@ def _force_start(session: Session) -> Outcome:
     question = f"{lost}\nDo you vouch that they are off, and accept that what only they had stored is lost?"
     session.confirm(question)
     done = session.expect(ForceStart(), Done, FORCE_MS)
-    return Said(text=done.text, data={"done": done.text})
+    return Message(text=done.text, data={"done": done.text})
 
 
 def _votes(words: tuple[str, ...]) -> dict[NodeId, int]:

@@ -8,10 +8,7 @@ from collections.abc import Iterator
 from difflib import unified_diff
 from typing import Annotated
 
-from hashell.errors import Refused
-from hashell.grammar.kinds import Kind, Path, flag
-from hashell.grammar.registry import command
-from hashell.nodes.ssh import (
+from hashell.cluster.ssh import (
     COMMAND_S,
     SSH,
     Answered,
@@ -23,7 +20,10 @@ from hashell.nodes.ssh import (
     own_node,
     refuse_failures,
 )
-from hashell.outcomes import Listing, Outcome, Said, Table
+from hashell.errors import Refused
+from hashell.grammar.kinds import Kind, Path, flag
+from hashell.grammar.registry import command
+from hashell.outcomes import Listing, Message, Outcome, Table
 from hashell.session import Session
 
 
@@ -69,7 +69,7 @@ def cluster_diff(session: Session, path: Path, *nodes: Machine, checksum: Checks
     for one in answers[1:]:
         old, new = first.out.splitlines(), one.out.splitlines()
         parts += unified_diff(old, new, f"{first.node}:{path}", f"{one.node}:{path}", lineterm="")
-    told = Said(text=f"{path} is the same on {', '.join(one.node for one in answers)}.", data={"differs": False})
+    told = Message(text=f"{path} is the same on {', '.join(one.node for one in answers)}.", data={"differs": False})
     return refuse_failures(answers, Listing(text="\n".join(parts) + "\n", language="diff") if parts else told)
 
 

@@ -8,7 +8,7 @@ from hashell.errors import Usage
 from hashell.grammar.kinds import Kind, choice
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
-from hashell.outcomes import Candidate, Outcome, Said, Table
+from hashell.outcomes import Candidate, Message, Outcome, Table
 from hashell.session import Session
 from hashell.status.operations import tickets
 from hashelld.model.constraint import TicketConstraint
@@ -57,4 +57,4 @@ def cluster_ticket(session: Session, action: Action | None = None, ticket: Ticke
     is_standby = {"standby": True, "activate": False}.get(action)
     session.expect(SetTicket(ticket=ticket, is_granted=is_granted, is_standby=is_standby), Done)
     told = {"grant": "granted", "revoke": "revoked", "standby": "in standby", "activate": "active again"}[action]
-    return Said(text=f"{ticket} is {told}.", data={"ticket": ticket, "state": told})
+    return Message(text=f"{ticket} is {told}.", data={"ticket": ticket, "state": told})

@@ -1,0 +1,1 @@
+"""`hashell configure …`: show the configuration, change a draft of it, and commit the draft."""

@@ -14,7 +14,7 @@ from hashell.errors import Refused
 from hashell.grammar.kinds import Kind, resource_candidates
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
-from hashell.outcomes import Candidate, Outcome, Said, Table
+from hashell.outcomes import Candidate, Message, Outcome, Table
 from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put
@@ -53,7 +53,9 @@ def configure_validate_all(session: Session, primitive: PrimitiveRef, *more: Pri
             wrong.append(f"{name}: {complaint}")
     if wrong:
         raise Refused("\n".join(wrong))
-    return Said(text=f"The agents accept the parameters of {', '.join((primitive, *more))}.", data={"objections": []})
+    return Message(
+        text=f"The agents accept the parameters of {', '.join((primitive, *more))}.", data={"objections": []}
+    )
 
 
 @command(CONFIGURE, "rsctest", examples=("configure rsctest web",))

@@ -9,18 +9,18 @@ from hashell.configuration.checks import Origin, check_all, check_change, refuse
 from hashell.configuration.masking import shown_pair
 from hashell.grammar.kinds import DryRun, ShowSecrets
 from hashell.grammar.registry import command
-from hashell.outcomes import Change, Listing, Outcome, Planned, Said
+from hashell.outcomes import Change, Listing, Message, Outcome, Planned
 from hashell.session import Session
 from hashelld.cib.diff import unified
 from hashelld.cib.lang.format import format_cib
-from hashelld.model.counted import counted
+from hashelld.model.wording import counted
 
 
 @command(CONFIGURE, "diff", examples=("configure diff",))
 def configure_diff(session: Session, *, show_secrets: ShowSecrets = False) -> Outcome:
     """Print what the draft changes, as a diff."""
     text = _difference(session, is_asked_for=show_secrets)
-    return Listing(text=text, language="diff") if text else Said(text="The draft changes nothing.")
+    return Listing(text=text, language="diff") if text else Message(text="The draft changes nothing.")
 
 
 @command(CONFIGURE, "verify", examples=("configure verify",))
@@ -33,7 +33,7 @@ def configure_verify(session: Session) -> Outcome:
     warnings = checked.settle(is_forced=True, origin=origin)
     count = len(cib.objects)
     found = f"{len(warnings)} warnings" if len(warnings) != 1 else "1 warning"
-    return Said(
+    return Message(
         text=f"{counted(count, 'object')}, no errors, {found if warnings else 'no warnings'}.",
         data={"objects": count, "warnings": list(warnings)},
         warnings=warnings,
@@ -57,7 +57,7 @@ def configure_commit(session: Session, *, dry_run: DryRun = False) -> Outcome:
     """
     draft = session.draft
     if not draft.is_dirty:
-        return Said(text="Nothing to commit: the draft changes nothing.", data={"changed": False})
+        return Message(text="Nothing to commit: the draft changes nothing.", data={"changed": False})
     warnings = check_change(session, draft.original, draft.cib).settle(is_forced=session.options.force)
     if dry_run:
         return _foreseen(session)
@@ -66,7 +66,7 @@ def configure_commit(session: Session, *, dry_run: DryRun = False) -> Outcome:
     more = (settled.warning,) if settled.warning else ()
     does = [] if planned is None else [_sentence(change) for change in planned.changes]
     told = f" The cluster now does: {'; '.join(does)}." if does else ""
-    return Said(
+    return Message(
         text=f"Committed as version {settled.version}.{told}",
         data={"changed": True, "version": str(settled.version), **({"actions": does} if does else {})},
         warnings=(*warnings, *more),

@@ -9,7 +9,7 @@ from hashell.configuration.changes import CONFIGURE
 from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import flag
 from hashell.grammar.registry import command
-from hashell.outcomes import Outcome, Said
+from hashell.outcomes import Message, Outcome
 from hashell.session import Session
 
 
@@ -17,14 +17,14 @@ from hashell.session import Session
 def configure_undo(session: Session) -> Outcome:
     """Undo the last change of the draft."""
     session.undo()
-    return Said(text="Undone." + changes_left(session))
+    return Message(text="Undone." + changes_left(session))
 
 
 @command(CONFIGURE, "redo", examples=("redo",))
 def configure_redo(session: Session) -> Outcome:
     """Redo the change that was undone last."""
     session.redo()
-    return Said(text="Done again." + changes_left(session))
+    return Message(text="Done again." + changes_left(session))
 
 
 @command(CONFIGURE, "refresh", examples=("refresh",))
@@ -33,7 +33,7 @@ def configure_refresh(session: Session) -> Outcome:
     if session.is_dirty:
         session.confirm("Discard the uncommitted changes?")
     session.discard()
-    return Said(text="The draft is now the same as the cluster's configuration.")
+    return Message(text="The draft is now the same as the cluster's configuration.")
 
 
 Mine = Annotated[bool, flag("keep the draft's version of objects that both sides changed")]
@@ -54,12 +54,12 @@ def configure_merge(session: Session, *, mine: Mine = False, theirs: Theirs = Fa
         raise Usage("Use --mine or --theirs, not both.")
     clashes = session.merge(prefers_ours=mine if mine or theirs else None)
     if not clashes:
-        return Said(text="The draft is up to date with the cluster's configuration.", data={"conflicts": []})
+        return Message(text="The draft is up to date with the cluster's configuration.", data={"conflicts": []})
     names = " ".join(clashes)
     if not (mine or theirs):
         raise Refused(f"Changed by others and in the draft: {names}. Use merge --mine or merge --theirs.")
     whose = "in the draft" if mine else "others left it"
-    return Said(text=f"Settled as {whose}: {names}.", data={"conflicts": list(clashes)})
+    return Message(text=f"Settled as {whose}: {names}.", data={"conflicts": list(clashes)})
 
 
 @command(CONFIGURE, "resume", examples=("resume",))
@@ -69,13 +69,13 @@ def configure_resume(session: Session) -> Outcome:
         raise Refused("The draft has changes: commit them, or discard them with refresh.")
     if session.level != CONFIGURE:
         raise Usage("Drafts are resumed at the level configure: enter configure, then resume.")
-    session.shelve()
-    kept = session.shelved()
+    session.set_aside()
+    kept = session.saved_draft()
     if kept is None:
         raise Refused("There is no draft to resume.")
     session.resume(kept)
     when = time.strftime("%Y-%m-%d %H:%M", time.localtime(kept.at_ms / 1000))
-    return Said(text=f"The draft of {when} is back: diff shows what it changes.", data={"at_ms": kept.at_ms})
+    return Message(text=f"The draft of {when} is back: diff shows what it changes.", data={"at_ms": kept.at_ms})
 
 
 def changes_left(session: Session) -> str:

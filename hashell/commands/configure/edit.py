@@ -16,7 +16,7 @@ from hashell.configuration.selection import Selector, part, selected
 from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import Kind
 from hashell.grammar.registry import command
-from hashell.outcomes import Outcome, Said
+from hashell.outcomes import Message, Outcome
 from hashell.session import Session
 from hashell.settings import read
 from hashelld.cib.document import Cib, key_of
@@ -42,7 +42,7 @@ def configure_edit(session: Session, *selection: Selector) -> Outcome:
         editor=editor,
         suffix=".xml" if is_xml else ".crm",
     )
-    return done[-1] if done else Said(text="Nothing was changed.", data={"changed": False})
+    return done[-1] if done else Message(text="Nothing was changed.", data={"changed": False})
 
 
 def take_text(session: Session, visible: Cib, text: str) -> Outcome:

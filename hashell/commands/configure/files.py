@@ -13,12 +13,12 @@ from hashell.configuration.selection import Selector, part, patterns_in, selecte
 from hashell.grammar.kinds import DryRun, Path, flag
 from hashell.grammar.registry import command
 from hashell.grammar.secrecy import obscured
-from hashell.outcomes import Listing, Outcome, Said
+from hashell.outcomes import Listing, Message, Outcome
 from hashell.session import Session
 from hashelld.cib.diff import unified
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.lang.format import format_cib
-from hashelld.model.counted import counted
+from hashelld.model.wording import counted
 
 
 Prune = Annotated[bool, flag("delete objects that are not in the file")]
@@ -42,12 +42,12 @@ def configure_apply(session: Session, path: Path, *, prune: Prune = False, dry_r
     is_changed = before != after
     if dry_run:
         text = unified(*shown_pair(session, before, after), "applied", loaded.origin.name or path)
-        return Listing(text=text, language="diff") if text else Said(text="unchanged", data={"changed": False})
+        return Listing(text=text, language="diff") if text else Message(text="unchanged", data={"changed": False})
     told = "\n".join((*(f"{name}: {result}" for name, result in results.items()), _word(is_changed)))
     if not is_changed:
-        return Said(text=told, data={"changed": False, "objects": results})
+        return Message(text=told, data={"changed": False, "objects": results})
     said = replace_draft(session, after, told, origin=loaded.origin)
-    return Said(text=said.text, data={"changed": True, "objects": results}, warnings=said.warnings)
+    return Message(text=said.text, data={"changed": True, "objects": results}, warnings=said.warnings)
 
 
 def _results(before: Cib, after: Cib, named: tuple[str, ...]) -> dict[str, str]:
@@ -115,7 +115,7 @@ def configure_save(session: Session, path: Path, *selection: Selector) -> Outcom
     if path == "-":
         return Listing(text=text, language="xml" if is_xml else "crm")
     write_text(path, text)
-    return Said(
+    return Message(
         text=f"Wrote {counted(len(cib.objects), 'object')} into {path}.",
         data={"path": path, "objects": len(cib.objects)},
     )

@@ -12,7 +12,7 @@ from hashell.grammar.kinds import Cascade, GroupRef, Kind, ObjectRef, choice, fl
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.grammar.secrecy import repeated
-from hashell.outcomes import Candidate, Outcome, Said
+from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session import Session
 from hashelld.cib import change
 from hashelld.cib.document import Cib, Properties, key_of
@@ -128,6 +128,6 @@ def configure_erase(session: Session, *, nodes: WithNodes = False) -> Outcome:
     stays = {key_of(o): o for o in kept.objects}
     gone = sum(stays.get(key_of(o)) != o for o in cib.objects)
     if not gone:
-        return Said(text="There is nothing to erase.", data={"changed": False})
+        return Message(text="There is nothing to erase.", data={"changed": False})
     session.confirm(f"Delete {gone} objects? {len(cib.resources)} of them are resources, which are then stopped.")
     return replace_draft(session, kept, f"Deleted {gone} objects.")

@@ -14,7 +14,7 @@ from hashell.grammar.kinds import Kind, ShowSecrets, flag
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.grammar.secrecy import obscured
-from hashell.outcomes import Candidate, Listing, Outcome, Said, Table
+from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
 from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.format import format_cib
@@ -68,7 +68,7 @@ def configure_graph(session: Session, file: PictureFile | None = None) -> Outcom
     """
     drawing = import_module("hashell.graphs.configuration").configuration_graph(session.cib())
     text = import_module("hashell.graphs.files").draw(drawing, file or "-")
-    return Listing(text=text, language="text") if text else Said(text=f"Wrote {file}.", data={"file": file})
+    return Listing(text=text, language="text") if text else Message(text=f"Wrote {file}.", data={"file": file})
 
 
 def _options(_scope: Scope, before: tuple[str, ...]) -> list[Candidate]:

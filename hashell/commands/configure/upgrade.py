@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hashell.configuration.changes import CONFIGURE, replace_draft
 from hashell.grammar.registry import command
-from hashell.outcomes import Outcome, Said
+from hashell.outcomes import Message, Outcome
 from hashell.session import Session
 from hashelld.cib.document import key_of
 from hashelld.cib.upgrade import upgraded
@@ -18,5 +18,5 @@ def configure_upgrade(session: Session) -> Outcome:
     old = {key_of(o): o for o in before.objects}
     names = [o.id for o in after.objects if old.get(key_of(o)) != o]
     if after == before:
-        return Said(text="Nothing to convert.", data={"changed": False})
+        return Message(text="Nothing to convert.", data={"changed": False})
     return replace_draft(session, after, f"Converted: {' '.join(names)}.")

@@ -1,0 +1,1 @@
+"""`hashell node …`: standby, maintenance, attributes and fencing of nodes."""

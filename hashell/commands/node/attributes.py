@@ -13,7 +13,7 @@ from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import NodeRef, SetVerb
 from hashell.grammar.registry import command
 from hashell.grammar.secrecy import repeated
-from hashell.outcomes import Outcome, Said, Table
+from hashell.outcomes import Message, Outcome, Table
 from hashell.session import Session
 from hashelld.cib.edit import Edit, Put
 from hashelld.model.node import Node
@@ -83,7 +83,7 @@ def node_status_attr(
     if action == "delete" and option not in transient:
         raise Refused(f"{node} has no transient attribute '{option}'.")
     session.expect(SetAttribute(node=node, name=option, value=value), Done)
-    return Said(text=_told(node, option, value), data={"node": node, "name": option, "value": value})
+    return Message(text=_told(node, option, value), data={"node": node, "name": option, "value": value})
 
 
 def _pairs(node: str, what: str, given: Mapping[str, str], name: str | None) -> Table:

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+from hashell.cluster import config_files
+from hashell.cluster.ssh import toml_here
 from hashell.commands.cluster.nodes import cluster_remove
 from hashell.errors import Refused
 from hashell.grammar.kinds import Cascade, NodeRef
 from hashell.grammar.registry import command
-from hashell.nodes import config_files
-from hashell.nodes.ssh import toml_here
 from hashell.outcomes import Outcome, Table
 from hashell.session import Session
 from hashelld.cib.document import Cib

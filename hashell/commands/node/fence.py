@@ -7,7 +7,7 @@ from typing import Annotated
 
 from hashell.grammar.kinds import NodeRef, flag
 from hashell.grammar.registry import command
-from hashell.outcomes import Outcome, Said, Table
+from hashell.outcomes import Message, Outcome, Table
 from hashell.planning.fencing import await_off
 from hashell.session import Session
 from hashelld.wire.client import Done, FenceNode
@@ -39,9 +39,9 @@ def node_fence(session: Session, node: NodeRef, *, confirm: Confirm = False) -> 
     if before is not None and not confirm:
         by = await_off(session, node, before)
         text = f"{node} is off, by {by}." if by else f"{node} is off."
-        return Said(text=text, data={"node": node, "confirmed": False, "device": by})
+        return Message(text=text, data={"node": node, "confirmed": False, "device": by})
     fallback = f"{node} is confirmed as powered off." if confirm else f"{node} is being fenced."
-    return Said(text=done.text or fallback, data={"node": node, "confirmed": confirm})
+    return Message(text=done.text or fallback, data={"node": node, "confirmed": confirm})
 
 
 @command(

@@ -13,7 +13,7 @@ from hashell.configuration.objects import listed
 from hashell.errors import Usage
 from hashell.grammar.kinds import DryRun, NodeRef, Wait, flag
 from hashell.grammar.registry import command
-from hashell.outcomes import Outcome, Said
+from hashell.outcomes import Message, Outcome
 from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put
@@ -126,7 +126,7 @@ def _switch(session: Session, wish: Wish, name: str, value: str, told: str, *, w
     return carry_out_or_preview(session, edits, text, wait=wait, dry_run=dry_run)
 
 
-def _set_passing(session: Session, nodes: tuple[NodeId, ...], name: str, value: str | None, text: str) -> Said:
+def _set_passing(session: Session, nodes: tuple[NodeId, ...], name: str, value: str | None, text: str) -> Message:
     """Set a transient attribute, or (None) delete it. With --wait, return when the cluster has acted on that."""
 
     def shows_change(status: StatusIs) -> bool:
@@ -139,7 +139,7 @@ def _set_passing(session: Session, nodes: tuple[NodeId, ...], name: str, value: 
     if session.options.wait and session.client.has_cluster:
         session.before = before
         import_module("hashell.planning.wait").settle(session, shows_change=shows_change)
-    return Said(text=text, data={"changed": True})
+    return Message(text=text, data={"changed": True})
 
 
 def _passing(session: Session, wish: Wish, name: str) -> tuple[NodeId, ...]:

@@ -13,15 +13,15 @@ from hashell.configuration.objects import (
 from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import Kind, NodeRef, ResourceRef, Wait, choice
 from hashell.grammar.registry import command
-from hashell.outcomes import Outcome, Said, Table
+from hashell.outcomes import Message, Outcome, Table
 from hashell.session import Session
 from hashelld.cib.document import Cib
-from hashelld.model.counted import times
 from hashelld.model.duration import parse_duration
 from hashelld.model.history import fail_count_name
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import Primitive, Template
 from hashelld.model.score import INFINITY, format_score, parse_score
+from hashelld.model.wording import times
 from hashelld.wire.client import Cleanup, Done, SetAttribute
 
 
@@ -44,7 +44,7 @@ def set_count(
     what = f"{operation} of {resource}"
     often = times(failures) if failures < INFINITY else f"{format_score(failures)} times"
     told = f"{what} counts as failed {often} on {node}."
-    return Said(
+    return Message(
         text=told if failures else f"Cleared the fail count of {what} on {node}.",
         data={
             "resource": resource,
@@ -95,7 +95,7 @@ def resource_cleanup(
     if wait or session.options.wait:
         settle(session)
     where = f" on {node}" if node else ""
-    return Said(text=done.text or f"Cleared the failures of {resource or 'all resources'}{where}.")
+    return Message(text=done.text or f"Cleared the failures of {resource or 'all resources'}{where}.")
 
 
 @command(

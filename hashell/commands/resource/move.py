@@ -22,7 +22,7 @@ from hashell.configuration.objects import (
 from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import DryRun, NodeRef, ResourceRef, Wait, flag
 from hashell.grammar.registry import command
-from hashell.outcomes import Outcome, Planned, Said
+from hashell.outcomes import Message, Outcome, Planned
 from hashell.session import Session
 from hashell.status.overview import active_nodes, whereabouts
 from hashelld.cib.document import Cib
@@ -102,7 +102,7 @@ def resource_clear(
     found = leftovers_of(session.applied().cib, resource)
     gone = tuple(Delete(old.id) for old in found if node in (None, node_of(old)))
     if not gone:
-        return Said(text=f"{resource} has no constraints of move or ban.", data={"changed": False})
+        return Message(text=f"{resource} has no constraints of move or ban.", data={"changed": False})
     return carry_out_or_preview(
         session, gone, f"Removed {listed(tuple(edit.id for edit in gone))}.", wait=wait, dry_run=dry_run
     )
@@ -150,19 +150,19 @@ def _replacing(session: Session, cib: Cib, made: Location, wish: Wish) -> tuple[
     return (*stale, Put(until(made, end_of(session, wish.for_ms)) if wish.for_ms else made))
 
 
-def _settled(session: Session, resource: ResourceId, target: NodeId, said: Said) -> Outcome:
+def _settled(session: Session, resource: ResourceId, target: NodeId, said: Message) -> Outcome:
     """The resource is where it was sent: remove what sent it there, if it then stays."""
     constraint = ConstraintId(f"{CLI_PREFER}{resource}")
     data: dict[str, object] = {**said.data, "node": target}
     advice = f"{constraint} stays until: resource clear {resource}"
     if active_nodes(session, resource) != (target,):
         text = f"{resource} is to move to {target}; now it runs {whereabouts(session, resource)}. {advice}"
-        return Said(text=text, data={**data, "constraint": constraint}, warnings=said.warnings)
+        return Message(text=text, data={**data, "constraint": constraint}, warnings=said.warnings)
     gone = (Delete(constraint),)
     planned: Planned = import_module("hashell.configuration.dry_run").foresee_edits(session, gone)
     if planned.changes:
         text = f"{resource} runs on {target}. Without its constraint it would go elsewhere, so {advice}"
-        return Said(text=text, data={**data, "constraint": constraint}, warnings=said.warnings)
+        return Message(text=text, data={**data, "constraint": constraint}, warnings=said.warnings)
     settled = session.commit(gone)
     settle(session, settled.version)
     told = f"{resource} runs on {target}. The temporary constraint was deleted."

@@ -7,6 +7,7 @@ from typing import Annotated
 
 from msgspec.structs import replace
 
+from hashell.cluster.ssh import SSH, login
 from hashell.commands.configure.agents import PrimitiveRef
 from hashell.configuration.changes import set_at_once
 from hashell.configuration.objects import resource_of
@@ -14,8 +15,7 @@ from hashell.configuration.secret_references import flaws, references
 from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import choice
 from hashell.grammar.registry import command
-from hashell.nodes.ssh import SSH, login
-from hashell.outcomes import Outcome, Said, Table
+from hashell.outcomes import Message, Outcome, Table
 from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Put
@@ -73,7 +73,7 @@ def _checked(session: Session, primitive: str, name: str | None) -> Outcome:
     return Table(columns=("parameter", "secret", "on this machine"), rows=rows, note=note)
 
 
-def _stash(session: Session, cib: Cib, primitive: str, name: str, value: str) -> Said:
+def _stash(session: Session, cib: Cib, primitive: str, name: str, value: str) -> Message:
     if referred(value) is not None:
         raise Refused(f"{name} of {primitive} is {value} already.")
     secret = f"{primitive}-{name}"
@@ -95,7 +95,7 @@ def _copied(session: Session, path: str, node: str) -> str:
     return "" if copied.code == 0 else f"{node}: {copied.err.strip() or f'exit {copied.code}'}"
 
 
-def _unstash(session: Session, cib: Cib, primitive: str, name: str, value: str) -> Said:
+def _unstash(session: Session, cib: Cib, primitive: str, name: str, value: str) -> Message:
     secret = referred(value)
     if secret is None:
         raise Refused(f"{name} of {primitive} refers to no secret.")
@@ -105,7 +105,7 @@ def _unstash(session: Session, cib: Cib, primitive: str, name: str, value: str) 
     return _changed(session, cib, primitive, name, found)
 
 
-def _changed(session: Session, cib: Cib, primitive: str, name: str, value: str) -> Said:
+def _changed(session: Session, cib: Cib, primitive: str, name: str, value: str) -> Message:
     found = resource_of(cib, primitive)
     put = Put(replace(found, params=with_value(found.params, name, value)))
     if referred(value) is None:

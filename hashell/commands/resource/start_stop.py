@@ -17,7 +17,7 @@ from hashell.configuration.objects import (
 from hashell.errors import Failed, Refused
 from hashell.grammar.kinds import DryRun, OnOff, ResourceRef, Wait
 from hashell.grammar.registry import command
-from hashell.outcomes import Outcome, Said
+from hashell.outcomes import Message, Outcome
 from hashell.session import Session
 from hashell.status.overview import instances, whereabouts
 from hashelld.cib.document import Cib
@@ -92,12 +92,12 @@ def resource_restart(session: Session, resource: ResourceRef) -> Outcome:
         raise Refused(f"{name} is not managed, so the cluster would not stop it. To see why: resource why {name}")
     try:
         carry_out(session, with_meta(cib, resource, TARGET_ROLE, "Stopped"), "", wait=True)
-        if found := import_module("hashell.status.complaint").troubles(session):
+        if found := import_module("hashell.status.failed_actions").troubles(session):
             raise Failed("\n".join((f"{resource} was not restarted:", *found)))
     finally:
         session.commit(with_meta(session.applied().cib, resource, TARGET_ROLE, before))
     settle(session)
-    return Said(
+    return Message(
         text=f"{resource} was restarted; it runs {whereabouts(session, resource)}.", data={"resource": resource}
     )
 

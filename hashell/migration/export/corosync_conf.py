@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import Final
 
 from hashell.migration.export.origin import HASHELLD_ALONE, Origin
-from hashelld.cib.heartbeat.findings import Findings
+from hashell.migration.findings import Findings
 from hashelld.config.limits import DEFAULT_PORT
 from hashelld.config.tables import ClusterTable
 from hashelld.model.duration import format_duration, parse_duration

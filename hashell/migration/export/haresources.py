@@ -9,9 +9,9 @@ from typing import Final
 
 from hashell.migration.export.origin import File
 from hashell.migration.export.services import Member
-from hashelld.cib.heartbeat.findings import Findings
-from hashelld.cib.heartbeat.instances import PREFIX, PROVIDER, path_of
-from hashelld.cib.heartbeat.twins import ADDRESS_SCRIPTS, TWINS
+from hashell.migration.findings import Findings
+from hashell.migration.heartbeat.instances import PREFIX, PROVIDER, path_of
+from hashell.migration.heartbeat.parameters import ADDRESS_SCRIPTS, TWINS
 
 
 _IN_ADDRESS: Final = ("ip", "cidr_netmask", "nic", "broadcast")

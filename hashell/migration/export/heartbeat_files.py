@@ -8,10 +8,10 @@ from typing import Final
 from hashell.migration.export.haresources import resource_words
 from hashell.migration.export.origin import HASHELLD_ALONE, File, Origin
 from hashell.migration.export.services import Ledger, Service, name_details
+from hashell.migration.findings import Findings
+from hashell.migration.heartbeat.hacf import CLUSTER_DEFAULT
+from hashell.migration.heartbeat.parameters import STONITH_PARAMETERS
 from hashelld.cib.document import Cib
-from hashelld.cib.heartbeat.findings import Findings
-from hashelld.cib.heartbeat.hacf import CLUSTER_DEFAULT
-from hashelld.cib.heartbeat.twins import STONITH_PARAMETERS
 from hashelld.config.limits import DEFAULT_PORT
 from hashelld.model.constraint import Colocation, Location, Order
 from hashelld.model.duration import format_duration

@@ -7,8 +7,8 @@ from typing import Final
 import msgspec
 
 from hashell.migration.export.services import Ledger, Member
+from hashell.migration.findings import Findings
 from hashelld.cib.document import Cib
-from hashelld.cib.heartbeat.findings import Findings
 from hashelld.model.constraint import Location
 from hashelld.model.duration import parse_duration
 from hashelld.model.resource import Clone, Primitive

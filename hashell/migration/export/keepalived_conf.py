@@ -11,7 +11,7 @@ import msgspec
 from hashell.migration.export.keepalived_checks import Checks, Track
 from hashell.migration.export.origin import HASHELLD_ALONE, File, Origin
 from hashell.migration.export.services import Ledger, Member, Service, name_details, told_scores
-from hashelld.cib.heartbeat.findings import Findings
+from hashell.migration.findings import Findings
 from hashelld.config.values import NodeEntry
 from hashelld.model.constraint import Colocation, Location, Order
 from hashelld.model.ids import NodeId

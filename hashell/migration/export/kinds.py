@@ -11,7 +11,7 @@ from hashell.migration.export.heartbeat_files import heartbeat_files
 from hashell.migration.export.keepalived_conf import keepalived_files
 from hashell.migration.export.origin import File, Origin
 from hashell.migration.export.pacemaker_cib import for_pacemaker
-from hashelld.cib.heartbeat.findings import Findings
+from hashell.migration.findings import Findings
 
 
 _NO_STATUS: Final = "  <status/>\n"

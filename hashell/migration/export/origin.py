@@ -8,10 +8,10 @@ from typing import Final
 
 import msgspec
 
+from hashell.cluster.config_files import names_in, own_name_in
 from hashell.errors import Refused
-from hashell.nodes.config_files import names_in, own_name_in
+from hashell.migration.findings import Findings
 from hashelld.cib.document import Cib
-from hashelld.cib.heartbeat.findings import Findings
 from hashelld.config.file import parse
 from hashelld.config.problems import ConfigError, Lines
 from hashelld.config.values import DaemonConfig, NodeEntry

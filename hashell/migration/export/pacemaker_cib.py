@@ -7,8 +7,8 @@ from typing import Final
 
 import msgspec
 
+from hashell.migration.findings import Findings
 from hashelld.cib.document import Cib, Object
-from hashelld.cib.heartbeat.findings import Findings
 from hashelld.model.device import FENCING_DEVICE
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node

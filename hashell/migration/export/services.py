@@ -7,8 +7,8 @@ from typing import Final
 
 import msgspec
 
+from hashell.migration.findings import Findings
 from hashelld.cib.document import OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Object, Properties, key_of
-from hashelld.cib.heartbeat.findings import Findings
 from hashelld.model.constraint import Location
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node

@@ -1,0 +1,1 @@
+"""`hashell mon`: the cluster on a full screen, with keys to act."""

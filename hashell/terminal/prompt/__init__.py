@@ -1,0 +1,1 @@
+"""The interactive prompt: completion, highlighting, hints and the bottom line."""

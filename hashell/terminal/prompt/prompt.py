@@ -259,7 +259,7 @@ class Prompt:
 
     def _leave_draft(self) -> bool:
         """Ask whether to commit, discard or keep the draft; True if the level may be left."""
-        may_keep = self._session.shelf is not None and not self._session.shadow
+        may_keep = self._session.draft_store is not None and not self._session.shadow
         choices = f"(c)ommit, (d)iscard, {'(k)eep for later, ' if may_keep else ''}(s)tay, or (diff)?"
         while True:
             sys.stdout.write("\n".join(paragraph(self._theme(), f"Not committed: {choices}")) + " ")
@@ -273,7 +273,7 @@ class Prompt:
                     self._session.discard()
                     return True
                 case "k" | "keep" if may_keep:
-                    self._session.shelve()
+                    self._session.set_aside()
                     return True
                 case "s" | "stay" | "":
                     return False

@@ -6,8 +6,8 @@ from typing import TYPE_CHECKING
 
 from hashell.views.layout import one_line, width_of
 from hashelld.cib.document import Cib
-from hashelld.model.counted import counted
 from hashelld.model.resource import Primitive
+from hashelld.model.wording import counted
 from hashelld.wire.client import StatusIs
 
 

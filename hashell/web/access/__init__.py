@@ -1,0 +1,1 @@
+"""Who may use the web service: passwords, access tokens and TLS."""

@@ -7,7 +7,7 @@ import time
 from pathlib import Path
 
 from hashell.errors import NoSuch, Refused, Usage
-from hashell.outcomes import Outcome, Said, Table
+from hashell.outcomes import Message, Outcome, Table
 from hashell.session import Session
 from hashell.web.access.values import ADDRESS
 from hashelld.model.duration import format_duration
@@ -43,7 +43,7 @@ def link(session: Session, user: str, for_ms: int, address: Path = Path(ADDRESS)
     url = f"{server}/sign-in?key={made.token}"
     until = format_duration(made.about.ends_ms - made.about.made_ms)
     text = f"Open this link within {until}; it signs {made.about.user} in, and works once:\n  {url}"
-    return Said(text=text, data={"link": url, "user": made.about.user, "until_ms": made.about.ends_ms})
+    return Message(text=text, data={"link": url, "user": made.about.user, "until_ms": made.about.ends_ms})
 
 
 def token(session: Session, name: str, user: str, for_ms: int) -> Outcome:
@@ -56,7 +56,7 @@ def token(session: Session, name: str, user: str, for_ms: int) -> Outcome:
         f"It has the rights of {made.about.user} until {_moment(made.about.ends_ms)}, and is shown only now.\n"
         f"To use it: curl -H 'Authorization: Bearer TOKEN'. To end it: hashell web revoke {made.about.id}"
     )
-    return Said(text=text, data={"token": made.token, **_data(made.about)})
+    return Message(text=text, data={"token": made.token, **_data(made.about)})
 
 
 def listed(session: Session) -> Outcome:
@@ -73,7 +73,7 @@ def revoke(session: Session, name: str) -> Outcome:
     if not name:
         raise Usage("web revoke ID: hashell web tokens lists the ids")
     session.expect(RevokeToken(name), Done)
-    return Said(text=f"{name} is revoked.", data={"id": name})
+    return Message(text=f"{name} is revoked.", data={"id": name})
 
 
 def _is_known(user: str) -> bool:

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from hashell.commands.history import history_diff, history_transition
-from hashell.outcomes import Listing, Said, Table
+from hashell.outcomes import Listing, Message, Table
 from hashell.session import Session
 from hashell.status.events import author_of, find, in_words
-from hashell.web.pages.deeds import buttons
+from hashell.web.pages.buttons import buttons
 from hashell.web.pages.markup import Html, joined, path, tag
 from hashell.web.pages.parts import Query, moment, section, table_of, view_of
 from hashell.web.pages.record import record
@@ -44,7 +44,7 @@ def _effect(session: Session, version: str) -> Html:
     found = history_transition(session, version)
     if isinstance(found, Table):
         return table_of(found, "Operations")
-    return tag("p", found.text if isinstance(found, Said) else "", class_="dim")
+    return tag("p", found.text if isinstance(found, Message) else "", class_="dim")
 
 
 def difference(text: str) -> Html:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hashell.web.pages.deeds import button, in_shell, label_of, undo_label
+from hashell.web.pages.buttons import button, in_shell, label_of, undo_label
 from hashell.web.pages.markup import Html, joined, path, tag
 from hashell.web.pages.plans import plan_of
 from hashell.web.values import Question, Result, Viewer
@@ -49,7 +49,9 @@ def _agree(asked: Question, viewer: Viewer, verb: str) -> Html:
         "form",
         [tag("input", type="hidden", name=name, value=value) for name, value in fields.items()],
         confirm,
-        tag("p", tag("button", verb, class_="danger" if word else "main"), _cancel(is_first=not word), class_="deeds"),
+        tag(
+            "p", tag("button", verb, class_="danger" if word else "main"), _cancel(is_first=not word), class_="buttons"
+        ),
         method="post",
         action=path("run"),
     )
@@ -73,7 +75,7 @@ def result(done: Result, viewer: Viewer) -> str:
             "article",
             tag("p", tag("strong", f"{words}: "), tag("code", in_shell(done.command), class_="command")),
             tag("p", done.text, class_="text"),
-            tag("p", undo, tag("button", "Close", type="button", data_dismiss=True), class_="deeds"),
+            tag("p", undo, tag("button", "Close", type="button", data_dismiss=True), class_="buttons"),
             class_="result good" if done.is_done else "result bad",
         )
     )

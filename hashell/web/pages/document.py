@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from hashell.web.pages.deeds import FORM
+from hashell.web.pages.buttons import FORM
 from hashell.web.pages.markup import Html, joined, path, ready, tag
 from hashell.web.values import Page, Viewer
 

@@ -9,8 +9,8 @@ from hashell.grammar.secrecy import repeated
 from hashell.outcomes import NodeLine, StatusReport
 from hashell.session import Session
 from hashell.status.overview import report
+from hashell.web.pages.buttons import buttons
 from hashell.web.pages.configuration import text_of
-from hashell.web.pages.deeds import buttons
 from hashell.web.pages.markup import Html, joined, tag
 from hashell.web.pages.matrix import node_state
 from hashell.web.pages.overview import problem

@@ -12,7 +12,7 @@ from hashell.status.events import events
 from hashell.status.overview import report
 from hashell.views.alarms import Alarm
 from hashell.views.theme import Style
-from hashell.web.pages.deeds import advice
+from hashell.web.pages.buttons import advice
 from hashell.web.pages.markup import Html, joined, path, tag
 from hashell.web.pages.matrix import matrix
 from hashell.web.pages.parts import Query, event_list, section, state, view_of

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hashell.views.theme import Style
-from hashell.web.pages.deeds import buttons
+from hashell.web.pages.buttons import buttons
 from hashell.web.pages.markup import Html, joined, tag
 from hashell.web.pages.parts import state
 from hashell.web.values import Viewer

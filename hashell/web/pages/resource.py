@@ -10,8 +10,8 @@ from hashell.outcomes import Instance, OperationLine, StatusReport, Table
 from hashell.session import Session
 from hashell.status.overview import report
 from hashell.views.theme import Style
+from hashell.web.pages.buttons import button, buttons
 from hashell.web.pages.configuration import text_of
-from hashell.web.pages.deeds import button, buttons
 from hashell.web.pages.markup import Html, Inside, joined, path, tag
 from hashell.web.pages.matrix import node_state
 from hashell.web.pages.overview import problem

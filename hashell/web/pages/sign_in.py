@@ -16,7 +16,7 @@ def sign_in_page(refusal: str = "") -> Page:
         "form",
         tag("p", tag("label", "Name", for_="user"), name),
         tag("p", tag("label", "Password", for_="password"), password),
-        tag("p", tag("button", "Sign in", class_="main"), class_="deeds"),
+        tag("p", tag("button", "Sign in", class_="main"), class_="buttons"),
         method="post",
         action=path("sign-in"),
         class_="sign-in",

@@ -15,7 +15,7 @@ from hashell.commands.history import history_log
 from hashell.commands.resource.show import resource_why
 from hashell.commands.status import status
 from hashell.errors import Usage
-from hashell.outcomes import Listing, Outcome, Said, StatusReport, Table, Why
+from hashell.outcomes import Listing, Message, Outcome, StatusReport, Table, Why
 from hashell.session import Session
 from hashelld.model.ids import ResourceId
 
@@ -80,13 +80,13 @@ READS: Final = (
     Read(
         path="health",
         summary="Problems and risks with advice, as `hashell cluster health`.",
-        answers=(Said, Table),
+        answers=(Message, Table),
         make=lambda session, _query, _names: cluster_health(session),
     ),
     Read(
         path="quorum",
         summary="Votes and quorum, as `hashell cluster quorum`.",
-        answers=(Said,),
+        answers=(Message,),
         make=lambda session, _query, _names: cluster_quorum(session),
     ),
 )

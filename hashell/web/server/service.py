@@ -14,7 +14,7 @@ from typing import Final
 
 import msgspec
 
-from hashell.client.one_shot import QuickClient
+from hashell.client.one_shot import OneShotClient
 from hashell.client.port import Client
 from hashell.client.zmq import ZmqClient
 from hashell.errors import Refused
@@ -65,7 +65,7 @@ def serve(options: Options, agents: AgentSource | None = None) -> None:
 
 def _daemon(client: Client) -> str:
     """The socket of hashelld, whose access tokens the service needs."""
-    if not isinstance(client, QuickClient | ZmqClient):
+    if not isinstance(client, OneShotClient | ZmqClient):
         raise Refused("The service needs hashelld. To show another cluster, run hashell web as yourself.")
     return client.daemon.path
 

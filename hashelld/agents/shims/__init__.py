@@ -18,7 +18,7 @@ SHOWN: Final = (
     *("crm_mon", "cibadmin", "crm_diff", "crm_verify", "crm_simulate", "crmadmin", "stonith_admin"),
     *("crm_standby", "crm_failcount"),
 )
-"""Commands that the shell answers (`hashell.crm_commands`)."""
+"""Commands that the shell answers (`hashell.compat.pacemaker`)."""
 SAID: Final = ("ha_logger", "pacemakerd")
 """Commands that need no answer."""
 NAMES: Final = (*ASKED, *SHOWN, *SAID)

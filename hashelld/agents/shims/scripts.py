@@ -11,7 +11,7 @@ from typing import Final
 import msgspec
 
 from hashelld.agents import shims
-from hashelld.agents.shims.words import VERSION
+from hashelld.agents.shims.parse import VERSION
 
 
 _LOGGER: Final = """while getopts t:D: option; do
@@ -35,7 +35,7 @@ def body_of(name: str, installed: Installed, socket: str) -> str:
         ask = f"{installed.packages}/hashelld/agents/shims/ask"
         return f'exec {shlex.quote(installed.python)} -I -S {shlex.quote(ask)} {socket} {name} "$@"\n'
     if name in shims.SHOWN:
-        return module_call("hashell.crm_commands", f"{socket} {name}", installed)
+        return module_call("hashell.compat.pacemaker", f"{socket} {name}", installed)
     return _LOGGER.format(prefix=shims.LOG_PREFIX) if name == "ha_logger" else f"printf '%s' {shlex.quote(VERSION)}\n"
 
 

@@ -12,9 +12,9 @@ from hashelld.cib.document import Cib, Object, Properties, candidate_keys, key_o
 from hashelld.cib.edit import Edit, Put, apply
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity, suggest
 from hashelld.cib.lang.merging import merge_node, merge_properties, replace_node
+from hashelld.cib.lang.mistakes import slips_in
 from hashelld.cib.lang.parse import parse_text
 from hashelld.cib.lang.resolving import expanded, resolved
-from hashelld.cib.lang.slips import slips_in
 from hashelld.cib.lang.tokens import Word
 from hashelld.cib.lang.tree import Fragment, Item, Monitor, Statement
 from hashelld.cib.references import children_of

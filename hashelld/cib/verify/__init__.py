@@ -1,0 +1,1 @@
+"""Checks a whole configuration for errors and likely mistakes."""

@@ -9,7 +9,7 @@ from typing import Final
 from hashelld.cib.document import Cib, Object, Properties
 from hashelld.cib.lang.attributes import OPERATION_OPTIONS
 from hashelld.cib.lang.diagnostic import Diagnostic, suggest
-from hashelld.cib.lang.slips import KNOWN, is_closed
+from hashelld.cib.lang.mistakes import KNOWN, is_closed
 from hashelld.cib.references import children_of, references_in, sections_of
 from hashelld.cib.verify.administration import (
     check_acl_target,

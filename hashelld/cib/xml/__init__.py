@@ -1,0 +1,1 @@
+"""Reads and writes Pacemaker's CIB XML, with its status section."""

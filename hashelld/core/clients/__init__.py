@@ -1,0 +1,1 @@
+"""The shells that are connected to this node, and their rights."""

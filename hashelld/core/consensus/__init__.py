@@ -1,0 +1,1 @@
+"""Elects one DC for each epoch, and replicates the log."""

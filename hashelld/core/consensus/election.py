@@ -30,8 +30,8 @@ class Stage(Enum):
     """How far this node's candidacy is."""
 
     FOLLOWER = "follower"
-    ASKING = "asking"  # It asks whether it would get the votes.
-    STANDING = "standing"  # It has voted for itself, and asks for votes.
+    PRE_CANDIDATE = "asking"  # It asks whether it would get the votes.
+    CANDIDATE = "standing"  # It has voted for itself, and asks for votes.
 
 
 class Election:
@@ -191,7 +191,7 @@ class Election:
         state = self._state
         if self.stage is Stage.FOLLOWER:
             self._asked_ms = now
-        self.stage = Stage.ASKING
+        self.stage = Stage.PRE_CANDIDATE
         self._number = state.highest + 1
         self._voters = {state.node}
         self._retry_ms = now + state.draw(RETRY_MIN_MS, RETRY_MAX_MS)
@@ -208,7 +208,7 @@ class Election:
 
     def _stand(self, now: Millis, step: int = 1) -> None:
         state = self._state
-        self.stage = Stage.STANDING
+        self.stage = Stage.CANDIDATE
         self.is_alone, self._forced = False, None
         self._number = state.highest + step
         self._voters = set()
@@ -221,14 +221,14 @@ class Election:
     def on_stored(self) -> None:
         """Something was stored: if it was the promise, this node's own vote counts now."""
         state = self._state
-        if self.stage is Stage.STANDING and state.promised == self._number and state.is_promise_stored:
+        if self.stage is Stage.CANDIDATE and state.promised == self._number and state.is_promise_stored:
             self._voters.add(state.node)
             self._count()
 
     def on_disk(self, now: Millis, answer: DiskRead | DiskFailed) -> None:
         """The quorum disk was read: it may have given its vote."""
         self._disk.on_answer(now, answer)
-        if self.stage is Stage.STANDING and self._state.promised == self._number:
+        if self.stage is Stage.CANDIDATE and self._state.promised == self._number:
             self._count()
 
     def _count(self) -> None:
@@ -268,7 +268,7 @@ class Election:
         """With a quorum of pre-votes, this node becomes a candidate."""
         state = self._state
         self._learn(answer)
-        if self.stage is not Stage.ASKING or answer.number != self._number or not answer.granted:
+        if self.stage is not Stage.PRE_CANDIDATE or answer.number != self._number or not answer.granted:
             return
         if state.log.is_empty or not state.is_forgetful(peer):
             self._voters.add(peer)
@@ -278,7 +278,7 @@ class Election:
         """With a quorum of votes, its own stored vote included, this node is elected."""
         state = self._state
         self._learn(answer)
-        if self.stage is not Stage.STANDING or answer.number != self._number or not answer.granted:
+        if self.stage is not Stage.CANDIDATE or answer.number != self._number or not answer.granted:
             return
         if state.promised == self._number and (state.log.is_empty or not state.is_forgetful(peer)):
             self._voters.add(peer)

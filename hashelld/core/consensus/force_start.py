@@ -84,7 +84,7 @@ class ForcedStart:
             text = f"not all of {' '.join(sorted(wish.voters))} voted: one of them has a newer log, or is gone"
             self._end(Refused("no-quorum", text, ("try again, or on another node",)))
             return False
-        if election.stage is not Stage.STANDING or not election.is_waiting(now):
+        if election.stage is not Stage.CANDIDATE or not election.is_waiting(now):
             election.stand_forced(now, wish.voters, step=1 if wish.has_stood else NUMBER_STEP)
             wish.has_stood = True
         return True

@@ -9,7 +9,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashelld.cib.document import Cib
-from hashelld.core.dc.book import Book
+from hashelld.core.dc.incident_log import IncidentLog
 from hashelld.core.dc.services import Gap, Nature, Service, nature_of
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import ASSUMED_OFF, DOUBLE, LOST, MOVED, OUTAGE, RECOVERED, RESTARTED, STOPPED, Incident
@@ -21,7 +21,7 @@ WITHOUT_DC: Final = "it was stopped while there was no DC"
 class Outages:
     """All services of the cluster, as far as the DC knows."""
 
-    def __init__(self, book: Book) -> None:
+    def __init__(self, book: IncidentLog) -> None:
         self._book = book
         self._services: defaultdict[str, Service] = defaultdict(Service)
         self._suspects: set[str] = set()

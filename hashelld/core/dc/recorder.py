@@ -12,8 +12,8 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashelld.cib.view import NodeView
-from hashelld.core.dc.book import Book
 from hashelld.core.dc.fencing import DcFencing
+from hashelld.core.dc.incident_log import IncidentLog
 from hashelld.core.dc.orders import Orders
 from hashelld.core.dc.outages import Outages
 from hashelld.core.dc.services import Change, Nature, change_by, is_result, nature_of, new_results
@@ -58,7 +58,7 @@ class Recorder:
         self._history = history
         self._orders = orders
         self._dc_fencing = dc_fencing
-        self.book = Book(state)
+        self.book = IncidentLog(state)
         self._outages = Outages(self.book)
         self._statuses: dict[NodeId, NodeStatus] = {}
         self._waiting: list[tuple[int, NodeId, ActionResult]] = []

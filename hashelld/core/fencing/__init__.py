@@ -1,0 +1,1 @@
+"""Fences a node through its devices or by watchdog."""

@@ -14,10 +14,10 @@ from hashelld.cib.document import Cib
 from hashelld.core.effects import Effect, KillAgent, Note, RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.core.fencing.agents import FenceAgents
+from hashelld.core.fencing.device_queries import Answer, Questions
 from hashelld.core.fencing.devices import Device, levels_for, steps_of, why_none
 from hashelld.core.fencing.early import Early, EarlyRequests
 from hashelld.core.fencing.history import History
-from hashelld.core.fencing.questions import Answer, Questions
 from hashelld.core.fencing.requests import (
     BACK,
     REPLACED,

@@ -15,6 +15,7 @@ from hashelld.agents.kinds import AgentRefused, Exists, Read, read_nothing
 from hashelld.core.effects import KillAgent, Note, RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.core.log_events import MESSAGES
+from hashelld.core.lrm.agent_log import said
 from hashelld.core.lrm.attributes import Attributes
 from hashelld.core.lrm.devices import StartedDevices
 from hashelld.core.lrm.history import Operation, OperationHistory
@@ -43,7 +44,6 @@ from hashelld.core.lrm.results import (
     result_of_agent,
     with_reloadable,
 )
-from hashelld.core.lrm.said import said
 from hashelld.core.settings import Settings
 from hashelld.core.transition import ENDING
 from hashelld.model.action import Action, ActionKind

@@ -1,0 +1,1 @@
+"""Heartbeats, and which peers are alive, silent or lost."""

@@ -1,0 +1,1 @@
+"""Who votes with how many votes, and whether a partition has quorum."""

@@ -6,22 +6,22 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
-from hashelld.agents.shims.wishes import (
+from hashelld.agents.shims.parse import understand
+from hashelld.agents.shims.requests import (
     ERROR,
     NO_SUCH,
     NOT_FOUND,
     Ban,
     Fact,
+    FixedAnswer,
+    ForShell,
     Get,
     Place,
-    Said,
     Set,
-    Shown,
     Slot,
     Style,
     Tell,
 )
-from hashelld.agents.shims.words import understand
 from hashelld.cib.document import DEFAULT_SETS, OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Properties
 from hashelld.cib.edit import Edit, Put
 from hashelld.cib.numbers import node_numbers
@@ -57,9 +57,9 @@ class AgentCommands:
         """The answer, or the request to carry out instead."""
         program = ask.words[0] if ask.words else ""
         match understand(ask.words, ask.resource):
-            case Said(code=code, out=out, err=err):
+            case FixedAnswer(code=code, out=out, err=err):
                 return AgentTold(code, out, err)
-            case Shown():
+            case ForShell():
                 return AgentTold(is_for_shell=True)
             case Get() as wish:
                 return self._get(program, wish)

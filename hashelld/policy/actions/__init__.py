@@ -1,0 +1,1 @@
+"""Decides which actions each resource and node needs."""

@@ -1,0 +1,1 @@
+"""Decides which action waits for which."""

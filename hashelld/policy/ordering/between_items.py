@@ -14,7 +14,7 @@ from hashelld.policy.ordering.order_constraints import add_order
 from hashelld.policy.ordering.probe_waits import hold_instances
 from hashelld.policy.ordering.remote import order_remote
 from hashelld.policy.ordering.steps import PSEUDO, RUNNABLE, Edge, Graph, Step
-from hashelld.policy.state.items import Tie
+from hashelld.policy.state.items import ColocationPair
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind, Stage
 
@@ -55,7 +55,7 @@ def _add_constraints(orderer: Orderer) -> None:
                 _add_avoidance(orderer, tie)
 
 
-def _add_avoidance(orderer: Orderer, tie: Tie) -> None:
+def _add_avoidance(orderer: Orderer, tie: ColocationPair) -> None:
     """Resources that must not run together: the one leaves before the other comes to its node."""
     dependent, primary = (tie.dependent, tie.dependent_stage), (tie.primary, tie.primary_stage)
     for (leaving, left_stage), (coming, reached_stage) in ((dependent, primary), (primary, dependent)):

@@ -6,11 +6,11 @@ from hashelld.model.score import INFINITY, Score, add
 from hashelld.policy.placing.clone_pairs import home_of, is_blocked, partner_of
 from hashelld.policy.placing.colocation_scores import applies_to, keep_on
 from hashelld.policy.placing.placement import Placement
-from hashelld.policy.state.items import Item, Replica, Tie
+from hashelld.policy.state.items import ColocationPair, Item, Replica
 from hashelld.policy.state.stages import Kind, Stage
 
 
-def apply_tie(placement: Placement, dependent: Item, primary: Item, tie: Tie) -> None:
+def apply_tie(placement: Placement, dependent: Item, primary: Item, tie: ColocationPair) -> None:
     """Change the dependent's scores, or its promotion priority, according to where the primary runs."""
     if dependent.kind is Kind.GROUP:
         _apply_to_group(placement, dependent, primary, tie)
@@ -29,7 +29,7 @@ def apply_tie(placement: Placement, dependent: Item, primary: Item, tie: Tie) ->
         _apply_with_instances(placement, dependent, primary, tie)
 
 
-def _apply_to_group(placement: Placement, group: Item, primary: Item, tie: Tie) -> None:
+def _apply_to_group(placement: Placement, group: Item, primary: Item, tie: ColocationPair) -> None:
     if group.is_collocated:
         first = group.children[0]
         before = first.priority
@@ -43,7 +43,7 @@ def _apply_to_group(placement: Placement, group: Item, primary: Item, tie: Tie) 
             apply_tie(placement, member, primary, tie)
 
 
-def _apply_with_group(placement: Placement, dependent: Item, group: Item, tie: Tie) -> None:
+def _apply_with_group(placement: Placement, dependent: Item, group: Item, tie: ColocationPair) -> None:
     """A mandatory colocation needs the whole group, so it applies to the last member; an optional one to the first."""
     if not group.is_assigned:
         return
@@ -54,7 +54,7 @@ def _apply_with_group(placement: Placement, dependent: Item, group: Item, tie: T
             apply_tie(placement, dependent, member, tie)
 
 
-def _apply_to_role(placement: Placement, dependent: Item, primary: Item, tie: Tie) -> None:
+def _apply_to_role(placement: Placement, dependent: Item, primary: Item, tie: ColocationPair) -> None:
     if dependent.home is None:
         return
     value, seat_of = placement.colocations.value, placement.colocations.seat_of
@@ -69,7 +69,7 @@ def _apply_to_role(placement: Placement, dependent: Item, primary: Item, tie: Ti
     dependent.priority = add(sign * tie.score, dependent.priority)
 
 
-def _apply_with_instances(placement: Placement, dependent: Item, primary: Item, tie: Tie) -> None:
+def _apply_with_instances(placement: Placement, dependent: Item, primary: Item, tie: ColocationPair) -> None:
     if primary.is_promotable and tie.primary_stage is not Stage.UNKNOWN:
         if not dependent.is_assigned:
             _apply_with_role(placement, dependent, primary, tie)
@@ -110,7 +110,7 @@ def _note_other_nodes(placement: Placement, dependent: Item, primary: Item, home
                 situation.tell(dependent, f"must run with {primary.id}", node, -INFINITY)
 
 
-def _apply_with_bundle(placement: Placement, dependent: Item, bundle: Item, tie: Tie) -> None:
+def _apply_with_bundle(placement: Placement, dependent: Item, bundle: Item, tie: ColocationPair) -> None:
     """Place the dependent with the containers; if a role is required, only with containers whose resource has it."""
     if dependent.is_assigned:
         if tie.dependent_stage is Stage.PROMOTED:
@@ -130,7 +130,7 @@ def _apply_with_bundle(placement: Placement, dependent: Item, bundle: Item, tie:
             placement.situation.tell(dependent, f"colocation {tie.id} with {bundle.id}", node, tie.score)
 
 
-def _pair_with_container(placement: Placement, dependent: Item, bundle: Item, tie: Tie) -> None:
+def _pair_with_container(placement: Placement, dependent: Item, bundle: Item, tie: ColocationPair) -> None:
     partner = partner_of(placement.situation, dependent, bundle)
     if partner is not None:
         apply_tie(placement, dependent, partner, tie)
@@ -139,7 +139,7 @@ def _pair_with_container(placement: Placement, dependent: Item, bundle: Item, ti
         dependent.why_stopped = f"it must run with {bundle.id}, which has no container on a node that allows it"
 
 
-def _home_with_role(replica: Replica, tie: Tie) -> int | None:
+def _home_with_role(replica: Replica, tie: ColocationPair) -> int | None:
     """The node of a container, if the resource inside will have the role that the colocation asks for."""
     child = replica.child
     if is_blocked(replica.container):
@@ -149,7 +149,7 @@ def _home_with_role(replica: Replica, tie: Tie) -> int | None:
     return replica.container.home
 
 
-def _promote_with_bundle(placement: Placement, dependent: Item, bundle: Item, tie: Tie) -> None:
+def _promote_with_bundle(placement: Placement, dependent: Item, bundle: Item, tie: ColocationPair) -> None:
     """Choose the role by the bundle's replicas on the same node. One in another role does not forbid promotion."""
     home = home_of(dependent)
     seat = None if home is None else placement.colocations.seat_of(dependent, home)
@@ -162,7 +162,7 @@ def _promote_with_bundle(placement: Placement, dependent: Item, bundle: Item, ti
         dependent.priority = -INFINITY
 
 
-def _interleaves(tie: Tie) -> bool:
+def _interleaves(tie: ColocationPair) -> bool:
     """Is each instance of the dependent paired with the primary's instance on the same node (`interleave`)?
 
     Negative colocations never pair: moving away from one instance could lead to the next, and back again for ever.
@@ -173,7 +173,7 @@ def _interleaves(tie: Tie) -> bool:
     return dependent.instance_node_max == primary.instance_node_max
 
 
-def _apply_with_role(placement: Placement, dependent: Item, primary: Item, tie: Tie) -> None:
+def _apply_with_role(placement: Placement, dependent: Item, primary: Item, tie: ColocationPair) -> None:
     """Place the dependent with the instances of a promotable clone that have the required role."""
     homes: dict[int, Score] = {}
     for child in primary.children:
@@ -194,7 +194,7 @@ def _apply_with_role(placement: Placement, dependent: Item, primary: Item, tie: 
         _note_other_nodes(placement, dependent, primary, list(homes))
 
 
-def _promote_with_role(placement: Placement, dependent: Item, primary: Item, tie: Tie) -> None:
+def _promote_with_role(placement: Placement, dependent: Item, primary: Item, tie: ColocationPair) -> None:
     home = home_of(dependent)
     homes = [] if home is None else placement.colocations.matching(home, tie)
     promoted = [home_of(child) for child in _instances(primary) if child.highest_next() is tie.primary_stage]

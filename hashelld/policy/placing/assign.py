@@ -17,7 +17,7 @@ from hashelld.policy.placing.location_scores import ban
 from hashelld.policy.placing.placement import Placement
 from hashelld.policy.placing.utilization import ban_where_too_small, compare_capacity, sort_by_scores
 from hashelld.policy.settings import NoQuorum
-from hashelld.policy.state.items import Item, Tie
+from hashelld.policy.state.items import ColocationPair, Item
 from hashelld.policy.state.node import Node
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind, Needs, Stage
@@ -136,7 +136,7 @@ class Placer(Placement):
                 if tie.is_mandatory is is_mandatory:
                     self.colocations.add_preferences(item, tie)
 
-    def _follow(self, item: Item, tie: Tie) -> None:
+    def _follow(self, item: Item, tie: ColocationPair) -> None:
         """Place the primary, then apply the colocation. An optional one is dropped if it would leave no node."""
         self.assign(tie.primary)
         may_give_up = tie.dependent_stage >= Stage.PROMOTED or -INFINITY < tie.score < 0

@@ -7,7 +7,7 @@ from hashelld.policy.placing.clone_order import instance_order
 from hashelld.policy.placing.clones import assign_instances
 from hashelld.policy.placing.location_scores import is_threshold_reached
 from hashelld.policy.placing.placement import Placement
-from hashelld.policy.state.items import Item, Tie
+from hashelld.policy.state.items import ColocationPair, Item
 
 
 def assign_bundle(placement: Placement, bundle: Item) -> None:
@@ -23,7 +23,9 @@ def assign_bundle(placement: Placement, bundle: Item) -> None:
         host = replica.container.home
         host_connection = None if host is None else placement.situation.nodes[host].connection
         if host_connection is not None:
-            tie = Tie("#connection-with-connection-of-host", connection, host_connection, INFINITY, is_explicit=False)
+            tie = ColocationPair(
+                "#connection-with-connection-of-host", connection, host_connection, INFINITY, is_explicit=False
+            )
             connection.ties_with.append(tie)
             host_connection.ties_of.append(tie)
             placement.colocations.forget(connection, host_connection)

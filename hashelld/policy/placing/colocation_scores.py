@@ -11,7 +11,7 @@ from typing import Final
 
 from hashelld.model.score import INFINITY, Score, add
 from hashelld.policy.placing.read_colocations import rank
-from hashelld.policy.state.items import UNAME, Item, Tie
+from hashelld.policy.state.items import UNAME, ColocationPair, Item
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind, Stage
 from hashelld.policy.state.table import Table
@@ -26,8 +26,8 @@ class Colocations:
 
     def __init__(self, situation: Situation) -> None:
         self._situation = situation
-        self._this_with: dict[int, list[Tie]] = {}
-        self._with_this: dict[int, list[Tie]] = {}
+        self._this_with: dict[int, list[ColocationPair]] = {}
+        self._with_this: dict[int, list[ColocationPair]] = {}
         self._values: dict[str, list[str | None]] = {}
         self._usable = [node.is_usable for node in situation.nodes]
         self.count = len(situation.nodes)
@@ -44,7 +44,7 @@ class Colocations:
 
     # -- The colocations of an item
 
-    def this_with(self, item: Item) -> list[Tie]:
+    def this_with(self, item: Item) -> list[ColocationPair]:
         """The colocations in which the item is the dependent, also through the group or clone that it belongs to."""
         found = self._this_with.get(item.index)
         if found is None:
@@ -53,7 +53,7 @@ class Colocations:
             self._this_with[item.index] = found
         return found
 
-    def with_this(self, item: Item) -> list[Tie]:
+    def with_this(self, item: Item) -> list[ColocationPair]:
         """The colocations in which the item is the primary, also through the group or clone that it belongs to."""
         found = self._with_this.get(item.index)
         if found is None:
@@ -62,7 +62,7 @@ class Colocations:
             self._with_this[item.index] = found
         return found
 
-    def _gather(self, item: Item, asking: Item, *, as_dependent: bool) -> list[Tie]:
+    def _gather(self, item: Item, asking: Item, *, as_dependent: bool) -> list[ColocationPair]:
         own = item.ties_with if as_dependent else item.ties_of
         if item.kind is Kind.GROUP:
             return self._of_group(item, asking, own, as_dependent=as_dependent)
@@ -76,7 +76,9 @@ class Colocations:
             return found  # A bundle's colocations apply to its containers; the other parts follow them.
         return found + self._gather(parent, item, as_dependent=as_dependent)
 
-    def _of_group(self, group: Item, asking: Item, own: list[Tie], *, as_dependent: bool) -> list[Tie]:
+    def _of_group(
+        self, group: Item, asking: Item, own: list[ColocationPair], *, as_dependent: bool
+    ) -> list[ColocationPair]:
         """A group's colocations apply to its first member (as dependent) or its last (as primary)."""
         if asking is not group and asking is not group.children[0 if as_dependent else -1]:
             return self._behind_unmanaged(group, asking) if as_dependent else []
@@ -90,13 +92,13 @@ class Colocations:
                     found += [tie for tie in ties if tie.is_explicit]
         return found
 
-    def _behind_unmanaged(self, group: Item, member: Item) -> list[Tie]:
+    def _behind_unmanaged(self, group: Item, member: Item) -> list[ColocationPair]:
         earlier = group.children[: group.children.index(member)]
         if all(each.is_managed for each in earlier):
             return []
         return [tie for tie in group.ties_with if tie.score >= INFINITY]
 
-    def for_role(self, instance: Item) -> list[Tie]:
+    def for_role(self, instance: Item) -> list[ColocationPair]:
         """The colocations that decide the role of a placed instance; inside a bundle, also those of the bundle."""
         found = self.this_with(instance)
         clone = instance.clone
@@ -123,7 +125,7 @@ class Colocations:
             return table.default is not None and table.default >= 0 and any(self._usable)
         return any(usable and table.score(node) >= 0 for node, usable in enumerate(self._usable))
 
-    def value(self, node: int, tie: Tie) -> str | None:
+    def value(self, node: int, tie: ColocationPair) -> str | None:
         """The node's value of the colocation's node attribute."""
         return self.attribute(node, tie.attribute)
 
@@ -135,14 +137,14 @@ class Colocations:
             values = self._values[name] = [None if value is None else value.lower() for value in found]
         return values[node]
 
-    def matching(self, node: int, tie: Tie) -> list[int]:
+    def matching(self, node: int, tie: ColocationPair) -> list[int]:
         """The nodes with the same value of the colocation's node attribute."""
         if tie.attribute == UNAME:
             return [node]
         value = self.value(node, tie)
         return [at for at in range(self.count) if self.value(at, tie) == value]
 
-    def follow(self, dependent: Item, tie: Tie, primary: Item, home: int | None) -> None:
+    def follow(self, dependent: Item, tie: ColocationPair, primary: Item, home: int | None) -> None:
         """Change the dependent's scores now that the primary is placed on `home` (None: on no node)."""
         work = dependent.table.copy()
         if home is None:
@@ -161,7 +163,7 @@ class Colocations:
             if self._situation.ledger is not None:
                 self._note(dependent, tie, primary, home)
 
-    def _note(self, dependent: Item, tie: Tie, primary: Item, home: int | None) -> None:
+    def _note(self, dependent: Item, tie: ColocationPair, primary: Item, home: int | None) -> None:
         tell = self._situation.tell
         if home is None:
             tell(dependent, f"{primary.id} runs nowhere", None, -tie.score)
@@ -175,7 +177,7 @@ class Colocations:
 
     # -- The primary heeds its dependents
 
-    def add_preferences(self, primary: Item, tie: Tie, *, only_positive: bool = False) -> None:
+    def add_preferences(self, primary: Item, tie: ColocationPair, *, only_positive: bool = False) -> None:
         """Add a dependent's preferences to the table of the primary."""
         if not has_influence(tie, tie.primary):
             return
@@ -194,7 +196,7 @@ class Colocations:
         self,
         table: Table,
         source: Item,
-        tie: Tie,
+        tie: ColocationPair,
         factor: float,
         *,
         is_optional: bool,
@@ -250,7 +252,9 @@ class Colocations:
         finally:
             source.is_merging = False
 
-    def _added(self, table: Table, source: Item, tie: Tie, factor: float, *, skips: bool, only_positive: bool) -> Table:
+    def _added(
+        self, table: Table, source: Item, tie: ColocationPair, factor: float, *, skips: bool, only_positive: bool
+    ) -> Table:
         theirs = self._preferences(source, tie)
         work = table.copy()
         if tie.attribute != UNAME:
@@ -281,7 +285,7 @@ class Colocations:
             if not is_usable and work.allows(node):
                 work.set(node, -INFINITY)
 
-    def _preferences(self, source: Item, tie: Tie) -> Table:
+    def _preferences(self, source: Item, tie: ColocationPair) -> Table:
         """The scores of the source. A later group member that a constraint names also has the group's locations."""
         own = source.table
         if not tie.is_explicit or tie.dependent is not source or source.parent is None:
@@ -309,7 +313,7 @@ class Colocations:
         return {node: best.get(value, -INFINITY) for node, value in enumerate(values)}
 
 
-def has_influence(tie: Tie, primary: Item) -> bool:
+def has_influence(tie: ColocationPair, primary: Item) -> bool:
     """Does the primary take the dependent's preferences into account? While it is not active, it always does.
 
     A healthy container does not move for its connection, because the connection can move without an interruption.
@@ -328,7 +332,7 @@ def keep_on(table: Table, nodes: list[int]) -> None:
     table.default = None if table.default is None else -INFINITY
 
 
-def applies_to(tie: Tie, dependent: Item, primary: Item) -> str:
+def applies_to(tie: ColocationPair, dependent: Item, primary: Item) -> str:
     """What a colocation decides at this point: `location`, `role`, or nothing (an empty text)."""
     if not primary.is_assigned:
         return ""
@@ -337,19 +341,19 @@ def applies_to(tie: Tie, dependent: Item, primary: Item) -> str:
     return "location" if not dependent.is_assigned and _are_roles_met(tie, dependent, primary) else ""
 
 
-def applies_in_advance(tie: Tie, dependent: Item, primary: Item) -> bool:
+def applies_in_advance(tie: ColocationPair, dependent: Item, primary: Item) -> bool:
     """Would the colocation decide where the dependent runs if the primary were placed?"""
     return not _is_about_role(tie, dependent) and _are_roles_met(tie, dependent, primary)
 
 
-def _is_about_role(tie: Tie, dependent: Item) -> bool:
+def _is_about_role(tie: ColocationPair, dependent: Item) -> bool:
     """Does the colocation decide the role of an instance that has a node already?"""
     bearer, clone = _bearer_of_role(dependent), dependent.clone
     is_promotable = clone is not None and clone.is_promotable
     return tie.dependent_stage >= Stage.UNPROMOTED and is_promotable and bearer.is_assigned
 
 
-def _are_roles_met(tie: Tie, dependent: Item, primary: Item) -> bool:
+def _are_roles_met(tie: ColocationPair, dependent: Item, primary: Item) -> bool:
     dependent_next, primary_next = _bearer_of_role(dependent).next, _bearer_of_role(primary).next
     return tie.dependent_stage in {Stage.UNKNOWN, dependent_next} and tie.primary_stage in {Stage.UNKNOWN, primary_next}
 

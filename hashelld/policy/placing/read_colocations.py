@@ -8,7 +8,7 @@ from hashelld.model.constraint import Colocation, ResourceSet
 from hashelld.model.ids import ResourceId
 from hashelld.model.score import INFINITY, Score
 from hashelld.policy.settings import score_of, truth
-from hashelld.policy.state.items import UNAME, Item, Tie
+from hashelld.policy.state.items import UNAME, ColocationPair, Item
 from hashelld.policy.state.situation import Situation, members_of, stands_for
 from hashelld.policy.state.stages import STAGES, Kind, Stage
 
@@ -20,7 +20,7 @@ _CONTAINED = 10_000
 """A connection prefers the host of its container, but need not run there: that host may be a remote node."""
 
 
-def read_ties(situation: Situation) -> None:
+def read_colocations(situation: Situation) -> None:
     """Fill `ties_with` and `ties_of` of all items, implied colocations first."""
     for item in situation.items:
         _add_implied(item)
@@ -38,17 +38,17 @@ def _add_implied(item: Item) -> None:
     """Add the colocations that nobody has to configure: between group members, and with containers."""
     if item.kind is Kind.GROUP and item.is_collocated:
         for before, after in pairwise(item.children):
-            tie = Tie(GROUP_TIE, after, before, INFINITY, is_explicit=False)
+            tie = ColocationPair(GROUP_TIE, after, before, INFINITY, is_explicit=False)
             tie.has_influence = after.is_critical
             _take(tie)
     elif item.kind is Kind.BUNDLE:
         for replica in item.replicas:
             if replica.address is not None:
-                _take(Tie(ADDRESS_TIE, replica.address, replica.container, INFINITY, is_explicit=False))
+                _take(ColocationPair(ADDRESS_TIE, replica.address, replica.container, INFINITY, is_explicit=False))
     elif item.container is not None and item.kind is Kind.PRIMITIVE and not _is_bound_to_node(item):
         is_bundled = item.is_remote_connection and item.parent is not None
         score = _CONTAINED if is_bundled else INFINITY
-        _take(Tie(CONTAINER_TIE, item, item.container, score, is_explicit=False))
+        _take(ColocationPair(CONTAINER_TIE, item, item.container, score, is_explicit=False))
 
 
 def rank(other: Item) -> tuple[int, int, bool, str]:
@@ -66,7 +66,7 @@ def _is_bound_to_node(item: Item) -> bool:
     )
 
 
-def _take(tie: Tie) -> None:
+def _take(tie: ColocationPair) -> None:
     tie.dependent.ties_with.append(tie)
     tie.primary.ties_of.append(tie)
 
@@ -139,7 +139,7 @@ class _Reader:
     def _tie(self, dependent: Item, primary: Item, role: str | None, with_role: str | None, score: Score) -> None:
         if dependent is primary or not score:
             return
-        tie = Tie(self._constraint.id, dependent, primary, score)
+        tie = ColocationPair(self._constraint.id, dependent, primary, score)
         tie.attribute = self._options.get("node-attribute") or UNAME
         tie.has_influence = truth(self._options.get("influence"), default=dependent.is_critical)
         tie.dependent_stage = _stage(role)

@@ -11,7 +11,7 @@ from hashelld.policy.placing.clone_pairs import home_of, is_blocked
 from hashelld.policy.placing.location_scores import is_threshold_reached, threshold_text
 from hashelld.policy.reasons.colocations import bearers, first_of, has_role, ties_of, ties_with
 from hashelld.policy.reasons.multiple_active import copies_text
-from hashelld.policy.state.items import UNAME, Item, Tie
+from hashelld.policy.state.items import UNAME, ColocationPair, Item
 from hashelld.policy.state.node import Node
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind, Stage
@@ -34,7 +34,7 @@ class Objections:
 
     def __init__(self, situation: Situation) -> None:
         self._situation = situation
-        self._seats: dict[Tie, frozenset[int]] = {}
+        self._seats: dict[ColocationPair, frozenset[int]] = {}
         self._absent: str | None = None
 
     # -- One node
@@ -260,7 +260,7 @@ class Objections:
                 return _primary_of(tie)
         return ""
 
-    def seats(self, tie: Tie) -> frozenset[int]:
+    def seats(self, tie: ColocationPair) -> frozenset[int]:
         """The nodes where the primary of a colocation will run in the required role."""
         found = self._seats.get(tie)
         if found is None:
@@ -271,7 +271,7 @@ class Objections:
             found = self._seats[tie] = self._matching(tie, {home for home in homes if home is not None})
         return found
 
-    def _matching(self, tie: Tie, homes: set[int]) -> frozenset[int]:
+    def _matching(self, tie: ColocationPair, homes: set[int]) -> frozenset[int]:
         """The nodes that share the value of the colocation's node attribute with one of `homes`."""
         if tie.attribute == UNAME:
             return frozenset(homes)
@@ -312,18 +312,18 @@ def _instances(count: int) -> str:
     return "an instance" if count == 1 else f"{count} instances"
 
 
-def _kept_apart(tie: Tie, node: Node) -> str:
+def _kept_apart(tie: ColocationPair, node: Node) -> str:
     """The effect of a negative colocation: `it must not run with db, which is on n1`."""
     word = "must" if tie.score <= -INFINITY else "should"
     return f"it {word} not run with {_primary_of(tie)}, which is on {node.id}"
 
 
-def _primary_of(tie: Tie) -> str:
+def _primary_of(tie: ColocationPair) -> str:
     role = "" if tie.primary_stage is Stage.UNKNOWN else f"{tie.primary_stage.role.value.lower()} "
     return f"{role}{tie.primary.called}"
 
 
-def _absence(tie: Tie) -> str:
+def _absence(tie: ColocationPair) -> str:
     """Says that the primary has no node, or not the required role. For a group, it names the last member."""
     parts = list(tie.primary.primitives())
     whole = first_of(tie.primary)

@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-from hashelld.policy.state.items import Item, Tie
+from hashelld.policy.state.items import ColocationPair, Item
 from hashelld.policy.state.stages import Kind, Stage
 
 
-def ties_with(item: Item) -> list[Tie]:
+def ties_with(item: Item) -> list[ColocationPair]:
     """The colocations that decide where an item runs: its own, then those of the groups and clones around it.
 
     At each level the configured ones come before the implied ones.
     """
-    found: list[Tie] = []
+    found: list[ColocationPair] = []
     at: Item | None = item
     while at is not None:
         ties = [tie for tie in at.ties_with if tie.dependent_stage is Stage.UNKNOWN and _is_met_by_role(tie)]
@@ -20,14 +20,14 @@ def ties_with(item: Item) -> list[Tie]:
     return found
 
 
-def _is_met_by_role(tie: Tie) -> bool:
+def _is_met_by_role(tie: ColocationPair) -> bool:
     """Can the primary have the role that the colocation asks for?"""
     return tie.primary_stage is Stage.UNKNOWN or tie.primary.is_promotable or tie.primary.kind is Kind.BUNDLE
 
 
-def ties_of(item: Item) -> list[Tie]:
+def ties_of(item: Item) -> list[ColocationPair]:
     """The colocations whose dependents follow an item."""
-    found: list[Tie] = []
+    found: list[ColocationPair] = []
     at: Item | None = item
     while at is not None:
         found += at.ties_of
@@ -35,7 +35,7 @@ def ties_of(item: Item) -> list[Tie]:
     return found
 
 
-def bearers(tie: Tie) -> list[Item]:
+def bearers(tie: ColocationPair) -> list[Item]:
     """The parts of the primary that the dependent runs with.
 
     For a group that is its last member; for a clone or bundle, every instance. When both ends are clones, instances are
@@ -60,7 +60,7 @@ def first_of(primary: Item) -> Item:
     return primary.children[0] if primary.kind is Kind.CLONE and primary.children else primary
 
 
-def has_role(part: Item, tie: Tie) -> bool:
+def has_role(part: Item, tie: ColocationPair) -> bool:
     """Will this part of the primary have the role that the colocation asks for?"""
     if tie.primary_stage is Stage.UNKNOWN:
         return True

@@ -180,9 +180,9 @@ class Item:
     """Recurring operations that must be scheduled again because their failure has expired, by node."""
     expired_locks: list[int]
     """Nodes whose shutdown lock has expired; their history of the item will be deleted."""
-    ties_with: list[Tie]
+    ties_with: list[ColocationPair]
     """Colocations with this item as dependent."""
-    ties_of: list[Tie]
+    ties_of: list[ColocationPair]
     """Colocations with this item as primary."""
     discovery: dict[int, str]
     """resource-discovery by node, if a location sets it: always, never or exclusive."""
@@ -331,7 +331,7 @@ class Replica:
         """The instance that runs inside the container."""
 
 
-class Tie:
+class ColocationPair:
     """One colocation: the dependent follows the primary."""
 
     __slots__ = ("attribute", "dependent", "dependent_stage", "has_influence", "id", "is_explicit", "primary",

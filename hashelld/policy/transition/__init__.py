@@ -1,0 +1,1 @@
+"""Chooses the actions that can run, and writes them as a transition."""

@@ -24,13 +24,13 @@ from hashelld.policy.ordering.steps import (
     Graph,
     Step,
 )
-from hashelld.policy.state.items import Item, Tie
+from hashelld.policy.state.items import ColocationPair, Item
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind, Stage
+from hashelld.policy.transition.collectives import PLAIN, CollectiveEvent, summed
 from hashelld.policy.transition.effects import is_blocking, migrate, require_then, restart
 from hashelld.policy.transition.places import node_of, same_node
 from hashelld.policy.transition.stuck import BINDING, Holds
-from hashelld.policy.transition.wholes import PLAIN, Whole, summed
 
 
 _SETTLED: Final = PLAIN | MIGRATABLE | NEEDS_ANY
@@ -55,8 +55,8 @@ class _Propagation:
         self._graph = graph
         self._queue: deque[Step] = deque()
         self._queued = bytearray(len(graph.steps))
-        self._wholes: list[Whole | None] = [None] * len(graph.steps)
-        self._above: dict[int, list[Whole]] = {}
+        self._wholes: list[CollectiveEvent | None] = [None] * len(graph.steps)
+        self._above: dict[int, list[CollectiveEvent]] = {}
         """By part: the events that stand for it."""
         self._holds = Holds(self._wholes, is_own=not situation.view.feature_set)
 
@@ -124,7 +124,7 @@ class _Propagation:
             steps = self._graph.find(child, own)
             parts += steps
             has_all = has_all and bool(steps)
-        whole = Whole(event, parts, has_all=has_all or task in GOING_DOWN)
+        whole = CollectiveEvent(event, parts, has_all=has_all or task in GOING_DOWN)
         self._wholes[event.index] = whole
         for part in parts:
             self._above.setdefault(part.index, []).append(whole)
@@ -132,7 +132,7 @@ class _Propagation:
         if whole.raw != PLAIN:
             self._push(event)
 
-    def _judge(self, whole: Whole) -> None:
+    def _judge(self, whole: CollectiveEvent) -> None:
         """What the parts mean for the event, and what follows for the event itself."""
         flags_of, event = self._flags, whole.event
         raw, cause, blocker = OPTIONAL, None, None
@@ -175,7 +175,7 @@ class _Propagation:
         whole = self._wholes[step.index]
         return whole is None or any(part.flags & PLAIN == RUNNABLE and self._has_effect(part) for part in whole.parts)
 
-    def _is_required_on(self, whole: Whole, node: int) -> bool:
+    def _is_required_on(self, whole: CollectiveEvent, node: int) -> bool:
         for part in whole.parts:
             inner = self._wholes[part.index]
             if inner is not None:
@@ -340,7 +340,7 @@ def _waits(then: Step) -> bool:
     return True
 
 
-def _ties_of(item: Item) -> list[Tie]:
+def _ties_of(item: Item) -> list[ColocationPair]:
     if item.kind is not Kind.GROUP:
         return item.ties_of
     return item.ties_of + [tie for member in item.children for tie in member.ties_of if tie.is_explicit]

@@ -11,7 +11,7 @@ from hashelld.policy.reasons.blocked import Obstacles
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind
-from hashelld.policy.transition.wholes import PLAIN, Whole
+from hashelld.policy.transition.collectives import PLAIN, CollectiveEvent
 
 
 BINDING: Final = (
@@ -52,8 +52,8 @@ def hold(item: Item, reason: str) -> None:
 class Holds:
     """Follows orderings from stuck resources to all that they need."""
 
-    def __init__(self, wholes: list[Whole | None], *, is_own: bool) -> None:
-        self._wholes = wholes
+    def __init__(self, collectives: list[CollectiveEvent | None], *, is_own: bool) -> None:
+        self._collectives = collectives
         self._is_own = is_own
         """The cluster runs hashelld. Pacemaker follows neither demotes nor single instances."""
         self._kept: set[int] = set()
@@ -99,7 +99,7 @@ class Holds:
         return self._parts(event) if is_clone else []
 
     def _parts(self, step: Step) -> list[Step]:
-        whole = self._wholes[step.index]
+        whole = self._collectives[step.index]
         return [] if whole is None else whole.parts
 
     def _keep(self, step: Step, cause: Step) -> Iterator[tuple[Step, Step, bool]]:

@@ -13,10 +13,10 @@ from urllib.request import urlopen
 
 import pytest
 
-from tests.crm_commands.forms import FORMS, OF_OTHER_PACKAGES, Call
 from tests.e2e.harness import LoopbackCluster, Ran
 from tests.e2e.waiting import wait_until
 from tests.needs import SYSTEM_PATH
+from tests.shell.compat.pacemaker.forms import FORMS, OF_OTHER_PACKAGES, Call
 
 
 pytestmark = pytest.mark.slow

@@ -14,8 +14,8 @@ import msgspec
 import pytest
 from msgspec import inspect
 
-from hashell.client.port import Kept
-from hashell.nodes.config_files import Token
+from hashell.client.port import SavedDraft
+from hashell.cluster.config_files import Token
 from hashelld.cib.view import NodeView
 from hashelld.core.dc.controller import Summary
 from hashelld.core.effects import Remembered
@@ -41,7 +41,7 @@ VALUES = {
     "hashelld.core.effects:Remembered": Remembered,
     "hashelld.wire.sector:DiskHeader": DiskHeader,
     "hashelld.wire.sector:Sector": Sector,
-    "hashell.client.port:Kept": Kept,
+    "hashell.client.port:Kept": SavedDraft,
     "hashell.commands.founding:Token": Token,
 }
 """Everything that both versions read or write, by its name in the released version: messages, stores, disks, drafts."""

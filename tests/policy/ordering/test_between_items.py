@@ -7,7 +7,7 @@ from hashelld.model.ids import ConstraintId, ResourceId
 from hashelld.model.score import INFINITY
 from hashelld.policy.ordering.between_items import add_orderings
 from hashelld.policy.ordering.steps import Edge
-from hashelld.policy.state.items import Tie
+from hashelld.policy.state.items import ColocationPair
 from hashelld.policy.state.stages import Kind, Stage
 from tests.policy.graphs import World, before
 
@@ -111,7 +111,7 @@ def test_sets_follow_each_other_and_may_need_only_one() -> None:
 def test_with_a_negative_colocation_one_stops_before_the_other_starts() -> None:
     world = World()
     a, b = world.stops(world.item("a"), 0), world.starts(world.item("b"), 0)
-    tie = Tie("t", b, a, -INFINITY)
+    tie = ColocationPair("t", b, a, -INFINITY)
     b.ties_with.append(tie)
     a.ties_of.append(tie)
     edges(world)

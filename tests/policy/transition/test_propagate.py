@@ -7,7 +7,7 @@ from hashelld.model.ids import ConstraintId, ResourceId
 from hashelld.model.score import INFINITY
 from hashelld.policy.ordering.between_items import add_orderings
 from hashelld.policy.ordering.steps import MIGRATABLE, OPTIONAL, RUNNABLE, Edge
-from hashelld.policy.state.items import Item, Tie
+from hashelld.policy.state.items import ColocationPair, Item
 from hashelld.policy.state.stages import Kind, Stage
 from hashelld.policy.transition.propagate import propagate
 from tests.policy.graphs import World
@@ -128,7 +128,7 @@ def test_without_interleaving_all_instances_restart() -> None:
 def test_a_resource_does_not_start_without_the_one_it_is_colocated_with() -> None:
     world = World()
     a, b = world.starts(world.item("a"), 0), world.starts(world.item("b"), 0)
-    a.ties_of.append(Tie("t", b, a, INFINITY))
+    a.ties_of.append(ColocationPair("t", b, a, INFINITY))
     world.the(a, "start").flags &= ~RUNNABLE
     assert settle(world) == set()
 

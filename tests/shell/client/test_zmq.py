@@ -10,7 +10,7 @@ import pytest
 import zmq
 
 from hashell.client.daemon import REQUEST_BYTES_MAX
-from hashell.client.one_shot import QuickClient
+from hashell.client.one_shot import OneShotClient
 from hashell.client.zmq import ZmqClient
 from hashell.errors import Refused, TimedOut, Unreachable
 from hashelld.cib.edit import Delete
@@ -50,7 +50,7 @@ def daemon(path: str, handler: Handler) -> Iterator[None]:
         context.term()
 
 
-@pytest.fixture(params=[ZmqClient, QuickClient])
+@pytest.fixture(params=[ZmqClient, OneShotClient])
 def connect(request):
     return request.param
 
@@ -199,19 +199,19 @@ def test_a_daemon_that_closes_the_connection_without_an_answer(path):
     greeting = (b"\xff" + bytes(8) + b"\x7f\3\1" + b"NULL".ljust(20, b"\0")).ljust(64, b"\0")
     said = greeting + bytes((4, len(ready))) + ready
     with listener(path, said, wanted=112), pytest.raises(TimedOut, match="before it ended the connection"):
-        QuickClient(path).ask(wire.MakeCommit(id="abc", base=NO_VERSION, edits=()))
+        OneShotClient(path).ask(wire.MakeCommit(id="abc", base=NO_VERSION, edits=()))
 
 
 @pytest.mark.parametrize("said", [b"", b"SSH-2.0\r\n" * 20, b"\xff" + bytes(90)])
 def test_a_server_that_is_not_hashelld(path, said):
     with listener(path, said, wanted=64), pytest.raises(Unreachable):
-        QuickClient(path).ask(wire.GetStatus())
+        OneShotClient(path).ask(wire.GetStatus())
 
 
 def test_it_reconnects_after_a_timeout(path):
     answers = iter([[], ["yes"]])
     with daemon(path, lambda ask: [tell(ask, wire.Done(text)) for text in next(answers)]):
-        client = QuickClient(path)
+        client = OneShotClient(path)
         with pytest.raises(Unreachable, match="did not answer within"):
             client.ask(wire.GetStatus(), timeout_ms=50)
         assert client.ask(wire.GetStatus()) == wire.Done("yes")
@@ -220,6 +220,6 @@ def test_it_reconnects_after_a_timeout(path):
 
 def test_events_use_a_lasting_connection(path):
     with daemon(path, lambda ask: [tell(ask, wire.Changed("status", "one"))]):
-        client = QuickClient(path)
+        client = OneShotClient(path)
         assert next(client.events(timeout_ms=2_000)) == wire.Changed("status", "one")
         client.close()

@@ -8,7 +8,7 @@ import pytest
 
 from hashell.client.shadow import FileShadows
 from hashell.errors import Refused, Usage
-from hashell.outcomes import Listing, Planned, Said, Table
+from hashell.outcomes import Listing, Message, Planned, Table
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.xml.read import read_xml
 from hashelld.wire import client as wire
@@ -22,7 +22,7 @@ def shell(tmp_path: Path) -> Shell:
 
 def text(shell: Shell, line: str) -> str:
     found = shell.run(line)
-    assert isinstance(found, Said | Listing)
+    assert isinstance(found, Message | Listing)
     return found.text
 
 

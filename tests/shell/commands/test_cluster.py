@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from hashell.commands.cluster.health import examine
 from hashell.commands.cluster.quorum import unresolved
 from hashell.errors import Refused
-from hashell.outcomes import Listing, Said, Table
+from hashell.outcomes import Listing, Message, Table
 from hashelld.cib.lang.lower import read_cib
 from hashelld.config.file import load
 from hashelld.io import keys
@@ -20,9 +20,9 @@ from hashelld.wire.client import LinkStatus, QuorumStatus, WatchdogStatus
 from tests.shell.memory import Shell
 
 
-def said(shell: Shell, line: str) -> Said:
+def said(shell: Shell, line: str) -> Message:
     outcome = shell.run(line)
-    assert isinstance(outcome, Said)
+    assert isinstance(outcome, Message)
     return outcome
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hashell.errors import Refused, Usage
-from hashell.outcomes import Listing, Planned, Said, Table
+from hashell.outcomes import Listing, Message, Planned, Table
 from tests.shell.memory import Shell
 
 
@@ -41,7 +41,7 @@ def test_a_single_statement_is_committed_at_once(statement: str) -> None:
     shell = Shell()
     before = shell.client.cib
     said = shell.run(f"configure {statement}")
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     assert said.data["changed"] is True
     assert shell.client.cib != before
     assert shell.session.drafted is None
@@ -97,7 +97,7 @@ def test_a_draft_is_one_commit() -> None:
     shell.run("group both more")
     assert "more" not in ids(shell)
     said = shell.run("commit")
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     assert {"more", "both"} <= set(ids(shell))
     assert len(shell.client.entries) == 1
     assert not shell.session.is_dirty
@@ -117,7 +117,7 @@ def test_a_commit_without_changes() -> None:
     shell = Shell()
     shell.enter("configure")
     said = shell.run("commit")
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     assert said.data == {"changed": False}
 
 
@@ -226,7 +226,7 @@ def test_delete_refuses_objects_that_others_use() -> None:
     with pytest.raises(Refused, match=r"web is used by 'web-prefers-node1'.*--cascade"):
         shell.run("configure delete web")
     said = shell.run("configure delete web --cascade")
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     assert said.text == "Deleted web-prefers-node1 web."
     assert "web" not in ids(shell)
 
@@ -266,7 +266,7 @@ def test_a_hyphen_takes_properties_out_again(shape: str) -> None:
 def test_old_properties_are_left_out_with_a_word() -> None:
     shell = Shell()
     said = shell.run("configure property expected-quorum-votes=2 batch-limit=3")
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     assert any("expected-quorum-votes is left out" in warning for warning in said.warnings)
     assert "expected-quorum-votes" not in text(shell)
     assert "batch-limit=3" in text(shell)
@@ -318,7 +318,7 @@ def test_show_changed_and_diff() -> None:
     shell = Shell()
     shell.enter("configure")
     said = shell.run("diff")
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     shell.run("set web.port 81")
     assert text(shell, "show changed").startswith("primitive web")
     assert "-\tparams port=80" in text(shell, "diff")
@@ -327,7 +327,7 @@ def test_show_changed_and_diff() -> None:
 def test_verify_counts_and_warns() -> None:
     shell = Shell()
     said = shell.run("configure verify")
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     assert said.data["objects"] == 10
     shell.session.options.force = True
     shell.run("configure primitive more ocf:test:Web")
@@ -359,7 +359,7 @@ def test_erase_asks_and_keeps_nodes_and_properties() -> None:
     assert "Delete 5 objects? 4 of them are resources" in shell.questions[0]
     assert ids(shell) == ["node1", "node2", "node3", "cib-bootstrap-options", "rsc-options"]
     again = shell.run("configure erase")
-    assert isinstance(again, Said)
+    assert isinstance(again, Message)
     assert again.data["changed"] is False
 
 

@@ -6,7 +6,7 @@ import pytest
 
 from hashell.commands.configure.edit import take_text
 from hashell.errors import Refused
-from hashell.outcomes import Outcome, Said
+from hashell.outcomes import Message, Outcome
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.format import format_cib
 from tests.shell.commands.test_configure import ids, text
@@ -29,11 +29,11 @@ def test_edit_warns_of_errors_that_would_prevent_the_commit() -> None:
     shell = Shell()
     shell.enter("configure")
     said = edited(shell, "web", old="params port=80", new="params prt=80")
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     assert any("required parameter 'port' is missing" in one for one in said.warnings)
     assert said.warnings[-1] == "this draft cannot be committed without --force"
     said = edited(shell, "web", old="params prt=80", new="params port=81")
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     assert said.warnings == ()
 
 

@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
+from hashell.cluster import config_files
 from hashell.errors import Refused, Usage
 from hashell.grammar.complete import complete
-from hashell.nodes import config_files
-from hashell.outcomes import Said
+from hashell.outcomes import Message
 from hashelld.config.file import load
 from hashelld.wire.client import ChangeQuorum, ForceStart
 from tests.shell.memory import Shell
@@ -20,9 +20,9 @@ from tests.shell.memory import Shell
 THREE = "node1=127.0.0.1 node2=127.0.0.2 node3=127.0.0.3"
 
 
-def said(shell: Shell, line: str) -> Said:
+def said(shell: Shell, line: str) -> Message:
     outcome = shell.run(line)
-    assert isinstance(outcome, Said)
+    assert isinstance(outcome, Message)
     return outcome
 
 

@@ -12,7 +12,7 @@ import pytest
 from hashell.graphs.configuration import configuration_graph
 from hashell.graphs.drawing import Drawing, Frame, Line, Spot, quoted, to_dot
 from hashell.graphs.transition import transition_graph
-from hashell.outcomes import Listing, Said
+from hashell.outcomes import Listing, Message
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import errors
 from hashelld.cib.lang.lower import read_cib
@@ -198,7 +198,7 @@ def test_configure_graph(tmp_path: Path):
     assert "prefers node1 (100)" in found.text
     path = tmp_path / "c.dot"
     said = shell.run(f"configure graph {path}")
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     assert said.data == {"file": str(path)}
     assert path.read_text().startswith('digraph "configuration" {')
 

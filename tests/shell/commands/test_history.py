@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from hashell.errors import Refused, Usage
 from hashell.options import Options
-from hashell.outcomes import Listing, Planned, Said, Table
+from hashell.outcomes import Listing, Message, Planned, Table
 from hashell.status.events import at_version, moment_of
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete
@@ -68,7 +68,7 @@ def test_diff_shows_one_change_or_all_between_two_versions() -> None:
     assert "-web-prefers-node1" in text(shell, "history diff 4")
     both = text(shell, "history diff 2 -1")
     assert "+\tparams port=82" in both
-    assert isinstance(shell.run("history diff 2 2"), Said)
+    assert isinstance(shell.run("history diff 2 2"), Message)
 
 
 def test_show_prints_an_earlier_configuration() -> None:
@@ -213,7 +213,7 @@ def test_fencing_is_in_the_history_of_its_target() -> None:
 
 def test_a_transition_is_a_change_and_the_operations_after_it() -> None:
     shell = Shell()
-    assert isinstance(shell.run("history transition"), Said)
+    assert isinstance(shell.run("history transition"), Message)
     shell.run("configure set web.port 81")
     shell.client.entries[-1] = replace(shell.client.entries[-1], at_ms=NOON_MS)
     shell.run("resource stop cache")

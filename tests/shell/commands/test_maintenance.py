@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from hashell.client.port import Ended
 from hashell.errors import Refused, Usage
 from hashell.options import Options
-from hashell.outcomes import Planned, Said, Table
+from hashell.outcomes import Message, Planned, Table
 from hashelld.model.constraint import Location
 from hashelld.model.resource import Primitive, value_of
 from hashelld.wire.client import SetAttribute
@@ -17,7 +17,7 @@ from tests.shell.memory import WEB, Shell
 
 def text(shell: Shell, line: str) -> str:
     found = shell.run(line)
-    assert isinstance(found, Said)
+    assert isinstance(found, Message)
     return found.text
 
 

@@ -6,9 +6,9 @@ import pytest
 from msgspec.structs import replace
 
 from hashell.client.port import Ended
+from hashell.cluster import config_files
 from hashell.errors import Failed, NoSuch, Refused, Usage
-from hashell.nodes import config_files
-from hashell.outcomes import Planned, Said, Table
+from hashell.outcomes import Message, Planned, Table
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import Answer, Done, Fenced, FenceNode, Request
 from tests.shell.memory import NOON_MS, WEB, MemoryClient, Shell
@@ -64,7 +64,7 @@ def test_a_node_that_is_not_configured_is_added() -> None:
 def test_fencing_asks_first() -> None:
     shell = Shell(answers=True)
     said = shell.run("node fence node2")
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     assert "Fence node2?" in shell.questions[0]
     assert FenceNode("node2") in shell.client.asked
 
@@ -105,7 +105,7 @@ def waiting(result: Fenced) -> Shell:
 
 def test_with_wait_the_command_ends_when_the_node_is_off() -> None:
     said = waiting(fenced(ok=True)).run("node fence node2 --wait")
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     assert said.text == "node2 is off, by power."
 
 

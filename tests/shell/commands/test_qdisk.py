@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from hashell.commands.cluster.health import examine
 from hashell.errors import Refused, Usage
 from hashell.options import Options
-from hashell.outcomes import Said
+from hashell.outcomes import Message
 from hashelld.core.effects import DiskRound
 from hashelld.core.events import DiskRead
 from hashelld.io.qdisk import QuorumDisk
@@ -20,9 +20,9 @@ from hashelld.wire.sector import BLOCK_BYTES, Sector, image_bytes, offset_of
 from tests.shell.memory import Shell
 
 
-def said(shell: Shell, line: str) -> Said:
+def said(shell: Shell, line: str) -> Message:
     outcome = shell.run(line)
-    assert isinstance(outcome, Said)
+    assert isinstance(outcome, Message)
     return outcome
 
 

@@ -12,7 +12,7 @@ import pytest
 
 from hashell.commands.report import Scrubber, archive, contents
 from hashell.errors import Refused, Usage
-from hashell.outcomes import Said
+from hashell.outcomes import Message
 from hashelld.wire import client as wire
 from tests.shell.memory import WEB, MemoryClient, Shell
 
@@ -71,7 +71,7 @@ def read(path: Path) -> dict[str, str]:
 def test_the_archive_is_complete_and_has_no_secrets(shell: Shell, tmp_path: Path) -> None:
     path = tmp_path / "r.tar.gz"
     said = shell.run(f"report {path}")
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     assert said.data["file"] == str(path)
     found = read(path)
     assert list(found) == FILES

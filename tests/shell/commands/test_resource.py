@@ -8,7 +8,7 @@ import pytest
 
 from hashell.client.offline import OfflineClient
 from hashell.errors import Refused, Usage
-from hashell.outcomes import Planned, Said, Table, Why
+from hashell.outcomes import Message, Planned, Table, Why
 from hashell.run import run_line
 from hashell.session import Session
 from hashelld.wire import client as wire
@@ -28,7 +28,7 @@ def locations(shell: Shell) -> list[str]:
 def test_stop_and_start() -> None:
     shell = Shell()
     said = shell.run("resource stop web cache")
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     assert said.text == "web and cache is to stop."
     assert places(shell) == {"web": "nowhere", "cache": "nowhere", "queue": "nowhere"}
     shell.run("resource start web cache")
@@ -47,7 +47,7 @@ def test_starting_a_member_of_a_stopped_group_names_the_group() -> None:
     shell = Shell()
     shell.run("resource stop apps")
     said = shell.run("resource start queue")
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     assert "part of apps, which is stopped" in said.text
     assert "resource start apps" in said.text
 
@@ -57,7 +57,7 @@ def test_a_second_stop_changes_nothing() -> None:
     shell.run("resource stop web")
     version = shell.client.version
     said = shell.run("resource stop web")
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     assert said.data == {"changed": False}
     assert shell.client.version == version
 
@@ -66,7 +66,7 @@ def test_restart_restores_the_target_role() -> None:
     shell = Shell()
     before = shell.client.cib
     said = shell.run("resource restart web")
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     assert "node1" in said.text
     assert shell.client.cib == before
     assert places(shell)["web"] == "node1"
@@ -94,7 +94,7 @@ def test_a_move_in_a_file_does_not_wait_and_keeps_its_constraint(tmp_path: Path)
     path.write_text(WEB)
     session = Session(OfflineClient(str(path)), agents=TestAgents())
     said = run_line(session, "resource move web node2 --wait").outcome
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     assert said.text == "web moves to node2 and stays there until: resource clear web"
     assert "location cli-prefer-web web inf: node2" in path.read_text()
     with pytest.raises(Refused, match=r"cib\.crm is not a cluster"):
@@ -140,7 +140,7 @@ def test_clear_with_a_node_keeps_the_bans_from_others() -> None:
 
 def test_clear_without_constraints_changes_nothing() -> None:
     said = Shell().run("resource clear web")
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     assert said.data == {"changed": False}
 
 
@@ -172,7 +172,7 @@ def test_a_meta_attribute_with_a_bad_value_is_refused() -> None:
 
 def test_an_unknown_meta_attribute_is_a_warning() -> None:
     said = Shell().run("resource meta web set prioritty 5")
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     assert "prioritty" in said.warnings[0]
 
 
@@ -203,7 +203,7 @@ def test_an_unknown_parameter_is_refused_unless_forced() -> None:
     with pytest.raises(Refused, match="did you mean 'port'"):
         shell.run("resource param web set prt 81")
     said = shell.run("resource param web set prt 81 --force")
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     assert said.data["changed"] is True
     assert "prt" in said.warnings[0]
 
@@ -215,7 +215,7 @@ def test_a_fail_count_is_set() -> None:
         return [(one.name, one.value) for one in shell.client.asked if isinstance(one, wire.SetAttribute)]
 
     said = shell.run("resource failcount web set node1 3")
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     assert said.text == "monitor of web counts as failed 3 times on node1."
     shell.run("resource failcount web set node1 inf start")
     shell.run("resource failcount web delete node1 monitor 20s")
@@ -294,7 +294,7 @@ def test_only_promotable_clones_are_promoted() -> None:
         with pytest.raises(Refused, match="not a promotable clone"):
             Shell().run(line)
     for line in ("resource demote dbs", "resource promote db"):
-        assert isinstance(Shell(PROMOTABLE).run(line), Said)
+        assert isinstance(Shell(PROMOTABLE).run(line), Message)
 
 
 def test_why_of_a_promotable_clone() -> None:

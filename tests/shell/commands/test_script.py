@@ -11,7 +11,7 @@ import pytest
 from hashell.configuration.recipes import BUILT_IN, read_recipe
 from hashell.errors import Refused, Usage
 from hashell.grammar.complete import complete
-from hashell.outcomes import Listing, Said, Table
+from hashell.outcomes import Listing, Message, Table
 from hashelld.cib.lang.diagnostic import errors
 from hashelld.cib.lang.lower import read_cib
 from hashelld.model.resource import Primitive, value_of
@@ -65,7 +65,7 @@ def test_a_script_makes_one_commit(shell: Shell) -> None:
     assert listing.text == "primitive x ocf:test:Web params port=80\n"
     assert shell.client.entries == []
     said = shell.run("script run ours id=x port=81 --wait")
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     assert said.text == "x is configured."
     found = shell.client.cib.find("x")
     assert isinstance(found, Primitive)

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from hashell.errors import Refused
-from hashell.outcomes import Listing, Said
+from hashell.outcomes import Listing, Message
 from hashelld.model.resource import Group
 from tests.shell.memory import Shell
 
@@ -18,9 +18,9 @@ def text(shell: Shell, line: str) -> str:
     return listing.text.replace(" \\\n\t", " ")
 
 
-def said(shell: Shell, line: str) -> Said:
+def said(shell: Shell, line: str) -> Message:
     outcome = shell.run(line)
-    assert isinstance(outcome, Said)
+    assert isinstance(outcome, Message)
     return outcome
 
 

@@ -11,7 +11,7 @@ from hashell.demo.cluster import configuration
 from hashell.demo.nodes import ADDRESS, free_ports
 from hashell.demo.polling import Move, Seen, node_of
 from hashell.errors import Refused, Usage
-from hashell.outcomes import Listing, Said, StatusReport, Table
+from hashell.outcomes import Listing, Message, StatusReport, Table
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.configuration import verify
 from hashelld.cib.view import NodeView
@@ -117,7 +117,7 @@ def test_an_unknown_argument_is_a_usage_error() -> None:
 
 def test_version() -> None:
     said = Shell().run("version")
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     assert said.data["daemon"] == "0.1.0"
 
 

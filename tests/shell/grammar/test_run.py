@@ -3,7 +3,7 @@ from __future__ import annotations
 import pytest
 
 from hashell.errors import Refused, Usage
-from hashell.outcomes import Listing, Said
+from hashell.outcomes import Listing, Message
 from hashell.run import run_line
 from tests.shell.grammar.scene import MemoryClient, session_of
 
@@ -16,7 +16,7 @@ def client_of(session):
 def test_outside_configure_a_statement_is_committed_at_once():
     session = session_of(force=True)
     ran = run_line(session, "configure property no-quorum-policy=freeze")
-    assert isinstance(ran.outcome, Said)
+    assert isinstance(ran.outcome, Message)
     assert client_of(session).cib.property_value("no-quorum-policy") == "freeze"
     assert session.drafted is None
 
@@ -89,7 +89,7 @@ def test_help_has_text(line):
 
 def test_ls_lists_levels_and_commands():
     outcome = run_line(session_of(), "ls").outcome
-    assert isinstance(outcome, Said)
+    assert isinstance(outcome, Message)
     assert "configure" in outcome.data["levels"]
     assert "status" in outcome.data["commands"]
 

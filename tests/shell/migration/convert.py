@@ -7,7 +7,7 @@ from pathlib import Path
 
 import msgspec
 
-from hashell.outcomes import Said
+from hashell.outcomes import Message
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import errors
 from hashelld.cib.lang.lower import read_cib
@@ -31,7 +31,7 @@ def convert(folder: Path, kind: str, text: str, *words: str, own: str = "n1") ->
     old, out = folder / "old.conf", folder / "out"
     old.write_text(text)
     said = Shell().run(" ".join(("cluster import", kind, str(old), *words, "--own", own, "--dir", str(out))))
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     toml = (out / "hashelld.toml").read_text()
     parse(toml, str(out / "hashelld.toml"), own)
     crm = out / f"{kind}.crm"

@@ -8,7 +8,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from hashell.client.port import Ended
-from hashell.outcomes import Said
+from hashell.outcomes import Message
 from hashelld.config.file import parse
 from hashelld.core.quorum.votes import modes
 from hashelld.wire.client import QuorumStatus
@@ -24,7 +24,7 @@ ip address add 10.1.0.1/24 dev eth0"""
 ADDRESSES = "2: eth0    inet 10.0.0.1/24 brd 10.0.0.255 scope global eth0\n"
 
 
-def export(folder: Path, kind: str, toml: str, crm: str, *words: str) -> Said:
+def export(folder: Path, kind: str, toml: str, crm: str, *words: str) -> Message:
     """Export the cluster of these two texts into FOLDER/left."""
     (folder / "etc").mkdir(exist_ok=True)
     (folder / "etc" / "hashelld.toml").write_text(toml)
@@ -42,7 +42,7 @@ def export(folder: Path, kind: str, toml: str, crm: str, *words: str) -> Said:
     shell.client.status = replace(shell.client.status, quorum=quorum)
     shell.programs.answers["ip"] = Ended(code=0, out=ADDRESSES)
     said = shell.run(" ".join((f"cluster export {kind} {folder}/left --dir {folder}/etc", *words)))
-    assert isinstance(said, Said)
+    assert isinstance(said, Message)
     return said
 
 

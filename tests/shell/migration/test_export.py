@@ -9,11 +9,11 @@ from pathlib import Path
 import pytest
 
 from hashell.errors import Refused
-from hashelld.cib.heartbeat import HeartbeatFiles
+from hashell.migration.heartbeat import HeartbeatFiles
 from hashelld.config.file import parse
-from tests.cib.heartbeat.clusters import FENCED, SHARED_FOLDER, UNICAST, imported
 from tests.shell.memory import Shell
 from tests.shell.migration.convert import convert
+from tests.shell.migration.heartbeat.clusters import FENCED, SHARED_FOLDER, UNICAST, imported
 from tests.shell.migration.leave import accepted_by, export
 from tests.shell.migration.test_keepalived import BOTH, instance
 

@@ -7,7 +7,7 @@ from contextlib import redirect_stdout
 
 import pytest
 
-from hashell.outcomes import Listing, Said
+from hashell.outcomes import Listing, Message
 from hashell.terminal.pager import show_paged
 
 
@@ -49,7 +49,7 @@ def test_long_output_is_paged(page, shown):
 def test_short_output_is_not_paged(page, shown):
     program, paged = page
     assert shown(Listing(text="one", language="text"), program) == "one\n"
-    assert "done" in shown(Said(text="done"), program)
+    assert "done" in shown(Message(text="done"), program)
     assert not paged.exists()
 
 

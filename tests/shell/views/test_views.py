@@ -13,9 +13,9 @@ from hashell.outcomes import (
     Instance,
     Leftover,
     Listing,
+    Message,
     NodeLine,
     OperationLine,
-    Said,
     Simulated,
     Simulation,
     StatusReport,
@@ -307,7 +307,7 @@ def test_json_needs_an_outcome() -> None:
 
 def test_many_similar_warnings_are_shortened(capsys: pytest.CaptureFixture[str]) -> None:
     alike = tuple(f"f:{at}: [short] d{at} is short" for at in range(400))
-    show(Said(text="done", warnings=(*alike, "f:9: [odd] odd", "no code", "none")), io.StringIO())
+    show(Message(text="done", warnings=(*alike, "f:9: [odd] odd", "no code", "none")), io.StringIO())
     assert capsys.readouterr().err.splitlines() == [
         "warning: f:0: [short] d0 is short",
         "warning: f:1: [short] d1 is short",
@@ -321,14 +321,14 @@ def test_many_similar_warnings_are_shortened(capsys: pytest.CaptureFixture[str])
 
 def test_warnings_go_to_standard_error(capsys: pytest.CaptureFixture[str]) -> None:
     stream = io.StringIO()
-    show(Said(text="done", warnings=("be\x1b[31mware",)), stream)
+    show(Message(text="done", warnings=("be\x1b[31mware",)), stream)
     assert stream.getvalue() == "done\n"
     assert capsys.readouterr().err == "warning: beware\n"
 
 
 def test_an_empty_outcome_prints_nothing() -> None:
     stream = io.StringIO()
-    show(Said(text=""), stream)
+    show(Message(text=""), stream)
     show(Listing(text=""), stream)
     assert stream.getvalue() == ""
 

@@ -1,0 +1,1 @@
+"""Work on the nodes themselves: ssh, hashelld.toml, the service."""

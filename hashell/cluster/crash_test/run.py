@@ -1,0 +1,206 @@
+"""Run a crash test: check that the cluster is ready, ask the user, run the test, and report the result."""
+
+from __future__ import annotations
+
+import sys
+from contextlib import suppress
+from typing import Final
+
+import msgspec
+
+from hashell.cluster.crash_test.scenarios import Scene, Task, fence, kill_daemon, resource, split
+from hashell.cluster.crash_test.snapshot import Snapshot, keeps_quorum, look, objections
+from hashell.cluster.crash_test.watch import Clock, NotSeen, RealClock, Teller, Watch
+from hashell.configuration.agents import made_of
+from hashell.configuration.objects import containers_of, fencing_devices, is_fencing_on, resource_of
+from hashell.errors import NoSuch, Refused, TimedOut, Usage
+from hashell.outcomes import Message, Outcome
+from hashell.planning.wait import settle
+from hashell.session import Session
+from hashell.views.progress import Narrator
+from hashell.views.render import theme_of
+from hashelld.cib.document import Cib
+from hashelld.model.duration import format_duration
+from hashelld.model.ids import NodeId
+from hashelld.model.option import parse_boolean
+from hashelld.model.resource import Primitive, Template, value_of
+from hashelld.wire.client import ISOLATION_MS_MAX, ISOLATION_MS_MIN, StatusIs
+
+
+SCENES: Final[dict[str, Scene]] = {"kill": kill_daemon, "split": split, "fence": fence, "resource": resource}
+FINISH_MS: Final = 20_000
+_TARGETS: Final = {"fence": "a node", "resource": "a primitive"}
+
+
+def crash_test(session: Session, test: str, target: str | None, *, for_ms: int, within_ms: int) -> Outcome:
+    """Run a crash test, with progress on standard output; with --json, on standard error."""
+    stream = sys.stderr if session.options.json else sys.stdout
+    narrator = Narrator(stream, theme_of(stream, is_tty=stream.isatty()))
+    return drill(session, test, target or "", narrator, RealClock(), for_ms=for_ms, within_ms=within_ms)
+
+
+def drill(
+    session: Session, test: str, target: str, narrator: Teller, clock: Clock, *, for_ms: int, within_ms: int
+) -> Outcome:
+    """Run a crash test. Raises `Refused` if nothing was done."""
+    task = _task(session, test, target, for_ms)
+    _let_finish(session)
+    before = look(session)
+    status, cib = session.status(), session.applied().cib
+    wrong = (*objections(status, cib), *_objections_to(test, task, status, cib, before))
+    if wrong and not session.options.force:
+        raise Refused(
+            "\n  ".join(
+                ("The test was not started, because of these problems:", *wrong, "Use --force to do it anyway.")
+            )
+        )
+    session.confirm(_question(test, task, status, cib, before))
+    watch = Watch(session, narrator, clock, within_ms)
+    try:
+        SCENES[test](watch, task, before)
+    except NotSeen as missing:
+        watch.miss(str(missing))
+    return _verdict(test, task, watch)
+
+
+def _let_finish(session: Session) -> None:
+    """Wait for actions in progress. If they do not finish, the checks report it."""
+    status = session.status()
+    if status.dc is not None and (status.in_flight or status.pending):
+        with suppress(TimedOut):
+            settle(session, timeout_ms=FINISH_MS)
+
+
+def _task(session: Session, test: str, target: str, for_ms: int) -> Task:
+    if (test in _TARGETS) != bool(target):
+        needs = f"needs {_TARGETS[test]}" if test in _TARGETS else "takes no target: it tests the node that answers"
+        raise Usage(f"crash-test {test} {needs}")
+    if test == "split" and not ISOLATION_MS_MIN <= for_ms <= ISOLATION_MS_MAX:
+        raise Usage(f"--for must be {ISOLATION_MS_MIN // 1000}s to {ISOLATION_MS_MAX // 1000}s")
+    if not session.client.has_cluster:
+        raise Refused("A crash test needs a running cluster, not a file or a shadow.")
+    node = session.status().node
+    daemon = session.client.daemon_pid() if test in ("kill", "resource") else None
+    if test == "kill" and daemon is None:
+        raise Refused("The process of hashelld cannot be seen from here: run this on the node itself.")
+    if test == "fence" and target not in session.node_names():
+        raise NoSuch(f"There is no node '{target}'.")
+    if test == "fence" and target == node:
+        raise Refused(
+            f"{target} is the node that this shell talks to. Run the test on another node, which can report the result."
+        )
+    return Task(target=target, node=node, for_ms=for_ms, daemon=daemon)
+
+
+def _objections_to(test: str, task: Task, status: StatusIs, cib: Cib, before: Snapshot) -> tuple[str, ...]:
+    """Problems that prevent this test."""
+    match test:
+        case "split":
+            return () if keeps_quorum(status.quorum, task.node) else (_no_quorum_without(task.node),)
+        case "fence":
+            node = NodeId(task.target)
+            found = [] if is_fencing_on(cib) else ["fencing is disabled (stonith-enabled)"]
+            if not fencing_devices(cib):
+                found.append("there is no active fencing device")
+            if not keeps_quorum(status.quorum, node):
+                found.append(_no_quorum_without(node))
+            return tuple(found)
+        case "resource":
+            return _objections_to_resource(task, cib, before)
+        case _:
+            return ()
+
+
+def _no_quorum_without(node: NodeId) -> str:
+    return f"without {node} the other nodes have no quorum"
+
+
+def _objections_to_resource(task: Task, cib: Cib, before: Snapshot) -> tuple[str, ...]:
+    name = task.target
+    if not isinstance(resource_of(cib, name), Primitive):
+        raise Refused(f"{name} is not a primitive. Choose one of the primitives inside it.")
+    if task.node not in before.nodes_of(name):
+        where = ", ".join(before.nodes_of(name))
+        raise Refused(f"{name} is not active on {task.node}" + (f". Run the test on {where}." if where else "."))
+    agent, _parameters = made_of(cib, name)
+    if agent.standard == "stonith":
+        raise Refused(
+            f"{name} is a fencing device, which has no process to kill. To test fencing: cluster crash-test fence"
+        )
+    found = [] if _is_monitored(cib, name) else [f"{name} has no recurring monitor, so its failure is not detected"]
+    for each in (name, *containers_of(cib, name)):
+        meta = resource_of(cib, each).meta
+        is_left = parse_boolean(value_of(meta, "maintenance") or "") is True
+        if is_left or parse_boolean(value_of(meta, "is-managed") or "") is False:
+            found.append(f"{each} is not managed, so it is not restarted")
+    return tuple(found)
+
+
+def _is_monitored(cib: Cib, name: str) -> bool:
+    found = resource_of(cib, name)
+    assert isinstance(found, Primitive)
+    template = cib.find(found.template or "")
+    inherited = template.operations if isinstance(template, Template) else ()
+    return any(one.name == "monitor" and one.interval_ms > 0 for one in (*found.operations, *inherited))
+
+
+def _question(test: str, task: Task, status: StatusIs, cib: Cib, before: Snapshot) -> str:
+    """The question before the test: what it does, what it affects, and what should happen."""
+    node = task.node
+    here = sorted({name for name, place, _role in before.places if place == node})
+    runs = f"It runs {', '.join(here)}." if here else "It runs no resources."
+    match test:
+        case "kill":
+            return (
+                f"This kills hashelld on {node} (process {task.daemon}). {runs} Expected: its supervisor (systemd) "
+                "restarts it, and all resources keep running. Continue?"
+            )
+        case "split":
+            expected = _split_expected(node, status, cib)
+            duration = format_duration(task.for_ms)
+            return f"This cuts off {node} from the other nodes for {duration}. {runs} {expected} Continue?"
+        case "fence":
+            there = sorted({name for name, place, _role in before.places if place == task.target})
+            what = f"It runs {', '.join(there)}, which will be interrupted." if there else "It runs no resources."
+            devices = ", ".join(fencing_devices(cib)) or "no device"
+            return (
+                f"This POWERS OFF or restarts {task.target} with {devices}. {what} "
+                "Expected: other nodes take over its resources, and it rejoins the cluster after it boots. Continue?"
+            )
+        case _:
+            return (
+                f"This kills {task.target} on {node} without telling the cluster. Expected: its monitor detects the "
+                "failure, and the cluster recovers it as on-fail says. Then the failure is cleared. Continue?"
+            )
+
+
+def _split_expected(node: NodeId, status: StatusIs, cib: Cib) -> str:
+    if is_fencing_on(cib) and fencing_devices(cib):
+        return (
+            f"Expected: the other nodes FENCE {node}, which also ends this shell"
+            + (f", or {node} fences the other node" if status.quorum.two_node else "")
+            + ". Check on another node that it comes back."
+        )
+    if status.quorum.two_node:
+        return (
+            "Expected: without fencing, BOTH nodes may run all resources until the test ends; then one copy is stopped."
+        )
+    return (
+        f"Expected: {node} stops its resources (no-quorum-policy), and the others take them over. "
+        "The cut ends by itself, even without this shell."
+    )
+
+
+def _verdict(test: str, task: Task, watch: Watch) -> Message:
+    data: dict[str, object] = {
+        "test": test,
+        "node": task.node,
+        "target": task.target or task.node,
+        "passed": not watch.wrong,
+        "steps": [msgspec.to_builtins(step) for step in watch.steps],
+        "wrong": list(watch.wrong),
+    }
+    if not watch.wrong:
+        return Message(text=f"\ncrash-test {test}: passed.", data=data)
+    problems = "\n".join(f"  {text}" for text in watch.wrong)
+    return Message(text=f"\ncrash-test {test}: FAILED\n{problems}", data=data, is_bad=True)

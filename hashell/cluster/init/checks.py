@@ -1,0 +1,92 @@
+"""What stands in the way of a new cluster on a machine, with the command that mends it. Pure."""
+
+from __future__ import annotations
+
+import tomllib
+from collections.abc import Iterator
+from typing import Final
+
+import msgspec
+
+from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, addresses_in
+from hashell.cluster.init.facts import Facts
+from hashell.errors import Refused
+
+
+CLOCKS_APART_MS: Final = 1_000
+_OPEN_PORT: Final = {
+    "firewalld": "firewall-cmd --permanent --add-port={port}/tcp --add-port={port}/udp && firewall-cmd --reload",
+    "ufw": "ufw allow {port}",
+}
+
+
+class Finding(msgspec.Struct, frozen=True, kw_only=True):
+    """One problem on one node."""
+
+    node: str
+    text: str
+    mend: str
+    """The command that mends it, to be run on the node."""
+    is_blocking: bool = False
+    """The cluster cannot be set up before this is mended."""
+
+
+class Wanted(msgspec.Struct, frozen=True, kw_only=True):
+    """What the new cluster is to be."""
+
+    toml: str
+    """The text of hashelld.toml; the table [node] does not matter."""
+    port: int
+    addresses: dict[str, str]
+    """The first address of each node, by its name."""
+    replaces: bool = False
+    """Replace the files of another cluster (--force)."""
+
+
+def findings(node: str, facts: Facts, wanted: Wanted, span_ms: tuple[int, int]) -> Iterator[Finding]:
+    """The problems of a node. `span_ms` is this machine's time before and after the node was asked."""
+    if facts.user != "0":
+        yield Finding(
+            node=node,
+            text="the login has no root rights",
+            mend="export HASHELL_SSH_USER=root (here, not on the node)",
+            is_blocking=True,
+        )
+    if not facts.has_systemd:
+        yield Finding(node=node, text="systemd is missing", mend="apt-get install systemd", is_blocking=True)
+    yield from _others(node, facts, wanted)
+    apart_ms = max(span_ms[0] - facts.time_ms, facts.time_ms - span_ms[1])
+    if apart_ms >= CLOCKS_APART_MS:
+        text = f"the clock differs by {apart_ms / 1000:.0f} s from the one here"
+        yield Finding(node=node, text=text, mend="timedatectl set-ntp true")
+    if facts.firewall:
+        mend = _OPEN_PORT[facts.firewall].format(port=wanted.port)
+        yield Finding(node=node, text=f"{facts.firewall} blocks port {wanted.port}", mend=mend)
+
+
+def _others(node: str, facts: Facts, wanted: Wanted) -> Iterator[Finding]:
+    """Another program on the port, or another cluster."""
+    if facts.listener and not facts.is_running:
+        program = facts.listener.partition('users:(("')[2].partition('"')[0] or "another program"
+        text = f"port {wanted.port} is used by {program}"
+        yield Finding(node=node, text=text, mend="cluster init --port NUMBER (here)", is_blocking=True)
+    if facts.config and not is_same_cluster(facts.config, wanted.toml) and not wanted.replaces:
+        yield Finding(
+            node=node,
+            text=f"{DEFAULT_DIR}/{CONFIG_NAME} is that of another cluster, or names other nodes",
+            mend="cluster init --force (here) replaces it",
+            is_blocking=True,
+        )
+
+
+def is_same_cluster(one: str, other: str) -> bool:
+    """Do two files of nodes name the same cluster and nodes? Their timers and other settings may differ."""
+    return _identity(one) == _identity(other) is not None
+
+
+def _identity(toml: str) -> tuple[object, dict[str, tuple[str, ...]]] | None:
+    try:
+        addresses = addresses_in(toml)
+    except Refused:
+        return None
+    return tomllib.loads(toml).get("cluster", {}).get("name"), addresses

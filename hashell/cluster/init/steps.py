@@ -1,0 +1,191 @@
+"""The steps that make a machine a node: key for ssh, software, files, service. Each does only what is missing."""
+
+from __future__ import annotations
+
+import time
+from pathlib import Path
+from typing import Final, Protocol
+
+import msgspec
+
+from hashell.client.port import Ended
+from hashell.cluster import config_files
+from hashell.cluster.config_files import Member
+from hashell.cluster.init.checks import Finding, Wanted, findings, is_same_cluster
+from hashell.cluster.init.facts import Facts, probe, read_facts
+from hashell.cluster.init.packages import install_line
+from hashell.cluster.service import service_line
+from hashell.cluster.ssh import SSH, at_address, login
+from hashell.errors import Refused
+from hashell.session import Session
+
+
+LOGIN_S: Final = 120.0
+"""A user may have to type a password."""
+INSTALL_S: Final = 900.0
+LOOK_S: Final = 0.2
+_KNOW_KEY: Final = """\
+ssh-keygen -F {name} >/dev/null ||
+    ssh-keygen -F {address} | awk '!/^#/ {{ print "{name}", $2, $3 }}' >>~/.ssh/known_hosts
+"""
+
+
+class Teller(Protocol):
+    """Shows progress to the user; `hashell.views.progress.Narrator` is one."""
+
+    def heading(self, text: str) -> None:
+        """Show the next step."""
+
+    def event(self, text: str, measured: str = "") -> None:
+        """Show what was done."""
+
+    def text(self, text: str, indent: str = "") -> None:
+        """Show text."""
+
+
+class Plan(msgspec.Struct, frozen=True, kw_only=True):
+    """The cluster to be."""
+
+    name: str
+    members: tuple[Member, ...]
+    own: str
+    port: int
+    folder: Path
+    """Where hashelld.toml and the key are, on every node."""
+    text: str = ""
+    """hashelld.toml, if it has more than the nodes."""
+
+    @property
+    def others(self) -> tuple[Member, ...]:
+        """All nodes except this one."""
+        return tuple(member for member in self.members if member.name != self.own)
+
+    @property
+    def toml(self) -> str:
+        """This node's hashelld.toml."""
+        return self.text or config_files.config_text(
+            cluster=self.name, members=self.members, port=self.port, folder=self.folder, own=self.own
+        )
+
+
+class Steps:
+    """The steps for one plan."""
+
+    __slots__ = ("_plan", "_session", "_teller", "_wanted")
+
+    def __init__(self, session: Session, plan: Plan, teller: Teller) -> None:
+        self._session = session
+        self._plan = plan
+        self._teller = teller
+        self._wanted = Wanted(
+            toml=plan.toml,
+            port=plan.port,
+            addresses={member.name: member.addresses[0] for member in plan.members},
+            replaces=session.options.force,
+        )
+
+    def reach(self, member: Member, *, may_ask: bool) -> str:
+        """Log in with a key. If that fails and the user is there, copy a key. Returns why it is not possible."""
+        address = member.addresses[0]
+        tried = at_address(self._session, address, "true")
+        if tried.code != 0 and may_ask:
+            self._teller.event(f"{member.name} does not accept a key yet: ssh-copy-id {login(address)}")
+            self._copy_key(address)
+            tried = at_address(self._session, address, "true")
+        if tried.code != 0:
+            return _last_line(tried)
+        # Later commands, such as `cluster start --all`, log in by name: ssh knows the same key under it from now on.
+        self._session.programs.run(("sh", "-c", _KNOW_KEY.format(name=member.name, address=address)))
+        self._teller.event(f"{member.name}: ssh {login(address)} works")
+        return ""
+
+    def _copy_key(self, address: str) -> None:
+        key = Path("~/.ssh/id_ed25519").expanduser()
+        if not list(key.parent.glob("id_*.pub")):
+            key.parent.mkdir(mode=0o700, exist_ok=True)
+            self._session.programs.run(("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", str(key)))
+        # It asks for the password, and to confirm the host's key, on the terminal itself.
+        self._session.programs.run(("ssh-copy-id", "-o", "ConnectTimeout=5", login(address)), timeout_s=LOGIN_S)
+
+    def ask(self, member: Member) -> tuple[Facts, tuple[Finding, ...]]:
+        """What a machine is like, and its problems."""
+        line = probe(self._wanted.addresses, self._plan.port, self._plan.folder / config_files.CONFIG_NAME)
+        before_ms = self._now_ms()
+        ended = self._run(member, line)
+        if ended.code != 0:
+            raise Refused(f"{member.name}: {_last_line(ended)}")
+        facts = read_facts(ended.out)
+        return facts, tuple(findings(member.name, facts, self._wanted, (before_ms, self._now_ms())))
+
+    def _now_ms(self) -> int:
+        told = self._session.programs.run(("date", "+%s%3N")).out.strip()
+        return int(told) if told.isdecimal() else 0
+
+    def _run(self, member: Member, line: str, text: str = "") -> Ended:
+        if member.name == self._plan.own:
+            return self._session.programs.run(("sh", "-c", line), text=text, timeout_s=INSTALL_S)
+        return at_address(self._session, member.addresses[0], line, text)
+
+    def add_names(self, member: Member, facts: Facts) -> None:
+        """Add the names of nodes that a machine does not know to its /etc/hosts."""
+        if not facts.unknown:
+            return
+        lines = "".join(f"{self._wanted.addresses[name]} {name}\n" for name in facts.unknown)
+        ended = self._run(member, "cat >>/etc/hosts", lines)
+        if ended.code != 0:
+            raise Refused(f"{member.name}: {_last_line(ended)}")
+        self._teller.event(f"{member.name}: added {', '.join(facts.unknown)} to /etc/hosts")
+
+    def install(self, member: Member, facts: Facts, version: str) -> None:
+        """Install the hashell of this machine, unless the node has the same version."""
+        if facts.version == version:
+            self._teller.event(f"{member.name}: {version} is installed")
+            return
+        line = install_line((*SSH, login(member.addresses[0])))
+        advice = f"Install {version} there as you did here, and run this command again."
+        if not line:
+            raise Refused(f"{member.name} has {facts.version or 'no hashell'}. {advice}")
+        self._teller.event(f"{member.name}: installing {version} from here")
+        ended = self._session.programs.run(("sh", "-c", line), timeout_s=INSTALL_S)
+        found = self._run(member, 'PATH="$PATH":/usr/local/bin hashell --version')
+        if found.out.strip() != version:
+            raise Refused(f"{member.name}: {_last_line(ended if ended.code else found)}\n{advice}")
+        self._teller.event(f"{member.name}: {version} is installed")
+
+    def write_own(self, facts: Facts) -> str:
+        """Write this node's files, unless they are there. Returns the token for the others."""
+        key_path = self._plan.folder / config_files.KEY_NAME
+        if is_same_cluster(facts.config, self._wanted.toml) and key_path.exists():
+            key = key_path.read_text(encoding="utf-8")
+            self._teller.event(f"{self._plan.own}: the files are there")
+            return config_files.make_token(facts.config, key)
+        key = config_files.new_key()
+        config_files.write_files(self._plan.folder, self._wanted.toml, key, replaces=self._session.options.force)
+        self._teller.event(f"{self._plan.own}: wrote {self._plan.folder / config_files.CONFIG_NAME} and {key_path}")
+        return config_files.make_token(self._wanted.toml, key)
+
+    def join(self, member: Member, token: str) -> None:
+        """Write a node's files from the token, which goes through standard input: others could see an argument."""
+        line = f'PATH="$PATH":/usr/local/bin hashell cluster join --file - --own {member.name} --force'
+        ended = self._run(member, line, token)
+        if ended.code != 0:
+            raise Refused(f"{member.name}: {_last_line(ended)}")
+        self._teller.event(f"{member.name}: joined (hashell cluster join)")
+
+    def start(self, member: Member) -> None:
+        """Start the service, now and at every boot."""
+        ended = self._run(member, service_line("enable --now"))
+        if ended.code != 0:
+            raise Refused(f"{member.name}: {_last_line(ended)}\nIts log: journalctl -u hashelld")
+        self._teller.event(f"{member.name}: hashelld runs (hashell cluster enable; hashell cluster start)")
+
+
+def pause() -> None:
+    """Wait before the next look at the cluster."""
+    time.sleep(LOOK_S)
+
+
+def _last_line(ended: Ended) -> str:
+    """The error of a command."""
+    lines = (ended.err.strip() or ended.out.strip()).splitlines()
+    return lines[-1] if lines else f"exit code {ended.code}"

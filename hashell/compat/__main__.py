@@ -1,0 +1,9 @@
+"""`python -m hashell.compat NAME WORD…`: run one of the programs on this machine's cluster."""
+
+from __future__ import annotations
+
+from hashell.start import run_program
+
+
+if __name__ == "__main__":
+    run_program("hashell.compat.run")

@@ -1,0 +1,136 @@
+"""`cman_tool`: `status`, `nodes`, `version` and `wait`; for everything else it names hashell's command."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator
+from typing import Final
+
+from hashell.compat.clustat import cluster_number
+from hashell.compat.members import Member, members
+from hashell.compat.pacemaker.answers import ERROR, Answer
+from hashell.session import Session
+from hashelld.agents.shims.options import Known, Options, OptionsRefused
+
+
+OPTIONS: Final = Known(
+    flags={"a": "addresses", "q": "quorate", "h": "help", "V": "version", "w": "wait"},
+    valued={"n": "node", "F": "format", "t": "timeout", "e": "expected", "v": "votes", "r": "config", "d": "debug"},
+)
+USAGE: Final = """usage: cman_tool status
+       cman_tool nodes [-n NODE] [-F id,name,type,votes,exp,state]
+       cman_tool version
+       cman_tool wait [-q] [-t SECONDS]
+"""
+RELEASE: Final = "6.2.0"
+INSTEAD: Final = {
+    "join": "cluster start",
+    "leave": "cluster stop",
+    "kill": "node fence NODE",
+    "expected": "cluster quorum votes, or cluster quorum force-start if the other nodes are gone for good",
+    "votes": "cluster quorum votes NODE NUMBER",
+    "services": "status",
+    "debug": "history log",
+}
+TIMED_OUT: Final = 2
+LOOK_S: Final = 0.2
+"""How often `wait` looks."""
+
+
+def answer(session: Session, options: Options) -> Answer:
+    """Answer a call of cman_tool."""
+    if "version" in options:
+        return Answer(f"cman_tool {RELEASE} (hashell)\n")
+    operation = options.arguments[0] if options.arguments else ""
+    if "help" in options:
+        return Answer(USAGE)
+    if operation in INSTEAD:
+        text = f"cman_tool: {operation} is not offered: use hashell {INSTEAD[operation]}.\n"
+        return Answer(err=text, code=ERROR)
+    match operation:
+        case "status":
+            return Answer("".join(f"{line}\n" for line in _status(session)))
+        case "nodes":
+            return Answer("".join(f"{line}\n" for line in _nodes(session, options)))
+        case "version" if "config" not in options:
+            return Answer(f"{RELEASE} config {session.status().version.serial}\n")
+        case "version":
+            return Answer(err="cman_tool: version -r is not offered: a commit is at once on all nodes.\n", code=ERROR)
+        case "wait":
+            return _wait(session, options)
+        case "":
+            return Answer(err="cman_tool: no operation specified\n", code=ERROR)
+        case _:
+            return Answer(err=f"cman_tool: unknown option {operation}\n", code=ERROR)
+
+
+def _status(session: Session) -> Iterator[str]:
+    status, nodes = session.status(), members(session)
+    quorum = status.quorum
+    own = next((one for one in nodes if one.is_local), None)
+    yield f"Version: {RELEASE}"
+    yield f"Config Version: {status.version.serial}"
+    yield f"Cluster Name: {status.cluster}"
+    yield f"Cluster Id: {cluster_number(status.cluster)}"
+    yield "Cluster Member: Yes"
+    yield f"Cluster Generation: {status.epoch.number}"
+    yield "Membership state: Cluster-Member"
+    yield f"Nodes: {sum(one.is_online for one in nodes)}"
+    yield f"Expected votes: {1 if quorum.two_node else quorum.total}"
+    yield f"Total votes: {quorum.votes}"
+    yield f"Node votes: {quorum.voters.get(status.node, 1)}"
+    yield f"Quorum: {_needed(session)} {' ' if quorum.has_quorum else 'Activity blocked'}"
+    yield "Active subsystems: 1"
+    yield f"Flags:{' 2node' * quorum.two_node} "
+    yield "Ports Bound: 0  "
+    if own is not None:
+        yield f"Node name: {own.name}"
+        yield f"Node ID: {own.number}"
+
+
+def _needed(session: Session) -> int:
+    quorum = session.status().quorum
+    return 1 if quorum.two_node else quorum.needed or quorum.total // 2 + 1
+
+
+def _nodes(session: Session, options: Options) -> Iterator[str]:
+    wanted, form = options.value("node"), options.value("format")
+    if "addresses" in options or "addr" in (form or "").split(","):
+        raise OptionsRefused("addresses are not offered: use hashell cluster links")
+    if form is None:
+        yield "Node  Sts   Inc   Joined               Name"
+    generation = session.status().epoch.number
+    for one in members(session):
+        if wanted in (None, one.name):
+            yield _row(one, generation) if form is None else _formatted(session, one, form)
+
+
+def _row(one: Member, generation: int) -> str:
+    return f"{one.number:4}   {'M' if one.is_online else 'X'}  {generation:5}   {'':19}  {one.name}"
+
+
+def _formatted(session: Session, one: Member, form: str) -> str:
+    quorum = session.status().quorum
+    facts = {
+        "id": one.number,
+        "name": one.name,
+        "type": "M" if one.is_online else "X",
+        "votes": quorum.voters.get(one.name, 0),
+        "exp": quorum.total,
+        "state": "Member" if one.is_online else "Dead",
+    }
+    return "".join(f"{facts[name]} " for name in form.split(",") if name in facts)
+
+
+def _wait(session: Session, options: Options) -> Answer:
+    """Wait until this node is a member, or with -q until there is a quorum."""
+    limit = options.value("timeout") or "0"
+    if not limit.isdigit():
+        raise OptionsRefused(f"argument to t ({limit}) is not an integer")
+    ends = time.monotonic() + int(limit)
+    while "quorate" in options and not session.status().quorum.has_quorum:
+        if int(limit) and time.monotonic() >= ends:
+            return Answer(err="Timed-out waiting for cluster\n", code=TIMED_OUT)
+        time.sleep(LOOK_S)
+        session.forget()
+    return Answer()

@@ -1,0 +1,100 @@
+"""The program `crm`: a command, a script, or hashell's prompt."""
+
+from __future__ import annotations
+
+import os
+import sys
+from importlib import import_module
+from pathlib import Path
+from typing import Final, NoReturn
+
+import hashell
+from hashell.compat.connection import session_here
+from hashell.compat.crmsh.arguments import USAGE, Arguments, read_arguments
+from hashell.compat.crmsh.lines import finish, level_of, run
+from hashell.errors import HashellError, Usage
+from hashell.grammar.pasted import script
+from hashell.grammar.words import join
+from hashell.options import Options
+from hashell.reading import name_of, read_file
+from hashell.session import Session
+from hashell.settings import PACEMAKER, read
+from hashelld.model.text import COMMANDS
+
+
+VERSION: Final = "crm 4.4.0 (hashell)"
+WRONG_USAGE: Final = 2
+
+
+def main(words: list[str]) -> int:
+    """Run the program; crmsh's exit codes are 0, 1, and 2 for a wrong command line."""
+    try:
+        arguments = read_arguments(words)
+        return _run(arguments)
+    except Usage as error:
+        sys.stderr.write(f"{USAGE}crm: error: {error}\n")
+        return WRONG_USAGE
+    except HashellError as error:
+        sys.stderr.write(f"ERROR: {error}\n")
+        return 1
+
+
+def _run(arguments: Arguments) -> int:
+    if "version" in arguments.flags:
+        sys.stdout.write(f"{VERSION}\n")
+        return 0
+    if "help" in arguments.flags:
+        sys.stdout.write(USAGE)
+        return 0
+    is_level = len(arguments.words) == 1 and bool(level_of(arguments.words[0]))
+    file = arguments.values.get("file")
+    if file is None and (is_level or not arguments.words) and sys.stdin.isatty() and sys.stdout.isatty():
+        _start_prompt(arguments)
+    if file not in (None, "-") and not Path(file or "").is_file():
+        raise Usage(f"{file}: no such file")
+    session = _session(arguments)
+    try:
+        is_good = not arguments.words or run(session, join(arguments.words))
+        if not is_level and arguments.words:
+            return int(not is_good)
+        return int(not (_script(session, file or "-") and is_good))
+    finally:
+        session.client.close()
+
+
+def _session(arguments: Arguments) -> Session:
+    forced = "force" in arguments.flags
+    is_asked = sys.stdin.isatty() and "no" not in arguments.flags
+    options = Options(force=forced, yes=forced, wait="wait" in arguments.flags, shows_secrets=True)
+    session = session_here(options, _ask if is_asked else None)
+    if shadow := arguments.values.get("shadow"):
+        cluster = PACEMAKER if session.client.software == "Pacemaker" else read(os.environ).socket
+        session.shadows = import_module("hashell.client.shadow").shadows_of(os.environ, cluster)
+        session.use_shadow(shadow)
+    return session
+
+
+def _ask(question: str) -> bool:
+    sys.stderr.write(f"{question} (y/n)? ")
+    sys.stderr.flush()
+    return sys.stdin.readline().strip().lower().startswith("y")
+
+
+def _script(session: Session, path: str) -> bool:
+    """Run all lines of a file. Returns whether all of them succeeded."""
+    is_good = True
+    for number, statement in script(name_of(path), read_file(path, COMMANDS)):
+        is_good = run(session, statement, f"{number}: ") and is_good
+        if session.is_finished:
+            return is_good
+    return finish(session) and is_good
+
+
+def _start_prompt(arguments: Arguments) -> NoReturn:
+    """Become hashell, with the same options."""
+    options = [f"--{name}" for name in ("force", "wait") if name in arguments.flags]
+    if shadow := arguments.values.get("shadow"):
+        options += ["--shadow", shadow]
+    command = [sys.executable, "-P", "-m", "hashell", *options, *map(level_of, arguments.words)]
+    packages = str(Path(hashell.__file__).parents[1])
+    os.execve(command[0], command, {**os.environ, "PYTHONPATH": packages})  # noqa: S606 - our own program

@@ -1,0 +1,66 @@
+"""`hb_standby` and `hb_takeover`: resources change over between the two nodes, and both nodes stay online."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from hashell.compat.members import members
+from hashell.compat.pacemaker.answers import ERROR, Answer
+from hashell.compat.preferences import home_of
+from hashell.compat.services import Service, services
+from hashell.errors import Refused
+from hashell.outcomes import Message
+from hashell.run import run_line
+from hashell.session import Session
+from hashelld.agents.shims.options import Known, Options
+from hashelld.model.ids import NodeId
+
+
+OPTIONS: Final = Known(flags={"help": "help", "h": "help"}, valued={})
+_PARTS: Final = ("all", "foreign", "local", "failback")
+
+
+def hand_over(session: Session, options: Options) -> Answer:
+    """`hb_standby`: what runs here moves to the other node."""
+    return _change_over(session, options, "hb_standby", is_takeover=False)
+
+
+def take_over(session: Session, options: Options) -> Answer:
+    """`hb_takeover`: what runs on the other node moves here."""
+    return _change_over(session, options, "hb_takeover", is_takeover=True)
+
+
+def _change_over(session: Session, options: Options, program: str, *, is_takeover: bool) -> Answer:
+    part = options.arguments[0] if options.arguments else "all"
+    if "help" in options or part not in _PARTS or len(options.arguments) > 1:
+        return Answer(err=f"usage: {program} [{'|'.join(_PARTS)}]\n", code=ERROR)
+    own, other = session.status().node, _other(session, program)
+    source, target = (other, own) if is_takeover else (own, other)
+    told = []
+    for name in [
+        one.resource
+        for one in services(session)
+        if one.owner == source and _is_meant(session, one, part, own, is_takeover=is_takeover)
+    ]:
+        session.forget()
+        if any(one.resource == name and one.owner == source for one in services(session)):
+            outcome = run_line(session, f"resource move {name} {target}").outcome
+            told += [outcome.text] if isinstance(outcome, Message) else []
+    return Answer("".join(f"{line}\n" for line in told) or f"Nothing to move: {source} runs none of these resources.\n")
+
+
+def _is_meant(session: Session, service: Service, part: str, own: NodeId, *, is_takeover: bool) -> bool:
+    """`local` is what prefers this node, `foreign` everything else; to fail back is to bring things home."""
+    if part == "failback":
+        part = "local" if is_takeover else "foreign"
+    return part == "all" or (home_of(session, service) == own) == (part == "local")
+
+
+def _other(session: Session, program: str) -> NodeId:
+    nodes = [one for one in members(session) if one.name != session.status().quorum.arbiter]
+    others = [one for one in nodes if not one.is_local]
+    if len(others) != 1:
+        raise Refused(f"{program} is for two nodes, and this cluster has {len(nodes)}: use hashell resource move.")
+    if not others[0].runs_services:
+        raise Refused(f"{others[0].name} cannot run resources now: see hashell status.")
+    return others[0].name

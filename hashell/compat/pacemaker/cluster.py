@@ -1,0 +1,133 @@
+"""Where the tools get their answers: from the cluster, or from the CIB file that the variable CIB_file names."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from importlib import import_module
+from types import ModuleType
+from typing import TYPE_CHECKING, Final, Protocol, TypeVar
+
+from hashell.client.one_shot import OneShotClient
+from hashell.compat.pacemaker.answers import ERROR, NOT_CONNECTED, LastChange, ToolFailed, moment
+from hashell.errors import HashellError, TimedOut, Unreachable
+from hashell.options import Options
+from hashell.session import Session
+from hashelld.cib.view import ClusterView
+from hashelld.wire.client import Answer, GetHistory, HistoryIs, Request, StatusIs
+
+
+if TYPE_CHECKING:
+    from hashelld.cib.edit import Edit
+    from hashelld.cib.xml.tree import Element
+
+
+_T = TypeVar("_T")
+_ENTRIES: Final = 20
+"""Among so many entries of the log, the last change is looked for."""
+
+
+class Cluster(Protocol):
+    """A cluster, or a file in place of one. The methods raise `ToolFailed`."""
+
+    def view(self) -> ClusterView:
+        """The configuration and the state."""
+
+    def document(self) -> Element:
+        """The same as a `<cib>`."""
+
+    def change(self, change: Callable[[Element], None]) -> None:
+        """Change the configuration as this function changes the `<cib>`."""
+
+    def status(self) -> StatusIs | None:
+        """What the daemon reports; None for a file."""
+
+    def last_change(self) -> LastChange:
+        """When the configuration was changed last, and by whom."""
+
+    def ask(self, request: Request) -> Answer:
+        """Send another request to the daemon."""
+
+    def run(self, line: str) -> None:
+        """Run one of hashell's commands."""
+
+    def settle(self) -> None:
+        """Wait until the cluster has nothing to do."""
+
+    def forget(self) -> None:
+        """Ask again for everything that was answered."""
+
+
+def cluster_of(socket: str, file: str = "") -> Cluster:
+    """The cluster of the daemon at this socket, or the CIB file if one is given."""
+    if not file:
+        return LiveCluster(Session(OneShotClient(socket), Options(force=True, yes=True)))
+    found: Cluster = import_module("hashell.compat.pacemaker.cib_file").CibFile(file)
+    return found
+
+
+class LiveCluster:
+    """The cluster that the local daemon belongs to."""
+
+    def __init__(self, session: Session) -> None:
+        self._session = session
+
+    def view(self) -> ClusterView:
+        """The configuration and the state."""
+        return _answered(self._session.view)
+
+    def status(self) -> StatusIs:
+        """What the daemon reports."""
+        return _answered(self._session.status)
+
+    def last_change(self) -> LastChange:
+        """The newest commit. A user who may not read the history does not see it."""
+        try:
+            answer = self.ask(GetHistory(_ENTRIES))
+        except ToolFailed:
+            return LastChange()
+        entries = answer.entries if isinstance(answer, HistoryIs) else ()
+        for entry in reversed(entries):
+            if entry.author is not None:
+                return LastChange(moment(entry.at_ms), entry.author.user, "hashell", entry.author.node or "")
+        return LastChange()
+
+    def ask(self, request: Request) -> Answer:
+        """Send another request to the daemon."""
+        return _answered(lambda: self._session.ask(request))
+
+    def run(self, line: str) -> None:
+        """Run one of hashell's commands."""
+        _answered(lambda: import_module("hashell.run").run_line(self._session, line))
+
+    def settle(self) -> None:
+        """Wait until the cluster has nothing to do."""
+        _answered(lambda: import_module("hashell.configuration.objects").settle(self._session))
+
+    def forget(self) -> None:
+        """Ask the daemon again from now on."""
+        self._session.forget()
+
+    def document(self) -> Element:
+        """The configuration and the state as Pacemaker would write them."""
+        document: Element = _documents().document_of(self.view(), self._session.applied().version.serial)
+        return document
+
+    def change(self, change: Callable[[Element], None]) -> None:
+        """Commit what the function changes in the `<cib>`."""
+        edits: tuple[Edit, ...] = _documents().edits_of(self.view(), self._session.applied().version.serial, change)
+        self._session.command_line = "cibadmin"
+        _answered(lambda: self._session.commit(edits))
+
+
+def _documents() -> ModuleType:
+    """Reading and writing XML takes long to import, and most tools need neither."""
+    return import_module("hashell.compat.pacemaker.documents")
+
+
+def _answered(ask: Callable[[], _T]) -> _T:
+    try:
+        return ask()
+    except (Unreachable, TimedOut) as silence:
+        raise ToolFailed(NOT_CONNECTED, f"Transport endpoint is not connected: {silence}") from None
+    except HashellError as refusal:
+        raise ToolFailed(ERROR, str(refusal)) from None

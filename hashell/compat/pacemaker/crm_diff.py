@@ -1,0 +1,34 @@
+"""`crm_diff`: the patch between two CIB files, for `cibadmin --patch`."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Final
+
+from hashell.compat.pacemaker.answers import ERROR, INVALID, Answer, ToolFailed
+from hashell.compat.pacemaker.cluster import Cluster
+from hashell.compat.pacemaker.xml_changes import difference_of
+from hashelld.agents.shims.options import Known, Options
+from hashelld.cib.xml.tree import Element, XmlRefused, read_tree, text_of
+
+
+OPTIONS: Final = Known(
+    flags={"u": "no-version", "no-version": "no-version", "c": "cib", "cib": "cib", "V": "verbose"},
+    valued={"o": "old", "original": "old", "n": "new", "new": "new"},
+)
+
+
+def answer(_cluster: Cluster, options: Options) -> Answer:
+    """The patch between two CIB files; exit code 1 if they differ."""
+    trees = [_file(options.value(name) or "") for name in ("old", "new")]
+    found = difference_of(trees[0], trees[1])
+    return Answer() if found is None else Answer(text_of(found), code=1)
+
+
+def _file(path: str) -> Element:
+    try:
+        return read_tree(Path(path).read_text(encoding="utf-8"))
+    except OSError as failure:
+        raise ToolFailed(ERROR, f"{path or 'a file is missing'}: {failure.strerror}") from None
+    except XmlRefused as refusal:
+        raise ToolFailed(INVALID, f"{path}: {refusal}") from None

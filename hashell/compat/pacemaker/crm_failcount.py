@@ -1,0 +1,61 @@
+"""`crm_failcount`: how often a resource failed on a node, and clearing that."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from hashell.compat.pacemaker.answers import USAGE, Answer, ToolFailed
+from hashell.compat.pacemaker.cluster import Cluster
+from hashelld.agents.shims.options import Known, Options
+from hashelld.model.duration import parse_duration
+from hashelld.model.history import fail_count_name
+from hashelld.model.ids import NodeId, ResourceId
+from hashelld.policy.state.nodes import format_count
+from hashelld.wire.client import Cleanup
+
+
+OPTIONS: Final = Known(
+    flags={"G": "query", "query": "query", "get-value": "query", "D": "delete", "delete": "delete"}
+    | {"delete-attr": "delete", "q": "quiet", "Q": "quiet", "quiet": "quiet", "V": "verbose", "verbose": "verbose"},
+    valued={"r": "resource", "resource": "resource", "resource-id": "resource", "n": "operation"}
+    | {"operation": "operation", "I": "interval", "interval": "interval", "N": "node", "node": "node", "U": "node"}
+    | {"uname": "node", "v": "value", "attr-value": "value"},
+)
+
+
+def answer(cluster: Cluster, options: Options) -> Answer:
+    """Print the count of an operation, or the sum of all; or clear the resource's failures."""
+    is_clearing = "delete" in options or options.value("value") == "0"
+    if not is_clearing and "query" not in options:
+        raise ToolFailed(USAGE, "must specify a command")
+    name = options.value("resource")
+    if not name:
+        raise ToolFailed(USAGE, "resource name required")
+    node = options.value("node") or _own_name(cluster)
+    if is_clearing:
+        cluster.ask(Cleanup(ResourceId(name), NodeId(node)))
+        return Answer()
+    operation, text = options.value("operation"), options.value("interval") or "0"
+    interval_ms = parse_duration(text)
+    if interval_ms is None:
+        raise ToolFailed(USAGE, f"'{text}' is not an interval")
+    count = sum(
+        failed.count
+        for view in cluster.view().nodes
+        for failed in view.status.failures
+        if view.node == node
+        and failed.resource == name
+        and (not operation or (failed.operation, failed.interval_ms) == (operation, interval_ms))
+    )
+    value = format_count(count)
+    if "quiet" in options:
+        return Answer(f"{value}\n")
+    shown = fail_count_name(name, operation, interval_ms) if operation else f"fail-count-{name}"
+    return Answer(f"scope=status  name={shown} value={value}\n")
+
+
+def _own_name(cluster: Cluster) -> str:
+    status = cluster.status()
+    if status is None:
+        raise ToolFailed(USAGE, "node name required")
+    return status.node

@@ -1,0 +1,198 @@
+"""The state of a cluster as the XML of `crm_mon`, with the attributes that agents search for, in Pacemaker's order."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from hashell.compat.pacemaker.answers import LastChange, moment
+from hashell.compat.pacemaker.crm_mon_history import failures_element, history_element
+from hashelld.agents.shims.parse import RELEASE
+from hashelld.cib.numbers import node_numbers
+from hashelld.cib.xml.tree import Element
+from hashelld.model.ids import NodeId
+from hashelld.model.option import parse_boolean
+from hashelld.model.resource import Agent
+from hashelld.policy.placing.location_scores import apply_locations
+from hashelld.policy.state.items import Item
+from hashelld.policy.state.node import Node
+from hashelld.policy.state.situation import Situation
+from hashelld.policy.state.stages import Kind, Stage
+
+
+DC_VERSION: Final = f"{RELEASE}-hashell"
+_LOCATION: Final = "location "
+_STATES: Final = frozenset({"standby", "maintenance", "shutdown", "terminate"})
+
+
+def as_xml(
+    situation: Situation, sections: frozenset[str], nodes: frozenset[str] | None, change: LastChange
+) -> list[Element]:
+    """The sections below the root element. `nodes` limits them to some nodes."""
+    numbers = node_numbers(situation.cib, *(node.id for node in situation.nodes))
+    shown = [node for node in situation.nodes if nodes is None or node.id in nodes]
+    found = []
+    if "summary" in sections:
+        found.append(_summary(situation, numbers, change))
+    if "nodes" in sections:
+        found.append(Element("nodes", {}, children=[_node(situation, node, numbers) for node in shown]))
+    if "resources" in sections:
+        resources = [_resource(situation, item, numbers) for item in situation.top]
+        found.append(Element("resources", {}, children=resources))
+    if "attributes" in sections:
+        found.append(Element("node_attributes", {}, children=[_attributes(node) for node in shown]))
+    if "operations" in sections:
+        found.append(history_element(situation, shown))
+    if "failures" in sections:
+        found.append(failures_element(situation, {node.index for node in shown}))
+    if "bans" in sections:
+        found.append(Element("bans", {}, children=list(_bans(situation))))
+    return found
+
+
+def format_agent(agent: Agent | None) -> str:
+    """`ocf:heartbeat:IPaddr2`, `lsb:httpd`."""
+    return "" if agent is None else ":".join(part for part in (agent.standard, agent.provider, agent.type) if part)
+
+
+def _element(tag: str, attributes: dict[str, object], *children: Element) -> Element:
+    """An element; truth values are written as `true` and `false`."""
+    texts = {name: str(value).lower() if isinstance(value, bool) else str(value) for name, value in attributes.items()}
+    return Element(tag, texts, children=list(children))
+
+
+def disabled_and_blocked(situation: Situation) -> tuple[int, int]:
+    """How many instances may not run, and how many the cluster cannot act on."""
+    primitives = list(situation.primitives())
+    return sum(one.target is Stage.STOPPED for one in primitives), sum(one.is_blocked for one in primitives)
+
+
+def _summary(situation: Situation, numbers: dict[NodeId, str], change: LastChange) -> Element:
+    view, settings = situation.view, situation.settings
+    dc: dict[str, object] = {"present": view.dc is not None}
+    if view.dc is not None:
+        dc |= {"version": DC_VERSION, "name": view.dc, "id": numbers.get(view.dc, view.dc)}
+        dc["with_quorum"] = view.has_quorum
+    disabled, blocked = disabled_and_blocked(situation)
+    count = sum(1 for _ in situation.primitives())
+    changed = {"time": change.time, "user": change.user, "client": change.client, "origin": change.origin}
+    options: dict[str, object] = {
+        "stonith-enabled": settings.has_fencing,
+        "symmetric-cluster": settings.is_symmetric,
+        "no-quorum-policy": situation.cib.property_value("no-quorum-policy") or "stop",
+        "maintenance-mode": situation.cib.is_in_maintenance,
+        "stop-all-resources": parse_boolean(situation.cib.property_value("stop-all-resources") or "") is True,
+    }
+    return _element(
+        "summary",
+        {},
+        _element("stack", {"type": "hashelld"}),
+        _element("current_dc", dc),
+        _element("last_update", {"time": moment(view.now_ms)}),
+        _element("last_change", dict(changed)),
+        _element("nodes_configured", {"number": len(situation.nodes)}),
+        _element("resources_configured", {"number": count, "disabled": disabled, "blocked": blocked}),
+        _element("cluster_options", options),
+    )
+
+
+def _node(situation: Situation, node: Node, numbers: dict[NodeId, str]) -> Element:
+    running = sum(node.index in item.active for item in situation.primitives())
+    return _element(
+        "node",
+        {
+            "name": node.id,
+            "id": numbers[node.id],
+            "online": node.is_online,
+            "standby": node.is_standby,
+            "standby_onfail": False,
+            "maintenance": node.is_maintenance,
+            "pending": node.is_pending,
+            "unclean": node.is_unclean,
+            "shutdown": node.is_leaving,
+            "expected_up": node.is_online or node.is_unclean,
+            "is_dc": node.id == situation.view.dc,
+            "resources_running": running,
+            "type": "remote" if node.is_remote else "member",
+        },
+    )
+
+
+def _resource(situation: Situation, item: Item, numbers: dict[NodeId, str]) -> Element:
+    """A resource with what it contains. An instance of an anonymous clone has the configured id."""
+    children = [_resource(situation, child, numbers) for child in item.children]
+    if item.kind is Kind.PRIMITIVE:
+        return _primitive(situation, item, numbers)
+    attributes: dict[str, object] = {"id": item.id}
+    if item.kind is Kind.CLONE:
+        attributes |= {"multi_state": item.is_promotable, "unique": item.is_unique}
+    elif item.kind is Kind.GROUP:
+        attributes["number_resources"] = len(item.children)
+    attributes |= {"managed": item.is_managed, "disabled": item.target is Stage.STOPPED}
+    if item.kind is Kind.CLONE:
+        attributes |= {"failed": item.is_failed, "failure_ignored": item.is_failure_ignored}
+    return _element(item.kind.name.lower(), attributes, *children)
+
+
+def _primitive(situation: Situation, item: Item, numbers: dict[NodeId, str]) -> Element:
+    attributes: dict[str, object] = {
+        "id": item.base_id if item.is_anonymous else item.id,
+        "resource_agent": format_agent(item.agent),
+        "role": item.stage.role.value,
+        "active": bool(item.active),
+        "orphaned": item.is_removed,
+        "blocked": item.is_blocked,
+        "managed": item.is_managed,
+        "failed": item.is_failed,
+        "failure_ignored": item.is_failure_ignored,
+        "nodes_running_on": len(item.active),
+    }
+    if item.pending:
+        attributes["pending"] = item.pending
+    nodes = [situation.node_id(at) for at in item.active]
+    inner = [_element("node", {"name": node, "id": numbers[node], "cached": True}) for node in nodes]
+    return _element("resource", attributes, *inner)
+
+
+def shown_attributes(node: Node) -> dict[str, str]:
+    """The transient attributes, without those that the node's state already shows."""
+    values = {} if node.view is None else node.view.status.attributes
+    return {name: value for name, value in sorted(values.items()) if name not in _STATES}
+
+
+def _attributes(node: Node) -> Element:
+    children = [_element("attribute", {"name": name, "value": value}) for name, value in shown_attributes(node).items()]
+    return _element("node", {"name": node.id}, *children)
+
+
+def _bans(situation: Situation) -> Iterator[Element]:
+    """What locations keep off which nodes, each once: for the outermost resource that the constraint names."""
+    apply_locations(situation)
+    seen: set[tuple[str, int | None]] = set()
+    for item in situation.items:
+        found = [
+            (source.removeprefix(_LOCATION), at, score, False)
+            for (source, at), score in item.against.items()
+            if source.startswith(_LOCATION)
+        ]
+        found += [
+            (name, at, score, True)
+            for name, table in item.promotion_scores
+            for at, score in table.scores.items()
+            if score < 0
+        ]
+        for name, at, score, is_of_promoted in found:
+            if at is None or (name, at) in seen:
+                continue
+            seen.add((name, at))
+            yield _element(
+                "ban",
+                {
+                    "id": name,
+                    "resource": item.id,
+                    "node": situation.node_id(at),
+                    "weight": score,
+                    "promoted-only": is_of_promoted,
+                    "master_only": is_of_promoted,
+                },
+            )

@@ -1,0 +1,44 @@
+"""`crm_standby`: whether a node is in standby, until its next start or for good."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from hashell.compat.pacemaker.answers import OK, USAGE, Answer, ToolFailed
+from hashell.compat.pacemaker.cluster import Cluster
+from hashelld.agents.shims.options import Known, Options
+from hashelld.wire.client import AgentAsk, AgentTold
+
+
+OPTIONS: Final = Known(
+    flags={"G": "query", "query": "query", "get-value": "query", "D": "delete", "delete": "delete"}
+    | {"delete-attr": "delete", "q": "quiet", "Q": "quiet", "quiet": "quiet", "V": "verbose", "verbose": "verbose"},
+    valued={"v": "update", "update": "update", "attr-value": "update", "N": "node", "node": "node", "U": "node"}
+    | {"uname": "node", "l": "lifetime", "lifetime": "lifetime", "i": "id", "id": "id", "attr-id": "id"},
+)
+_LIFETIMES: Final = ("forever", "reboot")
+
+
+def answer(cluster: Cluster, options: Options) -> Answer:
+    """Answer through `crm_attribute`: it knows where each lifetime is kept."""
+    status = cluster.status()
+    if status is None:
+        raise ToolFailed(USAGE, "not offered for a file (CIB_file): use hashell --cib FILE node standby")
+    node, lifetime = options.value("node") or status.node, options.value("lifetime")
+    if "update" in options:
+        value = options.value("update") or ""
+        return _attribute(cluster, node, lifetime or _LIFETIMES[0], "--update", value)
+    if "delete" in options:
+        answers = [_attribute(cluster, node, one, "--delete") for one in ((lifetime,) if lifetime else _LIFETIMES)]
+        return next((one for one in answers if one.code != OK), Answer())
+    words = ("--query", *(("--quiet",) if "quiet" in options else ()))
+    if lifetime is not None:
+        return _attribute(cluster, node, lifetime, *words)
+    kept = _attribute(cluster, node, _LIFETIMES[0], *words)
+    return kept if kept.code == OK else _attribute(cluster, node, _LIFETIMES[1], *words, "--default", "off")
+
+
+def _attribute(cluster: Cluster, node: str, lifetime: str, *words: str) -> Answer:
+    given = ("crm_attribute", "--node", node, "--name", "standby", "--lifetime", lifetime, *words)
+    told = cluster.ask(AgentAsk(words=given))
+    return Answer(told.out, told.err, told.code) if isinstance(told, AgentTold) else Answer()

@@ -1,0 +1,61 @@
+"""`crm_verify`: whether a configuration is valid."""
+
+from __future__ import annotations
+
+import sys
+from typing import Final
+
+from hashell.compat.pacemaker.answers import ERROR, INVALID, Answer, ToolFailed
+from hashell.compat.pacemaker.cluster import Cluster
+from hashell.errors import Refused
+from hashell.reading import read_file
+from hashelld.agents.shims.options import Known, Options
+from hashelld.cib.document import Cib
+from hashelld.cib.lang.diagnostic import Diagnostic
+from hashelld.cib.verify.configuration import verify
+from hashelld.cib.xml.document import read_whole
+from hashelld.cib.xml.tree import XmlRefused, read_tree
+
+
+OPTIONS: Final = Known(
+    flags={"L": "live", "live-check": "live", "p": "pipe", "xml-pipe": "pipe", "V": "verbose", "verbose": "verbose"},
+    valued={"x": "file", "xml-file": "file", "X": "text", "xml-text": "text"},
+)
+
+
+def answer(cluster: Cluster, options: Options) -> Answer:
+    """Check the applied configuration, or a given one. Only errors make it invalid; `-V` also prints warnings."""
+    if not any(name in options for name in ("live", "pipe", "file", "text")):
+        raise ToolFailed(ERROR, "No configuration source specified.  Use --help for usage information.")
+    try:
+        found = verify(_given(cluster, options))
+    except XmlRefused as refusal:
+        return _invalid(f"error: {refusal.text}\n" if "verbose" in options else "")
+    listed = "".join(map(_line, found)) if "verbose" in options else ""
+    return _invalid(listed) if any(one.is_error for one in found) else Answer(err=listed)
+
+
+def _given(cluster: Cluster, options: Options) -> Cib:
+    if "live" in options:
+        return cluster.view().cib
+    text, path = options.value("text"), options.value("file")
+    if text is None:
+        text = _content(path) if path is not None else sys.stdin.read()
+    return read_whole(read_tree(text))
+
+
+def _content(path: str) -> str:
+    try:
+        return read_file(path)
+    except Refused as refusal:
+        raise ToolFailed(ERROR, f"Couldn't parse input file: {refusal}") from None
+
+
+def _line(found: Diagnostic) -> str:
+    owner = f"{found.object}: " if found.object else ""
+    return f"{'error' if found.is_error else 'warning'}: {owner}{found.message}\n"
+
+
+def _invalid(listed: str) -> Answer:
+    more = "" if listed else "-V may provide more details\n"
+    return Answer(err=f"{listed}crm_verify: Errors found during check: config not valid\n{more}", code=INVALID)

@@ -1,0 +1,254 @@
+"""`pcs constraint location` and `constraint rule`: preferences, with the ids that pcs gives them."""
+
+from __future__ import annotations
+
+import re
+from itertools import count
+from typing import Final
+
+from msgspec.structs import replace
+
+from hashell.compat.pcs.constraints import rules
+from hashell.compat.pcs.job import Changed, Job, as_id, check_new_id, free_id, resource_in
+from hashell.compat.pcs.line import pairs
+from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
+from hashell.compat.pcs.resources.actions import ROLES
+from hashelld.cib.document import Cib
+from hashelld.cib.edit import Delete, Put, apply
+from hashelld.cib.references import generated_id
+from hashelld.model.constraint import Location
+from hashelld.model.ids import ConstraintId, NodeId, ResourceId
+from hashelld.model.resource import Bundle, Clone, Group
+from hashelld.model.rule import Rule
+
+
+INFINITY: Final = "INFINITY"
+_SCORE: Final = re.compile(r"[+-]?(?:\d+|INFINITY)\Z")
+_UNSUITABLE: Final = re.compile(r"[^\w.-]")
+_DISCOVERY: Final = "resource-discovery"
+_DISCOVERIES: Final = ("always", "never", "exclusive")
+_OPTIONS: Final = ("id", "constraint-id", _DISCOVERY, "role", "score", "score-attribute")
+
+
+def constrained(job: Job, name: str) -> ResourceId:
+    """The resource of a constraint. Of one inside a clone, the clone must be named."""
+    if resource_in(job.cib, name) is None:
+        raise PcsRefused(f"Resource '{name}' does not exist")
+    owner = job.cib.parent_of(name)
+    if isinstance(owner, Group):
+        owner = job.cib.parent_of(owner.id)
+    if isinstance(owner, Clone | Bundle) and not job.is_forced:
+        kind = type(owner).__name__.lower()
+        raise PcsRefused(
+            f"{name} is a {kind} resource, you should use the {kind} id: {owner.id} when adding constraints. "
+            "Use --force to override."
+        )
+    return as_id(name)
+
+
+def _target(job: Job, text: str) -> tuple[ResourceId | None, str | None]:
+    """`web`, `%web`, `resource%web`, or `regexp%PATTERN`."""
+    kind, percent, rest = text.partition("%")
+    if not percent:
+        return constrained(job, text), None
+    if kind == "regexp":
+        return None, rest
+    if kind not in ("", "resource"):
+        raise PcsRefused(f"'{kind}' is an invalid type of resource: use resource% or regexp%")
+    return constrained(job, rest), None
+
+
+def score_of(text: str) -> str:
+    """A score as pcs takes it."""
+    if _SCORE.match(text) is None:
+        raise PcsRefused(f"invalid score '{text}', use integer or INFINITY or -INFINITY")
+    return text
+
+
+def location(job: Job) -> Changed:
+    """`constraint location RESOURCE prefers|avoids NODE[=SCORE]…` and `… rule …`."""
+    if len(job.words) < 3:
+        raise PcsUsage
+    name, verb, *nodes = job.words
+    if verb == "rule":
+        return _with_rule(job, name, nodes)
+    if verb not in ("prefers", "avoids"):
+        raise PcsUsage
+    resource, pattern = _target(job, name)
+    wanted: dict[str, str] = {}
+    for word in nodes:
+        node, equals, given = word.partition("=")
+        score = score_of(given if equals else INFINITY)
+        if verb == "avoids":
+            score = score[1:] if score.startswith("-") else f"-{score.lstrip('+')}"
+        wanted[node] = score
+    cib = job.cib
+    for node, score in wanted.items():
+        cib = _without_same(cib, resource, pattern, node)
+        base = _UNSUITABLE.sub("", resource or pattern or "")
+        chosen = free_id(cib, f"location-{base}-{node}-{score.lstrip('+')}")
+        cib = _put(cib, _made(chosen, resource, pattern, node, score))
+    return Changed(cib)
+
+
+def _made(
+    name: str, resource: ResourceId | None, pattern: str | None, node: str, score: str, discovery: str | None = None
+) -> Location:
+    options = ((_DISCOVERY, discovery),) if discovery else ()
+    return Location(
+        id=ConstraintId(name), resource=resource, pattern=pattern, node=NodeId(node), score=score, options=options
+    )
+
+
+def _put(cib: Cib, found: Location) -> Cib:
+    return apply(cib, (Put(found),))
+
+
+def _without_same(cib: Cib, resource: ResourceId | None, pattern: str | None, node: str) -> Cib:
+    same = [
+        Delete(one.id)
+        for one in cib.constraints
+        if isinstance(one, Location) and (one.resource, one.pattern, one.node) == (resource, pattern, node)
+    ]
+    return apply(cib, tuple(same))
+
+
+def add(job: Job) -> Changed:
+    """`constraint location add ID RESOURCE NODE SCORE [resource-discovery=…]`."""
+    if len(job.words) < 4:
+        raise PcsUsage
+    name, target, node, score, *more = job.words
+    options = pairs(more)
+    unknown = [one for one in options if one != _DISCOVERY]
+    if unknown and not job.is_forced:
+        raise PcsRefused(f"bad option '{unknown[0]}', use --force to override")
+    resource, pattern = _target(job, target)
+    old = job.cib.find(name)
+    if not isinstance(old, Location):
+        check_new_id(job.cib, name, "constraint id")
+    made = _made(name, resource, pattern, node, score_of(score), _discovery(options))
+    base = job.cib if old is None else apply(job.cib, (Delete(name),))
+    return Changed(_put(_without_same(base, resource, pattern, node), made))
+
+
+def _discovery(options: dict[str, str]) -> str | None:
+    given = options.get(_DISCOVERY)
+    if given is not None and given not in _DISCOVERIES:
+        raise PcsRefused(f"invalid {_DISCOVERY} value '{given}', allowed values are: {', '.join(_DISCOVERIES)}")
+    return given
+
+
+def remove(job: Job) -> Changed:
+    """`constraint location remove ID`."""
+    if len(job.words) != 1:
+        raise PcsUsage
+    if not isinstance(job.cib.find(job.words[0]), Location):
+        raise PcsRefused(f"resource location id: {job.words[0]} not found.")
+    return Changed(apply(job.cib, (Delete(job.words[0]),)))
+
+
+def _read_rule(words: list[str]) -> tuple[dict[str, str], Rule]:
+    """The options before a rule, and the rule with its score and role."""
+    options: dict[str, str] = {}
+    while words and words[0].partition("=")[0] in _OPTIONS and "=" in words[0]:
+        options |= pairs(words[:1])
+        words = words[1:]
+    if not words:
+        raise PcsUsage
+    if "score" in options and "score-attribute" in options:
+        raise PcsRefused("can not specify both score and score-attribute")
+    score = options.get("score", None if "score-attribute" in options else INFINITY)
+    if score is not None and _SCORE.match(score) is None:
+        raise PcsRefused(f"invalid score '{score}', use integer or INFINITY or -INFINITY")
+    role = ROLES.get(options.get("role", "").lower())
+    if "role" in options and role not in ("Promoted", "Unpromoted"):
+        raise PcsRefused(f"invalid role '{options['role']}', use 'Master', 'Promoted', 'Slave' or 'Unpromoted'")
+    found = rules.parse(words)
+    attribute = options.get("score-attribute")
+    return options, replace(found, score=score, score_attribute=attribute, role=role, id=options.get("id"))
+
+
+def _with_rule(job: Job, target: str, words: list[str]) -> Changed:
+    options, rule = _read_rule(words)
+    resource, pattern = _target(job, target)
+    if rule.id is not None:
+        _refuse_used(job.cib, rule.id)
+    same = next((one for one in _rule_locations(job.cib) if _says_the_same(one, resource, pattern, rule)), None)
+    if same is not None and not job.is_forced:
+        raise PcsRefused(f"duplicate constraint already exists, use --force to override\n  Constraint: {same.id}")
+    base = _UNSUITABLE.sub("", resource or pattern or "")
+    wanted = options.get("constraint-id")
+    name = check_new_id(job.cib, wanted, "constraint id") if wanted else free_id(job.cib, f"location-{base}")
+    discovery = _discovery(options)
+    made = Location(
+        id=ConstraintId(name),
+        resource=resource,
+        pattern=pattern,
+        rules=(rule,),
+        options=((_DISCOVERY, discovery),) if discovery else (),
+    )
+    return Changed(_put(job.cib, made))
+
+
+def _refuse_used(cib: Cib, name: str) -> None:
+    used = {rule_id for one in _rule_locations(cib) for rule_id, _ in rules_of(one)} | {one.id for one in cib.objects}
+    if name in used:
+        raise PcsRefused(f"id '{name}' is already in use, please specify another one")
+
+
+def _rule_locations(cib: Cib) -> list[Location]:
+    return [one for one in cib.constraints if isinstance(one, Location) and one.rules]
+
+
+def _plain(rule: Rule) -> Rule:
+    conditions = tuple(_plain(one) if isinstance(one, Rule) else replace(one, id=None) for one in rule.conditions)
+    operator = rule.operator if len(conditions) > 1 else None
+    return replace(rule, id=None, conditions=conditions, operator=operator)
+
+
+def _says_the_same(found: Location, resource: ResourceId | None, pattern: str | None, rule: Rule) -> bool:
+    return (found.resource, found.pattern) == (resource, pattern) and _plain(rule) in map(_plain, found.rules)
+
+
+def rules_of(found: Location) -> list[tuple[str, Rule]]:
+    """The rules of a location, with their ids as they stand in the XML."""
+    return [(rule.id or generated_id(f"{found.id}-rule", at), rule) for at, rule in enumerate(found.rules)]
+
+
+def rule_add(job: Job) -> Changed:
+    """`constraint rule add CONSTRAINT [score=…] EXPRESSION`."""
+    if len(job.words) < 2:
+        raise PcsUsage
+    name, *words = job.words
+    found = job.cib.find(name)
+    if not isinstance(found, Location):
+        raise PcsRefused(f"Unable to find constraint: {name}")
+    _, rule = _read_rule(words)
+    known = [rule_id for rule_id, _ in rules_of(found)]
+    if rule.id is not None:
+        _refuse_used(job.cib, rule.id)
+    elif known:
+        names = (f"{name}-rule-{at}" for at in count(1))
+        rule = replace(rule, id=next(one for one in names if one not in known))
+    if any(_plain(rule) == _plain(one) for one in found.rules) and not job.is_forced:
+        raise PcsRefused(f"duplicate constraint already exists, use --force to override\n  Constraint: {name}")
+    return Changed(_put(job.cib, replace(found, node=None, score=None, rules=(*found.rules, rule))))
+
+
+def rule_remove(job: Job) -> Changed:
+    """`constraint rule remove RULE`; a constraint without rules goes with its last one."""
+    if len(job.words) != 1:
+        raise PcsUsage
+    after = without_rule(job.cib, job.words[0])
+    if after is None:
+        raise PcsRefused(f"unable to find rule with id: {job.words[0]}")
+    return Changed(after)
+
+
+def without_rule(cib: Cib, name: str) -> Cib | None:
+    """The configuration without the rule of this id; None if there is none."""
+    for found in _rule_locations(cib):
+        kept = tuple(rule for rule_id, rule in rules_of(found) if rule_id != name)
+        if len(kept) < len(found.rules):
+            return apply(cib, (Put(replace(found, rules=kept)) if kept else Delete(found.id),))
+    return None

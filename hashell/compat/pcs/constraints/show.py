@@ -1,0 +1,176 @@
+"""`pcs constraint [config]`: constraints as pcs lists them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from typing import Final
+
+from hashell.compat.pcs.constraints import locations as added
+from hashell.compat.pcs.constraints import relations
+from hashell.compat.pcs.constraints.show_rules import described
+from hashell.compat.pcs.job import Changed, Job, Shown
+from hashell.compat.pcs.refusal import PcsUsage
+from hashelld.cib.references import names_in
+from hashelld.model.constraint import Colocation, Constraint, Location, Order, ResourceSet, TicketConstraint
+from hashelld.model.score import INFINITY, format_score, parse_score
+
+
+Kind = type[Location] | type[Order] | type[Colocation] | type[TicketConstraint]
+
+
+_KINDS: Final[tuple[Kind, ...]] = (Colocation, Location, Order, TicketConstraint)
+
+
+def score_text(text: str | None) -> str:
+    """A score as Pacemaker writes it."""
+    score = parse_score(text or "INFINITY")
+    if score is None:
+        return text or ""
+    return format_score(score).replace("inf", "INFINITY") if abs(score) >= INFINITY else str(score)
+
+
+def everything(job: Job) -> Shown:
+    """`constraint [config]`."""
+    if job.words:
+        raise PcsUsage
+    parts = (locations(job), orders(job), colocations(job), tickets(job))
+    return Shown("\n".join(part.text for part in parts))
+
+
+def _of(job: Job, kind: Kind) -> list[Constraint]:
+    return [one for one in job.cib.constraints if isinstance(one, kind)]
+
+
+def _id(job: Job, name: str) -> str:
+    return f" (id:{name})" if job.has("--full") else ""
+
+
+def locations(job: Job) -> Shown:
+    """`constraint location [config [resources [ID…] | nodes [NODE…]]]`."""
+    found = [one for one in _of(job, Location) if isinstance(one, Location)]
+    by, *names = job.words or ("resources",)
+    if by not in ("resources", "nodes"):
+        raise PcsUsage
+    grouped: dict[str, list[Location]] = {}
+    for one in found:
+        key = one.resource or f"regexp%{one.pattern}"
+        grouped.setdefault((one.node or "") if by == "nodes" else key, []).append(one)
+    lines = ["Location Constraints:"]
+    for name in sorted(grouped):
+        if name and (not names or name in names):
+            lines.append(f"  {'Node' if by == 'nodes' else 'Resource'}: {name}")
+            lines += [f"    {line}" for line in _location_lines(job, grouped[name], is_by_node=by == "nodes")]
+    return Shown("\n".join(lines))
+
+
+def location(job: Job) -> Changed | Shown:
+    """`constraint location …`; without words, the list."""
+    return added.location(job) if job.words else locations(job)
+
+
+def order(job: Job) -> Changed | Shown:
+    """`constraint order …`; without words, the list."""
+    return relations.order(job) if job.words else orders(job)
+
+
+def _location_lines(job: Job, found: list[Location], *, is_by_node: bool) -> list[str]:
+    lines: list[str] = []
+    plain = [one for one in found if not one.rules]
+    titles = ("Allowed to run:", "Not allowed to run:") if is_by_node else ("Enabled on:", "Disabled on:")
+    for title, is_wanted in zip(titles, (True, False), strict=True):
+        same = [one for one in plain if ((parse_score(one.score or "0") or 0) >= 0) is is_wanted]
+        lines += [title] if same else []
+        for one in same:
+            role = f" (role:{one.role})" if one.role else ""
+            what = f"Resource: {one.resource or one.pattern}" if is_by_node else f"Node: {one.node}"
+            lines.append(f"  {what} (score:{score_text(one.score)}){role}{_id(job, one.id)}")
+    for one in found:
+        if one.rules:
+            lines.append(f"Constraint: {one.id}")
+            for name, rule in added.rules_of(one):
+                lines += [f"  {line}" for line in described(rule, name, has_ids=job.has("--full"))]
+    return lines
+
+
+def _set(job: Job, owner: Constraint, at: int, found: ResourceSet) -> str:
+    options = {
+        "action": found.action,
+        "require-all": None if found.require_all is None else str(found.require_all).lower(),
+        "role": found.role,
+        "sequential": None if found.sequential is None else str(found.sequential).lower(),
+    }
+    given = [f"{name}={value}" for name, value in options.items() if value]
+    return " ".join(("set", *found.members, *given)) + _id(job, found.id or f"{owner.id}-{at}")
+
+
+def _with_sets(job: Job, title: str, found: Iterable[Constraint], plain: Callable[[Constraint], str]) -> Shown:
+    if job.words:
+        raise PcsUsage
+    found = list(found)
+    lines = [title, *(f"  {plain(one)}{_id(job, one.id)}" for one in found if not one.sets)]
+    in_sets = [one for one in found if one.sets]
+    lines += ["  Resource Sets:"] if in_sets else []
+    for one in in_sets:
+        sets = " ".join(_set(job, one, at, each) for at, each in enumerate(one.sets))
+        options = _options(one)
+        lines.append(f"    {sets}{f' setoptions {options}' if options else ''}{_id(job, one.id)}")
+    return Shown("\n".join(lines))
+
+
+def _options(found: Constraint) -> str:
+    match found:
+        case Order():
+            symmetrical = None if found.symmetrical is None else str(found.symmetrical).lower()
+            given = {"kind": found.kind, "symmetrical": symmetrical}
+        case Colocation():
+            given = {"score": score_text(found.score)}
+        case TicketConstraint():
+            given = {"loss-policy": found.loss_policy, "ticket": found.ticket}
+        case _:
+            given = {}
+    return " ".join(f"{name}={value}" for name, value in given.items() if value)
+
+
+def orders(job: Job) -> Shown:
+    """`constraint order [config]`."""
+
+    def line(one: Constraint) -> str:
+        assert isinstance(one, Order)
+        more = "" if one.symmetrical in (None, True) else " (non-symmetrical)"
+        first, then = one.first_action or "start", one.then_action or "start"
+        return f"{first} {one.first} then {then} {one.then} (kind:{one.kind or 'Mandatory'}){more}"
+
+    return _with_sets(job, "Ordering Constraints:", _of(job, Order), line)
+
+
+def colocations(job: Job) -> Shown:
+    """`constraint colocation [config]`."""
+
+    def line(one: Constraint) -> str:
+        assert isinstance(one, Colocation)
+        roles = f" (rsc-role:{one.role})" if one.role else ""
+        roles += f" (with-rsc-role:{one.with_role})" if one.with_role else ""
+        return f"{one.resource} with {one.with_resource} (score:{score_text(one.score)}){roles}"
+
+    return _with_sets(job, "Colocation Constraints:", _of(job, Colocation), line)
+
+
+def tickets(job: Job) -> Shown:
+    """`constraint ticket [config]`."""
+
+    def line(one: Constraint) -> str:
+        assert isinstance(one, TicketConstraint)
+        return " ".join(filter(None, (one.role, one.resource, _options(one))))
+
+    return _with_sets(job, "Ticket Constraints:", _of(job, TicketConstraint), line)
+
+
+def references(job: Job) -> Shown:
+    """`constraint ref ID…`."""
+    if not job.words:
+        raise PcsUsage
+    lines: list[str] = []
+    for name in job.words:
+        found: list[str] = [one.id for kind in _KINDS for one in _of(job, kind) if name in names_in(one)]
+        lines += [f"Resource: {name}", *(f"  {one}" for one in found or ["No Matches."])]
+    return Shown("\n".join(lines))

@@ -1,0 +1,115 @@
+"""What the functions for the commands of pcs get, and what they return."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+
+import msgspec
+
+from hashell.compat.pcs.refusal import PcsRefused
+from hashell.grammar.scope import AgentSource
+from hashelld.cib.document import Cib
+from hashelld.cib.view import ClusterView
+from hashelld.model.ids import ID_LENGTH_MAX, ResourceId, is_id
+from hashelld.model.resource import Bundle, Clone, Group, Primitive
+
+
+def _no_view() -> ClusterView:
+    return ClusterView(cib=Cib(), nodes=(), now_ms=0)
+
+
+class Job(msgspec.Struct, frozen=True, kw_only=True):
+    """One line: the words behind the command, the options, the configuration, and the installed agents."""
+
+    words: tuple[str, ...] = ()
+    options: Mapping[str, str] = {}
+    cib: Cib = Cib()
+    agents: AgentSource
+    is_file: bool = False
+    """The line is for a CIB file, not for a cluster."""
+    view: Callable[[], ClusterView] = _no_view
+    """The state of the cluster; it is asked only if it is needed."""
+    software: str = ""
+    """What runs the cluster; empty for a file."""
+    serial: int = 0
+    """The number of the configuration's version."""
+
+    def has(self, option: str) -> bool:
+        """Was this option given?"""
+        return option in self.options
+
+    @property
+    def is_forced(self) -> bool:
+        """Was --force given?"""
+        return "--force" in self.options
+
+
+class Changed(msgspec.Struct, frozen=True):
+    """The configuration after the line, and what pcs says about it."""
+
+    cib: Cib
+    notes: tuple[str, ...] = ()
+
+
+class Own(msgspec.Struct, frozen=True):
+    """Commands of hashell that do what the line says, as lists of words."""
+
+    commands: tuple[tuple[str, ...], ...]
+
+
+class Shown(msgspec.Struct, frozen=True):
+    """Text that pcs prints; nothing is changed."""
+
+    text: str
+    language: str = "text"
+
+
+Reply = Changed | Own | Shown
+Function = Callable[[Job], Reply]
+
+
+def own(*words: str) -> Own:
+    """One command of hashell; empty words are left out."""
+    return Own((tuple(word for word in words if word),))
+
+
+AnyResource = Primitive | Group | Clone | Bundle
+
+
+def resource_in(cib: Cib, name: str) -> AnyResource | None:
+    """The primitive, group, clone or bundle with this id."""
+    found = cib.find(name)
+    return found if isinstance(found, Primitive | Group | Clone | Bundle) else None
+
+
+def is_device(found: object) -> bool:
+    """Is this a fencing device?"""
+    return isinstance(found, Primitive) and found.agent is not None and found.agent.standard == "stonith"
+
+
+def check_new_id(cib: Cib, name: str, what: str) -> str:
+    """Refuse an id that is not valid or already in use."""
+    if not name:
+        raise PcsRefused(f"{what} cannot be empty")
+    if not is_id(name):
+        wrong = name[0] if not is_id(name[0]) else next((sign for sign in name if not is_id(f"a{sign}")), "")
+        where = "first character for a" if not is_id(name[0]) else "character for a"
+        text = f"'{wrong}' is not a valid {where} {what}" if wrong else f"it is longer than {ID_LENGTH_MAX} characters"
+        raise PcsRefused(f"invalid {what} '{name}', {text}")
+    if cib.find(name) is not None and cib.node(name) is None:  # type: ignore[arg-type]
+        raise PcsRefused(f"'{name}' already exists")
+    return name
+
+
+def free_id(cib: Cib, wanted: str) -> str:
+    """The id, with a number behind it if it is in use."""
+    used = {found.id for found in cib.objects}
+    at = 0
+    while (name := f"{wanted}-{at}" if at else wanted) in used:
+        at += 1
+    return name
+
+
+def as_id(text: str) -> ResourceId:
+    """The text as a resource's id."""
+    return ResourceId(text)

@@ -1,0 +1,160 @@
+"""`pcs stonith level`: which devices fence a node, one level after the other."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Final
+
+from msgspec.structs import replace
+
+from hashell.compat.pcs.job import Changed, Job, Shown, is_device
+from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
+from hashelld.cib.document import Cib
+from hashelld.cib.edit import Delete, Put, apply
+from hashelld.model.administration import FencingLevel, Topology
+from hashelld.model.ids import NodeId, ResourceId
+
+
+_TOPOLOGY: Final = "fencing_topology"
+
+
+def _levels(cib: Cib) -> tuple[FencingLevel, ...]:
+    return next((found.levels for found in cib.objects if isinstance(found, Topology)), ())
+
+
+def _with(cib: Cib, levels: tuple[FencingLevel, ...]) -> Cib:
+    if levels:
+        return apply(cib, (Put(Topology(levels=levels)),))
+    return apply(cib, (Delete(_TOPOLOGY),)) if _levels(cib) else cib
+
+
+def _index(text: str) -> str:
+    if not text.isascii() or not text.isdigit() or int(text) < 1:
+        raise PcsRefused(f"'{text}' is not a valid level value, use a positive integer")
+    return str(int(text))
+
+
+def _aimed(text: str) -> FencingLevel:
+    """A level without number and devices: for a node, `regexp%PATTERN` or `attrib%NAME=VALUE`."""
+    kind, percent, rest = text.partition("%")
+    if not percent or kind == "node":
+        return FencingLevel(index="", devices=(), target=NodeId(rest if percent else text))
+    if kind == "regexp":
+        return FencingLevel(index="", devices=(), pattern=rest)
+    name, equals, value = rest.partition("=")
+    if kind != "attrib" or not equals:
+        raise PcsRefused(f"'{text}' is an unknown target: use node%NAME, regexp%PATTERN or attrib%NAME=VALUE")
+    return FencingLevel(index="", devices=(), attribute=name, value=value)
+
+
+def _target(level: FencingLevel) -> tuple[str | None, ...]:
+    return level.target, level.pattern, level.attribute, level.value
+
+
+def _name(level: FencingLevel) -> str:
+    return level.target or level.pattern or f"{level.attribute}={level.value}"
+
+
+def _devices(words: list[str]) -> tuple[ResourceId, ...]:
+    return tuple(ResourceId(name) for word in words for name in word.split(",") if name)
+
+
+def add(job: Job) -> Changed:
+    """`stonith level add LEVEL TARGET DEVICE…`."""
+    if len(job.words) < 3:
+        raise PcsUsage
+    number, target, *rest = job.words
+    index, aimed, devices = _index(number), _aimed(target), _devices(rest)
+    wrong: list[str] = []
+    if aimed.target is not None and job.cib.node(aimed.target) is None and not job.is_forced:
+        wrong.append(f"Node '{aimed.target}' does not appear to exist in configuration, use --force to override")
+    absent = [f"'{name}'" for name in devices if not is_device(job.cib.find(name))]
+    if absent and not job.is_forced:
+        wrong.append(f"Stonith resource(s) {', '.join(absent)} do not exist, use --force to override")
+    if wrong:
+        raise PcsRefused(*wrong)
+    levels = _levels(job.cib)
+    if any((one.index, *_target(one), one.devices) == (index, *_target(aimed), devices) for one in levels):
+        listed = ", ".join(f"'{name}'" for name in devices)
+        raise PcsRefused(
+            f"Fencing level for '{_name(aimed)}' at level '{index}' with device(s) {listed} already exists"
+        )
+    made = replace(aimed, index=index, devices=devices, id=_id(levels, f"fl-{_name(aimed)}-{index}"))
+    return Changed(_with(job.cib, (*levels, made)))
+
+
+def _id(levels: tuple[FencingLevel, ...], wanted: str) -> str:
+    name = "".join(sign if sign.isalnum() or sign in "_.-" else "" for sign in wanted)
+    used, at = {one.id for one in levels}, 0
+    while (made := f"{name}-{at}" if at else name) in used:
+        at += 1
+    return made
+
+
+def remove(job: Job) -> Changed:
+    """`stonith level remove LEVEL [target TARGET] [stonith DEVICE…]`, or without the two words."""
+    if not job.words:
+        raise PcsUsage
+    index = _index(job.words[0])
+    rest = [word for word in job.words[1:] if word not in ("target", "stonith")]
+    starts_with_devices = job.words[1:2] == ("stonith",)
+    levels = _levels(job.cib)
+    tests: list[Callable[[FencingLevel], bool]] = [lambda one: one.index == index]
+    if rest and not starts_with_devices and _is_target(job, levels, rest[0]):
+        aimed = _target(_aimed(rest.pop(0)))
+        tests.append(lambda one: _target(one) == aimed)
+    devices = _devices(rest)
+    if devices:
+        tests.append(lambda one: one.devices == devices)
+    kept = tuple(one for one in levels if not all(test(one) for test in tests))
+    if len(kept) == len(levels):
+        raise PcsRefused(f"Fencing level {' '.join(job.words)} does not exist")
+    return Changed(_with(job.cib, kept))
+
+
+def _is_target(job: Job, levels: tuple[FencingLevel, ...], text: str) -> bool:
+    """Is this a target, and not already a device?"""
+    return "%" in text or any(one.target == text for one in levels) or not is_device(job.cib.find(text))
+
+
+def clear(job: Job) -> Changed:
+    """`stonith level clear [TARGET | DEVICE…]`."""
+    levels = _levels(job.cib)
+    if not job.words:
+        return Changed(_with(job.cib, ()))
+    words = job.words[1:] if job.words[0] in ("target", "stonith") else job.words
+    if not words or (len(words) > 1 and words == job.words):
+        raise PcsUsage
+    aimed = _target(_aimed(words[0]))
+    devices = _devices(list(words))
+    kept = tuple(one for one in levels if _target(one) != aimed and one.devices != devices)
+    return Changed(_with(job.cib, kept))
+
+
+def verify(job: Job) -> Changed:
+    """`stonith level verify`: are all nodes and devices there?"""
+    levels = _levels(job.cib)
+    absent = sorted({f"'{name}'" for one in levels for name in one.devices if not is_device(job.cib.find(name))})
+    wrong = [f"Stonith resource(s) {', '.join(absent)} do not exist"] if absent else []
+    nodes = sorted({one.target for one in levels if one.target is not None and job.cib.node(one.target) is None})
+    wrong += [f"Node '{node}' does not appear to exist in configuration" for node in nodes]
+    if wrong:
+        raise PcsRefused(*wrong)
+    return Changed(job.cib)
+
+
+def shown(job: Job) -> Shown:
+    """`stonith level [config]`."""
+    return Shown("\n".join(lines(job.cib)))
+
+
+def lines(cib: Cib) -> list[str]:
+    """The levels, by target."""
+    found: list[str] = []
+    by_target: dict[tuple[str | None, ...], list[FencingLevel]] = {}
+    for one in _levels(cib):
+        by_target.setdefault(_target(one), []).append(one)
+    for same in by_target.values():
+        found.append(f"Target: {_name(same[0])}")
+        found += [f"  Level {one.index} - {','.join(one.devices)}" for one in sorted(same, key=lambda o: int(o.index))]
+    return found

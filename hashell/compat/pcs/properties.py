@@ -1,0 +1,90 @@
+"""`pcs property`: the options of the cluster."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from hashell.compat.pcs.job import Changed, Job, Shown
+from hashell.compat.pcs.line import pairs
+from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
+from hashelld.cib.document import PROPERTY, Cib, Properties
+from hashelld.cib.edit import apply
+from hashelld.cib.setting import set_property, unset_property
+from hashelld.model.option import Option
+from hashelld.model.options import CLUSTER_PROPERTIES
+
+
+_OWN_OF_CLUSTER: Final = frozenset(
+    {"cluster-infrastructure", "cluster-name", "dc-version", "have-watchdog", "last-lrm-refresh"}
+)
+"""The cluster writes them itself: pcs never changes them."""
+
+
+def _known() -> dict[str, Option]:
+    current = (option for option in CLUSTER_PROPERTIES if not option.deprecated)
+    return {name: option for option in current for name in (option.name, *option.aliases)}
+
+
+def set_(job: Job) -> Changed:
+    """`property set NAME=VALUE…`; an empty value removes the property."""
+    values = pairs(job.words)
+    if not values:
+        raise PcsUsage
+    known = _known()
+    wrong: list[str] = []
+    for name, value in values.items():
+        if name not in known or name in _OWN_OF_CLUSTER:
+            if value or job.cib.property_value(name) is None:
+                names = sorted({option.name for option in known.values()} - _OWN_OF_CLUSTER)
+                settable = ", ".join(f"'{one}'" for one in names)
+                forced = "" if name in _OWN_OF_CLUSTER else ", use --force to override"
+                wrong.append(f"invalid cluster property option '{name}', allowed options are: {settable}{forced}")
+        elif value and (objection := known[name].objection(value)):
+            wrong.append(f"'{value}' is not a valid {name} value: it {objection}, use --force to override")
+    if wrong and not (job.is_forced and _OWN_OF_CLUSTER.isdisjoint(values)):
+        raise PcsRefused(*wrong)
+    return Changed(_with(job.cib, values))
+
+
+def _with(cib: Cib, values: dict[str, str]) -> Cib:
+    for name, value in values.items():
+        if value:
+            cib = apply(cib, set_property(cib, name, value))
+        elif cib.property_value(name) is not None:
+            cib = apply(cib, unset_property(cib, name))
+    return cib
+
+
+def unset(job: Job) -> Changed:
+    """`property unset NAME…`."""
+    if not job.words:
+        raise PcsUsage
+    absent = [f"'{name}'" for name in job.words if job.cib.property_value(name) is None]
+    if absent and not job.is_forced:
+        names = f"propert{'ies' if len(absent) > 1 else 'y'} {', '.join(absent)}"
+        raise PcsRefused(f"Cannot remove {names}, not present in property set 'cib-bootstrap-options', use --force to "
+                         "override")  # fmt: skip
+    return Changed(_with(job.cib, dict.fromkeys(job.words, "")))
+
+
+def shown(job: Job) -> Shown:
+    """`property [config] [NAME… | --all | --defaults]`."""
+    defaults = {option.name: option.default or "" for option in CLUSTER_PROPERTIES if not option.deprecated}
+    if job.has("--defaults"):
+        return _listed(defaults)
+    values = {
+        pair.name: pair.value or ""
+        for one in reversed(job.cib.objects)
+        if isinstance(one, Properties) and one.kind == PROPERTY
+        for pair in one.set.pairs
+    }
+    if job.words:
+        chosen = {name: (defaults | values).get(name) for name in job.words}
+        return _listed({name: value for name, value in chosen.items() if value is not None})
+    if job.has("--all"):
+        return _listed(defaults | values)
+    return _listed(values)
+
+
+def _listed(values: dict[str, str]) -> Shown:
+    return Shown("\n".join(("Cluster Properties:", *(f" {name}: {value}" for name, value in sorted(values.items())))))

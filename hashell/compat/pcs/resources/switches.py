@@ -1,0 +1,111 @@
+"""`pcs resource enable`, `disable`, `manage` and `unmanage`: for resources and for all that a tag names."""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from hashell.compat.pcs.job import AnyResource, Changed, Job, resource_in
+from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
+from hashell.compat.pcs.resources.values import clone_of, members, put, with_values
+from hashelld.cib.document import Cib
+from hashelld.model.resource import Bundle, Clone, Group, NvPair, Operation, Primitive, Tag
+
+
+_ROLE = "target-role"
+_MANAGED = "is-managed"
+
+
+def _named(job: Job) -> list[AnyResource]:
+    """The resources that the line names, those of tags included."""
+    if not job.words:
+        raise PcsUsage
+    names: list[str] = []
+    for word in job.words:
+        found = job.cib.find(word)
+        names += found.members if isinstance(found, Tag) else [word]
+    known = [(name, resource_in(job.cib, name)) for name in dict.fromkeys(names)]
+    missing = [f"bundle/clone/group/resource/tag '{name}' does not exist" for name, found in known if found is None]
+    if missing:
+        raise PcsRefused(*missing)
+    return [found for _, found in known if found is not None]
+
+
+def _with_meta(cib: Cib, names: list[str], name: str, value: str) -> Cib:
+    for resource in dict.fromkeys(names):
+        found = resource_in(cib, resource)
+        if found is not None:
+            cib = put(cib, replace(found, meta=with_values(found.meta, {name: value})))
+    return cib
+
+
+def disable(job: Job) -> Changed:
+    """`resource disable ID…`."""
+    return Changed(_with_meta(job.cib, [found.id for found in _named(job)], _ROLE, "Stopped"))
+
+
+def enable(job: Job) -> Changed:
+    """`resource enable ID…`: also what contains the resource, or is the only thing in it, may start again."""
+    names = [name for found in _named(job) for name in _to_enable(job.cib, found)]
+    return Changed(_with_meta(job.cib, names, _ROLE, ""))
+
+
+def _to_enable(cib: Cib, found: AnyResource) -> list[str]:
+    owner = cib.parent_of(found.id)
+    around = [owner.id] if isinstance(owner, Clone | Bundle) else []
+    inside = [found.child] if isinstance(found, Clone | Bundle) and found.child else []
+    return [found.id, *around, *inside]
+
+
+def unmanage(job: Job) -> Changed:
+    """`resource unmanage ID… [--monitor]`: pcs marks the primitives, so that each can be managed again."""
+    inside = [one for found in _named(job) for one in members(job.cib, found)]
+    cib = _with_meta(job.cib, [one.id for one in inside], _MANAGED, "false")
+    return Changed(_monitored(cib, inside, is_on=False) if job.has("--monitor") else cib)
+
+
+def manage(job: Job) -> Changed:
+    """`resource manage ID… [--monitor]`."""
+    named = _named(job)
+    inside = [one for found in named for one in members(job.cib, found)]
+    around = [name for found in named for name in _around(job.cib, found)]
+    cib = _with_meta(job.cib, [*(one.id for one in inside), *around], _MANAGED, "")
+    if job.has("--monitor"):
+        return Changed(_monitored(cib, inside, is_on=True))
+    asleep = [one.id for one in inside if _has_no_monitor(one)]
+    return Changed(
+        cib,
+        tuple(
+            f"Resource '{name}' has no enabled monitor operations. Re-run with '--monitor' to enable them."
+            for name in asleep
+        ),
+    )
+
+
+def _around(cib: Cib, found: AnyResource) -> list[str]:
+    """The containers in which a resource can be unmanaged as well."""
+    owner = cib.parent_of(found.id)
+    clone = clone_of(cib, found.id)
+    names = [found.id, *((owner.id,) if owner is not None else ()), *((clone.id,) if clone is not None else ())]
+    if isinstance(found, Clone | Bundle) and isinstance(cib.find(found.child or ""), Group):
+        names.append(found.child or "")
+    return names
+
+
+def _has_no_monitor(found: Primitive) -> bool:
+    monitors = [one for one in found.operations if one.name == "monitor"]
+    return bool(monitors) and all((one.option("enabled") or "true").lower() in ("false", "0") for one in monitors)
+
+
+def _monitored(cib: Cib, inside: list[Primitive], *, is_on: bool) -> Cib:
+    for one in inside:
+        found = cib.find(one.id)
+        if isinstance(found, Primitive):
+            cib = put(cib, replace(found, operations=tuple(_enabled(op, is_on=is_on) for op in found.operations)))
+    return cib
+
+
+def _enabled(found: Operation, *, is_on: bool) -> Operation:
+    if found.name != "monitor":
+        return found
+    options = tuple(pair for pair in found.options if pair.name != "enabled")
+    return replace(found, options=options if is_on else (*options, NvPair("enabled", "false")))

@@ -1,0 +1,176 @@
+"""Runs a line of pcs: finds its function, commits what it changes, and says what hashell's own command is."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from importlib import import_module
+from typing import Final, cast
+
+import msgspec
+from msgspec.structs import replace
+
+from hashell.client.port import Client
+from hashell.compat.pcs.job import Changed, Function, Job, Own, Shown
+from hashell.compat.pcs.line import WAIT, Line, parse
+from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
+from hashell.compat.pcs.table import Row, find, next_words
+from hashell.configuration.checks import check_change
+from hashell.configuration.lifetimes import now_of
+from hashell.errors import HashellError, Refused
+from hashell.grammar.words import join
+from hashell.outcomes import Listing, Message, Outcome
+from hashell.reading import read_file
+from hashell.run import Ran, run_line
+from hashell.session import Session
+from hashelld.cib.diff import difference
+from hashelld.cib.edit import EditRefused
+from hashelld.model.duration import parse_duration
+
+
+OWN: Final = "hashell's own command: "
+_HELP: Final = "help"
+
+
+def run(session: Session, words: tuple[str, ...]) -> Outcome:
+    """Carry out a line of pcs. `-f FILE` works on a CIB file in place of the cluster."""
+    line = parse(words)
+    if "--help" in line.options or _HELP in line.words[1:2] or line.words[:1] == (_HELP,) or not line.words:
+        return usage(tuple(word for word in line.words if word != _HELP)[:1])
+    path = line.options.get("-f")
+    if path is None:
+        return _carried_out(session, line)
+    notes: list[str] = []
+    outcome = _carried_out(_on_file(session, path, notes), line)
+    return replace(outcome, warnings=(*notes, *outcome.warnings)) if isinstance(outcome, Message) else outcome
+
+
+def _on_file(session: Session, path: str, notes: list[str]) -> Session:
+    """A session of the same user for a CIB file; `notes` gets what was changed to read it."""
+    read_file(path)  # A file that does not exist would count as an empty one.
+    client: Client = import_module("hashell.client.offline").OfflineClient(path, notes.extend)
+
+    def ask(question: str) -> bool:
+        session.confirm(question)
+        return True
+
+    ask_user = ask if session.is_interactive else None
+    return Session(client, session.options, ask_user=ask_user, agents=session.agents, programs=session.programs)
+
+
+def _carried_out(session: Session, line: Line) -> Outcome:
+    found = find(line.words)
+    if found is None:
+        raise PcsRefused(f"there is no command 'pcs {' '.join(line.words[:2])}'\n{usage(line.words[:1]).text}")
+    row, rest = found
+    if not row.function:
+        raise PcsRefused(f"hashell has no counterpart for 'pcs {row.path}'. Instead: {row.own}")
+    try:
+        return _done(session, row, line, rest)
+    except PcsUsage as wrong:
+        if not str(wrong):
+            raise PcsUsage(f"{row.usage}\n{_advice(row)}") from None
+        raise PcsRefused(f"{wrong}\nUsage: {row.usage}\n{_advice(row)}") from None
+    except PcsRefused as refusal:
+        raise PcsRefused(f"{refusal}\n{_advice(row)}") from None
+    except EditRefused as refusal:
+        raise PcsRefused(f"Unable to update cib: {refusal}\n{_advice(row)}") from None
+
+
+def _advice(row: Row) -> str:
+    return f"{OWN}{row.own}"
+
+
+def _done(session: Session, row: Row, line: Line, rest: tuple[str, ...]) -> Outcome:
+    job = Job(
+        words=rest,
+        options=line.options,
+        cib=session.applied().cib,
+        agents=session.agents,
+        is_file=not session.client.has_cluster and not session.shadow,
+        view=lambda: replace(session.view(), now_ms=now_of(session)),
+        software=session.client.software,
+        serial=session.applied().version.serial,
+    )
+    match _function(row)(job):
+        case Shown(text=text, language=language):
+            return Listing(text=text, language=language)
+        case Own(commands=commands):
+            return _run_own(session, commands)
+        case Changed() as changed:
+            with _waiting(session, line):
+                return _committed(session, job, changed)
+
+
+def _function(row: Row) -> Function:
+    """The function of a row: `module:name`, or `module:TABLE.name`."""
+    module, _, names = row.function.partition(":")
+    found: object = import_module(f"hashell.compat.pcs.{module}")
+    for name in names.split("."):
+        found = getattr(found, name)
+    return cast("Function", found)
+
+
+def _committed(session: Session, job: Job, changed: Changed) -> Message:
+    """Commit what the line changes. What hashell objects to, but pcs does not, is a warning."""
+    edits = difference(job.cib, changed.cib)
+    if not edits:
+        return Message(text="", data={"changed": False}, notes=changed.notes)
+    try:
+        warnings = check_change(session, job.cib, changed.cib).settle(is_forced=True)
+    except Refused as refusal:
+        raise PcsRefused(f"Unable to update cib\n{refusal}") from None
+    own = import_module("hashell.compat.pcs.equivalents").commands(job.cib, changed.cib, job.agents)
+    session.options = replace(session.options, force=True)
+    settled = session.commit(edits)
+    more = (settled.warning,) if settled.warning else ()
+    return Message(
+        text="",
+        data={"changed": True, "version": str(settled.version), "own": own},
+        warnings=(*warnings, *more),
+        notes=(*changed.notes, *(f"{OWN if at == 0 else ' ' * len(OWN)}{one}" for at, one in enumerate(own))),
+    )
+
+
+def _run_own(session: Session, commands: tuple[tuple[str, ...], ...]) -> Outcome:
+    """Run commands of hashell; the last one's answer is the answer."""
+    lines = [join(list(command)) for command in commands]
+    ran = Ran()
+    for line in lines:
+        try:
+            ran = run_line(session, line)
+        except HashellError as error:
+            raise type(error)(f"{error}\n{OWN}{line}") if type(error) is Refused else error from None
+    outcome = ran.outcome or Message(text="")
+    if isinstance(outcome, Message):
+        return replace(outcome, notes=tuple(f"{OWN}{line}" for line in lines))
+    return outcome
+
+
+@contextmanager
+def _waiting(session: Session, line: Line) -> Iterator[None]:
+    """`--wait[=SECONDS]`: after the change, wait until the cluster is idle."""
+    if WAIT in line.options:
+        given = line.options[WAIT]
+        limit_ms = parse_duration(given) if given else None
+        if given and not limit_ms:
+            raise PcsRefused(f"'{given}' is not a valid number of seconds to wait")
+        session.options = msgspec.structs.replace(
+            session.options, wait=True, wait_ms=limit_ms or session.options.wait_ms
+        )
+    yield
+
+
+def usage(family: tuple[str, ...]) -> Listing:
+    """The commands of pcs, or of one family, with hashell's own for each."""
+    rows = import_module("hashell.compat.pcs.table").rows()
+    chosen = [row for row in rows if not family or row.path.split()[:1] == list(family)]
+    if not chosen or not family:
+        names = " ".join(next_words(()))
+        return Listing(
+            text=f"Usage: pcs [-f FILE] COMMAND …\nCommands: {names}\nMore: pcs COMMAND help", language="text"
+        )
+    width = 46
+    lines = [f"{row.usage:<{width}}  {row.own}" if len(row.usage) <= width else f"{row.usage}\n{'':<{width}}  {row.own}"
+             for row in chosen]  # fmt: skip
+    return Listing(text="\n".join((f"{'pcs':<{width}}  hashell", *lines)), language="text")

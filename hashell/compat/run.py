@@ -1,0 +1,64 @@
+"""Runs one of the programs on a cluster, and turns errors into what the original says."""
+
+from __future__ import annotations
+
+import sys
+from importlib import import_module
+from typing import Final
+
+from hashell.compat.connection import session_here
+from hashell.compat.pacemaker.answers import ERROR, Answer
+from hashell.errors import HashellError, Unreachable
+from hashell.session import Session
+from hashelld.agents.shims.options import OptionsRefused, read_options
+
+
+_PLACES: Final = {
+    "corosync-quorumtool": ("corosync", "quorum"),
+    "corosync-cfgtool": ("corosync", "links"),
+    "clustat": ("clustat", "answer"),
+    "clusvcadm": ("clusvcadm", "answer"),
+    "cman_tool": ("cman_tool", "answer"),
+    "cl_status": ("cl_status", "answer"),
+    "hb_standby": ("hb_standby", "hand_over"),
+    "hb_takeover": ("hb_standby", "take_over"),
+}
+"""For each program, the module and the function that answers."""
+NOT_CONNECTED: Final = {
+    "corosync-quorumtool": "Cannot initialize QUORUM service",
+    "corosync-cfgtool": "Could not initialize corosync configuration API",
+    "clustat": "Could not connect to CMAN",
+    "clusvcadm": "Could not connect to cluster service",
+    "cman_tool": "cman_tool: Cannot open connection to cman, is it running ?",
+}
+"""What the originals say if there is no cluster: scripts search for it."""
+
+
+def answered(name: str, words: tuple[str, ...], session: Session) -> Answer:
+    """The answer to a command line."""
+    module, function = _PLACES[name]
+    tool = import_module(f"hashell.compat.{module}")
+    try:
+        found: Answer = getattr(tool, function)(session, read_options(words, tool.OPTIONS))
+    except OptionsRefused as refusal:
+        return Answer(err=f"{name}: {refusal}\n{getattr(tool, 'USAGE', '')}", code=ERROR)
+    except Unreachable as silence:
+        return Answer(err=f"{NOT_CONNECTED.get(name, name)}: {silence}\n", code=ERROR)
+    except HashellError as refusal:
+        return Answer(err=f"{name}: {refusal}\n", code=ERROR)
+    return found
+
+
+def main() -> int:
+    """Print the answer and return the exit code."""
+    _, name, *words = sys.argv
+    if name == "crm":
+        code: int = import_module("hashell.compat.crmsh.program").main(words)
+        return code
+    try:
+        answer = answered(name, tuple(words), session_here())
+    except HashellError as refusal:  # The settings or the variables are wrong.
+        answer = Answer(err=f"{name}: {refusal}\n", code=ERROR)
+    sys.stdout.write(answer.out)
+    sys.stderr.write(answer.err)
+    return answer.code

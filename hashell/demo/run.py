@@ -1,0 +1,122 @@
+"""Run the demo: start the cluster, run the script or the prompt, then stop and delete everything."""
+
+from __future__ import annotations
+
+import signal
+import subprocess  # noqa: TID251 - the prompt is a program of its own, with the terminal to itself
+import sys
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from types import FrameType
+from typing import Final, NoReturn
+
+import msgspec
+
+from hashell.demo.cluster import SETTLE_S, Watcher, configuration
+from hashell.demo.examples import ADDRESSES, EXAMPLES
+from hashell.demo.imported import play_example
+from hashell.demo.nodes import ADDRESS, NAMES, DemoCluster, program, tails
+from hashell.demo.page import page_of
+from hashell.demo.polling import Poller
+from hashell.demo.script import play_failover
+from hashell.errors import HashellError, Refused, TimedOut
+from hashell.outcomes import Message, Outcome
+from hashell.views.progress import Narrator
+from hashell.views.render import theme_of
+
+
+_SIGNALS: Final = (signal.SIGTERM, signal.SIGHUP)
+
+
+def run_demo(script: str | None, old: str | None, *, as_json: bool) -> Outcome:
+    """Run the demo. With --json, messages go to standard error."""
+    stream = sys.stderr if as_json else sys.stdout
+    narrator = Narrator(stream, theme_of(stream, is_tty=stream.isatty()))
+    names = NAMES if old is None else tuple(ADDRESSES)
+    with _ended_by_signals(), DemoCluster(names) as cluster:
+        try:
+            if old is not None:
+                return Message(text="", data=msgspec.to_builtins(play_example(cluster, EXAMPLES[old], narrator)))
+            if script is not None:
+                return Message(text="", data=msgspec.to_builtins(play_failover(cluster, narrator)))
+            with page_of(cluster.nodes[0]) as link:
+                return _converse(cluster, narrator, link)
+        except HashellError as failure:
+            # The logs are deleted at the end, so their last lines are part of the error.
+            raise type(failure)(f"{failure}\n{tails(cluster)}") from failure
+
+
+def _converse(cluster: DemoCluster, narrator: Narrator, link: str) -> Outcome:
+    narrator.text("Starting three daemons on this machine, without root.")
+    cluster.start()
+    with Watcher(cluster, cluster.nodes[0]) as watcher:
+        status = watcher.wait_founded()
+        narrator.event(f"{', '.join(NAMES)} form a cluster: {status.quorum.reason}, DC is {status.dc}")
+        watcher.configure(configuration(cluster.web_port))
+    with Poller(ADDRESS, cluster.web_port) as poller:
+        seen = poller.wait_for(frozenset(NAMES), SETTLE_S)
+    if seen is None:
+        raise TimedOut(f"The web server did not answer at {cluster.url} within {SETTLE_S:g} s.")
+    narrator.event(f"web answers at {cluster.url} from {seen.node}")
+    narrator.text(_welcome(cluster, link))
+    with _interrupts_are_for_the_prompt():
+        ended = subprocess.run(  # noqa: S603 - this very program
+            program("hashell", "--socket", cluster.nodes[0].socket), check=False
+        )
+    narrator.text("Stopping the demo's daemons and deleting their files.")
+    if ended.returncode:
+        raise Refused(f"The prompt ended with exit code {ended.returncode}.")
+    return Message(text="")
+
+
+def _welcome(cluster: DemoCluster, link: str) -> str:
+    page = f"\nSee the cluster in a browser; this link works once:\n  {link}\n" if link else ""
+    return (
+        f"{page}\nThis is the prompt of node1. Try:\n"
+        "  status                       show what runs where\n"
+        "  node standby node1           move all resources away from node1\n"
+        "  node online node1            let node1 run resources again\n"
+        "  resource why web             explain why web runs where it does\n"
+        "  configure show               show the configuration\n"
+        "  quit                         end the demo, and delete its files\n"
+        "The demo has no fencing, and sets takeover_delay to 0: other nodes take over at once.\n"
+        f"In another terminal: curl {cluster.url}\n"
+        f"                     hashell --socket {cluster.nodes[1].socket}\n"
+    )
+
+
+@contextmanager
+def _ended_by_signals() -> Iterator[None]:
+    """Make SIGTERM and SIGHUP raise an exception, as Ctrl-C does, so that the demo cleans up."""
+
+    told: list[int] = []
+
+    def end(number: int, _frame: FrameType | None) -> NoReturn:
+        told.append(number)
+        raise KeyboardInterrupt
+
+    with _handled(_SIGNALS, end):
+        yield
+        if told:  # Python drops an exception that is raised while it releases an object.
+            raise KeyboardInterrupt
+
+
+@contextmanager
+def _interrupts_are_for_the_prompt() -> Iterator[None]:
+    """Ignore Ctrl-C here: it is for the prompt, but reaches every program on the terminal."""
+
+    def ignore(_number: int, _frame: FrameType | None) -> None:
+        return
+
+    with _handled((signal.SIGINT,), ignore):
+        yield
+
+
+@contextmanager
+def _handled(numbers: tuple[signal.Signals, ...], handler: Callable[[int, FrameType | None], None]) -> Iterator[None]:
+    before = {number: signal.signal(number, handler) for number in numbers}
+    try:
+        yield
+    finally:
+        for number, old in before.items():
+            signal.signal(number, old)

@@ -1,0 +1,47 @@
+"""Errors, which prevent the import, and notices, which say how a line was imported."""
+
+from __future__ import annotations
+
+
+class Findings:
+    """Collects errors and notices, each with its file and, if known, its line."""
+
+    __slots__ = ("_errors", "_notices")
+
+    def __init__(self) -> None:
+        self._errors: list[str] = []
+        self._notices: list[str] = []
+
+    def error(self, where: str, text: str) -> None:
+        """Add an error that heartbeat or hashelld would report. `where` is `FILE` or `FILE:LINE`."""
+        self._errors.append(f"{where}: {text}")
+
+    def notice(self, where: str, text: str) -> None:
+        """Add a notice about something that hashelld does differently or not at all. Repetitions are dropped."""
+        notice = f"{where}: {text}"
+        if notice not in self._notices:
+            self._notices.append(notice)
+
+    @property
+    def errors(self) -> tuple[str, ...]:
+        """All errors, in the order in which they were found."""
+        return tuple(self._errors)
+
+    @property
+    def notices(self) -> tuple[str, ...]:
+        """All notices, in the order in which they were found."""
+        return tuple(self._notices)
+
+
+class Gaps(Findings):
+    """What is missing is an error; in a trial, it is only told."""
+
+    __slots__ = ("_is_trial",)
+
+    def __init__(self, *, is_trial: bool = False) -> None:
+        super().__init__()
+        self._is_trial = is_trial
+
+    def missing(self, where: str, text: str) -> None:
+        """Something has to be given before the files can be used."""
+        (self.notice if self._is_trial else self.error)(where, text)

@@ -1,0 +1,173 @@
+"""Turns the resources of haresources into primitives: addresses, OCF agents, init scripts and heartbeat scripts."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from ipaddress import AddressValueError, IPv4Address, IPv6Address, NetmaskValueError, ip_network
+from typing import Final
+
+from hashell.migration.findings import Findings
+from hashell.migration.heartbeat.haresources import GroupLine
+from hashell.migration.heartbeat.instances import Instance, path_of
+from hashell.migration.heartbeat.parameters import ADDRESS_SCRIPTS, SLOW, TWINS
+from hashelld.model.ids import ResourceId
+from hashelld.model.resource import Agent, AttributeSet, NvPair, Operation, Primitive
+
+
+_LOOKS_LIKE_ADDRESS: Final = re.compile(r"(?:\d[^./]*\.){3}\d[^./]*(?:/|\Z)")
+_NOT_IN_IDS: Final = re.compile(r"[^A-Za-z0-9_.-]")
+_QUICK_TIMEOUT: Final = "20s"
+_SLOW_TIMEOUT: Final = "60s"
+
+Pairs = tuple[tuple[str, str], ...]
+
+
+def attributes(pairs: Pairs) -> tuple[AttributeSet, ...]:
+    """An attribute set with these pairs; empty if there are none."""
+    return (AttributeSet(tuple(NvPair(name, value) for name, value in pairs)),) if pairs else ()
+
+
+def operation(name: str, interval: str, timeout: str) -> Operation:
+    """`op NAME interval=… timeout=…`."""
+    return Operation(name, (NvPair("interval", interval), NvPair("timeout", timeout)))
+
+
+def resource(name: str, agent: Agent, params: Pairs = (), timeout: str = _QUICK_TIMEOUT) -> Primitive:
+    """A primitive with timeouts and a monitor, which heartbeat did not have."""
+    operations = (
+        operation("start", "0", _SLOW_TIMEOUT),
+        operation("stop", "0", _SLOW_TIMEOUT),
+        operation("monitor", "10s", timeout),
+    )
+    return Primitive(id=ResourceId(name), agent=agent, params=attributes(params), operations=operations)
+
+
+class Names:
+    """Creates unique ids: the second httpd becomes httpd-2."""
+
+    __slots__ = ("_taken",)
+
+    def __init__(self) -> None:
+        self._taken: set[str] = set()
+
+    def new(self, wanted: str) -> str:
+        """Turn a name into a valid id. If the id is taken, a number is appended."""
+        clean = _NOT_IN_IDS.sub("-", wanted)
+        base = clean if clean[:1].isalpha() or clean[:1] == "_" else f"r-{clean}"
+        name, number = base, 2
+        while name in self._taken:
+            name, number = f"{base}-{number}", number + 1
+        self._taken.add(name)
+        return name
+
+
+def primitive_of(
+    word: str, line: GroupLine, instances: Mapping[str, Instance], names: Names, findings: Findings
+) -> Primitive | None:
+    """The primitive for a resource of haresources; None if there is an error. `instances` are the files in conf/OCF."""
+    if _LOOKS_LIKE_ADDRESS.match(word):
+        return _address(word, line, names, findings)
+    script, *arguments = word.split("::")
+    if not script or "/" in script:
+        findings.error(line.where, f"'{word}' is not a resource; write ADDRESS/…, SCRIPT or SCRIPT::ARGUMENT…")
+        return None
+    if script in ADDRESS_SCRIPTS:
+        if len(arguments) != 1:
+            findings.error(line.where, f"{script} takes one argument, {script}::ADDRESS/MASK/INTERFACE/BROADCAST")
+            return None
+        findings.notice(
+            line.where, f"{script} becomes ocf:heartbeat:IPaddr2, which does the same but does not need ifconfig"
+        )
+        return _address(arguments[0], line, names, findings)
+    if script == "OCF":
+        return _ocf(arguments, line, instances, names, findings)
+    if script in TWINS:
+        return _twin(script, arguments, line, names, findings)
+    if not arguments:
+        findings.notice(
+            line.where,
+            f"{script} becomes lsb:{script}; if the script is in resource.d, change it to heartbeat:{script}",
+        )
+        return resource(names.new(script), Agent("lsb", "", script))
+    findings.notice(
+        line.where,
+        f"{script} becomes heartbeat:{script}, a script in resource.d, with the arguments as parameters 1, 2…",
+    )
+    numbered = tuple((str(at), value) for at, value in enumerate(arguments, start=1))
+    return resource(names.new(script), Agent("heartbeat", "", script), numbered)
+
+
+def _address(word: str, line: GroupLine, names: Names, findings: Findings) -> Primitive | None:
+    text, *rest = word.split("/")
+    try:
+        address = IPv6Address(text) if ":" in text else IPv4Address(text)
+    except AddressValueError:
+        findings.error(line.where, f"'{text}' is not an IP address")
+        return None
+    mask = rest.pop(0) if rest else ""
+    is_broadcast = bool(rest) and rest[0][:1].isdigit()
+    interface = rest.pop(0) if rest and not is_broadcast else ""
+    broadcast = rest.pop(0) if rest else ""
+    if rest:
+        findings.error(line.where, f"'{word}' has too many parts; write ADDRESS/MASK/INTERFACE/BROADCAST")
+        return None
+    prefix = _prefix(address, mask, line, findings)
+    if broadcast and not _is_ipv4(broadcast):
+        findings.error(line.where, f"'{broadcast}' is not a broadcast address")
+    given = (("ip", str(address)), ("cidr_netmask", prefix), ("nic", interface), ("broadcast", broadcast))
+    params = tuple((name, value) for name, value in given if value)
+    return resource(names.new(f"ip-{address}"), _ocf_agent("IPaddr2"), params)
+
+
+def _is_ipv4(text: str) -> bool:
+    try:
+        IPv4Address(text)
+    except AddressValueError:
+        return False
+    return True
+
+
+def _prefix(address: IPv4Address | IPv6Address, mask: str, line: GroupLine, findings: Findings) -> str:
+    """The prefix length for `24` or `255.255.255.0`; empty if no netmask is given."""
+    if not mask:
+        return ""
+    try:
+        return str(ip_network(f"{address}/{mask}", strict=False).prefixlen)
+    except (NetmaskValueError, ValueError):
+        findings.error(line.where, f"'{mask}' is not a netmask; write a prefix length such as 24")
+        return ""
+
+
+def _ocf(
+    arguments: list[str], line: GroupLine, instances: Mapping[str, Instance], names: Names, findings: Findings
+) -> Primitive | None:
+    if len(arguments) != 2 or not all(arguments):
+        findings.error(line.where, "OCF takes two arguments, OCF::TYPE::INSTANCE")
+        return None
+    agent_type, instance = arguments
+    path = path_of(agent_type, instance)
+    found = instances.get(path)
+    if found is None:
+        findings.notice(line.where, f"add the parameters in {path} to the resource '{instance}'")
+        found = Instance({})
+    agent = Agent("ocf", found.provider or "heartbeat", agent_type)
+    return resource(names.new(instance), agent, tuple(found.params.items()), _timeout(agent_type))
+
+
+def _twin(script: str, arguments: list[str], line: GroupLine, names: Names, findings: Findings) -> Primitive | None:
+    known = TWINS[script]
+    if len(arguments) > len(known):
+        findings.error(line.where, f"{script} takes at most {len(known)} arguments ({', '.join(known)})")
+        return None
+    params = tuple((name, value) for name, value in zip(known, arguments, strict=False) if value)
+    findings.notice(line.where, f"{script} becomes ocf:heartbeat:{script}, the agent that this script calls")
+    return resource(names.new(script), _ocf_agent(script), params, _timeout(script))
+
+
+def _ocf_agent(agent_type: str) -> Agent:
+    return Agent("ocf", "heartbeat", agent_type)
+
+
+def _timeout(agent_type: str) -> str:
+    return _SLOW_TIMEOUT if agent_type in SLOW else _QUICK_TIMEOUT

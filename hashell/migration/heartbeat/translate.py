@@ -1,0 +1,102 @@
+"""Translates Heartbeat's three files to hashelld.toml and a configuration, or reports their errors."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Final
+
+import msgspec
+
+from hashell.migration.findings import Findings
+from hashell.migration.heartbeat.authkeys import check_authkeys
+from hashell.migration.heartbeat.configuration import configuration_of
+from hashell.migration.heartbeat.daemonfile import addresses_of, daemon_file_of
+from hashell.migration.heartbeat.hacf import HaCf, read_ha_cf
+from hashell.migration.heartbeat.haresources import HARESOURCES, read_haresources
+from hashell.migration.heartbeat.instances import read_instances
+from hashell.migration.heartbeat.lexer import HA_CF
+from hashelld.cib.lang.format import format_cib
+from hashelld.cib.opening import opened
+from hashelld.cib.xml.document import read_any
+from hashelld.cib.xml.tree import XmlRefused
+
+
+CIB: Final = "cib.xml"
+
+
+class HeartbeatFiles(msgspec.Struct, frozen=True, kw_only=True):
+    """The files in /etc/ha.d. A missing file is None. `authkeys_mode` has the permission bits of authkeys."""
+
+    ha_cf: str | None
+    authkeys: str | None
+    authkeys_mode: int = 0o600
+    haresources: str | None = None
+    cib: str | None = None
+    """cib.xml, which has the resources instead of haresources if ha.cf says `crm yes`."""
+    instances: dict[str, str] = {}
+    """The files in conf/OCF, by their paths in the folder: the parameters of OCF agents."""
+
+
+class Imported(msgspec.Struct, frozen=True, kw_only=True):
+    """The result of the import. If there are errors, `toml` and `configuration` are empty."""
+
+    toml: str = ""
+    configuration: str = ""
+    """Statements of the configure language. Empty if heartbeat's resources were in a CIB."""
+    notices: tuple[str, ...] = ()
+    errors: tuple[str, ...] = ()
+
+
+def read(files: HeartbeatFiles, host: str, addresses: Mapping[str, str]) -> Imported:
+    """Translate the files of the node `host`. `addresses` has the nodes' addresses according to the resolver.
+
+    Like heartbeat, this compares the names of nodes in lower case.
+    """
+    findings = Findings()
+    ha = _ha(files, host, findings)
+    check_authkeys(files.authkeys, files.authkeys_mode, findings)
+    configuration = _configuration(ha, files, findings) if ha is not None else ""
+    known = {node.lower(): address for node, address in addresses.items()}
+    found = addresses_of(ha, known, findings) if ha is not None else {}
+    if ha is None or findings.errors:
+        end = "nothing was imported (heartbeat would say: Heartbeat not started: configuration error.)"
+        return Imported(notices=findings.notices, errors=(*findings.errors, end))
+    toml = daemon_file_of(ha, host.lower(), found, findings)
+    return Imported(toml=toml, configuration=configuration, notices=findings.notices)
+
+
+def _ha(files: HeartbeatFiles, host: str, findings: Findings) -> HaCf | None:
+    if files.ha_cf is None:
+        findings.error(HA_CF, f"Cannot open config file [{HA_CF}]; it must exist in the folder and be readable")
+        return None
+    return read_ha_cf(files.ha_cf, host, findings)
+
+
+def _configuration(ha: HaCf, files: HeartbeatFiles, findings: Findings) -> str:
+    haresources = files.haresources
+    if ha.is_crm:
+        return _from_cib(files.cib, findings)
+    if haresources is None:
+        findings.error(HARESOURCES, f"Cannot open resources file [{HARESOURCES}]; it must exist, even if it is empty")
+        return ""
+    lines = read_haresources(haresources, ha.nodes, findings)
+    return configuration_of(ha, lines, read_instances(files.instances), findings)
+
+
+def _from_cib(text: str | None, findings: Findings) -> str:
+    """The resources of a cluster with `crm yes` (ha.cf): they are in a CIB."""
+    if text is None:
+        findings.notice(
+            HARESOURCES,
+            "is not read, as ha.cf has crm or pacemaker: the resources are in /var/lib/heartbeat/crm/cib.xml. Copy that"
+            " file beside ha.cf and import again, or load its XML with 'configure load'",
+        )
+        return ""
+    try:
+        found = opened(text, read_any)
+    except XmlRefused as refused:
+        findings.error(f"{CIB}:{refused.line}", refused.text)
+        return ""
+    for note in found.notes:
+        findings.notice(CIB, note)
+    return format_cib(found.cib)

@@ -1,0 +1,164 @@
+"""The nodes during a move. Each cluster software is asked by the shell's own commands."""
+
+from __future__ import annotations
+
+import json
+import sys
+import time
+from typing import Final
+
+import msgspec
+
+from hashell.cluster.config_files import Member
+from hashell.cluster.ssh import at_address
+from hashell.configuration.files import from_xml
+from hashell.errors import Refused
+from hashell.migration.live.stacks import Side
+from hashell.session import Session
+from hashelld.cib.document import Cib
+
+
+LOOK_S: Final = 0.3
+COMMAND_S: Final = 180.0
+_OWN_ATTRIBUTES: Final = ("#", "fail-count-", "last-failure-", "shutdown", "terminate", "probe_complete")
+"""Transient attributes that belong to the cluster software itself."""
+
+
+class Picture(msgspec.Struct, frozen=True, kw_only=True):
+    """What one cluster software sees."""
+
+    online: frozenset[str]
+    phase: str
+    has_quorum: bool
+    places: dict[str, list[str]]
+    """`RESOURCE ROLE`, and the nodes. Fencing devices are left out: they run nowhere."""
+    attributes: dict[str, dict[str, str]]
+    troubles: tuple[str, ...]
+    """Failures, and what is unknown."""
+
+
+class Machines:
+    """All nodes of the cluster, this one among them."""
+
+    __slots__ = ("_session", "members", "own")
+
+    def __init__(self, session: Session, members: tuple[Member, ...], own: str) -> None:
+        self._session = session
+        self.members = members
+        self.own = own
+
+    @property
+    def workers(self) -> tuple[str, ...]:
+        """The nodes that run resources."""
+        return tuple(member.name for member in self.members if not member.is_arbiter)
+
+    def of(self, side: Side) -> tuple[str, ...]:
+        """The nodes on which this software runs."""
+        return tuple(member.name for member in self.members if side.has_arbiter or not member.is_arbiter)
+
+    def on(self, name: str, line: str, text: str = "") -> tuple[int | None, str]:
+        """Run a line on a node. Returns its exit code, and what it said."""
+        member = next(member for member in self.members if member.name == name)
+        if name == self.own:
+            ended = self._session.programs.run(("sh", "-c", line), text=text, timeout_s=COMMAND_S)
+        else:
+            ended = at_address(self._session, member.addresses[0], line, text)
+        return ended.code, (ended.err.strip() or ended.out.strip())
+
+    def everywhere(self, side: Side, line: str, text: str = "") -> None:
+        """Run a line on every node of this software; `Refused` names those where it failed."""
+        wrong = []
+        for name in self.of(side):
+            code, said = self.on(name, line, text)
+            if code != 0:
+                wrong.append(f"{name}: {said or f'exit code {code}'}")
+        if wrong:
+            raise Refused("\n".join(wrong))
+
+    def hashell(self, side: Side, *words: str, text: str = "") -> str:
+        """Run a command of the shell on one of the two clusters. Returns its output."""
+        command = (sys.executable, "-m", "hashell", "--cluster", side.name, *words)
+        ended = self._session.programs.run(command, text=text, timeout_s=COMMAND_S)
+        if ended.code != 0:
+            said = (ended.err.strip() or ended.out.strip()).removeprefix("error: ")
+            raise Refused(f"{side.title}: {said or f'exit code {ended.code}'}")
+        return ended.out
+
+    def saved(self, side: Side) -> str:
+        """The configuration of a cluster as XML."""
+        return self.hashell(side, "configure", "save", "-", "xml")
+
+    def configuration(self, side: Side) -> Cib | None:
+        """The configuration of a cluster; None if it does not answer."""
+        try:
+            return from_xml(self.saved(side), side.title)[0]
+        except Refused:
+            return None
+
+    def picture(self, side: Side) -> Picture:
+        """What it sees now."""
+        return read_picture(self.hashell(side, "--json", "status"))
+
+    def await_picture(self, side: Side, limit_s: float, places: dict[str, list[str]] | None = None) -> Picture:
+        """Wait until all nodes are online, nothing is under way, and the resources run where they should."""
+        ends = time.monotonic() + limit_s
+        while True:
+            try:
+                seen = self.picture(side)
+                lacking = missing(seen, self.workers, places)
+                if not lacking:
+                    return seen
+            except Refused as refused:
+                lacking = str(refused)
+            if time.monotonic() >= ends:
+                raise Refused(f"{side.title}: {lacking}")
+            time.sleep(LOOK_S)
+
+
+def read_picture(text: str) -> Picture:
+    """Read the output of `hashell --json status`."""
+    found = json.loads(text)
+    status = found["status"]
+    places: dict[str, list[str]] = {}
+    troubles = []
+    for one in found["instances"]:
+        if one["agent"].startswith("stonith:"):
+            continue
+        if one["nodes"]:
+            places.setdefault(f"{one['resource']} {one['role']}", []).extend(one["nodes"])
+        troubles += [f"{one['resource']}: {failure}" for failure in one["failures"]]
+        if one["may_run_on"]:
+            troubles.append(f"{one['resource']} may also run on {', '.join(one['may_run_on'])}")
+    return Picture(
+        online=frozenset(node["node"] for node in status["nodes"] if node["online"]),
+        phase=status["phase"],
+        has_quorum=status["quorum"]["has_quorum"],
+        places={name: sorted(nodes) for name, nodes in sorted(places.items())},
+        attributes={
+            node["node"]: {
+                name: value
+                for name, value in node["status"]["attributes"].items()
+                if not name.startswith(_OWN_ATTRIBUTES)
+            }
+            for node in status["nodes"]
+        },
+        troubles=tuple(troubles),
+    )
+
+
+def missing(seen: Picture, names: tuple[str, ...], places: dict[str, list[str]] | None) -> str:
+    """What is not as it should be; empty if all is."""
+    away = [name for name in names if name not in seen.online]
+    if away:
+        return f"{', '.join(away)} is not online"
+    if not seen.has_quorum or seen.phase != "idle":
+        return "it is not idle" if seen.has_quorum else "there is no quorum"
+    if places is None:
+        return ""
+    wrong = [name for name in {**places, **seen.places} if places.get(name) != seen.places.get(name)]
+    told = (
+        f"{name} ran on {', '.join(places.get(name, ())) or 'no node'}, and now runs on"
+        f" {', '.join(seen.places.get(name, ())) or 'no node'}"
+        for name in wrong
+    )
+    return "; ".join(told)

@@ -1,0 +1,53 @@
+"""What a move has to remember, so that it can go on after a failure."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Final
+
+import msgspec
+
+from hashell.cluster.config_files import Member, write_all
+from hashell.errors import Refused
+
+
+FILE: Final = Path("/etc/hashell/move.json")
+
+
+class Record(msgspec.Struct, kw_only=True):
+    """One move. It is written before each step that depends on it."""
+
+    to: str
+    """The side to which the cluster moves."""
+    own: str
+    members: tuple[Member, ...]
+    original: str = ""
+    """The configuration as XML, as it is to be in the end."""
+    frozen: str = ""
+    """The same, but nobody may start, stop or fence anything."""
+    places: dict[str, list[str]] = {}
+    """Where each resource runs: `RESOURCE ROLE`, and its nodes."""
+    attributes: dict[str, dict[str, str]] = {}
+    """The transient attributes of each node."""
+    done: list[str] = []
+    """The names of the steps that are complete."""
+
+
+def load(path: Path = FILE) -> Record | None:
+    """The move that has begun on this node, if any."""
+    try:
+        return msgspec.json.decode(path.read_bytes(), type=Record)
+    except FileNotFoundError:
+        return None
+    except (OSError, msgspec.MsgspecError) as error:
+        raise Refused(f"{path}: {error}. It says how far a move has come: see hashell-pacemaker(7)") from None
+
+
+def save(record: Record, path: Path = FILE) -> None:
+    """Write it; only root can read it, because it contains the configuration with its passwords."""
+    write_all({path: (msgspec.json.encode(record), 0o600)}, replaces=True)
+
+
+def forget(path: Path = FILE) -> None:
+    """The move is complete."""
+    path.unlink(missing_ok=True)

@@ -1,0 +1,92 @@
+"""Move the running cluster of this node to the other cluster software."""
+
+from __future__ import annotations
+
+import os
+import sys
+
+import msgspec
+
+from hashell.errors import Refused
+from hashell.migration.live import record as records
+from hashell.migration.live.nodes import Machines
+from hashell.migration.live.record import Record
+from hashell.migration.live.stacks import HASHELLD_SIDE, PACEMAKER_SIDE, Side
+from hashell.migration.live.steps import Move, is_frozen, steps_of
+from hashell.migration.live.targets import ToHashelld, ToPacemaker
+from hashell.outcomes import Message, Outcome
+from hashell.session import Session
+from hashell.settings import HASHELLD
+from hashell.views.progress import Narrator
+from hashell.views.render import theme_of
+from hashelld.cib.document import Cib
+
+
+def move_cluster(session: Session, to: str, *, own: str | None, is_trial: bool) -> Outcome:
+    """Move the cluster to `to`, or only tell the steps. A move that has begun goes on, or turns round."""
+    begun = records.load()
+    old, new = (PACEMAKER_SIDE, HASHELLD_SIDE) if to == HASHELLD else (HASHELLD_SIDE, PACEMAKER_SIDE)
+    target = ToHashelld(session) if to == HASHELLD else ToPacemaker(session)
+    members = target.members
+    here = own or _own(tuple(member.name for member in members))
+    machines = Machines(session, members, here)
+    if acts(machines.configuration(new)):
+        records.forget()
+        raise Refused(f"{new.title} already runs this cluster, and manages its resources.")
+    # A cluster that acts by itself has no use for what an earlier attempt remembered.
+    record = None if acts(machines.configuration(old)) else turned(begun, to)
+    record = record or Record(to=to, own=here, members=members)
+    if is_trial:
+        return _plan(old, new, machines, record, target.notices)
+    if os.geteuid() != 0:
+        raise Refused("Only root can move a cluster: it stops and starts services on all nodes.")
+    session.confirm(
+        f"Move {', '.join(machines.workers)} from {old.title} to {new.title}? The resources run on, but until the end"
+        " they are not monitored, and no node can be fenced."
+    )
+    stream = sys.stderr if session.options.json else sys.stdout
+    teller = Narrator(stream, theme_of(stream, is_tty=stream.isatty()))
+    try:
+        Move(session, machines, record, old, target, teller).carry_out()
+    except Refused as refused:
+        again = "cluster import pacemaker" if to == HASHELLD else "cluster export pacemaker"
+        back = "cluster export pacemaker" if to == HASHELLD else "cluster import pacemaker"
+        advice = f"To go on, run this again on {here}: hashell {again}"
+        if record.original:
+            advice += f"\nTo go back to {old.title}: hashell {back}"
+        raise Refused(f"{refused}\n{advice}") from None
+    data: dict[str, object] = {"to": to, "nodes": list(machines.workers), "places": record.places}
+    text = f"\n{new.title} runs the cluster on {', '.join(machines.workers)}. Look at it: hashell status"
+    return Message(text=text, data=data, warnings=target.notices)
+
+
+def acts(cib: Cib | None) -> bool:
+    """Does a cluster software with this configuration start and stop resources? None: it does not run."""
+    return cib is not None and bool(cib.resources) and not is_frozen(cib)
+
+
+def turned(begun: Record | None, to: str) -> Record | None:
+    """The move that has begun. If it went to the other side, it turns round: what is frozen stays frozen meanwhile."""
+    if begun is None or begun.to == to:
+        return begun
+    if not begun.frozen:
+        return None
+    return msgspec.structs.replace(begun, to=to, done=["check", "freeze"])
+
+
+def _own(names: tuple[str, ...]) -> str:
+    host = os.uname().nodename
+    found = next((name for name in names if name in (host, host.partition(".")[0])), None)
+    if found is None:
+        raise Refused(f"This node, '{host}', is not one of {', '.join(names)}: name it with --own.")
+    return found
+
+
+def _plan(old: Side, new: Side, machines: Machines, record: Record, notices: tuple[str, ...]) -> Message:
+    steps = steps_of(old, new, machines.workers)
+    lines = [
+        f"{number}. {step.text}{' (done)' if step.name in record.done else ''}"
+        for number, step in enumerate(steps, start=1)
+    ]
+    told = [{"name": step.name, "text": step.text, "done": step.name in record.done} for step in steps]
+    return Message(text="\n".join(lines), data={"steps": told, "nodes": list(machines.workers)}, warnings=notices)

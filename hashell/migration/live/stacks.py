@@ -1,0 +1,62 @@
+"""The two cluster software packages between which a cluster moves: how a node stops and starts them."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from hashell.cluster.service import UNIT, service_line
+from hashell.settings import HASHELLD, PACEMAKER
+
+
+class Side(msgspec.Struct, frozen=True, kw_only=True):
+    """Command lines for one node; all of them can be repeated."""
+
+    name: str
+    """As `--cluster` takes it."""
+    title: str
+    stop: str
+    """Stop it now, and do not start it at boot."""
+    has_arbiter: bool = False
+    """Does it also run on the node that only votes?"""
+    start: str
+    """Start it now and at every boot, with the new configuration in standard input if it needs one."""
+    runs: str
+    """Succeeds while any part of it runs."""
+
+
+_CIB: Final = "/var/lib/pacemaker/cib"
+PACEMAKER_SIDE: Final = Side(
+    name=PACEMAKER,
+    title="Pacemaker",
+    stop=(
+        # An enabled quorum device would start corosync at the next boot.
+        "systemctl disable --now pacemaker corosync"
+        " && if systemctl is-enabled --quiet corosync-qdevice 2>/dev/null; then"
+        " systemctl disable --now corosync-qdevice; fi"
+    ),
+    start=(
+        # The configuration has to be there at the first moment: an old one would not say that nobody may act yet.
+        f"systemctl is-active --quiet pacemaker || {{ rm -f {_CIB}/cib.xml.sig && cat >{_CIB}/cib.xml"
+        f" && chown hacluster:haclient {_CIB}/cib.xml && chmod 600 {_CIB}/cib.xml"
+        " && systemctl enable --now corosync pacemaker"
+        " && if grep -q '^[[:space:]]*device' /etc/corosync/corosync.conf; then"
+        " systemctl enable --now corosync-qdevice; fi; }"
+    ),
+    runs="systemctl is-active --quiet pacemaker || systemctl is-active --quiet corosync",
+)
+_STATE: Final = "/var/lib/hashell"
+HASHELLD_SIDE: Final = Side(
+    name=HASHELLD,
+    title="hashelld",
+    stop=f"systemctl disable --now {UNIT}",
+    has_arbiter=True,
+    start=(
+        # A store of an earlier cluster would bring back its configuration, and with it the right to act.
+        f"systemctl is-active --quiet {UNIT} || {{ for old in {_STATE}/hashelld.sqlite*; do"
+        f' [ ! -e "$old" ] || mv "$old" "{_STATE}/before-move-${{old##*/}}" || exit 1; done;'
+        f" {service_line('enable --now')}; }}"
+    ),
+    runs=f"systemctl is-active --quiet {UNIT}",
+)

@@ -1,0 +1,200 @@
+"""The steps of a move. Each of them can be repeated, and at no moment two cluster managers may act on a resource.
+
+The order is what makes it safe: the old software gives up the right to act before it ends, it has ended on all nodes
+before the new one starts anywhere, and the new one gets the right to act when it sees everything where it was.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable
+from typing import Final
+
+import msgspec
+
+from hashell.cluster.init.steps import Teller
+from hashell.configuration.files import from_xml
+from hashell.errors import Refused
+from hashell.migration.live import record as records
+from hashell.migration.live.nodes import Machines, Picture
+from hashell.migration.live.record import Record
+from hashell.migration.live.stacks import Side
+from hashell.migration.live.targets import Target
+from hashell.session import Session
+from hashelld.cib.document import PROPERTY, Cib
+from hashelld.model.wording import counted
+from hashelld.policy.attributes import Attributes
+
+
+FROZEN: Final = {"maintenance-mode": "true", "stonith-enabled": "false"}
+"""Nobody starts, stops, monitors or fences anything."""
+IDLE_S: Final = 60.0
+START_S: Final = 120.0
+
+
+class Step(msgspec.Struct, frozen=True, kw_only=True):
+    """One step, for people."""
+
+    name: str
+    text: str
+
+
+class Move:
+    """One move, from the old software to the new one."""
+
+    __slots__ = ("_machines", "_new", "_old", "_record", "_session", "_target", "_teller")
+
+    def __init__(
+        self, session: Session, machines: Machines, record: Record, old: Side, target: Target, teller: Teller
+    ) -> None:
+        self._session = session
+        self._machines = machines
+        self._record = record
+        self._old = old
+        self._new = target.side
+        self._target = target
+        self._teller = teller
+
+    def carry_out(self) -> None:
+        """Do all steps that are not done yet."""
+        work: dict[str, Callable[[], None]] = {
+            "check": self._check,
+            "prepare": lambda: self._target.prepare(self._machines, self._teller),
+            "freeze": self._freeze,
+            "stop": self._stop,
+            "start": self._start,
+            "compare": self._compare,
+            "release": self._release,
+        }
+        for step in steps_of(self._old, self._new, self._machines.workers):
+            self._teller.heading(step.text)
+            if step.name in self._record.done:
+                self._teller.event("is done")
+                continue
+            work[step.name]()
+            self._record.done.append(step.name)
+            records.save(self._record)
+        records.forget()
+
+    def _check(self) -> None:
+        seen = self._machines.await_picture(self._old, IDLE_S)
+        obstacles = [
+            *seen.troubles,
+            *self._target.obstacles(self._read(self._machines.saved(self._old)), self._machines),
+        ]
+        if obstacles and not self._session.options.force:
+            raise Refused("\n".join(("Nothing was changed, because of this (--force ignores it):", *obstacles)))
+        names = {name.partition(" ")[0] for name in seen.places}
+        self._teller.event(f"{counted(len(names), 'resource')} on {counted(len(seen.online), 'node')}")
+
+    def _read(self, text: str) -> Cib:
+        return from_xml(text, self._old.title)[0]
+
+    def _freeze(self) -> None:
+        """The original is stored before anything changes: fencing and maintenance are to be as they were in the end."""
+        text = self._machines.saved(self._old)
+        if not (self._record.original and is_frozen(self._read(text))):
+            self._record.original = text
+            records.save(self._record)
+        values = [f"{name}={value}" for name, value in FROZEN.items()]
+        self._machines.hashell(self._old, "--yes", "--force", "configure", "property", *values)
+        seen = self._machines.await_picture(self._old, IDLE_S)
+        self._record.frozen = self._machines.saved(self._old)
+        if not is_frozen(self._read(self._record.frozen)):
+            raise Refused(f"{self._old.title} did not take {' '.join(values)}: another set of properties overrides it")
+        self._record.places, self._record.attributes = seen.places, seen.attributes
+        self._teller.event(f"{self._old.title} leaves everything as it is; nothing can be fenced until the end")
+
+    def _stop(self) -> None:
+        for name in self._machines.of(self._old):
+            self._on(name, self._old.stop)
+            self._teller.event(f"{name}: {self._old.title} has ended, the resources run on")
+        self._make_sure()
+
+    def _make_sure(self) -> None:
+        """The old software has ended on every node."""
+        self._machines.everywhere(
+            self._old, f"if {self._old.runs}; then echo '{self._old.title} still runs'; exit 1; fi"
+        )
+
+    def _start(self) -> None:
+        self._make_sure()
+        text = self._target.adapted(self._record.frozen)
+        for name in self._machines.of(self._new):
+            self._on(name, self._new.start, text)
+            self._teller.event(f"{name}: {self._new.title} runs")
+
+    def _on(self, name: str, line: str, text: str = "") -> None:
+        code, said = self._machines.on(name, line, text)
+        if code != 0:
+            raise Refused(f"{name}: {said or f'exit code {code}'}")
+
+    def _compare(self) -> None:
+        """Load the configuration without the right to act, and wait until the resources are found where they run."""
+        self._machines.await_picture(self._new, START_S)
+        self._load(self._record.frozen)
+        seen = self._machines.await_picture(self._new, START_S, self._wanted)
+        self._restore_attributes(seen)
+        self._teller.event(f"{self._new.title} sees every resource where it runs")
+
+    @property
+    def _wanted(self) -> dict[str, list[str]] | None:
+        """Where the resources have to run; None if the user accepts any place, because a node was lost meanwhile."""
+        return None if self._session.options.force else self._record.places
+
+    def _load(self, text: str, *words: str) -> str:
+        """Replace the new cluster's configuration."""
+        line = ("--yes", "--force", *words[:1], "configure", "load", "replace", "-", *words[1:])
+        return self._machines.hashell(self._new, *line, text=self._target.adapted(text))
+
+    def _restore_attributes(self, seen: Picture) -> None:
+        """Rules may refer to what agents have noted, such as `pingd`; no monitor would note it again in time."""
+        for node, attributes in self._record.attributes.items():
+            for name, value in attributes.items():
+                if seen.attributes.get(node, {}).get(name) != value:
+                    self._machines.hashell(self._new, "node", "status-attr", node, "set", name, value)
+
+    def _release(self) -> None:
+        """Give the new software the right to act, if it would leave everything where it is."""
+        found = json.loads(self._load(self._record.original, "--json", "--dry-run"))
+        changes = unwanted(found.get("changes", ()), self._record.places)
+        if changes and not self._session.options.force:
+            told = "\n".join(("It would not leave everything as it is (--force accepts this):", *changes))
+            raise Refused(f"{self._new.title}: {told}")
+        self._load(self._record.original)
+        self._machines.await_picture(self._new, START_S, self._wanted)
+        is_paused = is_frozen(self._read(self._record.original))
+        now = "is in maintenance, as it was before" if is_paused else "manages the resources"
+        self._teller.event(f"{self._new.title} {now}; fencing is as it was before")
+
+
+def is_frozen(cib: Cib) -> bool:
+    """May nobody act on anything?"""
+    given = Attributes(cib).cluster(PROPERTY)
+    return all(given.get(name) == value for name, value in FROZEN.items())
+
+
+def unwanted(changes: tuple[dict[str, object], ...], places: dict[str, list[str]]) -> list[str]:
+    """Changes that interrupt what runs. Starting what ran nowhere, such as a fencing device, does not."""
+    running = {name.partition(" ")[0] for name in places}
+    return [
+        f"{one['verb']} {one.get('resource') or one.get('nodes')}: {one.get('reason', '')}"
+        for one in changes
+        if one["verb"] != "start" or one.get("resource") in running
+    ]
+
+
+def steps_of(old: Side, new: Side, names: tuple[str, ...]) -> tuple[Step, ...]:
+    """What is done, in this order."""
+    on = f"On {', '.join(names)}"
+    frozen = " ".join(f"{name}={value}" for name, value in FROZEN.items())
+    texts = {
+        "check": f"Check that all nodes are online and idle, and that {new.title} can run this configuration",
+        "prepare": f"{on}: install what {new.title} needs, and write its files",
+        "freeze": f"{old.title}: {frozen}. Resources run on without monitors; no node can be fenced until the end",
+        "stop": f"{on}: {old.stop.partition(' && ')[0]}",
+        "start": f"{on}: start {new.title}, now and at every boot",
+        "compare": f"{new.title}: load the configuration with {frozen}, and find each resource where it runs",
+        "release": f"{new.title}: set maintenance-mode and stonith-enabled as they were before",
+    }
+    return tuple(Step(name=name, text=text) for name, text in texts.items())

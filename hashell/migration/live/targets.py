@@ -1,0 +1,201 @@
+"""What a node needs before the other cluster software can start on it. Nothing here touches the running cluster."""
+
+from __future__ import annotations
+
+import os
+from base64 import b64encode
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Final, Protocol
+
+from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Member, addresses_in, command_of
+from hashell.cluster.init.run import check_all, set_up
+from hashell.cluster.init.steps import Plan, Steps, Teller
+from hashell.configuration.files import as_xml, from_xml
+from hashell.errors import Refused
+from hashell.migration.corosync import read_corosync
+from hashell.migration.corosync_syntax import parse
+from hashell.migration.export.corosync_conf import corosync_conf, numbers_of
+from hashell.migration.export.origin import read_origin
+from hashell.migration.export.pacemaker_cib import AGENTS, for_pacemaker, own_agents
+from hashell.migration.findings import Findings, Gaps
+from hashell.migration.live.nodes import Machines
+from hashell.migration.live.stacks import HASHELLD_SIDE, PACEMAKER_SIDE, Side
+from hashell.migration.membership import Membership, toml_of
+from hashell.reading import read_file
+from hashell.session import Session
+from hashelld.cib.document import Cib
+from hashelld.cib.lang.diagnostic import errors
+from hashelld.cib.verify.configuration import verify
+from hashelld.model.ids import NodeId
+from hashelld.model.resource import Primitive, Template
+from hashelld.model.text import LINES, TOML
+
+
+COROSYNC: Final = Path("/etc/corosync/corosync.conf")
+KEY: Final = Path("/etc/corosync/authkey")
+KEY_BYTES: Final = 256
+_BOUND: Final = frozenset({"controld", "clvm", "o2cb", "lvmlockd", "remote"})
+"""Agents that cannot run without the cluster software that started them."""
+
+
+class Target(Protocol):
+    """The software to which the cluster moves."""
+
+    @property
+    def side(self) -> Side:
+        """How it is started and stopped."""
+
+    def obstacles(self, cib: Cib, machines: Machines) -> Iterator[str]:
+        """Why this cluster cannot move."""
+
+    def prepare(self, machines: Machines, teller: Teller) -> None:
+        """Install what is missing, and write the files of every node."""
+
+    def adapted(self, text: str) -> str:
+        """A configuration as the new software needs it."""
+
+
+def bound_resources(cib: Cib) -> Iterator[str]:
+    """Resources that would end with the old cluster software."""
+    for found in cib.resources:
+        agent = found.agent if isinstance(found, Primitive | Template) else None
+        if agent is not None and agent.type in _BOUND and agent.standard == "ocf":
+            yield f"{found.id}: {agent} ends with the cluster software that started it, and takes others along"
+    if cib.property_value("have-watchdog") == "true":
+        yield "sbd or a watchdog is in use: it would reset the nodes; switch it off first"
+
+
+class ToHashelld:
+    """Nodes, links and quorum come from corosync.conf."""
+
+    __slots__ = ("_found", "_session", "notices")
+
+    def __init__(self, session: Session) -> None:
+        if not COROSYNC.exists():
+            raise Refused(f"There is no cluster of Pacemaker on this node: {COROSYNC} is missing.")
+        findings = Gaps()
+        found = read_corosync(read_file(str(COROSYNC), LINES), COROSYNC.name, {}, findings)
+        if found is None or findings.errors:
+            raise Refused("\n".join(findings.errors))
+        self._session = session
+        self._found: Membership = found
+        self.notices = findings.notices
+
+    @property
+    def side(self) -> Side:
+        """hashelld."""
+        return HASHELLD_SIDE
+
+    @property
+    def members(self) -> tuple[Member, ...]:
+        """The nodes, and the arbiter if there was a quorum device."""
+        return tuple(Member(peer.name, peer.addresses, peer.is_arbiter) for peer in self._found.peers)
+
+    def obstacles(self, cib: Cib, machines: Machines) -> Iterator[str]:
+        """Errors in the configuration, and what only runs with Pacemaker."""
+        assert machines.own
+        yield from bound_resources(cib)
+        yield from (found.message for found in errors(verify(cib)))
+
+    def prepare(self, machines: Machines, teller: Teller) -> None:
+        """As `cluster init --ssh` does, but without a start."""
+        plan = Plan(
+            name=self._found.cluster,
+            members=machines.members,
+            own=machines.own,
+            port=self._found.port,
+            folder=Path(DEFAULT_DIR),
+            text=toml_of(self._found, machines.own),
+        )
+        steps = Steps(self._session, plan, teller)
+        for member in plan.others:
+            reason = steps.reach(member, may_ask=self._session.is_interactive)
+            if reason:
+                raise Refused(f"{member.name} cannot be reached by ssh: {reason}")
+        set_up(steps, plan, check_all(steps, list(plan.members), teller), teller)
+
+    def adapted(self, text: str) -> str:
+        """hashelld takes Pacemaker's configuration as it is."""
+        return text
+
+
+class ToPacemaker:
+    """corosync.conf is written, unless it already names the same nodes."""
+
+    __slots__ = ("_conf", "_is_kept", "_session", "members", "notices")
+
+    def __init__(self, session: Session) -> None:
+        self._session = session
+        self.notices: tuple[str, ...] = ()
+        path = f"{DEFAULT_DIR}/{CONFIG_NAME}"
+        if not Path(path).exists():
+            raise Refused(f"There is no cluster of hashelld on this node: {path} is missing.")
+        toml = read_file(path, TOML)
+        self.members = tuple(
+            Member(name, addresses, is_arbiter=command_of(toml, name) == "arbiter")
+            for name, addresses in addresses_in(toml).items()
+        )
+        old = read_file(str(COROSYNC), LINES) if COROSYNC.exists() else ""
+        nodes = {one.name: one.addresses for one in self.members if not one.is_arbiter}
+        self._is_kept = bool(old) and _nodes_in(old) == nodes
+        self._conf = old if self._is_kept else self._written(toml, path)
+
+    @property
+    def side(self) -> Side:
+        """Pacemaker."""
+        return PACEMAKER_SIDE
+
+    def _written(self, toml: str, path: str) -> str:
+        findings = Findings()
+        cib, quorum = self._session.applied().cib, self._session.status().quorum
+        origin = read_origin(toml, path, os.uname().nodename, cib, quorum=quorum, interfaces={})
+        text = corosync_conf(origin, numbers_of(origin), findings)
+        if origin.arbiter is not None:
+            findings.error(origin.arbiter.name, "an arbiter cannot be moved: use cluster export corosync DIR")
+        if findings.errors:
+            raise Refused("\n".join(findings.errors))
+        self.notices = findings.notices
+        return text
+
+    def obstacles(self, cib: Cib, machines: Machines) -> Iterator[str]:
+        """Software that is missing, and what only runs with hashelld."""
+        yield from bound_resources(cib)
+        for name in own_agents(cib):
+            yield f"ocf:hashell:{name} is not installed for Pacemaker: cluster export corosync DIR writes {AGENTS}"
+        for name in machines.workers:
+            code, _ = machines.on(name, "command -v corosync pacemakerd cibadmin")
+            if code != 0:
+                yield f"{name}: Pacemaker is missing: apt-get install pacemaker, or dnf install pacemaker"
+
+    def prepare(self, machines: Machines, teller: Teller) -> None:
+        """The same corosync.conf and authkey on every node."""
+        key = KEY.read_bytes() if KEY.exists() else os.urandom(KEY_BYTES)
+        files = {COROSYNC: (self._conf.encode(), "644"), KEY: (key, "400")}
+        for path, (content, mode) in files.items():
+            line = (
+                f"mkdir -p {path.parent} && base64 -d >{path}.new && chmod {mode} {path}.new"
+                f" && {{ cmp -s {path}.new {path} || [ ! -e {path} ] || cp -p {path} {path}.before-move; }}"
+                f" && mv {path}.new {path}"
+            )
+            machines.everywhere(self.side, line, b64encode(content).decode())
+        done = (
+            "was there already" if self._is_kept else "is written; an older file is kept as corosync.conf.before-move"
+        )
+        teller.event(f"{COROSYNC} {done}")
+
+    def adapted(self, text: str) -> str:
+        """The nodes have the ids of corosync.conf."""
+        ids = {NodeId(name): int(number) for name, number in _ids_in(self._conf).items() if number.isdecimal()}
+        return as_xml(for_pacemaker(from_xml(text, "the configuration")[0], ids, None, Findings()))
+
+
+def _nodes_in(conf: str) -> dict[str, tuple[str, ...]]:
+    findings = Gaps()
+    found = read_corosync(conf, COROSYNC.name, {}, findings)
+    return {} if found is None else {peer.name: peer.addresses for peer in found.peers if not peer.is_arbiter}
+
+
+def _ids_in(conf: str) -> dict[str, str]:
+    nodes = parse(conf, COROSYNC.name, Gaps()).all("nodelist", "node")
+    return {node.get("name") or node.get("ring0_addr"): node.get("nodeid") for node in nodes}

@@ -1,0 +1,120 @@
+"""The command `web`: the cluster in a browser."""
+
+from __future__ import annotations
+
+import os
+import pwd
+from importlib import import_module
+from importlib.util import find_spec
+from socket import gethostname
+from typing import Annotated, Final, cast
+
+import msgspec
+
+from hashell.errors import Refused, Usage
+from hashell.grammar.kinds import Kind, choice, path, span, word
+from hashell.grammar.registry import command
+from hashell.outcomes import Message, Outcome
+from hashell.session import Session
+
+
+Action = Annotated[
+    str,
+    choice(
+        "link:sign in at the web service of this node, without a password",
+        "token:make an access token for a script; NAME is what it is for",
+        "tokens:list access tokens",
+        "revoke:end an access token; NAME is its id",
+        "service:serve everybody who may use the cluster; systemd runs this",
+    ),
+]
+Name = Annotated[str, word("the name of a new token, or the id of one to revoke")]
+Addresses = Annotated[
+    tuple[str, ...],
+    Kind(
+        name="address:port",
+        help="where to listen, such as 127.0.0.1:8080, or the path of a UNIX socket",
+        is_repeatable=True,
+    ),
+]
+ValidFor = Annotated[int, span("how long a token is valid, such as 90d, or how long a link signs you in (default: 8h)")]
+User = Annotated[str, word("for this user instead of you; only root may do this", "user")]
+Certificate = Annotated[str, path("the certificate of the service, with its chain, in PEM format")]
+Key = Annotated[str, path("the key of the certificate")]
+ServerNames = Annotated[
+    tuple[str, ...], Kind(name="name", help="another name under which browsers reach the service", is_repeatable=True)
+]
+_TAKEN: Final = {
+    "": ("--listen",),
+    "link": ("--for", "--user"),
+    "token": ("NAME", "--for", "--user"),
+    "tokens": (),
+    "revoke": ("NAME",),
+    "service": ("--listen", "--certificate", "--key", "--server-name"),
+}
+"""What can be given with each action."""
+MISSING: Final = (
+    "The page needs Tornado, which is not installed: apt install python3-tornado, or pip install 'hashell[web]'"
+)
+
+
+@command("web", examples=("web", "web --listen 127.0.0.1:8080", "web link", "web token backup --for 90d", "web tokens"))
+def web(
+    session: Session,
+    action: Action = "",
+    name: Name = "",
+    *,
+    listen: Addresses = (),
+    for_: ValidFor = 0,
+    user: User = "",
+    certificate: Certificate = "",
+    key: Key = "",
+    server_name: ServerNames = (),
+) -> Outcome:
+    """Show the cluster in a browser, until Ctrl-C: status, reasons, history, and buttons to act.
+
+    The command prints a link that signs you in once. The page has your own rights. Only this machine can open it; from
+    another computer, use ssh as the command says. hashell-web(7) describes the service for several people.
+    """
+    given = {"NAME": name, "--listen": listen, "--for": for_, "--user": user}
+    given |= {"--certificate": certificate, "--key": key, "--server-name": server_name}
+    unused = next((option for option, value in given.items() if value and option not in _TAKEN[action]), "")
+    if unused:
+        raise Usage(f"web {action} takes no {unused}".replace("  ", " "))
+    if action not in ("", "service"):
+        answer = import_module("hashell.web.access.tokens").answer
+        return cast("Outcome", answer(session, action, name=name, user=user, for_ms=for_))
+    if find_spec("tornado") is None:
+        raise Refused(MISSING)
+    if action == "service":
+        service = import_module("hashell.web.server.service")
+        service.serve(
+            service.Options(client=session.client, listen=listen, certificate=certificate, key=key, names=server_name)
+        )
+        return Message(text="")
+    person = import_module("hashell.web.server.sessions").Person(user=_user(), connect=session.client.another)
+    tell = _as_json if session.options.json else _as_text
+    import_module("hashell.web.server.serve").serve(person, listen, tell)
+    return Message(text="")
+
+
+def _user() -> str:
+    try:
+        return pwd.getpwuid(os.getuid()).pw_name
+    except KeyError:
+        return f"uid {os.getuid()}"
+
+
+def _as_json(link: str, _is_first: bool) -> str:  # noqa: FBT001 - the server calls it
+    return msgspec.json.encode({"schema": 1, "type": "link", "link": link}).decode() + "\n"
+
+
+def _as_text(link: str, is_first: bool) -> str:  # noqa: FBT001 - as above
+    if not is_first:
+        return f"The link was used. For another browser:\n  {link}\n"
+    port = link.partition("/sign-in")[0].rpartition(":")[2]
+    return (
+        f"Open this link to see the cluster; it works once:\n  {link}\n"
+        f"From another computer, first run there: ssh -L {port}:127.0.0.1:{port} {gethostname()}\n"
+        "Ctrl-C ends the page.\n"
+    )

@@ -1,0 +1,66 @@
+"""Likely mistakes in valid statements: empty sections, missing values, unknown properties."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from types import MappingProxyType
+from typing import Final
+
+import msgspec
+
+from hashelld.cib.document import DEFAULT_SETS, OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Properties
+from hashelld.cib.lang.diagnostic import Diagnostic, Severity, suggest
+from hashelld.cib.lang.tree import Statement
+from hashelld.model.obsolete import is_gone
+from hashelld.model.option import Option
+from hashelld.model.options import (
+    CLUSTER_PROPERTIES,
+    META_ATTRIBUTES,
+    OPERATION_ATTRIBUTES,
+    cluster_property,
+    meta_attribute,
+    operation_attribute,
+)
+
+
+_HARMLESS: Final = frozenset({"empty-section", "missing-value", "missing-role"})
+"""What saved configurations may have."""
+
+KNOWN: Final = MappingProxyType[str, tuple[Callable[[str], Option | None], tuple[Option, ...]]](
+    {
+        PROPERTY: (cluster_property, CLUSTER_PROPERTIES),
+        RSC_DEFAULTS: (meta_attribute, META_ATTRIBUTES),
+        OP_DEFAULTS: (operation_attribute, OPERATION_ATTRIBUTES),
+    }
+)
+"""How to look up a name in each kind of property set, and all known options."""
+
+
+def slips_in(statement: Statement, *, is_typed: bool, is_forced: bool) -> Iterator[Diagnostic]:
+    """Objections to a typed statement. If it is forced or comes from a file, they are only warnings."""
+    is_strict = is_typed and not is_forced
+    for found in statement.doubts:
+        if is_strict or found.is_warning:
+            yield found
+        elif is_typed or found.code not in _HARMLESS:
+            yield msgspec.structs.replace(found, severity=Severity.WARNING)
+    if is_strict and isinstance(statement.item, Properties):
+        yield from _unknown_names(statement, statement.item)
+
+
+def _unknown_names(statement: Statement, found: Properties) -> Iterator[Diagnostic]:
+    """A misspelt property would do nothing: with `stonith-enabeld=true` a cluster stays without fencing."""
+    if not is_closed(found):
+        return
+    lookup, known = KNOWN[found.kind]
+    for pair in found.set.pairs:
+        if pair.name and lookup(pair.name) is None and not is_gone(pair.name, pair.value):
+            hint = suggest(pair.name, (option.name for option in known)) or "use --force if an agent reads it"
+            word = statement.word(pair.name)
+            objection = word.finding("unknown-option", f"unknown option '{pair.name}'", hint)
+            yield msgspec.structs.replace(objection, severity=Severity.OBJECTION)
+
+
+def is_closed(found: Properties) -> bool:
+    """Does the set have only known names? Agents keep properties of their own in additional sets."""
+    return found.kind in (RSC_DEFAULTS, OP_DEFAULTS) or (found.kind == PROPERTY and found.id == DEFAULT_SETS[PROPERTY])

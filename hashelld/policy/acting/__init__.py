@@ -1,1 +1,0 @@
-"""The actions that lead to the planned state, and their order."""

@@ -1,0 +1,175 @@
+"""`cluster init` on a terminal or with --ssh: questions, checks and steps, with programs that the test answers for."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from hashell.client.port import Ended
+from hashell.client.programs import LocalPrograms
+from hashell.cluster import config_files
+from hashell.cluster.config_files import Member, config_text
+from hashell.cluster.init.checks import Wanted, findings
+from hashell.cluster.init.facts import Facts, probe, read_facts
+from hashell.cluster.init.questions import first_address
+from hashell.cluster.init.run import asked, found
+from hashell.cluster.init.steps import Plan
+from hashell.errors import Refused, Usage
+from hashell.outcomes import Message
+from hashelld import __version__
+from hashelld.config.file import load
+from tests.shell.memory import Shell
+
+
+NOW_MS = 1_800_000_000_000
+FACTS = f"time={NOW_MS}\nuser=0\nversion=hashell {__version__}\nsystemd=/bin/systemctl\nservice=inactive\nlistener=\n"
+MEMBERS = (Member("node1", ("10.0.0.1",)), Member("node2", ("10.0.0.2",)))
+LISTENER = 'tcp LISTEN 0 100 0.0.0.0:5409 0.0.0.0:* users:(("nginx",pid=7,fd=3))'
+
+
+class Recorder:
+    """Keeps what a user would see."""
+
+    def __init__(self) -> None:
+        self.lines: list[str] = []
+
+    def heading(self, text: str) -> None:
+        self.lines.append(text)
+
+    def event(self, text: str, measured: str = "") -> None:
+        self.lines.append(text)
+
+    def text(self, text: str, indent: str = "") -> None:
+        self.lines.append(text)
+
+    @property
+    def told(self) -> str:
+        return "\n".join(self.lines)
+
+
+def plan_in(folder: Path) -> Plan:
+    return Plan(name="web", members=MEMBERS, own="node1", port=5409, folder=folder)
+
+
+def shell_with(here: str = FACTS, there: str = FACTS, code: int = 0) -> Shell:
+    """A shell whose programs report these facts of this machine and of the others."""
+    shell = Shell()
+    shell.programs.answers = {
+        "sh": Ended(code=0, out=here),
+        "ssh": Ended(code=code, out=there, err="Permission denied (publickey)." if code else ""),
+        "date": Ended(code=0, out=f"{NOW_MS}\n"),
+    }
+    return shell
+
+
+def test_all_nodes_are_set_up_by_ssh(tmp_path: Path) -> None:
+    shell, teller = shell_with(there=f"{FACTS}unknown=node1\n"), Recorder()
+    said = found(shell.session, plan_in(tmp_path), teller, None)
+    assert isinstance(said, Message)
+    assert load(str(tmp_path / "hashelld.toml"), "node1").cluster_name == "web"
+    assert "ra list stonith" in said.text
+    assert "params ip=" in said.text
+    assert "crash-test" in said.text
+    assert "node2: added node1 to /etc/hosts" in teller.lines
+    lines = [" ".join(words) for words in shell.programs.ran]
+    assert any("hashell cluster join --file - --own node2" in line for line in lines)
+    assert sum("systemctl enable --now hashelld.service" in line for line in lines) == 2
+    assert not any(str(said.data["token"]) in line for line in lines), "others can see arguments"
+
+
+def test_a_second_run_keeps_the_key(tmp_path: Path) -> None:
+    first = found(shell_with().session, plan_in(tmp_path), Recorder(), None)
+    config = (tmp_path / "hashelld.toml").read_text().replace("port = 5409\n", 'port = 5409\ndeadtime = "1s"\n')
+    facts = f"{FACTS}--- configuration\n{config}"
+    second = found(shell_with(here=facts, there=facts).session, plan_in(tmp_path), Recorder(), None)
+    assert isinstance(first, Message)
+    assert isinstance(second, Message)
+    tokens = [config_files.read_token(str(one.data["token"])) for one in (first, second)]
+    assert tokens[0].key == tokens[1].key
+    assert 'deadtime = "1s"' in tokens[1].toml, "what was edited since then stays"
+
+
+def test_a_node_that_ssh_cannot_reach_joins_with_the_token(tmp_path: Path) -> None:
+    teller = Recorder()
+    said = found(shell_with(code=255).session, plan_in(tmp_path), teller, None)
+    assert isinstance(said, Message)
+    assert said.data["by_hand"] == ["node2"]
+    assert "Permission denied" in teller.told
+    assert f"hashell cluster join {said.data['token']}" in teller.told
+
+
+def test_the_user_can_set_up_the_other_nodes_by_hand(tmp_path: Path) -> None:
+    shell = shell_with()
+    questions: list[str] = []
+
+    def ask(question: str, _default: str) -> str:
+        questions.append(question)
+        return "no"
+
+    said = found(shell.session, plan_in(tmp_path), Recorder(), ask, is_agreed_to=False)
+    assert isinstance(said, Message)
+    assert said.data["by_hand"] == ["node2"]
+    assert questions == ["Set up node2 from here, by ssh? (yes or no)"]
+    assert not [words for words in shell.programs.ran if words[0] == "ssh"]
+
+
+def test_another_cluster_is_not_overwritten(tmp_path: Path) -> None:
+    other = config_text(cluster="old", members=MEMBERS, port=5409, folder=tmp_path, own="node2")
+    shell = shell_with(there=f"{FACTS}--- configuration\n{other}")
+    with pytest.raises(Refused, match=r"node2: .* another cluster"):
+        found(shell.session, plan_in(tmp_path), Recorder(), None)
+    assert list(tmp_path.iterdir()) == []
+
+
+@pytest.mark.parametrize(
+    ("facts", "problem", "mend", "is_blocking"),
+    [
+        ({"time_ms": NOW_MS - 5_000}, "clock differs by 5 s", "timedatectl set-ntp true", False),
+        ({"firewall": "ufw"}, "ufw blocks port 5409", "ufw allow 5409", False),
+        ({"firewall": "firewalld"}, "firewalld blocks", "firewall-cmd --permanent --add-port=5409/tcp", False),
+        ({"listener": LISTENER}, "port 5409 is used by nginx", "--port", True),
+        ({"user": "1000"}, "no root rights", "HASHELL_SSH_USER=root", True),
+        ({"has_systemd": False}, "systemd is missing", "apt-get install systemd", True),
+    ],
+)
+def test_each_problem_names_the_command_that_mends_it(
+    facts: dict[str, object], problem: str, mend: str, is_blocking: bool
+) -> None:
+    wanted = Wanted(toml="", port=5409, addresses={"node1": "10.0.0.1"})
+    fine = {"time_ms": NOW_MS, "user": "0", "has_systemd": True}
+    assert not list(findings("node2", Facts(**fine), wanted, (NOW_MS - 500, NOW_MS + 500)))
+    (one,) = findings("node2", Facts(**{**fine, **facts}), wanted, (NOW_MS, NOW_MS))
+    assert problem in one.text
+    assert mend in one.mend
+    assert one.is_blocking is is_blocking
+
+
+def test_the_questions(tmp_path: Path) -> None:
+    answers = iter(["web", "10.0.0.1", "node2", "nowhere", "10.0.0.2", "node2", "", ""])
+    shell = Shell()
+    shell.programs.answers["ip"] = Ended(code=0, out="2: eth0    inet 10.0.0.1/24 brd 10.0.0.255 scope global eth0\n")
+    begun = Plan(name="hashell", members=(), own="node1", port=5409, folder=tmp_path)
+    assert asked(shell.session, lambda _question, _default: next(answers), begun) == plan_in(tmp_path)
+
+
+def test_the_address_of_this_machine() -> None:
+    assert first_address("2: eth0    inet6 fd00::1/64 scope global \n3: eth1    inet 10.0.0.1/24\n") == "fd00::1"
+    assert first_address("") == ""
+
+
+def test_the_probe_runs_here(tmp_path: Path) -> None:
+    """The real command line, on this machine."""
+    (tmp_path / "hashelld.toml").write_text("[cluster]\n")
+    line = probe(("localhost", "no-such-host.invalid"), 1, tmp_path / "hashelld.toml")
+    ended = LocalPrograms().run(("sh", "-c", line))
+    facts = read_facts(ended.out)
+    assert ended.code == 0
+    assert facts.time_ms > NOW_MS - 300_000_000_000
+    assert facts.unknown == ("no-such-host.invalid",)
+    assert facts.config == "[cluster]\n"
+
+
+def test_ssh_needs_the_usual_folder(tmp_path: Path) -> None:
+    with pytest.raises(Usage, match="--dir"):
+        Shell().run(f"cluster init node1=127.0.0.1 --own node1 --ssh --dir {tmp_path}")

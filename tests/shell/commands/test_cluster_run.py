@@ -1,0 +1,145 @@
+"""The commands of `cluster` that run programs on nodes."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+
+from hashell.client.port import Ended
+from hashell.errors import Refused, TimedOut, Usage
+from hashell.outcomes import Listing, Message, Table
+from hashelld.wire import client as wire
+from tests.shell.memory import Shell
+
+
+def ran(shell: Shell) -> list[tuple[str, str]]:
+    """The node and the command line of each program that was run."""
+    return [("here" if words[0] == "sh" else words[-2], words[-1]) for words in shell.programs.ran]
+
+
+@pytest.mark.parametrize("verb", ["start", "enable", "disable"])
+def test_daemons_are_started_and_enabled_on_any_node(verb: str) -> None:
+    shell = Shell()
+    shell.run(f"cluster {verb}")
+    shell.run(f"cluster {verb} node2")
+    shell.run(f"cluster {verb} --all")
+    assert [where for where, _ in ran(shell)] == ["here", "node2", "here", "node2", "node3"]
+    (line,) = {line for _, line in ran(shell)}
+    assert line.endswith(f"systemctl {verb} hashelld.service")
+    assert ("hashelld unit >/etc/systemd/system/hashelld.service.new" in line) is (verb != "disable")
+
+
+@pytest.mark.parametrize("verb", ["stop", "restart"])
+def test_stopping_nodes_asks_if_the_others_lose_quorum(verb: str) -> None:
+    shell = Shell()
+    shell.run(f"cluster {verb} node3")
+    with pytest.raises(Refused, match="no quorum, and 2 resources"):
+        shell.run(f"cluster {verb} node2 node3")
+    with pytest.raises(Refused, match="Stop all nodes"):
+        shell.run(f"cluster {verb} --all")
+    shell.run(f"cluster {verb} --all --yes")
+    assert len(ran(shell)) == 4
+
+
+def test_names_and_all_exclude_each_other() -> None:
+    with pytest.raises(Usage):
+        Shell().run("cluster start node1 --all")
+
+
+def test_a_command_on_every_node() -> None:
+    shell = Shell()
+    shell.programs.answers["uname -r"] = Ended(code=0, out="6.1\n6.2\n")
+    table = shell.run("cluster run 'uname -r'")
+    assert isinstance(table, Table)
+    assert table.rows[:3] == (("node1", "0", "6.1"), ("node1", "0", "6.2"), ("node2", "0", "6.1"))
+    shell.programs.answers["false"] = Ended(code=1, err="no\n")
+    with pytest.raises(Refused, match="node2: no"):
+        shell.run("cluster run false node2")
+    shell.programs.answers["ssh"] = Ended(code=None, err="ssh: not found")
+    with pytest.raises(Refused, match="It succeeded on node1"):
+        shell.run("cluster run true")
+
+
+def test_a_file_is_copied_to_the_other_nodes(tmp_path: Path) -> None:
+    shell = Shell()
+    (tmp_path / "x").write_text("")
+    shell.run(f"cluster copy {tmp_path}/x")
+    assert [words[-1] for words in shell.programs.ran] == [f"node2:{tmp_path}/x", f"node3:{tmp_path}/x"]
+    with pytest.raises(Refused, match="no such file"):
+        shell.run(f"cluster copy {tmp_path}/y")
+
+
+def test_a_file_is_compared_between_nodes() -> None:
+    shell = Shell()
+    shell.programs.answers["cat -- /etc/hosts"] = Ended(code=0, out="a\nb\n")
+    said = shell.run("cluster diff /etc/hosts")
+    assert isinstance(said, Message)
+    assert said.text == "/etc/hosts is the same on node1, node2, node3."
+    shell.programs.answers["ssh"] = Ended(code=0, out="a\nc\n")
+    listing = shell.run("cluster diff /etc/hosts node1 node2")
+    assert isinstance(listing, Listing)
+    assert "--- node1:/etc/hosts\n+++ node2:/etc/hosts" in listing.text
+    assert "-b\n+c\n" in listing.text
+    shell.programs.answers = {"sha256sum -- /etc/hosts": Ended(code=0, out="abc  /etc/hosts\n")}
+    table = shell.run("cluster diff /etc/hosts --checksum")
+    assert isinstance(table, Table)
+    assert table.rows[0] == ("node1", "abc")
+
+
+def test_waiting_for_the_cluster() -> None:
+    shell = Shell()
+    said = shell.run("cluster wait_for_startup")
+    assert isinstance(said, Message)
+    assert said.data == {"dc": "node1"}
+    shell.client.status = replace(shell.client.status, dc=None)
+    with pytest.raises(TimedOut, match="there is no DC"):
+        shell.run("cluster wait 0s")
+
+
+@pytest.mark.parametrize("before", ["resource unmanage web", "node maintenance node1"])
+def test_a_node_with_an_active_unmanaged_resource_is_not_stopped(before: str) -> None:
+    shell = Shell(answers=True)
+    shell.run(before)
+    with pytest.raises(Refused, match=r"node1 cannot leave: .*web.* runs there and is not managed"):
+        shell.run("cluster stop node1")
+    assert shell.programs.ran == []
+    shell.run("maintenance on")
+    shell.run("cluster stop node1")
+    assert shell.programs.ran != []
+
+
+def test_a_node_is_removed_only_after_it_stopped() -> None:
+    shell = Shell()
+    with pytest.raises(Refused, match="cluster stop node3"):
+        shell.run("cluster remove node3 --yes --force")
+    shell.client.lose("node3")
+    with pytest.raises(Refused, match="--yes"):
+        shell.run("cluster remove node3")
+    shell.run("cluster remove node3 --yes")
+    assert [node.id for node in shell.client.cib.nodes] == ["node1", "node2"]
+
+
+def test_constraints_of_a_removed_node_are_deleted_only_with_cascade() -> None:
+    shell = Shell()
+    shell.client.lose("node1")
+    with pytest.raises(Refused, match="web-prefers-node1"):
+        shell.run("cluster remove node1 --yes")
+    shell.run("cluster remove node1 --yes --cascade")
+    assert shell.client.cib.constraints == ()
+
+
+def test_links() -> None:
+    table = Shell().run("cluster links")
+    assert isinstance(table, Table)
+    assert table.rows[0] == ("node2", "alive", "20 ms ago", "")
+
+
+def test_start_works_without_a_running_daemon() -> None:
+    shell = Shell()
+    shell.client.status = replace(shell.client.status, node="")
+    shell.run("cluster start")
+    ((where, line),) = ran(shell)
+    assert (where, line.rpartition(" && ")[2]) == ("here", "systemctl start hashelld.service")
+    assert isinstance(shell.client.ask(wire.GetStatus()), wire.StatusIs)

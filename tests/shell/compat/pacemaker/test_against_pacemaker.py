@@ -1,0 +1,269 @@
+"""The answers are those of Pacemaker's own tools for the same cluster, as far as scripts read them."""
+
+from __future__ import annotations
+
+import os
+import re
+import subprocess
+from pathlib import Path
+from xml.etree import ElementTree as ET
+
+import msgspec
+import pytest
+
+from hashell.compat.pacemaker.answers import Answer
+from hashell.compat.pacemaker.run import run
+from hashelld.cib.view import ClusterView
+from hashelld.cib.xml.status import read_view
+from hashelld.cib.xml.tree import text_of
+from hashelld.cib.xml.write_status import written_view
+from hashelld.model.resource import Primitive
+from tests.build import cluster
+
+
+pytestmark = pytest.mark.needs("crm_simulate")
+
+MIXED = """
+cluster nodes=n1,n2,n3 fencing=yes
+  primitive vip ocf:heartbeat:IPaddr2 params ip=10.0.0.9 op monitor interval=10s
+  primitive a ocf:pacemaker:Dummy
+  primitive b ocf:pacemaker:Dummy meta target-role=Stopped
+  group g a b
+  primitive c1 ocf:pacemaker:Dummy
+  primitive c2 ocf:pacemaker:Dummy
+  group cg c1 c2
+  clone cgs cg
+  primitive u ocf:pacemaker:Dummy
+  clone us u meta globally-unique=true clone-max=2
+  primitive off ocf:pacemaker:Dummy meta is-managed=false
+  primitive db ocf:pacemaker:Stateful op monitor interval=10s role=Promoted op monitor interval=11s role=Unpromoted
+  clone dbs db meta promotable=true notify=true
+  location l vip -inf: n3
+  location no-master dbs rule role=Promoted -inf: #uname ne n1
+active vip on n1
+active a on n1
+active off on n2
+active c1 on n1 n2
+active c2 on n1
+active u:0 on n1
+active u:1 on n2
+promoted db on n1
+active db on n2
+failed vip monitor on n1 rc=1 count=3 reason=it_broke
+node n3 unclean
+node n2 standby
+attribute n1 rack=2
+"""
+CALM = """
+cluster nodes=n1,n2,n3 fencing=no quorum=no
+  primitive vip ocf:heartbeat:IPaddr2 params ip=10.0.0.9
+  primitive w ocf:pacemaker:Dummy
+  clone ws w
+active vip on n2
+active w on n1 n2
+node n3 offline
+"""
+FAILED = """
+cluster nodes=n1,n2 fencing=no
+  primitive vip ocf:heartbeat:IPaddr2 params ip=10.0.0.9 op monitor interval=10s
+  primitive a ocf:pacemaker:Dummy
+  primitive b ocf:pacemaker:Dummy meta migration-threshold=3
+  primitive c ocf:pacemaker:Dummy
+active vip on n1
+active a on n1
+failed vip monitor on n1 rc=7 count=3
+failed b start on n1 timeout=yes count=1000000 reason=slow_disk
+failed c start on n2 rc=5 count=1000000
+"""
+
+
+def view_of(text: str) -> ClusterView:
+    """The view, with the agents that real nodes report."""
+    view = cluster(text)
+    agents = {found.id: found.agent for found in view.cib.resources if isinstance(found, Primitive) and found.agent}
+    agents |= {f"u:{at}": agents["u"] for at in range(2) if "u" in agents}
+    nodes = tuple(
+        msgspec.structs.replace(node, status=msgspec.structs.replace(node.status, agents=agents)) for node in view.nodes
+    )
+    return msgspec.structs.replace(view, nodes=nodes)
+
+
+@pytest.fixture(params=[MIXED, CALM, FAILED], ids=["mixed", "calm", "failed"])
+def file(request: pytest.FixtureRequest, tmp_path: Path) -> Path:
+    path = tmp_path / "cib.xml"
+    path.write_text(text_of(written_view(view_of(request.param), 7)))
+    return path
+
+
+def ours(file: Path, *words: str) -> Answer:
+    """Run our tool."""
+    return run("no-socket", words[0], words[1:], str(file))
+
+
+def theirs(file: Path, *words: str) -> Answer:
+    """Run Pacemaker's tool."""
+    environment = {**os.environ, "CIB_file": str(file), "PATH": f"{os.environ['PATH']}:/usr/sbin"}
+    ran = subprocess.run(words, env=environment, capture_output=True, text=True, timeout=60, check=False)
+    return Answer(ran.stdout, ran.stderr, ran.returncode)
+
+
+def shown(text: str) -> list[str]:
+    """The lines, without those that name the cluster software, the time, and sections that are empty."""
+    own = re.compile(r"  \* (?:Stack|Current DC|Last updated): |Migration Summary:$|$")
+    return [line for line in text.splitlines() if not own.match(line)]
+
+
+@pytest.mark.parametrize(
+    "options",
+    ["-1", "-1r", "-1 --include=none,nodes --node=n1", "-1rA", "-1rf", "-1rfAn", "-1n", "-1ro", "-1t", "-1D", "-s"],
+)
+def test_crm_mon_prints_the_same(file: Path, options: str):
+    found, wanted = (tool(file, "crm_mon", *options.split()) for tool in (ours, theirs))
+    assert (shown(found.out), found.code) == (shown(wanted.out), wanted.code)
+
+
+@pytest.mark.parametrize("options", ["-1X", "-X --inactive", "-1 --output-as=xml"])
+def test_crm_mon_writes_the_same_xml(file: Path, options: str):
+    found, wanted = (ET.fromstring(tool(file, "crm_mon", *options.split()).out) for tool in (ours, theirs))
+    assert found.tag == wanted.tag
+    for path in ("nodes//*", "resources//*", "node_history//*", "failures//*", "summary/*"):
+        assert [shape(one) for one in found.iterfind(path)] == [shape(one) for one in wanted.iterfind(path)]
+    bans = [
+        sorted(one.get("node", "") + one.get("resource", "") for one in root.iter("ban")) for root in (found, wanted)
+    ]
+    assert bans[0] == bans[1]
+
+
+def shape(element: ET.Element) -> tuple[str, dict[str, str]]:
+    """The tag and the attributes that agents read."""
+    left_out = {"health", "feature_set", "target_role", "description", "locked_to", "standby_onfail"}
+    left_out |= {"version", "mixed_version", "stonith-timeout-ms", "priority-fencing-delay-ms"}
+    left_out |= {"type"} if element.tag == "stack" else {"time"} if element.tag == "last_update" else set()
+    return element.tag, {name: value for name, value in element.attrib.items() if name not in left_out}
+
+
+@pytest.mark.parametrize("words", ["-W -r db", "-W -r vip", "-W -r b", "-l", "-L", "-W -r nobody"])
+def test_crm_resource_answers_the_same(file: Path, words: str):
+    found, wanted = ours(file, "crm_resource", *words.split()), theirs(file, "crm_resource", *words.split())
+    assert (sorted(found.out.splitlines()), found.code) == (
+        sorted(wanted.out.splitlines()),
+        wanted.code,
+    )
+
+
+@pytest.mark.parametrize(
+    "words",
+    [
+        "-Q",
+        "-Q -o nodes",
+        "-Q -o status",
+        "-Q -n",
+        "-Q --xpath //node_state[@crmd='online']//nvpair",
+        "-Q --xpath //nvpair[@name='rack']",
+        "-Q -e --xpath //primitive",
+        "-Q --xpath //nothing",
+    ],
+)
+def test_cibadmin_answers_the_same(file: Path, words: str):
+    found, wanted = ours(file, "cibadmin", *words.split()), theirs(file, "cibadmin", *words.split())
+    assert (found.out, found.code) == (wanted.out, wanted.code)
+
+
+@pytest.mark.parametrize(
+    "words",
+    [
+        "-G -r vip -N n1",
+        "-G -q -r b -N n1",
+        "-G -r a -N n1",
+        "-G -r vip -n monitor -I 10s -N n1",
+        "-G -r vip",
+        "-r vip",
+    ],
+)
+def test_crm_failcount_answers_the_same(file: Path, words: str):
+    found, wanted = ours(file, "crm_failcount", *words.split()), theirs(file, "crm_failcount", *words.split())
+    assert found.code == wanted.code
+    assert found.code or found.out == wanted.out
+
+
+CONFIGURED = (
+    '<cib epoch="1" num_updates="0" admin_epoch="0" validate-with="pacemaker-3.0"><configuration>'
+    '<crm_config/><nodes/><resources><primitive id="web" class="ocf" provider="heartbeat" type="Dummy"/></resources>'
+    "<constraints>{}</constraints></configuration><status/></cib>"
+)
+
+
+@pytest.mark.parametrize(
+    "constraint",
+    [
+        '<rsc_location id="near" rsc="web" node="n1" score="5"/>',
+        '<rsc_location id="near" rsc="web" node="n1" score="high"/>',
+        "<rsc_location",
+    ],
+)
+def test_crm_verify_judges_the_same(tmp_path: Path, constraint: str):
+    configured = tmp_path / "configured.xml"
+    off = '<cluster_property_set id="o"><nvpair id="s" name="stonith-enabled" value="false"/></cluster_property_set>'
+    text = CONFIGURED.format(constraint).replace("<crm_config/>", f"<crm_config>{off}</crm_config>")
+    configured.write_text(text)
+    found, wanted = (tool(configured, "crm_verify", "-x", str(configured)) for tool in (ours, theirs))
+    assert found.code == wanted.code
+    assert found.err == ("" if found.code == 0 else "\n".join(wanted.err.splitlines()[-2:]) + "\n")
+
+
+def test_crm_verify_needs_a_configuration(tmp_path: Path):
+    for words in ((), ("-x", str(tmp_path / "missing.xml"))):
+        found, wanted = (tool(tmp_path / "none", "crm_verify", *words) for tool in (ours, theirs))
+        assert (found.code, wanted.code) == (1, 1)
+
+
+CONSTRAINT = '<rsc_location id="new" rsc="vip" node="n2" score="5"/>'
+CHANGES = [
+    ("-C", "-o", "constraints", "-X", CONSTRAINT),
+    ("-C", "-o", "constraints", "-X", '<rsc_location id="l" rsc="vip" node="n2" score="5"/>'),
+    ("-M", "--allow-create", "-o", "constraints", "-X", CONSTRAINT),
+    ("-M", "-o", "constraints", "-X", CONSTRAINT),
+    ("-M", "-X", '<rsc_location id="l" score="7"/>'),
+    ("-R", "-o", "constraints", "-X", '<rsc_location id="l" rsc="vip" node="n2" score="5"/>'),
+    ("-R", "-o", "constraints", "-X", CONSTRAINT),
+    ("-D", "-X", '<rsc_location id="l"/>'),
+    ("-D", "-X", '<rsc_location id="nothing"/>'),
+    ("-D", "--xpath", "//rsc_location[@node='n3']"),
+]
+
+
+@pytest.mark.parametrize("words", CHANGES, ids=lambda words: " ".join(words[:4]))
+def test_cibadmin_changes_the_same(tmp_path: Path, words: tuple[str, ...]):
+    results = []
+    for at, change in enumerate((ours, theirs)):
+        file = tmp_path / f"{at}.xml"
+        file.write_text(text_of(written_view(view_of(MIXED), 7)))
+        ran = change(file, "cibadmin", *words)
+        results.append((ran.code, read_view(file.read_text(), 0).cib))
+    assert results[0] == results[1]
+
+
+def test_a_patch_moves_a_change_from_one_file_to_another(tmp_path: Path):
+    old, new, live = (tmp_path / name for name in ("old.xml", "new.xml", "live.xml"))
+    for path in (old, new, live):
+        path.write_text(text_of(written_view(view_of(MIXED), 7)))
+    assert ours(new, "cibadmin", "-C", "-o", "constraints", "-X", CONSTRAINT).code == 0
+    for made in (ours, theirs):
+        patch = made(new, "crm_diff", "-o", str(old), "-n", str(new))
+        assert patch.code == 1
+        (tmp_path / "patch").write_text(patch.out)
+        live.write_text(old.read_text())
+        assert ours(live, "cibadmin", "--patch", "-x", str(tmp_path / "patch")).code == 0
+        assert read_view(live.read_text(), 0).cib == read_view(new.read_text(), 0).cib
+    assert ours(live, "cibadmin", "--patch", "-x", str(tmp_path / "patch")).code == 103, "the file has changed"
+    assert ours(new, "crm_diff", "-o", str(new), "-n", str(new)).code == 0
+
+
+def test_reading_what_was_written_gives_the_same_state():
+    view = view_of(MIXED)
+    read = read_view(text_of(written_view(view, 7)), None)
+    for before, after in zip(view.nodes, read.nodes, strict=True):
+        assert (after.node, after.online, after.unclean) == (before.node, before.online, before.unclean)
+        assert after.status.attributes == before.status.attributes
+        assert after.status.failures == before.status.failures
+        assert len(after.status.operations) == len(before.status.operations)

@@ -1,0 +1,104 @@
+"""Lines of pcs on a running cluster: hashell's own commands carry them out, and their names are said."""
+
+from __future__ import annotations
+
+import pytest
+
+from hashell.errors import Refused
+from hashell.grammar.complete import complete
+from hashell.outcomes import Listing, Message
+from hashelld.model.resource import Primitive, value_of
+from tests.shell.memory import Shell
+
+
+OWN = "hashell's own command: "
+
+
+@pytest.mark.parametrize(
+    ("line", "own"),
+    [
+        ("resource ban web node1", "resource ban web node1"),
+        ("resource move web node2", "resource move web node2"),
+        ("resource move-with-constraint web node2", "resource move web node2 --keep"),
+        ("resource cleanup web node=node1", "resource cleanup web node1"),
+        ("resource restart web", "resource restart web"),
+        ("node standby node2", "node standby node2"),
+        ("stonith fence node3", "node fence node3 --yes"),
+        ("cluster verify", "configure verify"),
+        ("resource disable web", "resource stop web"),
+        ("property set no-quorum-policy=ignore", "configure property no-quorum-policy=ignore"),
+        ("resource meta web priority=3", "resource meta web set priority 3"),
+        ("constraint location cache prefers node1=5", "configure location location-cache-node1-5 cache 5: node1"),
+    ],
+)
+def test_the_own_command_is_said(line: str, own: str):
+    shell = Shell()
+    found = shell.run(f"pcs {line}")
+    assert isinstance(found, Message)
+    assert f"{OWN}{own}" in found.notes
+
+
+def test_the_own_commands_do_the_same():
+    """A new resource, made by the commands that a line of pcs names."""
+    by_pcs, by_own = Shell(), Shell()
+    found = by_pcs.run("pcs resource create shop ocf:test:Web port=81 meta priority=3 --group g")
+    assert isinstance(found, Message)
+    for line in found.notes:
+        by_own.run(line.removeprefix(OWN).strip())
+    made, same = (shell.client.cib.find("shop") for shell in (by_pcs, by_own))
+    assert isinstance(made, Primitive)
+    assert isinstance(same, Primitive)
+    assert (made.params, made.meta) == (same.params, same.meta)
+    assert [(one.name, one.option("timeout")) for one in made.operations] == [
+        (one.name, one.option("timeout")) for one in same.operations
+    ]
+
+
+def test_wait_waits_until_it_is_done():
+    shell = Shell()
+    shell.run("pcs resource disable web --wait=10")
+    web = shell.client.cib.find("web")
+    assert isinstance(web, Primitive)
+    assert value_of(web.meta, "target-role") == "Stopped"
+    assert not shell.session.options.wait
+
+
+def test_status_has_the_known_form():
+    found = Shell().run("pcs status")
+    assert isinstance(found, Listing)
+    assert found.text.startswith("Cluster name: \nCluster Summary:\n")
+    assert "  * Online: [ node1 node2 node3 ]" in found.text
+    assert "  * web\t(ocf:test:Web):\t Started node1" in found.text
+
+
+@pytest.mark.parametrize(
+    ("line", "told"),
+    [
+        ("resource move nosuch node1", "'nosuch' does not exist"),
+        ("resource ban web nosuch", "Node 'nosuch' does not appear to exist"),
+        ("pcsd status", "Instead: "),
+        ("resource nosuch", "there is no command 'pcs resource nosuch'"),
+        ("nosuch", "there is no command 'pcs nosuch'"),
+        ("-f /nosuch/cib.xml resource", "No such file"),
+    ],
+)
+def test_refusals_say_what_to_do(line: str, told: str):
+    with pytest.raises(Refused, match=told):
+        Shell().run(f"pcs {line}")
+
+
+@pytest.mark.parametrize(
+    ("line", "word"),
+    [
+        ("pcs constr", "constraint"),
+        ("pcs resource ba", "ban"),
+        ("pcs resource ban w", "web"),
+        ("pcs resource ban web node1 ", ""),
+        ("pcs resource create x ocf:test:W", "ocf:test:Web"),
+        ("pcs constraint location web p", "prefers"),
+        ("pcs constraint location web prefers node2 n", "node1"),
+    ],
+)
+def test_completion(line: str, word: str):
+    found = [one.text for one in complete(line, len(line), Shell().session)]
+    assert word in found if word else not found

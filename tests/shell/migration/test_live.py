@@ -1,0 +1,121 @@
+"""What a move between Pacemaker and hashelld decides; tests/pacemaker/test_live_migration.py carries one out."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from hashell.cluster.config_files import Member
+from hashell.errors import Refused, Usage
+from hashell.migration.live import record as records
+from hashell.migration.live.nodes import Picture, missing, read_picture
+from hashell.migration.live.record import Record
+from hashell.migration.live.run import acts, turned
+from hashell.migration.live.stacks import HASHELLD_SIDE, PACEMAKER_SIDE
+from hashell.migration.live.steps import steps_of, unwanted
+from hashell.migration.live.targets import bound_resources
+from hashell.views.as_json import to_json
+from hashelld.cib.lang.lower import read_cib
+from tests.shell.memory import Shell
+
+
+PLACES = {"web Started": ["node1"], "db Promoted": ["node2"]}
+
+
+def record(**more: object) -> Record:
+    return Record(to="hashelld", own="node1", members=(Member("node1", ("10.0.0.1",)),), **more)
+
+
+def picture(**more: object) -> Picture:
+    seen = {"online": frozenset({"node1", "node2"}), "phase": "idle", "has_quorum": True, "places": PLACES}
+    return Picture(**{**seen, "attributes": {}, "troubles": (), **more})
+
+
+def test_the_picture_is_that_of_status():
+    shell = Shell()
+    shell.client.fail("cache", "node2")
+    shell.run("node status-attr node1 set pingd 100")
+    outcome = shell.run("status")
+    assert outcome is not None
+    seen = read_picture(to_json(outcome))
+    assert seen.online == {"node1", "node2", "node3"}
+    assert seen.places["web Started"] == ["node1"]
+    assert seen.attributes["node1"] == {"pingd": "100"}
+
+
+@pytest.mark.parametrize(
+    ("seen", "told"),
+    [
+        (picture(), ""),
+        (picture(online=frozenset({"node1"})), "node2 is not online"),
+        (picture(phase="executing"), "it is not idle"),
+        (picture(has_quorum=False), "there is no quorum"),
+        (picture(places={"web Started": ["node1"]}), "db Promoted ran on node2, and now runs on no node"),
+        (picture(places={**PLACES, "x Started": ["node1"]}), "x Started ran on no node, and now runs on node1"),
+    ],
+)
+def test_what_is_not_as_it_was_is_named(seen: Picture, told: str):
+    assert missing(seen, ("node1", "node2"), PLACES) == told
+
+
+def test_only_starts_of_what_ran_nowhere_are_accepted():
+    changes = (
+        {"verb": "start", "resource": "fence", "reason": "it is stopped"},
+        {"verb": "start", "resource": "web", "reason": "it is stopped"},
+        {"verb": "move", "resource": "db", "reason": "a better node"},
+        {"verb": "fence", "nodes": ["node2"], "reason": "lost"},
+    )
+    assert [line.partition(":")[0] for line in unwanted(changes, PLACES)] == ["start web", "move db", "fence ['node2']"]
+
+
+@pytest.mark.parametrize(
+    ("text", "is_acting"),
+    [
+        ("primitive web Dummy", True),
+        ("primitive web Dummy\nproperty maintenance-mode=true stonith-enabled=false", False),
+        ("primitive web Dummy\nproperty maintenance-mode=true", True),
+        ("property stonith-enabled=false", False),
+    ],
+)
+def test_who_acts(text: str, is_acting: bool):
+    assert acts(read_cib(text)[0]) is is_acting
+    assert not acts(None)
+
+
+def test_a_move_that_turns_round_stays_frozen():
+    begun = record(original="<cib/>", frozen="<cib/>", places=PLACES, done=["check", "prepare", "freeze", "stop"])
+    back = turned(begun, "pacemaker")
+    assert back is not None
+    assert (back.to, back.original, back.done) == ("pacemaker", "<cib/>", ["check", "freeze"])
+    assert turned(begun, "hashelld") is begun
+    assert turned(record(), "pacemaker") is None
+
+
+def test_the_old_software_ends_before_the_new_one_starts():
+    names = [step.name for step in steps_of(PACEMAKER_SIDE, HASHELLD_SIDE, ("node1",))]
+    assert names == ["check", "prepare", "freeze", "stop", "start", "compare", "release"]
+
+
+def test_what_needs_the_old_software_cannot_move():
+    cib, _ = read_cib("primitive dlm ocf:pacemaker:controld\nprimitive web Dummy\nproperty have-watchdog=true")
+    assert [text.partition(" ")[0] for text in bound_resources(cib)] == ["dlm:", "sbd"]
+
+
+def test_the_record_is_for_root_alone(tmp_path: Path):
+    path = tmp_path / "move.json"
+    assert records.load(path) is None
+    records.save(record(original="<cib/>"), path)
+    assert path.stat().st_mode & 0o777 == 0o600
+    assert records.load(path) == record(original="<cib/>")
+    records.forget(path)
+    path.write_text("{")
+    with pytest.raises(Refused, match=r"move\.json: "):
+        records.load(path)
+
+
+def test_files_are_not_taken_for_running_clusters():
+    with pytest.raises(Usage, match=r"configure load replace cib\.xml"):
+        Shell().run("cluster import pacemaker cib.xml")
+    with pytest.raises(Usage, match="cluster export keepalived DIR"):
+        Shell().run("cluster export keepalived")
