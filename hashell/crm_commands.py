@@ -6,8 +6,9 @@ before its files were updated.
 
 from __future__ import annotations
 
+from hashell.compat.pacemaker.__main__ import main
 from hashell.start import run_program
 
 
 if __name__ == "__main__":
-    run_program("hashell.compat.pacemaker.run")
+    run_program(main)

@@ -5,8 +5,9 @@
 
 from __future__ import annotations
 
+from hashell.compat.__main__ import main
 from hashell.start import run_program
 
 
 if __name__ == "__main__":
-    run_program("hashell.compat.run")
+    run_program(main)

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final
 
 from hashell.errors import HashellError, Refused, Usage
 from hashell.settings import AUTO, CLUSTERS, HASHELLD, PACEMAKER, prefer
-from hashell.start import EXIT_INTERRUPTED, EXIT_PIPE, start_fast
+from hashell.start import EXIT_INTERRUPTED, EXIT_PIPE, collect_less_often
 
 
 if TYPE_CHECKING:
@@ -164,7 +164,7 @@ def _run(argv: list[str]) -> int:
         return 0
     if "names" in arguments.values and _quick_names(arguments):
         return 0
-    start_fast()
+    collect_less_often()
     session = _session(arguments)
     try:
         return _dispatch(arguments, session)

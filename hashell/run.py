@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from importlib import import_module
 from typing import cast
 
 import msgspec
@@ -45,7 +44,8 @@ def run_line(session: Session, line: str, status: StatusIs | None = None) -> Ran
         session.enter(wanted.level)
         return Ran(_left_behind(session) if wanted.level == CONFIGURE and session.is_interactive else None)
     if "--help" in wanted.common:
-        command_help = import_module("hashell.grammar.helptext").command_help
+        from hashell.grammar.helptext import command_help
+
         return Ran(Listing(text=command_help(wanted.command, session.options.width), language="text"))
     before = session.options
     session.options = _with(before, wanted.common)
@@ -62,9 +62,13 @@ def run_line(session: Session, line: str, status: StatusIs | None = None) -> Ran
 def _wait(session: Session) -> None:
     """With --wait, wait after a commit until the cluster is idle. Raise `Failed` if the cluster could not do it."""
     if session.options.wait and session.committed is not None and session.client.has_cluster:
-        import_module("hashell.planning.wait").settle(session, session.committed)
+        from hashell.planning.wait import settle
+
+        settle(session, session.committed)
     if session.before is not None:
-        import_module("hashell.status.failed_actions").complain(session)
+        from hashell.status.failed_actions import complain
+
+        complain(session)
 
 
 def _left_behind(session: Session) -> Message | None:

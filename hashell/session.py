@@ -8,7 +8,6 @@ from __future__ import annotations
 import os
 import time
 from collections.abc import Callable
-from importlib import import_module
 from typing import TYPE_CHECKING, Final, TypeVar
 
 import msgspec
@@ -52,6 +51,7 @@ class Session:
         "client",
         "command_line",
         "committed",
+        "draft_store",
         "is_finished",
         "level",
         "on_leave",
@@ -59,7 +59,6 @@ class Session:
         "patience",
         "shadow",
         "shadows",
-        "shelf",
         "touched",
         "window",
     )
@@ -177,16 +176,18 @@ class Session:
     def agents(self) -> AgentSource:
         """The agents installed on this machine; their module is imported at first use."""
         if self._agents is None:
-            found: AgentSource = import_module("hashell.client.agents").InstalledAgents()
-            self._agents = found
+            from hashell.client.agents import InstalledAgents
+
+            self._agents = InstalledAgents()
         return self._agents
 
     @property
     def programs(self) -> Programs:
         """Runs other programs; its module is imported at first use."""
         if self._programs is None:
-            found: Programs = import_module("hashell.client.programs").LocalPrograms()
-            self._programs = found
+            from hashell.client.programs import LocalPrograms
+
+            self._programs = LocalPrograms()
         return self._programs
 
     def use_shadow(self, name: str) -> None:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 from collections.abc import Mapping, MutableMapping
-from importlib import import_module
 from typing import Final
 
 from hashell.errors import Refused, Usage
@@ -135,10 +134,11 @@ def read_file(path: str | None) -> dict[str, str]:
             content = file.read()
     except OSError:
         return {}
-    text = import_module("hashelld.model.text")  # Most users have no such file.
+    from hashelld.model.text import LINES, TextRefused, text_of  # Most users have no such file.
+
     try:
-        lines = text.text_of(content, text.LINES).splitlines()
-    except text.TextRefused:
+        lines = text_of(content, LINES).splitlines()
+    except TextRefused:
         return {}
     pairs = (line.partition("=") for line in lines if not line.lstrip().startswith("#"))
     given = {name.strip(): value.strip() for name, equals, value in pairs if equals}

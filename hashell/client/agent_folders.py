@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-from importlib import import_module
 from pathlib import Path
 from typing import Final
 
@@ -21,7 +20,9 @@ def agent_folder(key: str, usual: str, config: str = CONFIG) -> str:
         text = read_file(config, TOML)
         if key not in text:
             return usual
-        found = import_module("tomllib").loads(text).get("agents", {}).get(key, usual)
+        from tomllib import loads
+
+        found = loads(text).get("agents", {}).get(key, usual)
     except (Refused, ValueError, AttributeError):
         return usual
     return os.path.normpath(Path(config).parent / str(found))

@@ -9,7 +9,6 @@ from __future__ import annotations
 import time
 from _socket import AF_UNIX, SOCK_STREAM, socket  # As in `hashell.client.daemon`.
 from collections.abc import Iterator
-from importlib import import_module
 from typing import TYPE_CHECKING
 
 from hashell.client.daemon import CONNECT_MS, MESSAGE_BYTES_MAX, NO_TICKET, DaemonSocket
@@ -69,8 +68,9 @@ class OneShotClient:
 
     def another(self) -> ZmqClient:
         """A lasting connection to the same daemon."""
-        client: ZmqClient = import_module("hashell.client.zmq").ZmqClient(self._socket.path, self._socket.token)
-        return client
+        from hashell.client.zmq import ZmqClient
+
+        return ZmqClient(self._socket.path, self._socket.token)
 
     def ask(self, request: Request, timeout_ms: int = 10_000) -> Answer:
         """Send a request and wait for its answer."""

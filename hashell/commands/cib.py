@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import time
-from importlib import import_module
 from typing import Annotated
 
 from msgspec.structs import replace
@@ -232,11 +231,11 @@ def _configuration(path: str) -> tuple[Cib, tuple[str, ...]]:
 
 
 def _foreseen(session: Session, name: str, kept: SavedDraft) -> Planned:
+    from hashell.planning.preview import foresee
+
     live = session.live.cib
     diff = unified(*shown_pair(session, live, kept.cib), "cluster", name)
-    foresight = import_module("hashell.planning.preview")
-    planned: Planned = foresight.foresee(replace(session.view(), cib=kept.cib), diff)
-    return planned
+    return foresee(replace(session.view(), cib=kept.cib), diff)
 
 
 def _moment(at_ms: int) -> str:

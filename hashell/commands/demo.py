@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from importlib import import_module
 from typing import Annotated
 
 from hashell.errors import Usage
@@ -32,7 +31,8 @@ def demo(session: Session, *, script: Script | None = None, as_: Old | None = No
     --script a scene is played instead, and told with measured times. With --as, the first example of an older cluster
     is imported, its own commands are used, and a node is killed. At the end everything is stopped and removed.
     """
+    from hashell.demo.run import run_demo
+
     if script is not None and as_ is not None:
         raise Usage("--script and --as are two different scenes: choose one")
-    played: Outcome = import_module("hashell.demo.run").run_demo(script, as_, as_json=session.options.json)
-    return played
+    return run_demo(script, as_, as_json=session.options.json)

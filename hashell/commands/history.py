@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from importlib import import_module
 from typing import Annotated
 
 from msgspec.structs import replace
@@ -129,7 +128,9 @@ def history_show(
     chosen = Cib(tuple(o for o in cib.objects if not wanted or o.id in wanted))
     seen = chosen if show_secrets else masked(chosen)
     if "xml" in selection:
-        return Listing(text=import_module("hashell.configuration.files").as_xml(seen), language="xml")
+        from hashell.configuration.files import as_xml
+
+        return Listing(text=as_xml(seen), language="xml")
     remark = f"# older than the log, and changed since: {' '.join(unknown)}\n" if unknown else ""
     return Listing(text=remark + format_cib(seen), language="crm")
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from importlib import import_module
 from importlib.resources import files
 from typing import Annotated, Final
 
@@ -45,8 +44,9 @@ def metrics(session: Session, *, listen: Address = "", rules: Rules = False, das
         raise Refused("metrics needs a running cluster, not a file")
     if not listen:
         return Listing(text=exposition(_all(session)).rstrip("\n"), language="text")
-    exporter = import_module("hashell.monitoring.exporter")
-    exporter.serve(exporter.parse_address(listen), lambda: current(session))
+    from hashell.monitoring.exporter import parse_address, serve
+
+    serve(parse_address(listen), lambda: current(session))
     return Message(text="")
 
 

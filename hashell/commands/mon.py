@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 import sys
 import time
-from importlib import import_module
 from typing import Annotated
 
 from hashell.errors import Usage
@@ -32,9 +31,13 @@ def mon(session: Session) -> Outcome:
         raise Usage("mon needs a terminal; see status --watch and events --follow")
     settings = read(os.environ)
     if settings.is_plain:
-        import_module("hashell.terminal.repeat").watch(session, "status", is_plain=True)
+        from hashell.terminal.repeat import watch
+
+        watch(session, "status", is_plain=True)
     else:
-        import_module("hashell.terminal.mon.screen").monitor(session, settings)
+        from hashell.terminal.mon.screen import monitor
+
+        monitor(session, settings)
     return Message(text="")
 
 
@@ -45,13 +48,16 @@ def events(session: Session, *, follow: Follow = False, limit: Limit = 20) -> Ou
     With --follow, new events are printed as they happen, until Ctrl-C, including quorum, nodes, resources, failures and
     actions. With --json, each line is an object.
     """
-    events_view = import_module("hashell.views.events")
+    from hashell.views.events import from_log
+
     if follow:
-        import_module("hashell.terminal.follow").follow(session, sys.stdout, as_json=session.options.json)
+        from hashell.terminal.follow import follow as follow_events
+
+        follow_events(session, sys.stdout, as_json=session.options.json)
         return Message(text="")
     if limit < 1:
         raise Usage("--limit needs a number of at least 1")
-    found = events_view.from_log(session.expect(GetHistory(limit), HistoryIs).entries)
+    found = from_log(session.expect(GetHistory(limit), HistoryIs).entries)
     rows = tuple((_moment(one.at_ms), one.what, one.about, one.text) for one in found)
     return Table(columns=("when", "what", "about", "event"), rows=rows, note="" if rows else "No entries.")
 

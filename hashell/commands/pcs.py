@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from importlib import import_module
 from typing import Annotated
 
 from hashell.grammar.kinds import Kind
@@ -14,8 +13,9 @@ from hashell.session import Session
 
 def _offered(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
     """What can follow in a line of pcs; its module is imported only for those who complete one."""
-    found: list[Candidate] = import_module("hashell.compat.pcs.complete").candidates(scope, before)
-    return found
+    from hashell.compat.pcs.complete import candidates
+
+    return candidates(scope, before)
 
 
 PcsWord = Annotated[str, Kind(name="line", help="a line of pcs, without pcs", offer=_offered, is_raw=True)]
@@ -36,5 +36,6 @@ def pcs(session: Session, *line: PcsWord) -> Outcome:
     The spellings of pcs 0.9 to 0.11 are understood. `-f FILE` changes a CIB file in place of the cluster.
     hashell-pcs(7) lists all commands with their counterparts.
     """
-    outcome: Outcome = import_module("hashell.compat.pcs.run").run(session, line)
-    return outcome
+    from hashell.compat.pcs.run import run
+
+    return run(session, line)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from importlib import import_module
 from typing import Annotated
 
 from msgspec.structs import replace
@@ -120,8 +119,10 @@ def simulate(
     and the plan is carried out in memory. With --json there is an object on a line for each file:
     the placement afterwards, the actions, and which action waits for which.
     """
-    simulating = import_module("hashell.planning.simulation")
-    assumptions = simulating.Assumptions(
+    from hashell.planning.assumptions import Assumptions
+    from hashell.planning.simulation import run
+
+    assumptions = Assumptions(
         up=node_up,
         down=node_down,
         failed=node_fail,
@@ -134,5 +135,4 @@ def simulate(
         active=ticket_activate,
         now_ms=date,
     )
-    outcome: Outcome = simulating.run(session, file, assumptions, graph)
-    return outcome
+    return run(session, file, assumptions, graph)

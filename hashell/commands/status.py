@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from importlib import import_module
 from typing import Annotated
 
 from hashell.grammar.kinds import Flag, choice
@@ -42,6 +41,8 @@ def status(session: Session, *words: View, watch: Flag = False) -> Outcome:
     With --watch the status is updated until you press Ctrl-C.
     """
     if watch:
-        import_module("hashell.terminal.repeat").watch(session, " ".join(("status", *words)))
+        from hashell.terminal import repeat
+
+        repeat.watch(session, " ".join(("status", *words)))
         return Message(text="")
     return report(session, words)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from importlib import import_module
 from typing import Annotated
 
 from hashell.errors import HashellError
@@ -20,11 +19,14 @@ What = Annotated[str, choice("scores:also each node's score for each resource")]
 @command("verify", examples=("verify", "verify scores"))
 def verify(session: Session, also: What | None = None) -> Outcome:
     """Check the whole configuration, as `configure verify` does; with `scores`, print the placement scores too."""
-    checked: Outcome = import_module("hashell.commands.configure.commit").configure_verify(session)
+    from hashell.commands.configure.commit import configure_verify
+
+    checked = configure_verify(session)
     if also is None:
         return checked
-    scores: Outcome = import_module("hashell.commands.resource.show").resource_scores(session)
-    return scores
+    from hashell.commands.resource.show import resource_scores
+
+    return resource_scores(session)
 
 
 @command("version", examples=("version",))

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable
-from importlib import import_module
 from pathlib import Path
-from typing import TYPE_CHECKING, cast
+from typing import TYPE_CHECKING
 
 from hashell.errors import Refused
 from hashell.options import Options
@@ -27,14 +26,22 @@ def session_here(options: Options | None = None, ask_user: Callable[[str], bool]
 def _client() -> Client:
     """A client; only its own module is imported."""
     if file := os.environ.get("CIB_file"):  # noqa: SIM112 - Pacemaker's own name
+        from hashell.client.offline import OfflineClient
+
         if not Path(file).exists():
             raise Refused(f"CIB_file names {file}, which does not exist.")
-        return cast("Client", import_module("hashell.client.offline").OfflineClient(file))
+        return OfflineClient(file)
     settings = read(os.environ)
     kind = settings.cluster
     if kind == AUTO and not os.environ.get("HASHELL_SOCKET"):
-        is_pacemaker = import_module("hashell.client.pacemaker.find").is_the_cluster(settings.socket)
+        from hashell.client.pacemaker.find import is_the_cluster
+
+        is_pacemaker = is_the_cluster(settings.socket)
         kind = PACEMAKER if is_pacemaker else AUTO
     if kind == PACEMAKER:
-        return cast("Client", import_module("hashell.client.pacemaker.client").PacemakerClient())
-    return cast("Client", import_module("hashell.client.one_shot").OneShotClient(settings.socket))
+        from hashell.client.pacemaker.client import PacemakerClient
+
+        return PacemakerClient()
+    from hashell.client.one_shot import OneShotClient
+
+    return OneShotClient(settings.socket)

@@ -53,8 +53,9 @@ def main() -> int:
     """Print the answer and return the exit code."""
     _, name, *words = sys.argv
     if name == "crm":
-        code: int = import_module("hashell.compat.crmsh.program").main(words)
-        return code
+        from hashell.compat.crmsh import program
+
+        return program.main(words)
     try:
         answer = answered(name, tuple(words), session_here())
     except HashellError as refusal:  # The settings or the variables are wrong.

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from importlib import import_module
 from typing import TYPE_CHECKING
 
 from hashell.configuration.objects import UNCHANGED, carry_out
@@ -58,8 +57,9 @@ def _changed(session: Session, text: str, origin: Origin | None) -> Message:
 
 def _checked(session: Session, before: Cib, after: Cib) -> Checked:
     """Run the checks; their module is imported only here, because only changes need it."""
-    checked: Checked = import_module("hashell.configuration.checks").check_change(session, before, after)
-    return checked
+    from hashell.configuration.checks import check_change
+
+    return check_change(session, before, after)
 
 
 def with_members(session: Session, before: Cib, after: Cib) -> Cib:
@@ -91,11 +91,13 @@ def carry_out_or_preview(session: Session, edits: tuple[Edit, ...], text: str, *
     """As `carry_out`; with `dry_run` nothing is changed, and the result is what the cluster would do."""
     if not dry_run or not edits:
         return carry_out(session, edits, text, wait=wait)
-    planned: Outcome = import_module("hashell.configuration.dry_run").foresee_edits(session, edits)
-    return planned
+    from hashell.configuration.dry_run import foresee_edits
+
+    return foresee_edits(session, edits)
 
 
 def foreseen(session: Session, after: Cib) -> Outcome:
     """What the cluster would do if this were its configuration."""
-    planned: Outcome = import_module("hashell.configuration.dry_run").foresee(session, after)
-    return planned
+    from hashell.configuration.dry_run import foresee
+
+    return foresee(session, after)

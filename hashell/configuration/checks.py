@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
-from importlib import import_module
 
 import msgspec
 
@@ -155,7 +154,6 @@ def _agent_findings(session: Session, cib: Cib, concerned: set[str], clones: set
     """The findings from the metadata of agents: of the primitives concerned, and of those inside clones."""
     if not concerned and not clones:
         return []  # The modules for agents need not be loaded.
-    found: list[Diagnostic] = import_module("hashell.configuration.agent_checks").findings(
-        session, cib, concerned, clones
-    )
-    return found
+    from hashell.configuration.agent_checks import findings
+
+    return findings(session, cib, concerned, clones)

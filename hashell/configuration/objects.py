@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from importlib import import_module
-
 from msgspec.structs import replace
 
 from hashell.errors import NoSuch
@@ -119,7 +117,9 @@ def settle(session: Session, version: Version | None = None) -> None:
     """
     if not session.client.has_cluster:
         return
-    import_module("hashell.planning.wait").settle(session, version)
+    from hashell.planning.wait import settle
+
+    settle(session, version)
 
 
 def listed(words: tuple[str, ...]) -> str:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from importlib import import_module
 from typing import Final
 
 from hashell.errors import HashellError
@@ -91,11 +90,11 @@ def _candidates(text: str, before: list[Word], partial: str, scope: Scope) -> li
         return _names(names_at(target.level, is_below=True), partial, target.level)
     command, given = target.command, before[target.used :]
     if command.takes_rest and command.level == "configure":
-        statements = import_module("hashell.grammar.statements")
-        if command.name in statements.STATEMENTS:
+        from hashell.grammar.statements import STATEMENTS, complete_statement
+
+        if command.name in STATEMENTS:
             texts = tuple(word.text for word in given)
-            found: list[Candidate] = statements.complete_statement(command.name, scope, texts, partial)
-            return found
+            return complete_statement(command.name, scope, texts, partial)
     if partial.startswith("-"):
         return _options(command, given)
     parameter, texts = _expected(command, given)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import time
-from importlib import import_module
 
 from msgspec.structs import replace
 
@@ -43,8 +42,9 @@ def run(session: Session, files: tuple[str, ...], assumptions: Assumptions, pict
         found = [_of_file(path, assumptions, is_brief=is_brief) for path in files]
     if picture is None or found[0].error:
         return Simulation(files=tuple(found))
-    picturing = import_module("hashell.graphs.files")
-    text = picturing.draw(transition_graph(found[0].plans[0].transition), picture)
+    from hashell.graphs.files import draw
+
+    text = draw(transition_graph(found[0].plans[0].transition), picture)
     return Listing(text=text, language="text") if text else Simulation(files=tuple(found))
 
 

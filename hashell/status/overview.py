@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from importlib import import_module
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
@@ -32,10 +31,8 @@ REMOVED = "not in the configuration"
 
 def report(session: Session, words: tuple[str, ...] = ()) -> StatusReport:
     """Everything that the status shows; with words, what they ask for."""
-    shows_operations = "ops" in words or "timing" in words
-    details = import_module("hashell.status.operations") if shows_operations or "tickets" in words else None
     found = instances(session)
-    return StatusReport(
+    shown = StatusReport(
         status=session.status(),
         nodes=node_lines(session, found),
         instances=found,
@@ -50,19 +47,29 @@ def report(session: Session, words: tuple[str, ...] = ()) -> StatusReport:
         ),
         is_in_maintenance=session.applied().cib.is_in_maintenance,
         words=words,
-        operations=details.operations(session) if details is not None and shows_operations else (),
-        tickets=details.tickets(session) if details is not None and "tickets" in words else (),
     )
+    if "ops" in words or "timing" in words:
+        from hashell.status.operations import operations
+
+        shown = replace(shown, operations=operations(session))
+    if "tickets" in words:
+        from hashell.status.operations import tickets
+
+        shown = replace(shown, tickets=tickets(session))
+    return shown
 
 
 def node_lines(session: Session, active: Iterable[Instance] | None = None) -> tuple[NodeLine, ...]:
     """Every node that is configured, reported or heard of; `active` is what `instances` found."""
+    from hashelld.policy.attributes import Attributes
+    from hashelld.policy.rules import Facts
+
     status, cib = session.status(), session.applied().cib
     views = {view.node: view for view in status.nodes}
     presence = {link.node: link.presence for link in status.links}
     names = dict.fromkeys([*(n.id for n in cib.nodes), *views, status.node, *presence])
-    attributes = import_module("hashelld.policy.attributes").Attributes(cib, status.wall_ms)
-    facts = import_module("hashelld.policy.rules").Facts(status.wall_ms)
+    attributes = Attributes(cib, status.wall_ms)
+    facts = Facts(status.wall_ms)
     given = {n.id: attributes.resolve(n.attributes, facts) for n in cib.nodes}
     unknown = {one.node: one.since_ms or None for one in unknown_nodes(status)}
     load: dict[NodeId, int] = {}
@@ -125,11 +132,13 @@ def _states(session: Session, cib: Cib) -> tuple[InstanceState, ...]:
     """Where resources are running. A file counts as it is; of a cluster, only what is certain counts."""
     view = replace(session.view(), cib=cib)
     if not session.client.has_cluster:  # Commands that only complete a name need not load these modules.
-        recorded: tuple[InstanceState, ...] = import_module("hashelld.policy.history.report").instances(view)
-        return recorded
+        from hashelld.policy.history.report import instances
+
+        return instances(view)
     unseen = {one.node: one.resources if one.has_history else None for one in unknown_nodes(session.status())}
-    certain: tuple[InstanceState, ...] = import_module("hashelld.policy.certainty").certain_instances(view, unseen)
-    return certain
+    from hashelld.policy.certainty import certain_instances
+
+    return certain_instances(view, unseen)
 
 
 def _displayed(cib: Cib) -> list[str]:
@@ -164,10 +173,11 @@ def _of_primitive(
 
 def _earlier_failures(session: Session, name: str) -> tuple[str, ...]:
     """Why a resource does not run anywhere although it should: what failed stays known after it was stopped."""
-    failures = import_module("hashell.planning.failures")
-    text = import_module("hashelld.policy.history.report").failure_text
-    found = [one for one in failures.failures_of(session.status()) if failures.base_of(one[1]) == name]
-    return tuple(dict.fromkeys(text(result, node) for node, result in found))
+    from hashell.planning.failures import base_of, failures_of
+    from hashelld.policy.history.report import failure_text
+
+    found = [one for one in failures_of(session.status()) if base_of(one[1]) == name]
+    return tuple(dict.fromkeys(failure_text(result, node) for node, result in found))
 
 
 def _fail_counts(session: Session) -> dict[str, dict[NodeId, int]]:

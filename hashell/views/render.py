@@ -64,7 +64,9 @@ def show(outcome: Outcome, stream: TextIO, *, as_json: bool = False, is_tty: boo
 def tell(*messages: str) -> None:
     """Write errors and warnings to standard error; on a terminal, in lines that fit."""
     if messages and sys.stderr.isatty():
-        fitted, columns = import_module("hashell.views.messages").fitted, _terminal_width(sys.stderr)
+        from hashell.views.messages import fitted
+
+        columns = _terminal_width(sys.stderr)
         messages = tuple(fitted(one, columns) for one in messages)
     sys.stderr.writelines(f"{one}\n" for one in messages)
 
@@ -93,7 +95,11 @@ def _kind(warning: str) -> str:
 
 def written(outcome: Outcome, theme: Theme, *, as_json: bool = False) -> str:
     """The text that `show` writes to its stream."""
-    lines = [import_module("hashell.views.as_json").to_json(outcome).decode()] if as_json else render(outcome, theme)
+    if as_json:
+        from hashell.views.as_json import to_json
+
+        return to_json(outcome).decode() + "\n"
+    lines = render(outcome, theme)
     return "\n".join(lines) + "\n" if lines else ""
 
 

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import os
 import pwd
-from importlib import import_module
 from importlib.util import find_spec
 from socket import gethostname
-from typing import Annotated, Final, cast
+from typing import Annotated, Final
 
 import msgspec
 
@@ -82,19 +81,21 @@ def web(
     if unused:
         raise Usage(f"web {action} takes no {unused}".replace("  ", " "))
     if action not in ("", "service"):
-        answer = import_module("hashell.web.access.tokens").answer
-        return cast("Outcome", answer(session, action, name=name, user=user, for_ms=for_))
+        from hashell.web.access.tokens import answer
+
+        return answer(session, action, name=name, user=user, for_ms=for_)
     if find_spec("tornado") is None:
         raise Refused(MISSING)
+    from hashell.web.server import serve, service
+    from hashell.web.server.sessions import Person
+
     if action == "service":
-        service = import_module("hashell.web.server.service")
         service.serve(
             service.Options(client=session.client, listen=listen, certificate=certificate, key=key, names=server_name)
         )
-        return Message(text="")
-    person = import_module("hashell.web.server.sessions").Person(user=_user(), connect=session.client.another)
-    tell = _as_json if session.options.json else _as_text
-    import_module("hashell.web.server.serve").serve(person, listen, tell)
+    else:
+        person = Person(user=_user(), connect=session.client.another)
+        serve.serve(person, listen, _as_json if session.options.json else _as_text)
     return Message(text="")
 
 

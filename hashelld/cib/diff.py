@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from bisect import bisect_left
-from importlib import import_module
 
 import msgspec
 
@@ -63,7 +62,9 @@ def _longest_rising(places: list[tuple[str, int]]) -> frozenset[str]:
 def unified(old: Cib, new: Cib, old_name: str = "old", new_name: str = "new", context: int = 3) -> str:
     """The difference as a unified diff in the configure language; empty if there is none."""
     # Imported here, because every commit loads the rest of this file.
-    lines = import_module("difflib").unified_diff(
+    from difflib import unified_diff
+
+    lines = unified_diff(
         format_cib(old).splitlines(), format_cib(new).splitlines(), old_name, new_name, n=context, lineterm=""
     )
     return "".join(f"{line}\n" for line in lines)

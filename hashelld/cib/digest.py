@@ -2,11 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from functools import cache
-from importlib import import_module
-from typing import Any
-
 import msgspec
 
 from hashelld.model.resource import Agent
@@ -15,17 +10,11 @@ from hashelld.model.resource import Agent
 _ENCODER = msgspec.msgpack.Encoder(order="deterministic")
 
 
-@cache
-def _blake2b() -> Callable[..., Any]:
-    """The same as in `hashlib`, which would also load OpenSSL. Few commands of the shell need it."""
-    found: Callable[..., Any] = import_module("_blake2").blake2b
-    return found
-
-
 def digest(value: object) -> str:
     """The digest of any model value: 16 bytes of BLAKE2b over its canonical encoding, in hexadecimal."""
-    made: str = _blake2b()(_ENCODER.encode(value), digest_size=16).hexdigest()
-    return made
+    from _blake2 import blake2b  # The same as in `hashlib`, which would also load OpenSSL.
+
+    return blake2b(_ENCODER.encode(value), digest_size=16).hexdigest()
 
 
 def restart_digest(agent: Agent | None, parameters: dict[str, str], reloadable: str) -> str:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator, Mapping
-from importlib import import_module
 from typing import Final
 
 import msgspec
@@ -45,15 +44,19 @@ def opened(text: str, read: Callable[[Element], Cib], into: Cib | None = None) -
     itself says something else.
     """
     root = read_tree(text)
-    is_first, changes = False, ()
+    is_first = False
+    changes: tuple[str, ...] = ()
     if any(mark in text for mark in _MARKS):
+        from hashelld.cib.xml.oldest.upgrade import upgrade
+
         has_fencing = into is not None and into.property_value("stonith-enabled") is not None
-        is_first, changes = import_module("hashelld.cib.xml.oldest.upgrade").upgrade(root, has_fencing=has_fencing)
+        is_first, changes = upgrade(root, has_fencing=has_fencing)
     cib = read(root)
     if is_first:
-        modern = import_module("hashelld.cib.upgrade")
-        cib, more = modern.accepted(cib)
-        cib, changes = modern.upgraded(cib), (*changes, *more)
+        from hashelld.cib.upgrade import accepted, upgraded
+
+        cib, more = accepted(cib)
+        cib, changes = upgraded(cib), (*changes, *more)
     return Opened(cib, root, (*changes, *_strange(root, cib)))
 
 

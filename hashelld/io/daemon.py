@@ -10,6 +10,7 @@ from hashelld.config.values import DaemonConfig
 from hashelld.core.effects import Level
 from hashelld.core.node import Node
 from hashelld.core.settings import DEVICE
+from hashelld.io import preload  # noqa: F401 - see there
 from hashelld.io.agents.files import read_file
 from hashelld.io.clock import Clock
 from hashelld.io.journald import Journald, leads_to_journal

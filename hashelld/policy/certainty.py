@@ -7,7 +7,6 @@ to assume more: see `history.report`.
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from importlib import import_module
 from typing import Final
 
 from hashelld.cib.view import ClusterView
@@ -43,7 +42,9 @@ def certain_instances(view: ClusterView, unseen: Unseen) -> tuple[InstanceState,
     observe(situation)
     if any(isinstance(found, Location) and "resource-discovery" in dict(found.options) for found in view.cib.objects):
         # Few configurations have this option, so the module is only loaded for them.
-        import_module("hashelld.policy.placing.location_scores").apply_locations(situation)
+        from hashelld.policy.placing.location_scores import apply_locations
+
+        apply_locations(situation)
     judge = _Judge(situation, unseen)
     return tuple(state for name, items in named_items(situation) for state in judge.states(name, items))
 

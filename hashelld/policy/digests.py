@@ -6,10 +6,8 @@ parameters as its attributes, sorted by name. They have no security purpose.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
-from functools import cache
-from importlib import import_module
-from typing import Any, Final
+from collections.abc import Mapping
+from typing import Final
 
 from hashelld.model.pattern import pattern
 from hashelld.policy.rules import compare_versions
@@ -47,16 +45,10 @@ def covered(
 
 def all_digest(found: Mapping[str, str]) -> str:
     """The digest (hexadecimal) of all `covered` parameters."""
+    from hashlib import md5  # It loads OpenSSL, and a status without failures needs no digest.
+
     attributes = "".join(f' {name}="{found[name].translate(_ESCAPED)}"' for name in sorted(found))
-    made: str = _md5()(f" <parameters{attributes}/>\n".encode(), usedforsecurity=False).hexdigest()
-    return made
-
-
-@cache
-def _md5() -> Callable[..., Any]:
-    """Imported at first use: `hashlib` loads OpenSSL, and a status without failures needs no digest."""
-    found: Callable[..., Any] = import_module("hashlib").md5
-    return found
+    return md5(f" <parameters{attributes}/>\n".encode(), usedforsecurity=False).hexdigest()
 
 
 def restart_digest(found: Mapping[str, str], restart_params: str | None) -> str:

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
-from importlib import import_module
 from types import MappingProxyType
 from typing import Final, TypeVar
 
@@ -32,8 +31,6 @@ _SUBMATCH: Final = pattern(r"%(\d)", re.ASCII)
 _INTEGER: Final = pattern(r"\s*([+-]?\d+)", re.ASCII)
 _NUMBER: Final = pattern(r"\s*([+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?)", re.ASCII)
 _INTEGER_MAX: Final = 2**63 - 1
-_DATES: Final = "hashelld.policy.dates"
-"""Imported when a rule has a date: few have one, and Python's dates would slow down every status."""
 
 _Ordered = TypeVar("_Ordered", str, float, list[int])
 
@@ -125,7 +122,9 @@ def _rule_changes(rule: Rule, now_ms: int, named: Mapping[str, Rule], within: fr
     moments: list[int | None] = []
     for condition in found.conditions:
         if isinstance(condition, DateTest):
-            moments.append(import_module(_DATES).date_changes_ms(condition, now_ms))
+            from hashelld.policy.dates import date_changes_ms
+
+            moments.append(date_changes_ms(condition, now_ms))
         elif isinstance(condition, Rule):
             moments.append(_rule_changes(condition, now_ms, named, within))
     return min((moment for moment in moments if moment is not None), default=None)
@@ -149,8 +148,9 @@ def _condition_holds(condition: Condition, facts: Facts, named: Mapping[str, Rul
         case AttributeTest():
             return _attribute_holds(condition, facts)
         case DateTest():
-            is_now: bool = import_module(_DATES).date_holds(condition, facts.now_ms)
-            return is_now
+            from hashelld.policy.dates import date_holds  # Slow to import, and few configurations have dates.
+
+            return date_holds(condition, facts.now_ms)
         case ResourceTest():
             return _resource_holds(condition, facts.agent)
         case OperationTest():

@@ -10,7 +10,7 @@ import tokenize
 import pytest
 
 from tests.needs import is_known, package_of
-from tests.tidy.layers import PROGRAMS, PURE
+from tests.tidy.layers import PURE
 from tests.tidy.sources import ROOT, Module, imports_of, is_within, modules, nodes_of, statements_of
 
 
@@ -27,7 +27,7 @@ TESTS_THAT_WAIT = ("tests.e2e", "tests.bench")
 
 
 def is_pure(module: Module) -> bool:
-    return any(is_within(module.name, package) for package in PURE) and not is_within(module.name, PROGRAMS)
+    return any(is_within(module.name, package) for package in PURE)
 
 
 def everything() -> tuple[Module, ...]:

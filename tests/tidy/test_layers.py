@@ -1,57 +1,79 @@
-"""Imports go one way: the table of layers, the third parties, no cycles, nothing imported inside functions."""
+"""Imports go one way, and are written so that mypy and these tests can follow them."""
 
 from __future__ import annotations
 
+import ast
 import sys
 
 import pytest
 
-from tests.tidy.layers import DEFERRED_IMPORTS, LAYERS, ORDER, Layer
-from tests.tidy.sources import OURS, Import, imports_of, is_ours, is_within, modules
+from tests.tidy.layers import LIBRARY, ORDER, TABLES, THIRD_PARTIES
+from tests.tidy.sources import OURS, imports_of, is_within, modules, nodes_of
 
 
-def layer_of(name: str) -> str:
-    return max((layer for layer in LAYERS if is_within(name, layer)), key=len)
+def is_in_any(name: str, packages: tuple[str, ...]) -> bool:
+    return any(is_within(name, package) for package in packages)
 
 
-def is_allowed(found: Import, package: str, layer: Layer) -> bool:
-    if not is_ours(found.name):
-        top = found.name.partition(".")[0]
-        return top in sys.stdlib_module_names or top in layer.third
-    return found.name in OURS or any(is_within(found.name, ours) for ours in (package, *layer.ours) if ours not in OURS)
-
-
-def test_every_import_is_in_the_table():
-    wrong = []
-    for module in modules():
-        package = layer_of(module.name)
-        wrong += [
-            module.at(found.line, f"{package} may not import {found.name}")
-            for found in imports_of(module)
-            if not is_allowed(found, package, LAYERS[package])
-        ]
+def test_libraries_are_imported_only_where_they_belong():
+    wrong = [
+        module.at(imported.line, f"{module.name} may not import {library}")
+        for module in modules()
+        for imported in imports_of(module)
+        if (library := imported.name.partition(".")[0]) not in {*OURS, *sys.stdlib_module_names}
+        and not is_in_any(module.name, THIRD_PARTIES.get(library, ()))
+    ]
     assert not wrong, "\n".join(wrong)
+
+
+def test_every_dependency_is_imported():
+    used = {imported.name.partition(".")[0] for module in modules() for imported in imports_of(module)}
+    assert THIRD_PARTIES.keys() - used <= {"rich"}
 
 
 def test_the_daemon_never_imports_the_shell():
     wrong = [
-        module.at(found.line, f"{module.name} imports {found.name}")
+        module.at(imported.line, f"{module.name} imports {imported.name}")
         for module in modules("hashelld")
-        for found in imports_of(module)
-        if is_within(found.name, "hashell")
+        for imported in imports_of(module)
+        if is_within(imported.name, "hashell")
     ]
     assert not wrong, "\n".join(wrong)
 
 
-def test_nothing_is_imported_inside_functions():
+def test_the_shell_uses_only_the_library_of_the_daemon():
     wrong = [
-        module.at(found.line, f"{found.name} is imported inside a function")
-        for module in modules()
-        if not any(is_within(module.name, allowed) for allowed in DEFERRED_IMPORTS)
-        for found in imports_of(module)
-        if found.is_deferred
+        module.at(imported.line, f"{module.name} imports {imported.name}")
+        for module in modules("hashell")
+        for imported in imports_of(module)
+        if imported.name.startswith("hashelld.") and not is_in_any(imported.name, LIBRARY)
     ]
     assert not wrong, "\n".join(wrong)
+
+
+def test_the_package_is_built_without_the_product_and_its_libraries():
+    wrong = [
+        module.at(imported.line, f"{module.name} imports {imported.name}")
+        for module in modules("hashell")
+        if is_within(module.name, "hashell.packaging")
+        for imported in imports_of(module)
+        if imported.name.partition(".")[0] not in sys.stdlib_module_names
+        and imported.name not in OURS
+        and not is_within(imported.name, "hashell.packaging")
+    ]
+    assert not wrong, "\n".join(wrong)
+
+
+def test_only_tables_of_commands_and_views_import_by_name():
+    """Nothing checks the result of `import_module`. What is slow to load is imported inside the function instead."""
+    by_name = {
+        module.name
+        for module in modules()
+        if any(is_within(imported.name, "importlib") for imported in imports_of(module)) or "__import__" in module.text
+        for node in nodes_of(module.name)
+        if isinstance(node, ast.Call) and ast.unparse(node.func).endswith(("import_module", "__import__"))
+    }
+    assert by_name == set(TABLES)
 
 
 @pytest.mark.parametrize("package", ORDER)
@@ -61,10 +83,10 @@ def test_imports_in_a_package_go_downwards(package: str):
     inside = [module for module in modules() if is_within(module.name, package) and module.name != package]
     assert {part_of(module.name, package) for module in inside} == rank.keys()
     wrong = [
-        module.at(found.line, f"{module.name} may not import {found.name}, which is not below it")
+        module.at(imported.line, f"{module.name} may not import {imported.name}, which is not below it")
         for module in inside
-        for found in imports_of(module)
-        if is_within(found.name, package) and not is_below(found.name, module.name, package, rank)
+        for imported in imports_of(module)
+        if imported.name.startswith(f"{package}.") and not is_below(imported.name, module.name, package, rank)
     ]
     assert not wrong, "\n".join(wrong)
 

@@ -7,7 +7,7 @@ import sys
 
 import pytest
 
-from tests.tidy.sources import ROOT, modules
+from tests.tidy.sources import ROOT, imports_of, modules
 
 
 HEAVY = ("asyncio", "zmq", "dataclasses", "argparse", "prompt_toolkit", "rich", "sqlite3", "xml.etree.ElementTree")
@@ -32,25 +32,14 @@ def test_packages_that_every_command_loads_are_light(name):
     assert loaded_after(name) & set(HEAVY) == set()
 
 
-def test_no_code_is_compiled_to_read_an_answer():
-    """The first `compile` of a process creates all classes of syntax trees, which takes 1.5 ms."""
-    code = """
-import sys
-from hashell.start import start_fast
-import typing
-reference = typing.ForwardRef
-start_fast()
-assert typing.ForwardRef is reference
-from hashell.client.daemon import DaemonSocket
-from hashelld.cib.document import Cib
-from hashelld.model.ids import NO_VERSION
-from hashelld.wire.client import CibIs, Tell
-import msgspec
-frame = msgspec.msgpack.encode(Tell(1, 7, CibIs(NO_VERSION, "", Cib())))
-sys.addaudithook(lambda event, arguments: print(event, *arguments) if event == "compile" else None)
-print(DaemonSocket("none").decoded(frame).ticket)
-"""
-    done = subprocess.run(
-        [sys.executable, "-c", code], cwd=ROOT, capture_output=True, text=True, check=True, timeout=30
-    )
-    assert done.stdout == "7\n"
+def test_the_daemon_loads_all_its_code_when_it_starts():
+    """It runs on while its files are updated: a later import would mix two versions."""
+    loaded = loaded_after("hashelld.cli")
+    late = [
+        module.at(imported.line, f"imports {imported.name}; add it to hashelld/io/preload.py")
+        for module in modules("hashelld")
+        if module.name in loaded
+        for imported in imports_of(module)
+        if imported.name not in loaded and not imported.is_for_types
+    ]
+    assert not late, "\n".join(late)

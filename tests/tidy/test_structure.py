@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import ast
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from graphlib import CycleError, TopologicalSorter
 
-from tests.tidy.sources import OURS, Module, imports_of, is_ours, modules, nodes_of
+from tests.tidy.sources import OURS, Module, imports_of, is_ours, modules
 
 
 FILES_IN_A_FOLDER_MAX = 30
@@ -15,15 +15,8 @@ LINES_IN_A_FILE_MAX = 600
 
 
 def needed_by(module: Module) -> set[str]:
-    """All our modules that this one imports: at its top, inside functions, for types, and by `import_module`."""
-    names = {found.name for found in imports_of(module) if is_ours(found.name)} | set(named_in_calls(module))
-    return names - {module.name, *OURS}
-
-
-def named_in_calls(module: Module) -> Iterator[str]:
-    for node in nodes_of(module.name):
-        if isinstance(node, ast.Call) and ast.unparse(node.func) in ("import_module", "importlib.import_module"):
-            yield from (given.value for given in node.args if isinstance(given, ast.Constant))
+    """All our modules that this one imports: at its top, inside functions, and for types."""
+    return {imported.name for imported in imports_of(module) if is_ours(imported.name)} - {module.name, *OURS}
 
 
 def cycle_in(graph: Mapping[str, set[str]]) -> str:
@@ -35,11 +28,20 @@ def cycle_in(graph: Mapping[str, set[str]]) -> str:
     return ""
 
 
-def unit_of(module: str, folders: Counter[str]) -> str:
-    """The folder of a file. A file beside folders is its own unit: some folders may use it, and it may use others."""
-    folder = module.rpartition(".")[0]
-    has_folders = any(other.startswith(f"{folder}.") for other in folders)
-    return module if has_folders else folder
+def neighbours(importer: str, imported: str) -> tuple[str, str]:
+    """The two files or folders, side by side in one folder, that an import connects.
+
+    A folder's own `__init__` counts as a file in it.
+    """
+    upper, lower = (*importer.split("."), "__init__"), (*imported.split("."), "__init__")
+    depth = next(at for at, (left, right) in enumerate(zip(upper, lower, strict=False)) if left != right) + 1
+    return ".".join(upper[:depth]), ".".join(lower[:depth])
+
+
+def test_an_import_connects_the_parts_of_the_innermost_common_folder():
+    assert neighbours("p.a.deep.file", "p.b.file") == ("p.a", "p.b")
+    assert neighbours("p.a.deep.file", "p.a.file") == ("p.a.deep", "p.a.file")
+    assert neighbours("p.a.file", "p.a") == ("p.a.file", "p.a.__init__")
 
 
 def test_a_cycle_is_found():
@@ -51,12 +53,12 @@ def test_no_import_cycles_of_files():
     assert not cycle_in({module.name: needed_by(module) for module in modules()})
 
 
-def test_no_import_cycles_of_folders():
-    folders = Counter(module.name.rpartition(".")[0] for module in modules())
+def test_no_import_cycles_of_folders_at_any_depth():
     graph: dict[str, set[str]] = {}
     for module in modules():
-        unit = unit_of(module.name, folders)
-        graph.setdefault(unit, set()).update({unit_of(name, folders) for name in needed_by(module)} - {unit})
+        for name in needed_by(module):
+            upper, lower = neighbours(module.name, name)
+            graph.setdefault(upper, set()).add(lower)
     assert not cycle_in(graph)
 
 
@@ -75,3 +77,8 @@ def test_files_are_short():
         if (count := module.text.count("\n")) > LINES_IN_A_FILE_MAX
     ]
     assert not long, "\n".join(long)
+
+
+def test_every_folder_says_what_it_is_for():
+    silent = [one.file for one in modules() if one.path.name == "__init__.py" and not ast.get_docstring(one.tree)]
+    assert not silent

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from importlib import import_module
 from typing import Annotated, Final
 
 from hashell.grammar.kinds import Kind, choice, node_candidates, resource_candidates, span
@@ -63,7 +62,6 @@ def cluster_crash_test(
     its time. The test is refused if the cluster is not healthy, unless you give --force. A split ends by itself, even
     if this shell is gone.
     """
-    played: Outcome = import_module("hashell.cluster.crash_test.run").crash_test(
-        session, test, target, for_ms=for_, within_ms=within
-    )
-    return played
+    from hashell.cluster.crash_test.run import crash_test
+
+    return crash_test(session, test, target, for_ms=for_, within_ms=within)

@@ -6,7 +6,6 @@ They work without a running daemon: hashelld.toml names the nodes.
 from __future__ import annotations
 
 import time
-from importlib import import_module
 from typing import Annotated, Final
 
 from hashell.cluster.service import service_line
@@ -95,9 +94,10 @@ def _refuse_kept(session: Session, nodes: tuple[str, ...], *, is_all: bool) -> N
         view = session.view()
     except HashellError:
         return  # Its daemon is down, or on another machine.
-    preview = import_module("hashell.planning.preview")
+    from hashell.planning.preview import left_running
+
     for node in all_nodes(session) if is_all else nodes or (own_node(session),):
-        running = preview.left_running(view, node)
+        running = left_running(view, node)
         if running:
             told = f"{node} cannot leave: {running} runs there and is not managed"
             raise Refused(f"{told}. Stop it first, or keep everything running with: maintenance on")

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-from importlib import import_module
 from pathlib import Path as FilePath
 from typing import Annotated, Final
 
@@ -66,12 +65,11 @@ def cluster_export(
     (hashell-pacemaker(7)). With --dry-run, it only tells the steps. You can run it again after a failure.
     """
     if not folder:
+        from hashell.migration.live.run import move_cluster
+
         if kind != PACEMAKER:
             raise Usage(f"cluster export {kind} needs a folder for the files: cluster export {kind} DIR")
-        moved: Outcome = import_module("hashell.migration.live.run").move_cluster(
-            session, PACEMAKER, own=own, is_trial=dry_run
-        )
-        return moved
+        return move_cluster(session, PACEMAKER, own=own, is_trial=dry_run)
     findings = Findings()
     origin = _origin(session, dir_)
     files = WRITERS[kind](origin, findings)

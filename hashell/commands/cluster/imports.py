@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from importlib import import_module
 from pathlib import Path as FilePath
 from typing import Annotated, Final
 
@@ -67,12 +66,11 @@ def cluster_import(
     run on (hashell-pacemaker(7)). With --dry-run, it only tells the steps. You can run it again after a failure.
     """
     if source == PACEMAKER:
+        from hashell.migration.live.run import move_cluster
+
         if file:
             raise Usage(f"cluster import pacemaker moves the running cluster; a file: configure load replace {file}")
-        moved: Outcome = import_module("hashell.migration.live.run").move_cluster(
-            session, HASHELLD, own=own, is_trial=dry_run
-        )
-        return moved
+        return move_cluster(session, HASHELLD, own=own, is_trial=dry_run)
     kind = source
     if source not in KINDS:
         kind, file, nodes = kind_of(source), source, (*((file,) if file else ()), *nodes)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-from importlib import import_module
 from pathlib import Path as FilePath
 from typing import Annotated
 
@@ -76,9 +75,9 @@ def cluster_init(
     if members:
         here = _own_name(own, tuple(m.name for m in members), "--own NAME")
     if ssh or is_asked:
-        init_cluster = import_module("hashell.cluster.init.run").init_cluster
-        founded: Outcome = init_cluster(session, name=name, members=members, own=here, port=port)
-        return founded
+        from hashell.cluster.init.run import init_cluster
+
+        return init_cluster(session, name=name, members=members, own=here, port=port)
     toml = config_files.config_text(cluster=name, members=members, port=port, folder=folder, own=here)
     key = config_files.new_key()
     config_files.write_files(folder, toml, key, replaces=session.options.force)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import time
-from importlib import import_module
 from pathlib import Path as FilePath
 
 from hashell.cluster import config_files
@@ -61,13 +60,15 @@ def cluster_remove(session: Session, node: NodeRef, *, cascade: Cascade = False)
     --force does not change that. The command is refused while other objects refer to the node; with --cascade they
     are changed or deleted, too.
     """
+    from hashell.configuration.checks import attempt
+    from hashelld.cib.change import delete
+
     view = next((one for one in session.status().nodes if one.node == node), None)
     if view is not None and view.online:
         raise Refused(f"{node} is online. Stop it first: cluster stop {node}")
     session.confirm(f"Remove {node} and its whole configuration?")
-    change, checking = import_module("hashelld.cib.change"), import_module("hashell.configuration.checks")
     cib = session.applied().cib
-    edits = checking.attempt(lambda: change.delete(cib, (f"node:{node}",), cascade=cascade)) if cib.node(node) else ()
+    edits = attempt(lambda: delete(cib, (f"node:{node}",), cascade=cascade)) if cib.node(node) else ()
     said = carry_out(session, edits, f"Removed {node} from the configuration.")
     quorum = _without(session, node)
     is_out = node not in quorum.voters

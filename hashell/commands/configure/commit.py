@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from importlib import import_module
-
 from hashell.configuration.changes import CONFIGURE
 from hashell.configuration.checks import Origin, check_all, check_change, refuse
 from hashell.configuration.masking import shown_pair
@@ -79,8 +77,9 @@ def _difference(session: Session, *, is_asked_for: bool = False) -> str:
 
 
 def _foreseen(session: Session) -> Planned:
-    planned: Planned = import_module("hashell.planning.preview").foresee(session.view(), _difference(session))
-    return planned
+    from hashell.planning.preview import foresee
+
+    return foresee(session.view(), _difference(session))
 
 
 def _sentence(change: Change) -> str:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import shlex
-from importlib import import_module
 from typing import Annotated
 
 from msgspec.structs import replace
@@ -29,6 +28,8 @@ from hashelld.cib.lang.parse import parse_text
 @command(CONFIGURE, "edit", examples=("configure edit", "configure edit web vip", "configure edit changed"))
 def configure_edit(session: Session, *selection: Selector) -> Outcome:
     """Edit the configuration, or a selection of it, as text (or `xml`) in $EDITOR. Errors are shown in the editor."""
+    from hashell.terminal.editor import edit_text
+
     if not session.is_interactive:
         raise Refused("edit needs a terminal; in scripts: configure load update PATH, or configure set")
     is_xml = "xml" in selection
@@ -36,7 +37,7 @@ def configure_edit(session: Session, *selection: Selector) -> Outcome:
     text = as_xml(visible) if is_xml else format_cib(visible)
     done: list[Outcome] = []
     editor: str = read(os.environ).editor
-    import_module("hashell.terminal.editor").edit_text(
+    edit_text(
         text,
         lambda edited: done.append(take_text(session, visible, edited)),
         editor=editor,

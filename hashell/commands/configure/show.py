@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-from importlib import import_module
 from typing import Annotated
 
 from hashell.configuration.changes import CONFIGURE
@@ -53,7 +52,8 @@ def configure_show(
     chosen = selected(session, words)
     cib = obscured(shown(session, session.cib(), is_asked_for=show_secrets), patterns)
     if "xml" in selection:
-        as_xml = import_module("hashell.configuration.files").as_xml
+        from hashell.configuration.files import as_xml
+
         return Listing(text=as_xml(part(cib, chosen)), language="xml")
     if os.environ.get("HASHELL_SORT") == "on":
         cib = Cib(tuple(sorted(cib.objects, key=lambda found: (TYPES.index(type_of(found)), found.id))))
@@ -66,8 +66,11 @@ def configure_graph(session: Session, file: PictureFile | None = None) -> Outcom
 
     The file's suffix chooses the format: .svg (needs graphviz), .dot or .txt.
     """
-    drawing = import_module("hashell.graphs.configuration").configuration_graph(session.cib())
-    text = import_module("hashell.graphs.files").draw(drawing, file or "-")
+    from hashell.graphs.configuration import configuration_graph
+    from hashell.graphs.files import draw
+
+    drawing = configuration_graph(session.cib())
+    text = draw(drawing, file or "-")
     return Listing(text=text, language="text") if text else Message(text=f"Wrote {file}.", data={"file": file})
 
 

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from importlib import import_module
-
 from hashell.configuration.changes import CONFIGURE
 from hashell.grammar.kinds import Rest
 from hashell.grammar.registry import command
@@ -271,10 +269,11 @@ def configure_xml(session: Session, statement: Rest) -> Outcome:
 )
 def configure_update(session: Session, statement: Rest) -> Outcome:
     """Write a whole statement anew: it replaces the object with its id, or adds it if there is none."""
-    module = import_module("hashell.commands.configure.add_statement")
+    from hashell.commands.configure.add_statement import add
+    from hashelld.cib.lang.lower import Mode
+
     keyword, _, rest = statement.partition(" ")
-    updated: Outcome = module.add(session, keyword, rest, module.Mode.UPDATE)
-    return updated
+    return add(session, keyword, rest, Mode.UPDATE)
 
 
 @command(
@@ -325,8 +324,9 @@ def configure_op_defaults(session: Session, statement: Rest = "") -> Outcome:
 
 def _add(session: Session, keyword: str, rest: str) -> Outcome:
     """The language is imported for those who say something in it: help does without."""
-    added: Outcome = import_module("hashell.commands.configure.add_statement").add(session, keyword, rest)
-    return added
+    from hashell.commands.configure.add_statement import add
+
+    return add(session, keyword, rest)
 
 
 def _options(cib: Cib, kind: str, known: tuple[Option, ...]) -> Outcome:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from importlib import import_module
 from typing import Annotated
 
 from msgspec.structs import replace
@@ -137,8 +136,10 @@ def _set_passing(session: Session, nodes: tuple[NodeId, ...], name: str, value: 
     for node in nodes:
         session.expect(SetAttribute(node=node, name=name, value=value), Done)
     if session.options.wait and session.client.has_cluster:
+        from hashell.planning.wait import settle
+
         session.before = before
-        import_module("hashell.planning.wait").settle(session, shows_change=shows_change)
+        settle(session, shows_change=shows_change)
     return Message(text=text, data={"changed": True})
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from importlib import import_module
 from typing import Annotated
 
 from hashell.configuration.objects import (
@@ -124,10 +123,7 @@ def resource_failcount(
     if action == "delete" and not words:
         return resource_cleanup(session, resource, node)
     if action != "show":
-        counted: Outcome = import_module("hashell.commands.resource.failures").set_count(
-            session, resource, node, action, words
-        )
-        return counted
+        return set_count(session, resource, node, action, words)
     wanted = {resource, *members_of(session.cib(), resource)}
     rows = tuple(
         (count.resource, view.node, count.operation, format_score(count.count))

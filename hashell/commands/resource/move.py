@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from importlib import import_module
 from typing import Annotated
 
 from msgspec.structs import replace
@@ -22,7 +21,7 @@ from hashell.configuration.objects import (
 from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import DryRun, NodeRef, ResourceRef, Wait, flag
 from hashell.grammar.registry import command
-from hashell.outcomes import Message, Outcome, Planned
+from hashell.outcomes import Message, Outcome
 from hashell.session import Session
 from hashell.status.overview import active_nodes, whereabouts
 from hashelld.cib.document import Cib
@@ -159,7 +158,9 @@ def _settled(session: Session, resource: ResourceId, target: NodeId, said: Messa
         text = f"{resource} is to move to {target}; now it runs {whereabouts(session, resource)}. {advice}"
         return Message(text=text, data={**data, "constraint": constraint}, warnings=said.warnings)
     gone = (Delete(constraint),)
-    planned: Planned = import_module("hashell.configuration.dry_run").foresee_edits(session, gone)
+    from hashell.configuration.dry_run import foresee_edits
+
+    planned = foresee_edits(session, gone)
     if planned.changes:
         text = f"{resource} runs on {target}. Without its constraint it would go elsewhere, so {advice}"
         return Message(text=text, data={**data, "constraint": constraint}, warnings=said.warnings)

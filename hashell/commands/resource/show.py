@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from importlib import import_module
-
 from hashell.configuration.objects import (
     containers_of,
     members_of,
@@ -53,10 +51,10 @@ def resource_locate(session: Session, *resources: ResourceRef) -> Outcome:
 @command("resource", "why", examples=("resource why web", "resource why web node2"))
 def resource_why(session: Session, resource: ResourceRef, node: NodeRef | None = None) -> Outcome:
     """Explain why a resource runs where it does, or why not on a node, with all scores."""
+    from hashell.planning.preview import explain_placement
+
     resource_of(session.cib(), resource)
-    foresight = import_module("hashell.planning.preview")
-    why: Outcome = foresight.explain_placement(session, resource, node)
-    return why
+    return explain_placement(session, resource, node)
 
 
 @command("resource", "constraints", examples=("resource constraints web",))
@@ -104,7 +102,8 @@ def resource_operations(session: Session, resource: ResourceRef, node: NodeRef |
 @command("resource", "scores", examples=("resource scores", "resource scores web"))
 def resource_scores(session: Session, *resources: ResourceRef) -> Outcome:
     """Show each node's score for each resource; `resource why` explains how a score is made up."""
-    explain = import_module("hashelld.policy.explain").explain
+    from hashelld.policy.explain import explain
+
     view = session.view()
     names = resources or tuple(r.id for r in session.cib().resources if not isinstance(r, Template))
     rows = [

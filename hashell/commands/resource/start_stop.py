@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from importlib import import_module
-
 from hashell.configuration.changes import carry_out_or_preview
 from hashell.configuration.objects import (
     carry_out,
@@ -91,8 +89,10 @@ def resource_restart(session: Session, resource: ResourceRef) -> Outcome:
         name = unmanaged.resource
         raise Refused(f"{name} is not managed, so the cluster would not stop it. To see why: resource why {name}")
     try:
+        from hashell.status.failed_actions import troubles
+
         carry_out(session, with_meta(cib, resource, TARGET_ROLE, "Stopped"), "", wait=True)
-        if found := import_module("hashell.status.failed_actions").troubles(session):
+        if found := troubles(session):
             raise Failed("\n".join((f"{resource} was not restarted:", *found)))
     finally:
         session.commit(with_meta(session.applied().cib, resource, TARGET_ROLE, before))

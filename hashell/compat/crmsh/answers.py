@@ -1,13 +1,13 @@
 """What scripts read from crmsh: the status, where resources run, values, nodes and the configuration.
 
-crmsh prints what Pacemaker's tools answer. On a Pacemaker cluster these are its own, otherwise `hashell.compat.pacemaker`.
+crmsh prints what Pacemaker's tools answer. On a Pacemaker cluster these are its own, otherwise those of
+`hashell.compat.pacemaker`.
 """
 
 from __future__ import annotations
 
 import os
 from collections.abc import Callable
-from importlib import import_module
 from typing import Final
 
 from hashell.compat.pacemaker.answers import ERROR, Answer
@@ -70,7 +70,9 @@ def tool(session: Session, name: str, *words: str) -> Answer:
         return Answer(ended.out, ended.err, ERROR if ended.code is None else ended.code)
     cluster: Cluster = LiveCluster(session)
     if file := os.environ.get("CIB_file"):  # noqa: SIM112 - Pacemaker's own name
-        cluster = import_module("hashell.compat.pacemaker.cib_file").CibFile(file)
+        from hashell.compat.pacemaker.cib_file import CibFile
+
+        cluster = CibFile(file)
     return answered(cluster, name, words)
 
 
@@ -184,7 +186,9 @@ def _property(session: Session, words: Words) -> Answer | None:
     names = [word for word in words if word not in ("-t", "--true")]
     if not names:
         return None
-    known = {option.name: option.default for option in import_module("hashelld.model.options").CLUSTER_PROPERTIES}
+    from hashelld.model.options import CLUSTER_PROPERTIES
+
+    known = {option.name: option.default for option in CLUSTER_PROPERTIES}
     found = [session.cib().property_value(name) or known.get(name) for name in names]
     missing = [name for name, value in zip(names, found, strict=True) if value is None]
     if missing and len(names) == len(words):
@@ -196,7 +200,9 @@ def _configuration(session: Session, words: Words) -> Answer | None:
     """All statements, in crmsh's order and with masked passwords."""
     if words:
         return None
-    cib = import_module("hashell.grammar.secrecy").masked(session.cib())
+    from hashell.grammar.secrecy import masked
+
+    cib = masked(session.cib())
     return Answer(format_cib(Cib(tuple(sorted(cib.objects, key=_place))), None, is_brief=True))
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import sys
-from importlib import import_module
 from pathlib import Path
 from typing import Final, NoReturn
 
@@ -68,8 +67,10 @@ def _session(arguments: Arguments) -> Session:
     options = Options(force=forced, yes=forced, wait="wait" in arguments.flags, shows_secrets=True)
     session = session_here(options, _ask if is_asked else None)
     if shadow := arguments.values.get("shadow"):
+        from hashell.client.shadow import shadows_of
+
         cluster = PACEMAKER if session.client.software == "Pacemaker" else read(os.environ).socket
-        session.shadows = import_module("hashell.client.shadow").shadows_of(os.environ, cluster)
+        session.shadows = shadows_of(os.environ, cluster)
         session.use_shadow(shadow)
     return session
 

@@ -5,5 +5,12 @@ from __future__ import annotations
 from hashell.start import run_program
 
 
+def main() -> int:
+    """Load the program and run it."""
+    from hashell.compat.pacemaker import run
+
+    return run.main()
+
+
 if __name__ == "__main__":
-    run_program("hashell.compat.pacemaker.run")
+    run_program(main)

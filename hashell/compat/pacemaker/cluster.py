@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from importlib import import_module
-from types import ModuleType
 from typing import TYPE_CHECKING, Final, Protocol, TypeVar
 
 from hashell.client.one_shot import OneShotClient
@@ -17,7 +15,6 @@ from hashelld.wire.client import Answer, GetHistory, HistoryIs, Request, StatusI
 
 
 if TYPE_CHECKING:
-    from hashelld.cib.edit import Edit
     from hashelld.cib.xml.tree import Element
 
 
@@ -61,8 +58,9 @@ def cluster_of(socket: str, file: str = "") -> Cluster:
     """The cluster of the daemon at this socket, or the CIB file if one is given."""
     if not file:
         return LiveCluster(Session(OneShotClient(socket), Options(force=True, yes=True)))
-    found: Cluster = import_module("hashell.compat.pacemaker.cib_file").CibFile(file)
-    return found
+    from hashell.compat.pacemaker.cib_file import CibFile
+
+    return CibFile(file)
 
 
 class LiveCluster:
@@ -97,11 +95,15 @@ class LiveCluster:
 
     def run(self, line: str) -> None:
         """Run one of hashell's commands."""
-        _answered(lambda: import_module("hashell.run").run_line(self._session, line))
+        from hashell.run import run_line
+
+        _answered(lambda: run_line(self._session, line))
 
     def settle(self) -> None:
         """Wait until the cluster has nothing to do."""
-        _answered(lambda: import_module("hashell.configuration.objects").settle(self._session))
+        from hashell.configuration.objects import settle
+
+        _answered(lambda: settle(self._session))
 
     def forget(self) -> None:
         """Ask the daemon again from now on."""
@@ -109,19 +111,17 @@ class LiveCluster:
 
     def document(self) -> Element:
         """The configuration and the state as Pacemaker would write them."""
-        document: Element = _documents().document_of(self.view(), self._session.applied().version.serial)
-        return document
+        from hashell.compat.pacemaker.documents import document_of  # XML is slow to import; most tools do without.
+
+        return document_of(self.view(), self._session.applied().version.serial)
 
     def change(self, change: Callable[[Element], None]) -> None:
         """Commit what the function changes in the `<cib>`."""
-        edits: tuple[Edit, ...] = _documents().edits_of(self.view(), self._session.applied().version.serial, change)
+        from hashell.compat.pacemaker.documents import edits_of
+
+        edits = edits_of(self.view(), self._session.applied().version.serial, change)
         self._session.command_line = "cibadmin"
         _answered(lambda: self._session.commit(edits))
-
-
-def _documents() -> ModuleType:
-    """Reading and writing XML takes long to import, and most tools need neither."""
-    return import_module("hashell.compat.pacemaker.documents")
 
 
 def _answered(ask: Callable[[], _T]) -> _T:

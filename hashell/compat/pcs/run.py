@@ -10,11 +10,10 @@ from typing import Final, cast
 import msgspec
 from msgspec.structs import replace
 
-from hashell.client.port import Client
 from hashell.compat.pcs.job import Changed, Function, Job, Own, Shown
 from hashell.compat.pcs.line import WAIT, Line, parse
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
-from hashell.compat.pcs.table import Row, find, next_words
+from hashell.compat.pcs.table import Row, find, next_words, rows
 from hashell.configuration.checks import check_change
 from hashell.configuration.lifetimes import now_of
 from hashell.errors import HashellError, Refused
@@ -47,8 +46,10 @@ def run(session: Session, words: tuple[str, ...]) -> Outcome:
 
 def _on_file(session: Session, path: str, notes: list[str]) -> Session:
     """A session of the same user for a CIB file; `notes` gets what was changed to read it."""
+    from hashell.client.offline import OfflineClient
+
     read_file(path)  # A file that does not exist would count as an empty one.
-    client: Client = import_module("hashell.client.offline").OfflineClient(path, notes.extend)
+    client = OfflineClient(path, notes.extend)
 
     def ask(question: str) -> bool:
         session.confirm(question)
@@ -120,7 +121,9 @@ def _committed(session: Session, job: Job, changed: Changed) -> Message:
         warnings = check_change(session, job.cib, changed.cib).settle(is_forced=True)
     except Refused as refusal:
         raise PcsRefused(f"Unable to update cib\n{refusal}") from None
-    own = import_module("hashell.compat.pcs.equivalents").commands(job.cib, changed.cib, job.agents)
+    from hashell.compat.pcs.equivalents import commands
+
+    own = commands(job.cib, changed.cib, job.agents)
     session.options = replace(session.options, force=True)
     settled = session.commit(edits)
     more = (settled.warning,) if settled.warning else ()
@@ -163,8 +166,7 @@ def _waiting(session: Session, line: Line) -> Iterator[None]:
 
 def usage(family: tuple[str, ...]) -> Listing:
     """The commands of pcs, or of one family, with hashell's own for each."""
-    rows = import_module("hashell.compat.pcs.table").rows()
-    chosen = [row for row in rows if not family or row.path.split()[:1] == list(family)]
+    chosen = [row for row in rows() if not family or row.path.split()[:1] == list(family)]
     if not chosen or not family:
         names = " ".join(next_words(()))
         return Listing(

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Callable
-from importlib import import_module
 from typing import TYPE_CHECKING
 
 from hashell.grammar.pasted import pieces
@@ -80,12 +79,11 @@ class LiveCheck:
     def _found(self, text: str, cursor: int) -> tuple[Remark, ...]:
         """The remarks about a statement. Only the first of several is checked, because the others build on it."""
         try:
-            remarks: tuple[Remark, ...] = import_module("hashell.terminal.prompt.mistakes").remarks(
-                piped(as_one_line(text))[0], cursor, self._scope
-            )
+            from hashell.terminal.prompt.mistakes import remarks
+
+            return remarks(piped(as_one_line(text))[0], cursor, self._scope)
         except Exception:  # noqa: BLE001 - without this check the line still runs, and the next one is checked
             return ()
-        return remarks
 
 
 def as_one_line(text: str) -> str:

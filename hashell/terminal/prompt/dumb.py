@@ -5,7 +5,6 @@ A line with a TAB or with `?` at its end is not run: the shell lists the possibl
 
 from __future__ import annotations
 
-from importlib import import_module
 from typing import TextIO
 
 from prompt_toolkit.history import History
@@ -49,7 +48,8 @@ class DumbReader:
             if "\t" in line:
                 self._list(line.partition("\t")[0])
             elif line.endswith("?") and asks(line[:-1]):
-                explain = import_module("hashell.terminal.prompt.explain").explain
+                from hashell.terminal.prompt.explain import explain
+
                 self._say(explain(line[:-1], self._scope, self._theme))
             else:
                 return line

@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 import sys
 from collections.abc import Callable
-from importlib import import_module
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
@@ -151,9 +150,9 @@ class Prompt:
         line, program = piped(typed)
         try:
             # As if the next word had begun: the last one is complete.
-            found: tuple[Remark, ...] = import_module("hashell.terminal.prompt.mistakes").remarks(
-                f"{line} ", len(line) + 1, self._scope
-            )
+            from hashell.terminal.prompt.mistakes import remarks
+
+            found = remarks(f"{line} ", len(line) + 1, self._scope)
             self._session.options.width = min(self._theme().width, 80)
             ran = self._run_line(self._session, line)
             if program and ran.outcome is not None:
@@ -217,7 +216,8 @@ class Prompt:
         self._check.request(buffer.text, buffer.cursor_position)
 
     def _explain(self, line: str) -> None:
-        explain = import_module("hashell.terminal.prompt.explain").explain
+        from hashell.terminal.prompt.explain import explain
+
         sys.stdout.write("\n".join(explain(line, self._scope, self._theme())) + "\n")
 
     def _theme(self) -> Theme:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import unicodedata
 from collections.abc import Iterable
 from enum import Enum
-from importlib import import_module
 
 import msgspec
 
@@ -61,9 +60,10 @@ def errors(diagnostics: Iterable[Diagnostic]) -> list[Diagnostic]:
 
 def suggest(word: str, candidates: Iterable[str]) -> str:
     """A hint such as `did you mean 'web'?` if a candidate is similar to the word, otherwise an empty text."""
+    from difflib import get_close_matches  # Only a mistake needs it.
+
     known = {candidate.casefold(): candidate for candidate in candidates}
-    # Imported here, because only a mistake needs it.
-    close: list[str] = import_module("difflib").get_close_matches(word.casefold(), known, n=1, cutoff=0.6)
+    close = get_close_matches(word.casefold(), known, n=1, cutoff=0.6)
     return f"did you mean '{known[close[0]]}'?" if close else ""
 
 

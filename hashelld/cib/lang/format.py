@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from importlib import import_module
 from typing import Final, assert_never
 
 from hashelld.cib.document import Cib, Object, Properties, key_of
@@ -123,8 +122,9 @@ def _lines(found: Object, ids: Ids, nodes: tuple[str, ...]) -> list[str]:
             return [target_line(found)]
         case Unmodelled():
             # Few configurations have such objects, so what reads XML is only loaded for them.
-            fragment = import_module("hashelld.cib.lang.fragment")
-            return f"xml {fragment.format_unmodelled(found)}".splitlines()
+            from hashelld.cib.lang.fragment import format_unmodelled
+
+            return f"xml {format_unmodelled(found)}".splitlines()
         case _:
             return [*_with_sections(found, ids), *_rest(found.unknown)]
 
