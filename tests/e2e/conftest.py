@@ -1,4 +1,4 @@
-"""Fixtures for the end-to-end tests."""
+"""Fixtures for the end-to-end tests: the source trees of releases. Tests are skipped if git does not have them."""
 
 from __future__ import annotations
 
@@ -6,10 +6,20 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.released.releases import unpack
+from tests.e2e.released.releases import RELEASES, unpack
+
+
+@pytest.fixture(scope="session", params=RELEASES, ids=lambda release: release[:7])
+def released(request: pytest.FixtureRequest, pytestconfig: pytest.Config) -> Path:
+    """Each release in turn."""
+    return unpack(request.param, pytestconfig.cache.mkdir("released"))
 
 
 @pytest.fixture(scope="session")
-def released(pytestconfig: pytest.Config) -> Path:
-    """The source tree of the released version. The test is skipped if the repository has no history."""
-    return unpack(pytestconfig.cache.mkdir("released"))
+def first_release(pytestconfig: pytest.Config) -> Path:
+    return unpack(RELEASES[0], pytestconfig.cache.mkdir("released"))
+
+
+@pytest.fixture(scope="session")
+def last_release(pytestconfig: pytest.Config) -> Path:
+    return unpack(RELEASES[-1], pytestconfig.cache.mkdir("released"))

@@ -28,7 +28,7 @@ def made(daemon: Daemon, request: MakeToken) -> TokenIs:
     return answer
 
 
-def test_tokens_outlive_the_daemon_and_an_older_one(tmp_path: Path, released: Path) -> None:
+def test_tokens_outlive_the_daemon_and_an_older_one(tmp_path: Path, first_release: Path) -> None:
     with LoopbackCluster(tmp_path, names=("node1",)) as cluster:
         node = cluster["node1"]
         cluster.start()
@@ -36,7 +36,7 @@ def test_tokens_outlive_the_daemon_and_an_older_one(tmp_path: Path, released: Pa
         assert token.about.user == pwd.getpwuid(os.geteuid()).pw_name
         client = ZmqClient(str(node.socket), token.token)
         assert isinstance(client.ask(GetStatus()), StatusIs)
-        restart(cluster, node, released)
+        restart(cluster, node, first_release)
         for older in (client, OneShotClient(str(node.socket), token.token)):
             with pytest.raises(Refused, match="older than this hashell"):
                 older.ask(GetStatus())

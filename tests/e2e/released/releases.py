@@ -1,4 +1,4 @@
-"""The released version from the repository's history, and clusters that run it together with today's version."""
+"""Released versions from the repository's history, and clusters that run one together with today's version."""
 
 from __future__ import annotations
 
@@ -25,8 +25,8 @@ from tests.e2e.test_commits import HISTORY_MAX, Reader
 from tests.e2e.waiting import wait_until
 
 
-RELEASED = "9cb7e7b1b07d3c700d69e72c280c121e238902df"
-"""Clusters, stores and scripts of this commit must keep working."""
+RELEASES = ("9cb7e7b1b07d3c700d69e72c280c121e238902df", "bba836551a3c620ca8e68d88adff9f21607d1a2a")
+"""The released commits, oldest first. Their clusters, stores and scripts must keep working."""
 PARTS = ("hashell", "hashelld", "pyproject.toml")
 LIMIT_S = 60.0
 STEP_S = 0.1
@@ -35,19 +35,19 @@ VISIT_LIMIT_S = 1.0
 T = TypeVar("T", bound=Answer)
 
 
-def unpack(cache: Path) -> Path:
-    """Unpack the released version into a folder that later runs can use again.
+def unpack(release: str, cache: Path) -> Path:
+    """Unpack a released version into a folder that later runs can use again.
 
     The test is skipped if the repository has no history.
     """
-    found = _git("cat-file", "-e", f"{RELEASED}^{{commit}}")
+    found = _git("cat-file", "-e", f"{release}^{{commit}}")
     if found is None or found.returncode != 0:
         why = "git is not installed" if found is None else found.stderr.decode(errors="replace").strip()
-        pytest.skip(f"needs the repository's history, for the released version {RELEASED[:7]}: {why}")
-    root = cache / RELEASED
+        pytest.skip(f"needs the repository's history, for the released version {release[:7]}: {why}")
+    root = cache / release
     if root.exists():
         return root
-    archive = _git("archive", RELEASED, *PARTS)
+    archive = _git("archive", release, *PARTS)
     assert archive is not None
     assert archive.returncode == 0, archive.stderr.decode(errors="replace")
     with tempfile.TemporaryDirectory(dir=cache) as folder:

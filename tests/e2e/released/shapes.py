@@ -64,7 +64,7 @@ def default_of(field: inspect.Field) -> str | None:
     if field.required:
         return None
     value = field.default if field.default is not msgspec.NODEFAULT else field.default_factory()
-    return msgspec.json.encode(value).decode()
+    return msgspec.json.encode(value, order="deterministic").decode()
 
 
 class Comparison:

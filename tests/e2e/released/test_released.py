@@ -25,6 +25,7 @@ from hashelld.wire.log import Checkpoint, Entry
 from hashelld.wire.peer import Beat, Envelope
 from hashelld.wire.sector import DiskHeader, Sector
 from tests.e2e.harness import ROOT, environment, run_program
+from tests.e2e.released.releases import RELEASES
 from tests.e2e.released.shapes import NEW, Comparison, Shapes
 
 
@@ -44,7 +45,13 @@ VALUES = {
     "hashell.client.port:Kept": SavedDraft,
     "hashell.commands.founding:Token": Token,
 }
-"""Everything that both versions read or write, by its name in the released version: messages, stores, disks, drafts."""
+"""Everything that both versions read or write, by its name in the first release: messages, stores, disks, drafts."""
+MOVED = {
+    "hashelld.core.controller": "hashelld.core.dc.controller",
+    "hashell.commands.founding": "hashell.nodes.config_files",
+    "hashelld.core.notes": "hashelld.core.log_events",
+}
+"""The modules that have another name in the second release."""
 OWN_REQUESTS = ("make-token", "use-token", "list-tokens", "revoke-token")
 """Requests that the daemon of the shell answers itself, and never forwards to another node."""
 READ_ONLY = frozenset(
@@ -60,7 +67,7 @@ from hashell.grammar.registry import all_commands
 words = {one.path: [*one.aliases, *(f"--{option.name}" for option in one.options)] for one in all_commands()}
 print(json.dumps(words))
 """
-EVENTS = "import json; from hashelld.core.notes import MESSAGES; print(json.dumps([*MESSAGES]))"
+EVENTS = "import json; from {} import MESSAGES; print(json.dumps([*MESSAGES]))"
 PROGRAMS = (("hashell",), ("hashelld",), ("hashelld", "run"), ("hashelld", "unit"))
 
 
@@ -70,8 +77,14 @@ def told_by(root: Path, *words: str) -> object:
     return json.loads(ran.stdout)
 
 
+def name_in(released: Path, name: str) -> str:
+    """What a module of the first release, or a `module:class`, is called in this release."""
+    module, colon, kind = name.partition(":")
+    return name if released.name == RELEASES[0] else f"{MOVED.get(module, module)}{colon}{kind}"
+
+
 def test_messages_and_stored_data_have_the_released_shapes(released: Path) -> None:
-    before = told_by(released, str(HERE / "shapes.py"), *VALUES)
+    before = told_by(released, str(HERE / "shapes.py"), *(name_in(released, name) for name in VALUES))
     now = Shapes()
     shapes = [now.of(inspect.type_info(kind)) for kind in VALUES.values()]
     comparison = Comparison(before["structs"], now.structs)
@@ -123,7 +136,7 @@ def test_commands_keep_their_names_and_options(released: Path) -> None:
 
 
 def test_log_events_keep_their_names(released: Path) -> None:
-    assert {*told_by(released, "-c", EVENTS)} <= MESSAGES.keys()
+    assert {*told_by(released, "-c", EVENTS.format(name_in(released, "hashelld.core.notes")))} <= MESSAGES.keys()
 
 
 def test_entry_points_keep_their_names_and_can_be_imported(released: Path) -> None:
