@@ -18,9 +18,9 @@ import msgspec
 
 from tests.e2e.hosts.bmc import Bmcs
 from tests.e2e.hosts.client import Probe, Watch
+from tests.e2e.hosts.fenced import SERVICE, THREE, Fenced
 from tests.e2e.hosts.frames import CLEAR, Way
 from tests.e2e.hosts.switched import SwitchedNetwork
-from tests.e2e.test_fencing import SERVICE, THREE, Fenced
 from tests.e2e.waiting import let_pass
 
 

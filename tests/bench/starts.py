@@ -17,8 +17,8 @@ from types import MappingProxyType
 from typing import Final
 
 from tests.e2e.harness import START_LIMIT_S, LoopbackCluster
-from tests.e2e.test_loopback import add_tick, signatures
-from tests.e2e.test_restarts import HEARTBEAT, dc_of, kill_and_restart, troubles
+from tests.e2e.restarts import HEARTBEAT, dc_of, kill_and_restart, troubles
+from tests.e2e.tick import add_tick, signatures
 from tests.e2e.waiting import let_pass, wait_until
 
 

@@ -24,13 +24,13 @@ from hashelld.wire.client import Answer, CibIs, Cleanup, GetCib, GetHistory, Get
 from tests.e2e.harness import TIMERS
 from tests.e2e.hosts.bmc import Bmcs
 from tests.e2e.hosts.client import Probe, Watch
+from tests.e2e.hosts.fenced import THREE, Fenced
 from tests.e2e.hosts.netns import Host, file_of
 from tests.e2e.hosts.switched import SwitchedNetwork
+from tests.e2e.load.commit_log import HISTORY_MAX, WRITERS, Record, acknowledged, check_order, marks
 from tests.e2e.load.faults import Nemesis, prepare, service
 from tests.e2e.load.observers import HANDOVER_S, ArpWatch, Held, double_holders, false_answers, intervals, overlaps
 from tests.e2e.load.writers import Ledger, Writer
-from tests.e2e.test_commits import HISTORY_MAX, WRITERS, Record, acknowledged, check_order, marks
-from tests.e2e.test_fencing import THREE, Fenced
 from tests.e2e.waiting import TookTooLong, let_pass, wait_until
 
 

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from tests.e2e.harness import PATIENT, LoopbackCluster, Ran
-from tests.e2e.test_loopback import add_tick, signatures
+from tests.e2e.tick import add_tick, signatures
 from tests.e2e.waiting import wait_until
 
 

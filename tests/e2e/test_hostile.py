@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from pathlib import Path
 
 import pytest
@@ -10,8 +9,8 @@ import pytest
 from hashelld.io.keys import load
 from hashelld.wire.drops import DROPS
 from tests.e2e.harness import LoopbackCluster
-from tests.e2e.load.hostile import Attacker, rss_kib, span_s
-from tests.e2e.test_loopback import add_tick, signatures
+from tests.e2e.load.hostile import Attacker, drops, rss_kib, span_s
+from tests.e2e.tick import add_tick, signatures
 from tests.e2e.waiting import wait_until
 
 
@@ -28,14 +27,6 @@ SEEN = {
     "malformed_messages",
     "malformed_requests",
 }
-
-
-def drops(cluster: LoopbackCluster) -> dict[str, int]:
-    """What the daemon has dropped, by kind, according to `cluster health --json`."""
-    report = json.loads(cluster["node1"].shell("--json", "cluster", "health").ok().out)
-    texts = [row["what"] for row in report.get("rows", [])]
-    words = [text.split() for text in texts if " dropped by " in text]
-    return {kind: int(count) for count, kind, *_ in words}
 
 
 def test_junk_interrupts_nothing_and_is_counted(tmp_path: Path) -> None:

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.e2e.harness import Daemon, LoopbackCluster, end_agents
-from tests.e2e.test_loopback import add_tick, signatures
+from tests.e2e.tick import add_tick, signatures
 from tests.e2e.waiting import wait_until
 
 

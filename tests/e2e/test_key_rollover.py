@@ -10,9 +10,8 @@ import pytest
 
 from hashelld.io.keys import load
 from tests.e2e.harness import Daemon, LoopbackCluster, run_program
-from tests.e2e.load.hostile import Attacker
-from tests.e2e.test_hostile import drops
-from tests.e2e.test_loopback import add_tick, signatures
+from tests.e2e.load.hostile import Attacker, drops
+from tests.e2e.tick import add_tick, signatures
 from tests.e2e.waiting import wait_until
 
 

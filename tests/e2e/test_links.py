@@ -11,10 +11,10 @@ import pytest
 from tests.e2e.harness import TIMERS, status_of
 from tests.e2e.hosts.bmc import Bmcs
 from tests.e2e.hosts.client import Watch
+from tests.e2e.hosts.fenced import SERVICE, Fenced
 from tests.e2e.hosts.frames import CLEAR, Way
 from tests.e2e.hosts.netns import file_of
 from tests.e2e.hosts.switched import SwitchedNetwork
-from tests.e2e.test_fencing import SERVICE, Fenced
 from tests.e2e.waiting import stays, wait_until
 
 

@@ -15,6 +15,7 @@ from hashelld.cib.edit import Put
 from hashelld.model.resource import AttributeSet, NvPair
 from hashelld.wire.client import CibIs, Committed, Conflict, GetCib, MakeCommit
 from tests.e2e.harness import PATIENT, LoopbackCluster, run_program, status_of
+from tests.e2e.tick import add_tick, signatures
 from tests.e2e.waiting import stays, wait_until
 
 
@@ -29,31 +30,6 @@ def cluster(tmp_path: Path) -> Iterator[LoopbackCluster]:
     with LoopbackCluster(tmp_path) as made:
         made.start()
         yield made
-
-
-def add_tick(cluster: LoopbackCluster, home: str = "node1") -> Path:
-    """Add a resource `tick` that prefers the node `home`. It signs ten times a second in the returned file."""
-    file = cluster.folder / "ticks"
-    script = f"""\
-configure
-property stonith-enabled=false
-primitive tick ocf:hashell:Tick params file={file} op monitor interval=1s timeout=10s
-location prefer-home tick 100: {home}
-commit
-"""
-    cluster["node1"].shell("-f", "-", text=script).ok()
-    cluster.await_place("tick", home)
-    return file
-
-
-def signatures(file: Path) -> list[str]:
-    """`NODE INCARNATION` of the processes that signed, in order, without repeats."""
-    found: list[str] = []
-    for line in file.read_text().splitlines():
-        node, _, incarnation = line.split()
-        if [f"{node} {incarnation}"] != found[-1:]:
-            found.append(f"{node} {incarnation}")
-    return found
 
 
 def test_a_commit_on_one_node_takes_effect_on_all(cluster):

@@ -4,25 +4,18 @@ from __future__ import annotations
 
 import random
 import signal
-import time
 
 import pytest
 
-from hashell.client.zmq import ZmqClient
-from hashell.errors import TimedOut, Unreachable
-from hashelld.wire.client import GetStatus, StatusIs
 from tests.e2e.harness import PATIENT, START_LIMIT_S, LoopbackCluster
-from tests.e2e.test_loopback import add_tick, signatures
-from tests.e2e.waiting import let_pass, stays, wait_until
+from tests.e2e.restarts import HEARTBEAT, kill_and_restart, troubles
+from tests.e2e.tick import add_tick, signatures
+from tests.e2e.waiting import stays, wait_until
 
 
 pytestmark = pytest.mark.slow
 
-HEARTBEAT = {"keepalive": "2s", "warntime": "10s", "deadtime": "30s", "initdead": "60s", "restart_grace": "30s"}
-"""As they are imported from an ha.cf."""
-TROUBLES = ("quorum.lost", "peer.lost", "fence.", "agent.failed", "action.failed")
 KILLS = 6
-BACK_S = 0.5
 
 
 @pytest.mark.parametrize("timers", [PATIENT, HEARTBEAT], ids=["default timers", "heartbeat's timers"])
@@ -86,40 +79,3 @@ def test_a_fencing_device_that_cannot_be_noted_starts_with_a_warning(tmp_path):
         daemon.shell("configure", *device.split()).ok()
         cluster.await_place("power", "node1")
         assert "event=io.devices-unnoted" in daemon.log.read_text()
-
-
-def troubles(cluster: LoopbackCluster) -> list[str]:
-    """Lines of the daemons' logs that tell of a lost quorum, a node that was given up or fenced, or a failed action."""
-    lines = (line for daemon in cluster.daemons.values() for line in daemon.log.read_text().splitlines())
-    return [line for line in lines if any(f"event={name}" in line for name in TROUBLES)]
-
-
-def kill_and_restart(cluster: LoopbackCluster, name: str) -> float:
-    """The seconds from the restart until both nodes follow one DC again."""
-    cluster[name].end(signal.SIGKILL)
-    let_pass(BACK_S)
-    began = time.monotonic()
-    cluster[name].start()
-    wait_until(
-        lambda: is_one([dc_of(cluster, one) for one in cluster.daemons]),
-        START_LIMIT_S,
-        f"a DC after a restart of {name}",
-        0.05,
-    )
-    return time.monotonic() - began
-
-
-def is_one(dcs: list[str | None]) -> bool:
-    return len(set(dcs)) == 1 and None not in dcs
-
-
-def dc_of(cluster: LoopbackCluster, name: str) -> str | None:
-    """Which DC with a quorum this node follows."""
-    client = ZmqClient(str(cluster[name].socket))
-    try:
-        told = client.ask(GetStatus(), timeout_ms=500)
-    except (TimedOut, Unreachable):
-        return None
-    finally:
-        client.close()
-    return told.dc if isinstance(told, StatusIs) and told.quorum.has_quorum else None

@@ -14,15 +14,12 @@ from hashelld.core.effects import KeepTokens, Persist, Record, Remembered, Store
 from hashelld.core.events import Event, Persisted, StoreFailed
 from hashelld.io.clock import Clock
 from hashelld.io.store import FILE_NAME, Store, StoreUnusable
-from hashelld.model.ids import Epoch, Incarnation, NodeId, Version
+from hashelld.model.ids import Incarnation, NodeId
 from hashelld.model.incident import FAILURE, Incident
 from hashelld.wire.access_tokens import AccessToken
-from hashelld.wire.log import Barrier, Checkpoint, Electorate, Entry, Founding
+from hashelld.wire.log import Checkpoint, Entry
 from tests.io.build import CLOCK, until
-
-
-A = NodeId("a")
-ELECTORATE = Electorate(votes={A: 1})
+from tests.io.store_steps import ELECTORATE, A, again, log, version
 
 
 class LaterClock(Clock):
@@ -30,21 +27,6 @@ class LaterClock(Clock):
 
     def wall_ms(self) -> int:
         return super().wall_ms() + 10_000
-
-
-def version(serial: int, number: int = 1) -> Version:
-    return Version(Epoch(number, A), serial)
-
-
-def log(count: int, number: int = 1, previous: Entry | None = None) -> tuple[Entry, ...]:
-    entries = []
-    for _ in range(count):
-        serial = 1 if previous is None else previous.version.serial + 1
-        change = Founding("c", ELECTORATE, Cib()) if previous is None else Barrier()
-        before = "" if previous is None else digest(previous)
-        previous = Entry(version=version(serial, number), change=change, previous=before, document="d", at_ms=serial)
-        entries.append(previous)
-    return tuple(entries)
 
 
 def checkpoint(at: Entry) -> Checkpoint:
@@ -72,13 +54,6 @@ def after(directory: Path, *jobs: Persist) -> Stored:
     assert store.silent_ms(CLOCK.now()) == 0
     store.close()
     return again(directory)
-
-
-def again(directory: Path, clock: Clock = CLOCK) -> Stored:
-    store = Store(str(directory), clock)
-    stored = store.load()
-    store.close()
-    return stored
 
 
 @pytest.fixture

@@ -18,7 +18,7 @@ from hashelld.io.store import FILE_NAME, Store
 from hashelld.model.ids import NodeId
 from hashelld.wire.log import Entry
 from tests.io.build import CLOCK, until
-from tests.io.test_store import again, log
+from tests.io.store_steps import again, log
 
 
 WRITES = 24

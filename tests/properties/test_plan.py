@@ -21,13 +21,12 @@ from hashelld.policy.simulate import carry_out
 from tests.properties.cib_xml import NOW_S, cib_xml
 from tests.properties.clusters import Theme, clusters
 from tests.properties.effort import few
+from tests.properties.plans import ROUNDS_MAX, becomes_idle, labels
 from tests.properties.shapes import Clone, Cluster, Group, Location, Past, Primitive, renamed, subjects_of
 
 
 RECORDED = Path(os.environ.get("PACEMAKER_CASES", "none"))
 """The folder cts/scheduler/xml of Pacemaker's source, which no package installs."""
-ROUNDS_MAX = 2
-"""Active instances of a clone get new numbers, after which a resource with an anti-colocation may move once."""
 CASES = Path(__file__).parent.parent / "cases" / "xml"
 FEW = few(60)
 WHOSE = st.sampled_from(["pacemaker's", "our own"])
@@ -48,10 +47,6 @@ def made_ours(view: ClusterView) -> ClusterView:
 def _without_digests(node: NodeView) -> NodeView:
     results = tuple(replace(result, digest="") for result in node.status.operations)
     return replace(node, status=replace(node.status, operations=results))
-
-
-def labels(transition: Transition) -> list[str]:
-    return sorted(action.label for action in transition.actions)
 
 
 def edges(transition: Transition) -> list[tuple[str, str]]:
@@ -94,16 +89,6 @@ def test_plans_of_recorded_clusters_are_acyclic_and_leave_nothing_to_do():
         if not becomes_idle(made_ours(view)):
             never_idle.append(path.stem)
     assert never_idle == []
-
-
-def becomes_idle(view: ClusterView) -> bool:
-    """Does the cluster have nothing to do after a few plans?"""
-    for _round in range(ROUNDS_MAX + 2):
-        transition = plan(view)
-        if not transition.actions:
-            return True
-        view = carry_out(view, transition)
-    return False
 
 
 @FEW

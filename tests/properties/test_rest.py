@@ -9,7 +9,7 @@ import pytest
 from hashelld.policy.plan import plan
 from hashelld.policy.simulate import carry_out
 from tests.build import cluster
-from tests.properties.test_plan import becomes_idle, labels
+from tests.properties.plans import becomes_idle, labels
 
 
 FENCED_ITSELF = ["stonith-n1-reboot@n1", "stonith-n2-reboot@n2", "web_stop_0@n1"]

@@ -12,8 +12,8 @@ from hashell.errors import HashellError
 from hashell.options import Options
 from hashell.run import run_line
 from hashell.session import Session
+from tests.shell.lines import INIT, LINES, LOCAL, LOCAL_LEVELS
 from tests.shell.patience import Hasty
-from tests.shell.test_every_command import INIT, LINES, LOCAL, LOCAL_LEVELS
 
 
 LASTING = {"node fence", "node clearstate", "node delete", "cluster remove"} | {

@@ -23,8 +23,8 @@ from hashelld.wire.client import Cleanup, GetHistory, HistoryIs
 from tests.sim.checks.witness import runs_on
 from tests.sim.configuration import with_attribute, with_target_role
 from tests.sim.machines.agents import Running
+from tests.sim.scenarios.role_steps import add_database, promote
 from tests.sim.scenarios.steps import finish, other, pair, settled
-from tests.sim.scenarios.test_roles import add_database, promote
 from tests.sim.world import SimWorld
 
 

@@ -10,8 +10,7 @@ from hashell.session import Session
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import Cleanup
 from tests.sim.checks.witness import SimClient, runs_on
-from tests.sim.scenarios.steps import settled, starts
-from tests.sim.scenarios.test_truth import resource_of
+from tests.sim.scenarios.steps import resource_of, settled, starts
 from tests.sim.world import SimWorld
 
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from pathlib import Path
 from typing import Final
 
 import msgspec
@@ -16,15 +15,15 @@ from hashelld.cib.lang.format import format_cib
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.rights.marks import Marks, document_of
 from hashelld.cib.rights.reading import visible
-from hashelld.cib.rights.rules import NO_RIGHTS, UNLIMITED, Account, Rights, is_enforced, rights_of
+from hashelld.cib.rights.rules import NO_RIGHTS, UNLIMITED, Account, is_enforced, rights_of
 from hashelld.cib.rights.state import reads_cluster, visible_nodes
 from hashelld.cib.view import NodeView
-from hashelld.cib.xml.read import read_xml
 from hashelld.cib.xml.tree import Element
 from hashelld.model.administration import AclRole, AclTarget
 from hashelld.model.history import ActionResult, FailureCount, NodeStatus
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import Agent, Group, Primitive
+from tests.cib.rights.build import EVERYTHING, rights_from
 
 
 BASE = """\
@@ -197,7 +196,6 @@ def test_a_resource_and_an_attribute_can_be_hidden_in_the_status() -> None:
 
 # Random rights: nothing hidden is ever visible.
 
-EVERYTHING = read_xml((Path(__file__).parents[1] / "everything.xml").read_text(encoding="utf-8"))
 _PATHS = st.sampled_from(
     (
         "/cib",
@@ -254,12 +252,6 @@ def test_read_access_to_the_root_shows_everything(right: str) -> None:
 
 _NAMED: Final = ("property", "rsc_defaults", "op_defaults", "")
 """Names of kinds in the model, which are not in the XML."""
-
-
-def rights_from(rules: list[tuple[str, str]]) -> Rights:
-    text = " ".join(f"{right} xpath:{path}" for right, path in rules)
-    granted, _ = read_cib(f"role r {text}\nacl_target anna r\n" if rules else "")
-    return rights_of(granted, Account("anna"))
 
 
 def elements(root: Element) -> Iterator[Element]:

@@ -17,7 +17,7 @@ from hashelld.cib.rights.rules import UNLIMITED, Account, Rights, rights_of
 from hashelld.cib.rights.writing import NotPermitted, permitted
 from hashelld.model.ids import ResourceId
 from hashelld.model.resource import Clone, Group, Primitive, value_of
-from tests.cib.rights.test_reading import EVERYTHING, rights_from
+from tests.cib.rights.build import EVERYTHING, rights_from
 
 
 BASE = """\

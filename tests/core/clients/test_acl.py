@@ -47,15 +47,9 @@ from hashelld.wire.client import (
 from hashelld.wire.drops import DROPS, Dropped
 from hashelld.wire.log import Author
 from tests.core.alone import ANNA, EVE, N1, ROOT, Alone
+from tests.core.clients.acl_rig import BASE, cluster
 
 
-BASE = """\
-node n1
-primitive vip ocf:x:A params ip=10.0.0.9 password=hushhush
-primitive db ocf:x:B params key=alsosecret
-property stonith-enabled=false enable-acl=true
-"""
-OBSERVER = "read cib deny xpath:\"//nvpair[@name='password']\" deny ref:db deny xpath:\"//lrm_resource[@id='db']\""
 EVERY_REQUEST: dict[type, Request] = {
     GetCib: GetCib(),
     GetStatus: GetStatus(),
@@ -72,10 +66,6 @@ EVERY_REQUEST: dict[type, Request] = {
     ForceStart: ForceStart(is_question=True),
     **{type(one): one for one in (GetLog(), Cleanup(), MakeToken(), ListTokens(), RevokeToken("0"), UseToken("0"))},
 }
-
-
-def cluster(role: str = OBSERVER, more: str = "") -> Alone:
-    return Alone(f"{BASE}role r {role}\nacl_target anna r\n{more}")
 
 
 def text_of(answer: object) -> str:

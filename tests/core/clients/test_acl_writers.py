@@ -6,7 +6,7 @@ import pytest
 
 from hashelld.wire.client import GetStatus, StatusIs
 from tests.core.alone import ANNA, ROOT
-from tests.core.clients.test_acl import OBSERVER, cluster
+from tests.core.clients.acl_rig import OBSERVER, cluster
 
 
 @pytest.mark.parametrize(

@@ -2,27 +2,15 @@
 
 from __future__ import annotations
 
-import csv
-from pathlib import Path
-
 import pytest
 
 from hashelld.core.quorum.votes import Decision, holds_most, judge
 from hashelld.model.ids import NodeId
 from hashelld.wire.log import DISK, LOWEST, Electorate
+from tests.core.quorum.matrix import DISK_SCHEME, FENCED, PING, TIE_BREAKER, UNFENCED, Row, rows
 
 
-MATRIX = Path(__file__).parents[2] / "cases" / "arbitration" / "matrix.tsv"
-UNFENCED, FENCED, TIE_BREAKER = "two_node(no fencing)", "two_node+fencing", "auto_tie_breaker lowest"
-PING = "hashell ping"
-DISK_SCHEME = "hashell disk"
 ARBITER = NodeId(DISK + "uuid")
-Row = dict[str, str]
-
-
-def rows() -> list[Row]:
-    lines = [line for line in MATRIX.read_text().splitlines() if not line.startswith("#")]
-    return list(csv.DictReader(lines, delimiter="\t"))
 
 
 def electorate_of(row: Row) -> Electorate:

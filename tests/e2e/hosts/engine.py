@@ -12,7 +12,7 @@ from pathlib import Path
 from types import TracebackType
 
 from tests.e2e.harness import Daemon, end_agents
-from tests.web.access.test_tls import make
+from tests.web.access.certificates import make_certificate
 
 
 class Engine:
@@ -62,7 +62,7 @@ class Engine:
 
         self._server = ThreadingHTTPServer((address, 0), Handler)
         secured = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        secured.load_cert_chain(*make(folder, address))
+        secured.load_cert_chain(*make_certificate(folder, address))
         self._server.socket = secured.wrap_socket(self._server.socket, server_side=True)
         self.port = self._server.server_port
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import random
 import socket
@@ -21,6 +22,7 @@ from hashelld.io.keys import ClusterKey, derive
 from hashelld.model.ids import Incarnation, NodeId
 from hashelld.wire.client import PROTOCOL, Ask, GetStatus
 from hashelld.wire.codec import FRAME_BYTES_MAX, encode_ask, encode_envelope
+from tests.e2e.harness import LoopbackCluster
 from tests.io.build import content, envelope
 
 
@@ -177,3 +179,11 @@ class Attacker:
 def span_s() -> float:
     """How long to send junk: HASHELL_HOSTILE_SECONDS, or a few seconds."""
     return float(os.environ.get("HASHELL_HOSTILE_SECONDS", "4"))
+
+
+def drops(cluster: LoopbackCluster) -> dict[str, int]:
+    """What the daemon has dropped, by kind, according to `cluster health --json`."""
+    report = json.loads(cluster["node1"].shell("--json", "cluster", "health").ok().out)
+    texts = [row["what"] for row in report.get("rows", [])]
+    words = [text.split() for text in texts if " dropped by " in text]
+    return {kind: int(count) for count, kind, *_ in words}

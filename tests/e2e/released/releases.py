@@ -21,7 +21,7 @@ from hashelld.cib.edit import Edit, Put
 from hashelld.model.ids import Version
 from hashelld.wire.client import Answer, CibIs, GetCib, GetHistory, GetStatus, HistoryIs, Request, StatusIs
 from tests.e2e.harness import ROOT, LoopbackCluster, Ran
-from tests.e2e.test_commits import HISTORY_MAX, Reader
+from tests.e2e.load.commit_log import HISTORY_MAX, Reader
 from tests.e2e.waiting import wait_until
 
 

@@ -11,7 +11,7 @@ from hashelld.cib.xml.write import write_xml
 from hashelld.model.ids import NO_VERSION
 from hashelld.model.resource import Template
 from hashelld.wire import client as wire
-from tests.shell.client.test_zmq import daemon, tell
+from tests.shell.client.scripted_daemon import daemon, tell
 from tests.shell.grammar.scene import cib_of
 
 

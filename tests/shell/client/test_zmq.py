@@ -2,12 +2,11 @@ from __future__ import annotations
 
 import socket
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
 
 import msgspec
 import pytest
-import zmq
 
 from hashell.client.daemon import REQUEST_BYTES_MAX
 from hashell.client.one_shot import OneShotClient
@@ -16,38 +15,8 @@ from hashell.errors import Refused, TimedOut, Unreachable
 from hashelld.cib.edit import Delete
 from hashelld.model.ids import NO_VERSION
 from hashelld.wire import client as wire
-from hashelld.wire.codec import ASK_BYTES_MAX, decode_ask, encode_tell
-
-
-Handler = Callable[[wire.Ask], list[wire.Tell | bytes]]
-
-
-@contextmanager
-def daemon(path: str, handler: Handler) -> Iterator[None]:
-    """A server on a socket; `handler` returns its answers."""
-    context = zmq.Context()
-    router = context.socket(zmq.ROUTER)
-    router.linger = 0
-    router.bind(f"ipc://{path}")
-    ended = threading.Event()
-
-    def serve() -> None:
-        while not ended.is_set():
-            if router.poll(20):
-                name, frame = router.recv_multipart()
-                for answer in handler(decode_ask(frame)):
-                    data = answer if isinstance(answer, bytes) else encode_tell(answer)
-                    router.send_multipart((name, data))
-
-    thread = threading.Thread(target=serve)
-    thread.start()
-    try:
-        yield
-    finally:
-        ended.set()
-        thread.join()
-        router.close()
-        context.term()
+from hashelld.wire.codec import ASK_BYTES_MAX
+from tests.shell.client.scripted_daemon import daemon, tell
 
 
 @pytest.fixture(params=[ZmqClient, OneShotClient])
@@ -58,10 +27,6 @@ def connect(request):
 @pytest.fixture
 def path(tmp_path):
     return str(tmp_path / "s")
-
-
-def tell(ask: wire.Ask, answer: wire.Answer, ticket: int | None = None) -> wire.Tell:
-    return wire.Tell(wire.PROTOCOL, ask.ticket if ticket is None else ticket, answer)
 
 
 def test_answers_are_matched_with_requests(connect, path):

@@ -6,17 +6,8 @@ import pytest
 
 from hashell.errors import Refused, Usage
 from hashell.outcomes import Listing, Message, Planned, Table
+from tests.shell.commands.steps import ids, text
 from tests.shell.memory import Shell
-
-
-def ids(shell: Shell) -> list[str]:
-    return [found.id for found in shell.client.cib.objects]
-
-
-def text(shell: Shell, line: str = "configure show") -> str:
-    listing = shell.run(line)
-    assert isinstance(listing, Listing)
-    return listing.text
 
 
 @pytest.mark.parametrize(

@@ -9,7 +9,7 @@ from hashell.errors import Refused
 from hashell.outcomes import Message, Outcome
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.format import format_cib
-from tests.shell.commands.test_configure import ids, text
+from tests.shell.commands.steps import ids, text
 from tests.shell.memory import Shell
 
 

@@ -15,7 +15,7 @@ from tests.shell.memory import Shell
 from tests.shell.migration.convert import convert
 from tests.shell.migration.heartbeat.clusters import FENCED, SHARED_FOLDER, UNICAST, imported
 from tests.shell.migration.leave import accepted_by, export
-from tests.shell.migration.test_keepalived import BOTH, instance
+from tests.shell.migration.vrrp import BOTH, instance
 
 
 def cluster(quorum: str = "", *, more: str = "", third: str = "", links: int = 1, timers: str = "") -> str:

@@ -12,7 +12,7 @@ from hashell.outcomes import (
 from hashell.views.layout import Cell, clean, columns, one_line, paragraph, table_width, width_of, wrap
 from hashell.views.render import show, theme_of
 from hashell.views.theme import Style, Theme
-from tests.shell.views.test_views import TROUBLE
+from tests.shell.views.scene import TROUBLE
 
 
 @pytest.mark.parametrize(

@@ -11,14 +11,12 @@ from msgspec.structs import replace
 
 from hashell.outcomes import (
     Instance,
-    Leftover,
     Listing,
     Message,
     NodeLine,
     OperationLine,
     Simulated,
     Simulation,
-    StatusReport,
     Table,
     TicketLine,
     Why,
@@ -29,75 +27,12 @@ from hashell.views.layout import clean, width_of
 from hashell.views.render import render, show
 from hashell.views.theme import Theme
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.ids import Epoch, Version
 from hashelld.policy.explanation import Contribution, Explanation, NodeScore, PartExplained
 from hashelld.policy.graph import Blocked, Transition
-from hashelld.wire.client import LinkStatus, QuorumStatus, StatusIs
+from tests.shell.views.scene import TROUBLE
 
 
 CASES = Path(__file__).parents[2] / "cases" / "shell"
-EPOCH = Epoch(3, "node1")
-TROUBLE = StatusReport(
-    status=StatusIs(
-        cluster="web",
-        node="node1",
-        dc="node1",
-        epoch=EPOCH,
-        phase="executing",
-        version=Version(EPOCH, 17),
-        quorum=QuorumStatus(
-            has_quorum=True,
-            votes=2,
-            total=3,
-            reason="2 of 3 votes",
-            unsafe=("stonith-enabled=false: the resources of a lost node start elsewhere although it is not fenced",),
-        ),
-        links=(
-            LinkStatus(node="node2", presence="alive", silence_ms=40),
-            LinkStatus(node="node3", presence="lost", silence_ms=4000),
-        ),
-        nodes=(),
-        in_flight=("web_start_0@node1",),
-        pending=2,
-        blocked=("db: no node can run it",),
-    ),
-    nodes=(
-        NodeLine(node="node1", state="online", is_dc=True, resources=2),
-        NodeLine(node="node2", state="standby", resources=1),
-        NodeLine(node="node3", state="offline"),
-    ),
-    instances=(
-        Instance(resource="web", agent="ocf:hashell:WebServer", role="Started", nodes=("node1",)),
-        Instance(resource="cache", agent="ocf:hashell:Dummy", role="Stopped", note="to be stopped"),
-        Instance(
-            resource="fs",
-            agent="ocf:heartbeat:Filesystem",
-            role="Started",
-            nodes=("node1",),
-            group="apps",
-            container="group",
-        ),
-        Instance(
-            resource="db",
-            agent="ocf:heartbeat:pgsql",
-            role="Stopped",
-            group="apps",
-            container="group",
-            failures=("start failed: not installed (psql is missing) on node1",),
-            fail_counts=(("node1", 3),),
-        ),
-        Instance(
-            resource="dlm",
-            agent="ocf:pacemaker:controld",
-            role="Started",
-            nodes=("node1", "node2"),
-            group="dlm-clone",
-            container="clone",
-            is_managed=False,
-        ),
-    ),
-    leftovers=(Leftover(constraint="cli-ban-web-on-node2", resource="web", node="node2", is_ban=True),),
-)
 PLAN = planned(
     diff="--- applied\n+++ draft\n-a\n+b\n",
     before=(("web", "node1", "Started"), ("db", "node1", "Started"), ("cache", "node2", "Started")),

@@ -8,6 +8,7 @@ from hashelld.model.ids import Millis
 from hashelld.wire.client import CibIs, Committed, FenceNode, GetCib, GetStatus, StatusIs
 from hashelld.wire.log import Confirmation
 from tests.sim.checks.convergence import calm, converge
+from tests.sim.checks.witness import runs_on
 from tests.sim.configuration import mark
 from tests.sim.faults.settings import NO_FAULTS, Faults
 from tests.sim.machines.clients import Asked
@@ -146,3 +147,8 @@ def confirmations(world: SimWorld, name: str) -> list[Confirmation]:
     """The confirmations in a node's log."""
     entries = world.host(name).disk.content.entries
     return [entry.change for entry in entries if isinstance(entry.change, Confirmation)]
+
+
+def resource_of(world: SimWorld, node: str) -> str:
+    """A resource that runs on a node."""
+    return next(name for name in ("alpha", "beta", "gamma", "service") if runs_on(world, name) == [node])

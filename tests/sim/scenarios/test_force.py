@@ -8,6 +8,7 @@ from hashelld.model.ids import NodeId
 from hashelld.wire.client import Answer, Done, ForceStart, Refused
 from tests.sim.configuration import mark
 from tests.sim.modes import Mode
+from tests.sim.scenarios.quorum_steps import electorate, history, power_off, power_on, refusal_text, shrinks_to, voters
 from tests.sim.scenarios.steps import (
     confirmations,
     finish,
@@ -23,8 +24,6 @@ from tests.sim.scenarios.steps import (
     status_of,
     was_acknowledged,
 )
-from tests.sim.scenarios.test_members import history, told
-from tests.sim.scenarios.test_quorum import electorate, power_off, power_on, shrinks_to, voters
 from tests.sim.world import SimWorld
 
 
@@ -129,7 +128,7 @@ def test_force_start_with_several_connected_nodes() -> None:
     power_off(world, dc, *gone)
     world.heal()
     world.run(5_000)
-    assert f"{ahead} is connected and has a newer configuration: run this there" in told(force(world, behind))
+    assert f"{ahead} is connected and has a newer configuration: run this there" in refusal_text(force(world, behind))
     done = force(world, ahead)
     assert isinstance(done, Done), done
     assert voters(world, ahead) == {behind, ahead}
@@ -144,14 +143,14 @@ def test_force_start_is_refused_with_a_quorum_or_an_empty_store() -> None:
     """With a quorum it is not needed, and an empty store has no configuration to go on with."""
     world = settled(3)
     world.boots_fenced = False
-    assert "has a quorum: force-start is not needed" in told(force(world, other(world, world.dc())))
-    assert "has a quorum" in told(force(world, world.dc()))
+    assert "has a quorum: force-start is not needed" in refusal_text(force(world, other(world, world.dc())))
+    assert "has a quorum" in refusal_text(force(world, world.dc()))
     power_off(world, *world.names)
     world.host("n1").disk.wipe(set_aside=True)
     world.checkers.forget(NodeId("n1"))
     power_on(world, "n1")
     world.run(3_000)
-    assert "this node's store is empty" in told(world.answer("n1", ForceStart()))
+    assert "this node's store is empty" in refusal_text(world.answer("n1", ForceStart()))
     power_on(world, "n2", "n3")
     finish(world)
 

@@ -7,10 +7,20 @@ import pytest
 from hashelld.cib.edit import Delete, Put
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
-from hashelld.wire.client import Answer, ChangeQuorum, Committed, Done, GetHistory, HistoryIs, Refused
+from hashelld.wire.client import Answer, ChangeQuorum, Committed
 from hashelld.wire.log import Electorate
 from tests.sim.machines.network import MESSAGES
 from tests.sim.modes import Mode, founding
+from tests.sim.scenarios.quorum_steps import (
+    changes,
+    electorate,
+    history,
+    power_off,
+    power_on,
+    refusal_text,
+    shrinks_to,
+    voters,
+)
 from tests.sim.scenarios.steps import (
     finish,
     ids_of,
@@ -26,27 +36,7 @@ from tests.sim.scenarios.steps import (
     status_of,
     was_acknowledged,
 )
-from tests.sim.scenarios.test_quorum import electorate, power_off, power_on, shrinks_to, voters
 from tests.sim.world import SimWorld
-
-
-def told(answer: Answer) -> str:
-    """The text of a refusal."""
-    assert isinstance(answer, Refused), answer
-    return " ".join((answer.text, *answer.details))
-
-
-def changes(world: SimWorld, by: str, wish: ChangeQuorum) -> None:
-    """Change the electorate, and wait until the change is acknowledged."""
-    answer = world.answer(by, wish)
-    assert isinstance(answer, Done), answer
-
-
-def history(world: SimWorld, name: str) -> list[str]:
-    """The texts of a node's history."""
-    answer = world.answer(name, GetHistory(limit=200))
-    assert isinstance(answer, HistoryIs)
-    return [entry.text for entry in answer.entries]
 
 
 def deletion(name: str) -> Delete:
@@ -114,7 +104,7 @@ def test_the_dc_leaves_and_is_deleted(nodes: int) -> None:
     dc = world.dc()
     rest = [name for name in world.names if name != dc]
     began = world.timeline.now
-    assert "cluster stop" in told(try_to_delete(world, rest[0], dc))
+    assert "cluster stop" in refusal_text(try_to_delete(world, rest[0], dc))
     take_out(world, dc)
     shrinks_to(world, *rest)
     assert all(f"{dc} was deleted" in " ".join(history(world, name)) for name in rest)
@@ -141,7 +131,7 @@ def test_a_lost_node_can_be_deleted_once_it_is_off() -> None:
         world.host(name).agents.broken |= {(gone, "off"), (gone, "reboot")}
     power_off(world, gone)
     world.run(3_000)
-    assert "it is not confirmed to be off" in told(try_to_delete(world, dc, gone))
+    assert "it is not confirmed to be off" in refusal_text(try_to_delete(world, dc, gone))
     for name in world.names:
         world.host(name).agents.broken.clear()
     world.until(lambda: status_of(world, dc).links[0].presence in ("off", "alive"), 30_000, "fenced")
@@ -241,7 +231,7 @@ def test_three_shrink_to_a_pair() -> None:
     world = settled(3)
     take_out(world, "n3")
     shrinks_to(world, "n1", "n2")
-    assert "two nodes with one vote each" not in told(world.answer("n1", ChangeQuorum(votes={NodeId("n3"): 2})))
+    assert "two nodes with one vote each" not in refusal_text(world.answer("n1", ChangeQuorum(votes={NodeId("n3"): 2})))
     changes(world, "n1", ChangeQuorum(two_node=True))
     world.until(lambda: electorate(world, "n1").two_node and electorate(world, "n2").two_node, 5_000, "two_node")
     finish(world)

@@ -5,6 +5,8 @@ from __future__ import annotations
 import pytest
 
 from tests.sim.machines.qdisk import Path
+from tests.sim.scenarios.qdisk_steps import LAPSE_MS, LATER_MS, acknowledged, disk_of, elected, notices, with_disk
+from tests.sim.scenarios.quorum_steps import power_off, power_on
 from tests.sim.scenarios.steps import (
     finish,
     ids_of,
@@ -15,8 +17,6 @@ from tests.sim.scenarios.steps import (
     status_of,
     was_acknowledged,
 )
-from tests.sim.scenarios.test_qdisk import LAPSE_MS, LATER_MS, acknowledged, disk_of, elected, notices, with_disk
-from tests.sim.scenarios.test_quorum import power_off, power_on
 
 
 def test_disk_torn_sector() -> None:

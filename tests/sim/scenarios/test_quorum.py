@@ -7,9 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from hashelld.model.ids import NodeId
-from hashelld.wire.log import Electorate
 from tests.sim.modes import WINDOW_MS, Mode
+from tests.sim.scenarios.quorum_steps import electorate, power_off, power_on, shrinks_to, voters
 from tests.sim.scenarios.steps import (
     finish,
     ids_of,
@@ -37,34 +36,6 @@ def cuts() -> list[tuple[int, str, str, str]]:
     return [
         (int(r["nodes"]), r["scheme"], r["live_partitions"], r["survivors"]) for r in rows if r["scheme"] in SCHEMES
     ]
-
-
-def electorate(world: SimWorld, name: str) -> Electorate:
-    found = world.host(name).disk.content.settled_electorate
-    assert found is not None
-    return found
-
-
-def voters(world: SimWorld, name: str) -> set[NodeId]:
-    return set(electorate(world, name).votes)
-
-
-def power_off(world: SimWorld, *names: str) -> None:
-    for name in names:
-        world.host(name).is_wanted = False
-        world.host(name).power_cut()
-
-
-def power_on(world: SimWorld, *names: str) -> None:
-    for name in names:
-        world.host(name).is_wanted = True
-        world.host(name).boot()
-
-
-def shrinks_to(world: SimWorld, *names: str, within_ms: int = 30_000) -> None:
-    """Wait until only these nodes vote, and all of them know that this is acknowledged."""
-    wanted = set(map(NodeId, names))
-    world.until(lambda: all(voters(world, name) == wanted for name in names), within_ms, f"only {names} vote")
 
 
 @pytest.mark.parametrize(("nodes", "scheme", "parts", "survivors"), cuts())

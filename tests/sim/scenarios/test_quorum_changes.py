@@ -8,6 +8,7 @@ from hashelld.model.ids import NodeId
 from hashelld.wire.client import ChangeQuorum, Done
 from hashelld.wire.log import Electorate
 from tests.sim.modes import Mode, founding
+from tests.sim.scenarios.quorum_steps import changes, electorate, history, power_off, refusal_text
 from tests.sim.scenarios.steps import (
     finish,
     ids_of,
@@ -17,8 +18,6 @@ from tests.sim.scenarios.steps import (
     status_of,
     was_acknowledged,
 )
-from tests.sim.scenarios.test_members import changes, history, told
-from tests.sim.scenarios.test_quorum import electorate, power_off
 
 
 @pytest.mark.parametrize("seed", range(1, 9))
@@ -82,7 +81,7 @@ def test_invalid_electorates_are_refused() -> None:
     }
     before = electorate(world, by)
     for reason, wish in wrong.items():
-        assert reason in told(world.answer(by, wish))
+        assert reason in refusal_text(world.answer(by, wish))
     assert electorate(world, by) == before
     same = world.answer(by, ChangeQuorum(wait_for_all=False))
     assert same == Done("the votes and modes have these values already")
@@ -115,7 +114,7 @@ def test_one_change_at_a_time() -> None:
             world.host(name).disk.stall(1_500)
     first = world.ask(dc, ChangeQuorum(votes={NodeId("n1"): 2}))
     world.run(20)
-    assert "is not complete yet" in told(world.answer(dc, ChangeQuorum(votes={NodeId("n2"): 2})))
+    assert "is not complete yet" in refusal_text(world.answer(dc, ChangeQuorum(votes={NodeId("n2"): 2})))
     world.until(lambda: first.answer is not None, 10_000, "the first is acknowledged")
     assert isinstance(first.answer, Done)
     finish(world)

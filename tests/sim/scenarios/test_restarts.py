@@ -11,8 +11,8 @@ from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.client import ChangeQuorum, Cleanup
 from tests.sim.configuration import properties, wanted, with_attribute, with_target_role
 from tests.sim.modes import Mode
+from tests.sim.scenarios.quorum_steps import changes
 from tests.sim.scenarios.steps import HEARTBEAT, finish, leave, other, pair, settled, shots, status_of
-from tests.sim.scenarios.test_members import changes
 from tests.sim.world import SimWorld
 
 
@@ -159,15 +159,15 @@ def test_a_cold_start_with_one_of_three_missing_waits_for_initdead(
     world.run(5_000)
     world.boot("n1")
     world.run(3_000)
-    assert "waiting for n2 n3" in told(world, "n1")
-    assert "no quorum" in told(world, "n1")
+    assert "waiting for n2 n3" in refusal_text(world, "n1")
+    assert "no quorum" in refusal_text(world, "n1")
     world.boot("n2")
     settings = world.host("n1").settings
     world.until(lambda: len(world.dcs()) == 1, settings.warntime_ms + DC_WITHIN_MS, "a DC")
     world.run(1_000)
     for name in ("n1", "n2"):
-        assert "waiting for n3" in told(world, name)
-        assert "initdead" in told(world, name)
+        assert "waiting for n3" in refusal_text(world, name)
+        assert "initdead" in refusal_text(world, name)
     instances = wanted(world.known_cib)
     assert not any(world.active_on(name) for name in instances)
     world.until(
@@ -175,7 +175,7 @@ def test_a_cold_start_with_one_of_three_missing_waits_for_initdead(
         settings.initdead_ms + RUNS_WITHIN_MS,
         "everything runs",
     )
-    assert "waiting for" not in told(world, "n1")
+    assert "waiting for" not in refusal_text(world, "n1")
     finish(world)
 
 
@@ -187,13 +187,15 @@ def test_one_of_two_nodes_alone_says_which_node_it_waits_for() -> None:
     world.boot("n1")
     world.run(20_000)
     assert world.dcs() == []
-    assert "waiting for n2, not heard since this node started: without it there is no quorum" in told(world, "n1")
+    assert "waiting for n2, not heard since this node started: without it there is no quorum" in refusal_text(
+        world, "n1"
+    )
     world.boot("n2")
     finish(world)
-    assert "waiting for" not in told(world, "n1")
+    assert "waiting for" not in refusal_text(world, "n1")
 
 
-def told(world: SimWorld, name: str) -> str:
+def refusal_text(world: SimWorld, name: str) -> str:
     """The notices in a node's status."""
     return "\n".join(status_of(world, name).notices)
 
@@ -248,7 +250,7 @@ def test_two_node_can_be_switched_off_with_policy_ignore() -> None:
     world.committed("n1", properties(no_quorum_policy="ignore"))
     world.until(lambda: status_of(world, "n1").quorum.two_node, 5_000, "two_node is on")
     changes(world, "n1", ChangeQuorum(two_node=False))
-    assert "cluster quorum set two_node on" in told(world, "n1")
+    assert "cluster quorum set two_node on" in refusal_text(world, "n1")
     world.host(world.dc()).crash_daemon(BACK_MS)
     world.run(10_000)
     assert not status_of(world, world.dc()).quorum.two_node

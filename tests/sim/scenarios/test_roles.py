@@ -5,41 +5,15 @@ from __future__ import annotations
 import pytest
 
 from hashelld.cib.document import Properties
-from hashelld.cib.edit import Put
 from hashelld.model.ids import NodeId, ResourceId
-from hashelld.model.resource import Agent, AttributeSet, Clone, NvPair, Operation, Primitive
-from hashelld.wire.client import AgentAsk, AgentTold, Answer, Cleanup, Committed, Done, Refused, SetAttribute
+from hashelld.wire.client import AgentTold, Cleanup, Committed, Done, Refused, SetAttribute
 from tests.sim.checks.convergence import calm, tidy_up
 from tests.sim.faults.nemesis import Nemesis
 from tests.sim.machines.agents import Running
 from tests.sim.runs import configure, make_world
+from tests.sim.scenarios.role_steps import SETTLE_MS, add_database, promote, promoted_on, say
 from tests.sim.scenarios.steps import leave, other, pair, settled, shown_by, status_of
 from tests.sim.world import TURN_MS, SimWorld
-
-
-SETTLE_MS = 20_000
-
-
-def monitor(interval: str, role: str) -> Operation:
-    return Operation("monitor", (NvPair("interval", interval), NvPair("timeout", "10s"), NvPair("role", role)))
-
-
-def add_database(world: SimWorld, *, notify: bool = False, agent: str = "Silent") -> None:
-    """Add a promotable clone `dbs` of `db`; only the agent `Stateful` sets promotion scores."""
-    db = Primitive(
-        id=ResourceId("db"),
-        agent=Agent("ocf", "heartbeat", agent),
-        operations=(monitor("3s", "Promoted"), monitor("4s", "Unpromoted")),
-    )
-    meta = AttributeSet((NvPair("promotable", "true"), NvPair("notify", str(notify).lower())))
-    world.cloned.add("db")
-    world.committed(world.dc(), Put(db), Put(Clone(id=ResourceId("dbs"), child=ResourceId("db"), meta=(meta,))))
-    if not world.faults.agent_fails:
-        world.until(lambda: len(world.active_on("db")) == len(world.names), SETTLE_MS, "db everywhere")
-
-
-def say(world: SimWorld, node: str, line: str, resource: str = "db") -> Answer:
-    return world.answer(node, AgentAsk(tuple(line.split()), resource))
 
 
 def told(world: SimWorld, node: str, line: str) -> AgentTold:
@@ -47,19 +21,6 @@ def told(world: SimWorld, node: str, line: str) -> AgentTold:
     answer = say(world, node, line)
     assert isinstance(answer, AgentTold), answer
     return answer
-
-
-def promoted_on(world: SimWorld) -> list[str]:
-    return [
-        name
-        for name, host in world.hosts.items()
-        if host.is_powered and host.agents.running.get("db") is Running.PROMOTED
-    ]
-
-
-def promote(world: SimWorld, node: str, score: int) -> None:
-    assert isinstance(say(world, node, f"crm_attribute -p -v {score}"), Done)
-    world.until(lambda: promoted_on(world) == [node], SETTLE_MS, f"db promoted on {node}")
 
 
 def test_the_node_with_the_best_score_is_promoted() -> None:

@@ -12,8 +12,8 @@ from hashelld.model.resource import AttributeSet, Clone, NvPair
 from hashelld.wire.client import Cleanup
 from tests.sim.checks.witness import Witness, runs_on, shown_on
 from tests.sim.configuration import primitive, properties, with_attribute, with_target_role
-from tests.sim.scenarios.steps import leave, other, pair, settled, switch_off_all_but
-from tests.sim.scenarios.test_roles import add_database, promote
+from tests.sim.scenarios.role_steps import add_database, promote
+from tests.sim.scenarios.steps import leave, other, pair, resource_of, settled, switch_off_all_but
 from tests.sim.world import SimWorld
 
 
@@ -39,11 +39,6 @@ def doubted(world: SimWorld, viewer: str, resource: str) -> tuple[str, ...]:
 def home(world: SimWorld, resource: str = "alpha") -> str:
     (node,) = runs_on(world, resource)
     return node
-
-
-def resource_of(world: SimWorld, node: str) -> str:
-    """A resource that runs on a node."""
-    return next(name for name in ("alpha", "beta", "gamma", "service") if runs_on(world, name) == [node])
 
 
 def alone(world: SimWorld, policy: str) -> tuple[str, str]:

@@ -8,8 +8,8 @@ from hashelld.model.ids import NodeId
 from hashelld.wire.client import ChangeQuorum, Committed, Done
 from tests.sim.configuration import mark
 from tests.sim.machines.clients import Commission
+from tests.sim.scenarios.quorum_steps import electorate, power_off, power_on
 from tests.sim.scenarios.steps import finish, ids_of, other, pair, settled, stand_alone
-from tests.sim.scenarios.test_quorum import electorate, power_off, power_on
 from tests.sim.world import SimWorld
 
 

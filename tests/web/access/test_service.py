@@ -28,7 +28,7 @@ from hashell.web.server.token_sign_in import TokenSignIn
 from hashelld.wire.client import GetStatus, StatusIs
 from tests.e2e.harness import Daemon, LoopbackCluster, environment, run_program
 from tests.e2e.waiting import wait_until
-from tests.web.access.test_tls import make
+from tests.web.access.certificates import make_certificate
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("openssl")]
@@ -42,7 +42,7 @@ class Service:
     def __init__(self, node: Daemon, folder: Path) -> None:
         self.node = node
         self.folder = folder
-        self.files = make(folder)
+        self.files = make_certificate(folder)
         self.log = folder / "log"
 
     @property
@@ -131,7 +131,7 @@ def test_links_tokens_and_a_renewed_certificate(service: Service) -> None:
     assert page.status == 200
     assert f'class="who">{ME}<' in page.text
 
-    make(service.folder)
+    make_certificate(service.folder)
     service.process.send_signal(signal.SIGHUP)
     wait_until(lambda: "loaded again" in service.log.read_text(), LIMIT_S, "the new certificate is in use")
     assert service.ask("/", opened.cookie).status == 200, "the client trusts only the new certificate"

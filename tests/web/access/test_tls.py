@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 import socket
 import ssl
 import subprocess
@@ -12,17 +11,11 @@ from pathlib import Path
 import pytest
 
 from hashell.errors import Refused
-from hashell.web.access.tls import Certificate, making
+from hashell.web.access.tls import Certificate
+from tests.web.access.certificates import make_certificate
 
 
 pytestmark = pytest.mark.needs("openssl")
-
-
-def make(folder: Path, name: str = "node1", stem: str = "web") -> tuple[str, str]:
-    """Run the command that the messages name."""
-    files = str(folder / f"{stem}.pem"), str(folder / f"{stem}.key")
-    subprocess.run(shlex.split(making(*files, name)), check=True, capture_output=True)
-    return files
 
 
 def connect(
@@ -65,11 +58,11 @@ def of_file(path: str) -> bytes:
 
 
 def test_a_renewed_certificate_is_used_without_closing_a_connection(tmp_path: Path) -> None:
-    files = make(tmp_path)
+    files = make_certificate(tmp_path)
     certificate = Certificate(*files)
     here, there = connect(certificate)
     first = of_file(files[0])
-    make(tmp_path)
+    make_certificate(tmp_path)
     certificate.load()
     there.sendall(b"still here")
     assert here.recv(100) == b"still here"
@@ -81,7 +74,7 @@ def test_a_renewed_certificate_is_used_without_closing_a_connection(tmp_path: Pa
 
 
 def test_a_wrong_renewal_leaves_the_old_certificate_in_use(tmp_path: Path) -> None:
-    files, other = make(tmp_path), make(tmp_path, stem="other")
+    files, other = make_certificate(tmp_path), make_certificate(tmp_path, stem="other")
     certificate = Certificate(*files)
     first = of_file(files[0])
     Path(files[0]).write_bytes(Path(other[0]).read_bytes())
@@ -94,7 +87,7 @@ def test_a_wrong_renewal_leaves_the_old_certificate_in_use(tmp_path: Path) -> No
 
 
 def test_tls_before_1_2_is_refused(tmp_path: Path) -> None:
-    certificate = Certificate(*make(tmp_path))
+    certificate = Certificate(*make_certificate(tmp_path))
     for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
         here, there = connect(certificate, version)
         assert here.version() == version.name.replace("v1_", "v1.")
@@ -105,7 +98,7 @@ def test_tls_before_1_2_is_refused(tmp_path: Path) -> None:
 
 
 def test_files_that_are_no_certificate_and_key(tmp_path: Path) -> None:
-    certificate, key = make(tmp_path)
+    certificate, key = make_certificate(tmp_path)
     with pytest.raises(Refused, match=r"certificate .*nothing cannot be read: No such file"):
         Certificate(str(tmp_path / "nothing"), key)
     with pytest.raises(Refused, match="not a certificate and its key in PEM format"):

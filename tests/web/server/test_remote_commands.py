@@ -10,8 +10,8 @@ import pytest
 
 from hashell.grammar.registry import all_commands
 from hashell.web import actions
+from tests.shell.lines import LINES
 from tests.shell.memory import MemoryClient, TestAgents
-from tests.shell.test_every_command import LINES
 
 
 REMOTE = [one.path for one in all_commands() if one.is_remote]

@@ -11,7 +11,7 @@ import pytest
 
 from hashelld.cib.xml.tree import text_of
 from hashelld.cib.xml.write_status import written_view
-from tests.shell.compat.pacemaker.test_against_pacemaker import MIXED, shown, view_of
+from tests.shell.compat.pacemaker.scene import MIXED, shown, view_of
 from tests.tidy.sources import ROOT
 
 
