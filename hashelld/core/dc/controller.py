@@ -48,6 +48,8 @@ class Controller:
         self._transition = Transition()
         self._planner = Planner()
         self.transition_number = 0
+        self.plan_reasons: tuple[str, ...] = ()
+        """Why the newest plan was made, for people: what had changed since the plan before it."""
         self._has_news = False
         """An order of an earlier transition was carried out since the plan was made."""
         self._given_up: dict[int, TransitionRun] = {}
@@ -71,7 +73,7 @@ class Controller:
             return Phase.EXECUTING
         if not self.nodes.replication.has_barrier:
             return Phase.JOINING
-        waiting = self.orders or self._fencer.in_progress() or self.nodes.is_changed
+        waiting = self.orders or self._fencer.in_progress() or self.nodes.needs_plan
         return Phase.WAITING if waiting else Phase.IDLE
 
     def summary(self) -> Summary:
@@ -94,7 +96,7 @@ class Controller:
 
     @property
     def _has_to_plan(self) -> bool:
-        return self.nodes.is_changed and self.nodes.replication.has_barrier and not self.nodes.is_confirming
+        return self.nodes.needs_plan and self.nodes.replication.has_barrier and not self.nodes.is_confirming
 
     def deadline(self, now: Millis) -> Millis | None:
         """When something is due because time has passed."""
@@ -112,7 +114,8 @@ class Controller:
         order = self.orders.answered(peer, call)
         if order is None:
             return
-        self.nodes.is_changed |= self.orders.is_news(order, self.transition_number)
+        if self.orders.is_news(order, self.transition_number):
+            self.nodes.replan("the last probe ended")
         is_recorded = order.action.operation not in UNRECORDED
         if order.action.kind is ActionKind.RESOURCE and is_recorded:
             self.nodes.merge_result(peer, result)
@@ -132,7 +135,7 @@ class Controller:
         for result in self.nodes.on_status(peer, status):
             is_ours = (result.resource, result.operation, result.interval_ms) in expected
             if not is_ours and not (self._execution is None and result.status is OpStatus.PENDING):
-                self.nodes.is_changed = True
+                self.nodes.replan(f"{peer} reported an unexpected result")
 
     def on_own(self, now: Millis, outcomes: list[Effect | OrderDone | StatusChanged]) -> None:
         """The answer of this DC's own lrm."""
@@ -147,29 +150,23 @@ class Controller:
                 state.emit(outcome)
 
     def _own_status_changed(self) -> None:
-        before = self.nodes.statuses.get(self._state.node)
-        status = self._lrm.status()
-        self.nodes.statuses[self._state.node] = status
+        node = self._state.node
+        before, status = self.nodes.statuses.get(node), self._lrm.status()
+        self.nodes.statuses[node] = status
+        self.nodes.replan_for_status(node, before, status)
         if before is None:
-            self.nodes.is_changed = True
             return
-        expected = self.orders.expected_on(self._state.node)
+        expected = self.orders.expected_on(node)
         known = set(before.operations)
         for result in status.operations:
             if result not in known and (result.resource, result.operation, result.interval_ms) not in expected:
-                self.nodes.is_changed = True
-        is_less = len(before.operations) > len(status.operations)
-        if is_less or before.failures != status.failures or before.attributes != status.attributes:
-            self.nodes.is_changed = True
+                self.nodes.replan(f"{node} reported an unexpected result")
 
     def on_acknowledged(self, entry: Entry) -> None:
         """An entry that an action waited for is acknowledged."""
         waiting = self._entries.pop(entry.version.serial, None)
         is_expected = waiting is not None and self._execution is not None and waiting[0] == self.transition_number
-        was_changed = self.nodes.is_changed
-        is_news = self.nodes.on_acknowledged(entry)
-        if is_expected and not is_news:  # The transition under way asked for it, and continues from it.
-            self.nodes.is_changed = was_changed
+        self.nodes.on_acknowledged(entry, is_expected=is_expected)
         self.dc_fencing.on_acknowledged(entry)
         change = entry.change
         if isinstance(change, Departure | Confirmation):
@@ -242,11 +239,14 @@ class Controller:
         if self._execution is None or transition != self.transition_number:
             # At its end, a transition leads to a new plan in any case; only a failure justifies aborting it.
             self._has_news = self._has_news or is_news
-            is_over = self._execution is None and is_news
-            self.nodes.is_changed = self.nodes.is_changed or not is_ok or is_over
+            if not is_ok:
+                self.nodes.replan("an action of an earlier plan failed")
+            elif self._execution is None and is_news:
+                self.nodes.replan("an action ended outside a plan")
             return
         self._execution.on_done(index, is_ok)
         if not is_ok:
+            self.nodes.replan("an action failed")
             self._give_up("an action failed")
 
     # -- actions
@@ -256,9 +256,9 @@ class Controller:
         wall_ms = now + self._state.wall_offset_ms
         if self._wake_wall_ms is not None and wall_ms >= self._wake_wall_ms:
             self._wake_wall_ms = None
-            self.nodes.is_changed = True
+            self.nodes.replan("a time that the last plan depends on has come")
         self.dc_fencing.on_time(now, wall_ms)  # It may change the input of the plan.
-        if self.nodes.is_changed and self._execution is not None:
+        if self.nodes.needs_plan and self._execution is not None:
             self._give_up("its input changed")
         if self.is_planning_due(now):
             self._plan(now, wall_ms, is_leaving=is_leaving)
@@ -268,7 +268,8 @@ class Controller:
         self._repeat(now)
 
     def _plan(self, now: Millis, wall_ms: int, *, is_leaving: bool) -> None:
-        self.nodes.is_changed = self._has_news = False
+        self.plan_reasons = self.nodes.take_replan_reasons()
+        self._has_news = False
         view = self.nodes.view(now, wall_ms, self._lrm.status(), is_leaving=is_leaving)
         view = msgspec.structs.replace(view, nodes=tuple(map(self.orders.shown, view.nodes)))
         transition = self._planner.plan(view)
@@ -290,7 +291,6 @@ class Controller:
             self._execution.abort()
             self._given_up[self.transition_number] = self._execution
         self._execution = None
-        self.nodes.is_changed = True
         self._state.note("plan.aborted", number=self.transition_number, reason=reason)
 
     def _walk(self, now: Millis, wall_ms: int) -> None:
@@ -305,8 +305,8 @@ class Controller:
                 self._state.note("plan.done", number=self.transition_number)
                 self._execution = None
                 # If a plan only notified agents, nothing has changed: the next plan would notify them again, and so on.
-                has_news = execution.has_effects or self._has_news
-                self.nodes.is_changed |= has_news
+                if execution.has_effects or self._has_news:
+                    self.nodes.replan("the last plan was carried out")
             if not ready:
                 return
 
@@ -397,4 +397,4 @@ class Controller:
             addressed = msgspec.structs.replace(action, node=node)
             call = self.orders.add(Ordered(-1, 0, addressed, self._state.incarnation_of(node), now))
             self._state.send(node, Order(call, addressed))
-        self.nodes.is_changed = True
+        self.nodes.replan("a cleanup was requested")

@@ -75,7 +75,8 @@ class Dc:
     def on_presence(self, now: Millis, change: PresenceChanged) -> None:
         """A peer appeared, or was lost."""
         self.recorder.has_moved = True
-        self.nodes.is_changed = True
+        news = "has a new daemon" if change.is_new_incarnation else f"is {change.after.value}"
+        self.nodes.replan(f"{change.peer} {news}")
         if change.is_new_incarnation:
             self.controller.on_new_incarnation(change.peer)
         elif change.before is Presence.LOST:  # It is in the same incarnation.

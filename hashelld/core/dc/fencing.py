@@ -268,7 +268,7 @@ class DcFencing:
             steps.rest_until(now + FENCE_RETRY_MS)
         if waiting is not None:
             steps.finished(steps.transition_number, waiting, is_ok=False)
-        cluster_nodes.is_changed = True
+        cluster_nodes.replan(f"fencing of {done.target} failed")
 
     # -- for a node
 
@@ -378,7 +378,7 @@ class DcFencing:
             self._say(node, names, state, wall_ms)
         steps.rest_until(now + FENCE_RETRY_MS)
         steps.finished(found.transition, found.index, is_ok=False)
-        self._nodes.is_changed = True
+        self._nodes.replan(f"unfencing of {node} failed")
 
     def _end(self, now: Millis, node: NodeId, found: NodeUnfencing, *, ok: bool) -> None:
         """A text for the history."""

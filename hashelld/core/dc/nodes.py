@@ -28,7 +28,17 @@ from hashelld.core.quorum.votes import is_quorum
 from hashelld.core.state import NodeState
 from hashelld.model.history import ActionResult, NodeStatus
 from hashelld.model.ids import Incarnation, Millis, NodeId, Version
-from hashelld.wire.log import Confirmation, Departure, ElectorateChange, Entry, PathChange, PathState
+from hashelld.wire.log import (
+    Change,
+    Commit,
+    Confirmation,
+    Departure,
+    ElectorateChange,
+    Entry,
+    PathChange,
+    PathState,
+    Return,
+)
 from hashelld.wire.peer import Join, JoinRequest, LeaveGranted
 
 
@@ -75,8 +85,28 @@ class ClusterNodes:
         self._planned_for: frozenset[NodeId] = frozenset()
         self.hand_over_to: NodeId | None = None
         """Other nodes hear a node that this DC has lost: the DC role is to go to one of them."""
-        self.is_changed = True
-        """Something that plans depend on has changed since this was last set to False."""
+        self._replan_reasons: dict[str, None] = {"a new DC was elected": None}
+        """What has changed since the last plan was made: a set that keeps its order."""
+
+    # -- reasons for a new plan
+
+    def replan(self, reason: str) -> None:
+        """Something that plans depend on has changed: the controller abandons its transition, and plans again.
+
+        The reason is a short text for people. It names at most one node and no resource, so that the number of pending
+        reasons is limited by the number of nodes.
+        """
+        self._replan_reasons[reason] = None
+
+    @property
+    def needs_plan(self) -> bool:
+        """Has anything changed since the last plan was made?"""
+        return bool(self._replan_reasons)
+
+    def take_replan_reasons(self) -> tuple[str, ...]:
+        """A plan is made now: returns what has changed since the last one, in the order in which it happened."""
+        reasons, self._replan_reasons = tuple(self._replan_reasons), {}
+        return reasons
 
     # -- joining
 
@@ -115,7 +145,7 @@ class ClusterNodes:
         self.arrivals.on_join()
         if self.leaving.get(node) != incarnation:  # A node that wants to leave still does, however often it joins.
             self._end_leave(node)
-        self.is_changed = True
+        self.replan(f"{node} joined")
         self._state.note("join.done", peer=node, operations=len(message.status.operations))
 
     def _end_leave(self, node: NodeId) -> None:
@@ -125,7 +155,7 @@ class ClusterNodes:
     def on_not_joined(self, node: NodeId) -> None:
         """The node dropped its join: it is asked again, and has to report anew."""
         if self._joined.pop(node, None) is not None:
-            self.is_changed = True
+            self.replan(f"{node} has to join again")
 
     def on_status(self, node: NodeId, status: NodeStatus) -> tuple[ActionResult, ...]:
         """The status of a node changed; returns the new results."""
@@ -134,13 +164,20 @@ class ClusterNodes:
             return ()
         self.statuses[node] = status
         known = set(before.operations) if before is not None else set()
-        if before is None or before.failures != status.failures or before.attributes != status.attributes:
-            self.is_changed = True
-        gone = before is not None and len(before.operations) > len(status.operations)
-        fresh = tuple(result for result in status.operations if result not in known)
-        if gone:
-            self.is_changed = True
-        return fresh
+        self.replan_for_status(node, before, status)
+        return tuple(result for result in status.operations if result not in known)
+
+    def replan_for_status(self, node: NodeId, before: NodeStatus | None, status: NodeStatus) -> None:
+        """Plan again if a node's status differs in more than new results, which the controller judges."""
+        if before is None:
+            self.replan(f"{node} reported its status")
+            return
+        if before.failures != status.failures:
+            self.replan(f"fail counts changed on {node}")
+        if before.attributes != status.attributes:
+            self.replan(f"attributes changed on {node}")
+        if len(before.operations) > len(status.operations):
+            self.replan(f"{node} removed operations from its history")
 
     def merge_result(self, node: NodeId, result: ActionResult) -> None:
         """The result of an order, in case the node's status is still under way.
@@ -202,7 +239,8 @@ class ClusterNodes:
         """A node that was never heard becomes lost just because time passes: no event tells of it."""
         never = (node for node in self.places if self._state.membership.presence(node) is Presence.NEVER)
         missing = frozenset(node for node in never if self.is_lost(now, node))
-        self.is_changed = self.is_changed or missing != self._missing
+        for node in sorted(missing ^ self._missing):
+            self.replan(f"{node} did not appear in time" if node in missing else f"{node} is not missing any more")
         self._missing = missing
 
     def successor_for(self, now: Millis, target: NodeId) -> NodeId | Wait | None:
@@ -297,14 +335,17 @@ class ClusterNodes:
 
     # -- acknowledged entries
 
-    def on_acknowledged(self, entry: Entry) -> bool:
-        """A departure or a confirmation settles what its node was doing. Must a transition that waited for it end?"""
-        change, is_news = entry.change, False
+    def on_acknowledged(self, entry: Entry, *, is_expected: bool) -> None:
+        """A departure or a confirmation settles what its node was doing. Most entries lead to a new plan.
+
+        `is_expected`: the transition under way asked for the entry. It continues, unless resources have to be probed.
+        """
+        change, needs_probes = entry.change, False
         if isinstance(change, Departure | Confirmation):
             self._confirming.discard(change.node)
             status = self.statuses.pop(change.node, None)
             if isinstance(change, Confirmation):
-                is_news = self.arrivals.on_off(change.node, status, self._state.log.cib)
+                needs_probes = self.arrivals.on_off(change.node, status, self._state.log.cib)
             self._joined.pop(change.node, None)
             self.fence_requests.discard(change.node)
             self._end_leave(change.node)
@@ -314,8 +355,8 @@ class ClusterNodes:
         is_moot = (isinstance(change, ElectorateChange) and self._planned_for.issuperset(change.electorate.votes)) or (
             isinstance(change, PathChange) and change.state is not PathState.CUT
         )
-        self.is_changed = self.is_changed or not is_moot
-        return is_news
+        if not is_moot and (needs_probes or not is_expected):
+            self.replan(_replan_reason(change))
 
     # -- leaving
 
@@ -328,7 +369,7 @@ class ClusterNodes:
     def leaves(self, node: NodeId) -> None:
         """A node wants to leave, in this incarnation."""
         self.leaving[node] = self._state.membership.incarnation(node)
-        self.is_changed = True
+        self.replan(f"{node} wants to leave")
 
     def told_kept(self) -> tuple[str, ...]:
         """Which nodes cannot leave, and why: one line a node."""
@@ -394,3 +435,23 @@ class ClusterNodes:
         if self.is_lost(now, node) and has_fencing(state.log.cib):
             return NodeView(node=node, unclean=True, fence_requested=wanted_off, status=status)
         return NodeView(node=node, pending=True, fence_requested=wanted_off, status=status)
+
+
+def _replan_reason(change: Change) -> str:
+    """What an acknowledged entry has changed, for people."""
+    match change:
+        case Commit():
+            reason = "the configuration changed"
+        case Departure(node=node):
+            reason = f"{node} left"
+        case Confirmation(node=node):
+            reason = f"{node} counts as off"
+        case Return(node=node):
+            reason = f"{node} is back"
+        case PathChange(node=node):
+            reason = f"the access of {node} was cut off"
+        case ElectorateChange():
+            reason = "a node was added"
+        case _:
+            reason = "an entry of the log was acknowledged"
+    return reason

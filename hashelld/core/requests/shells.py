@@ -264,7 +264,7 @@ class Requests:
                 self._own_end = author
             dc.controller.dc_fencing.survivors.pardon(request.node)
             dc.nodes.fence_requests.add(request.node)
-            dc.nodes.is_changed = True
+            dc.nodes.replan(f"fencing of {request.node} was requested")
             self._record(now, dc, author, f"asked for {request.node} to be fenced")
             return Done(f"fencing of {request.node} is requested")
         if request.node == state.node or state.membership.is_heard(request.node):

@@ -37,7 +37,7 @@ class Leave:
         machines.member.goodbye = Goodbye.ASKED
         self._since_ms = now
         if role.dc is not None:
-            role.dc.nodes.is_changed = True
+            role.dc.nodes.replan(f"{state.node} wants to leave")
             role.hand_over(now, successor(state, role.dc.nodes))
 
     def react(self, now: Millis) -> None:
