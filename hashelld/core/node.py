@@ -133,9 +133,9 @@ class Node:
             case BeatsHeard(beats=beats):
                 for beat in beats:
                     self._on_presence(now, state.membership.on_beat(now, beat))
-                    state.on_beat(beat)
+                    state.off_nodes.on_beat(beat)
             case PortRefused(peer=peer):
-                state.membership.on_refused(now, peer, has_left=state.has_left(peer))
+                state.membership.on_refused(now, peer, has_left=state.off_nodes.has_left(peer))
             case MessageHeard():
                 joined = machines.member.joined
                 self.messages.on_message(now, event)

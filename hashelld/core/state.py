@@ -10,11 +10,11 @@ from collections.abc import Callable
 from collections.abc import Set as AbstractSet
 
 from hashelld.core.effects import Effect, Level, Note, Persist, Remembered, Reply, SelfFence, Send, Stored
-from hashelld.core.events import HeardBeat
 from hashelld.core.incidents import Incidents
-from hashelld.core.log import LEFT, TAKEOVER_DELAY, Log, members_of
+from hashelld.core.log import Log, members_of
 from hashelld.core.log_events import MESSAGES
 from hashelld.core.membership.presence import Membership, Presence
+from hashelld.core.off_nodes import OffNodes
 from hashelld.core.quorum.ping_nodes import PingNodes, Reach
 from hashelld.core.quorum.votes import holds_most, is_joint_quorum, is_quorum
 from hashelld.core.settings import Settings
@@ -51,6 +51,7 @@ class NodeState:
         self.log = Log(stored.checkpoint, stored.entries, stored.acknowledged)
         self.may_vote = stored.may_vote and not self.log.is_empty
         self.membership = Membership(settings, tuple(n for n in settings.founding.votes if n != self.node), now)
+        self.off_nodes = OffNodes(self.log, self.membership, self.incarnation_of, settings.deadtime_ms)
         self.ping_nodes = PingNodes(settings.ping, now)
         self.notices: dict[str, str] = {}
         self.incidents = Incidents(stored.incidents)
@@ -68,10 +69,15 @@ class NodeState:
         self._withdrawn_after: Version | None = None
         self._stored_by_token: dict[int, int] = {}
         self._forgetful: set[NodeId] = set()
-        self._confirmed_ms: dict[NodeId, Millis] = {}
-        """When this node learned that a confirmation that a node is off is acknowledged, since this daemon started."""
-        self._voided: dict[NodeId, Incarnation] = {}
         self._holding: dict[NodeId, Incarnation] = {}
+
+    def incarnation_of(self, node: NodeId) -> Incarnation:
+        """The newest incarnation that is known of a node: heard, remembered, or this node's own."""
+        if node == self.node:
+            return self.incarnation
+        heard = self.membership.incarnation(node)
+        known = self.remembered.get(node)
+        return max(heard, known.incarnation) if known is not None else heard
 
     # -- who votes
 
@@ -345,55 +351,3 @@ class NodeState:
         content = self.membership.content(peer)
         is_empty = self.membership.is_heard(peer) and content is not None and not content.cluster
         return is_empty and self._holding.get(peer) != self.membership.incarnation(peer)
-
-    # -- who is off
-
-    def on_confirmed(self, now: Millis, peer: NodeId) -> None:
-        """The confirmation counts from now on, unless the node is heard again."""
-        self._confirmed_ms[peer] = now
-        self._voided.pop(peer, None)
-
-    def on_beat(self, beat: HeardBeat) -> None:
-        """If a node that was confirmed off is alive in the same incarnation, the confirmation is void.
-
-        The last beats of a node that was fenced while it was heard prove nothing: what they echo was sent before.
-        """
-        applied = self.log.applied
-        if applied is None or applied.off.get(beat.sender) != beat.incarnation:
-            return
-        confirmed_ms = self._confirmed_ms.get(beat.sender, 0)
-        has_echo = beat.echoed_ms is not None and beat.echoed_ms > confirmed_ms
-        if has_echo or beat.at_ms >= confirmed_ms + self.settings.deadtime_ms:
-            self._voided[beat.sender] = beat.incarnation
-
-    def has_left(self, peer: NodeId) -> bool:
-        """Does the log say that this incarnation of the peer is gone? Its last heartbeat may be older."""
-        applied = self.log.applied
-        return applied is not None and applied.off.get(peer) == self.membership.incarnation(peer)
-
-    def is_off(self, node: NodeId) -> bool:
-        """Did the node leave cleanly, or is it confirmed off, and was it not heard since?"""
-        applied = self.log.applied
-        if applied is None or node not in applied.off:
-            return False
-        incarnation = applied.off[node]
-        if self.membership.is_heard(node):
-            content = self.membership.content(node)
-            is_same = self.membership.incarnation(node) == incarnation
-            return is_same and applied.off_by[node] == LEFT and content is not None and content.is_leaving
-        is_later = self.incarnation_of(node).counter > incarnation.counter
-        is_void = applied.off_by[node] != LEFT and self._voided.get(node) == incarnation
-        return not is_later and not is_void
-
-    def is_assumed_off(self, node: NodeId) -> bool:
-        """Does the node only count as off because fencing is disabled? Nothing has made sure that it is."""
-        applied = self.log.applied
-        return applied is not None and applied.off_by.get(node) == TAKEOVER_DELAY and self.is_off(node)
-
-    def incarnation_of(self, node: NodeId) -> Incarnation:
-        """The newest incarnation that is known of a node: heard, remembered, or this node's own."""
-        if node == self.node:
-            return self.incarnation
-        heard = self.membership.incarnation(node)
-        known = self.remembered.get(node)
-        return max(heard, known.incarnation) if known is not None else heard

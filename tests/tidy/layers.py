@@ -46,6 +46,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("consensus",),
         ("clients", "fencing", "message_checks"),
         ("state",),
+        ("off_nodes",),
         ("quorum", "membership", "incidents", "log_events", "properties", "outbox"),
         ("events", "effects", "settings", "log", "transition"),
     ),

@@ -347,5 +347,5 @@ class Election:
         """
         state = self._state
         silent = state.unseen - state.membership.known
-        is_short = state.unheard <= silent and not any(state.is_off(node) for node in silent)
+        is_short = state.unheard <= silent and not any(state.off_nodes.is_off(node) for node in silent)
         return state.settings.warntime_ms if is_short else state.settings.deadtime_ms

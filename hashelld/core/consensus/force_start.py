@@ -134,7 +134,7 @@ class ForcedStart:
         """Which nodes are declared off: all others that may run something and are not known to be off."""
         state = self._state
         names = {*state.members, *state.electorate.votes} - {state.node, *state.membership.heard}
-        return sorted(name for name in names if not state.is_off(name))
+        return sorted(name for name in names if not state.off_nodes.is_off(name))
 
     def _refusal(self, voters: frozenset[NodeId], dc: NodeId | None) -> Refused | None:
         state = self._state

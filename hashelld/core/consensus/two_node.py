@@ -71,7 +71,7 @@ class TwoNodeClaim:
         if peer is None or not self.is_possible:
             return False
         state = self._state
-        return state.membership.presence(peer) is Presence.LOST or state.is_off(peer) or state.is_blank(peer)
+        return state.membership.presence(peer) is Presence.LOST or state.off_nodes.is_off(peer) or state.is_blank(peer)
 
     @property
     def freezes(self) -> bool:
@@ -87,7 +87,7 @@ class TwoNodeClaim:
         state, peer = self._state, self.peer
         if peer is None or self.confirmed is not None or not self.is_wanted():
             return False
-        return not state.is_off(peer) and not state.is_blank(peer)
+        return not state.off_nodes.is_off(peer) and not state.is_blank(peer)
 
     @property
     def _reach(self) -> Reach:
@@ -113,7 +113,7 @@ class TwoNodeClaim:
     def _make_sure(self, now: Millis, peer: NodeId, incarnation: Incarnation) -> None:
         """The peer is off, or has to be fenced."""
         state = self._state
-        if state.is_off(peer):
+        if state.off_nodes.is_off(peer):
             self._confirm(peer, incarnation, "left")
         elif state.is_blank(peer):
             self._confirm(peer, incarnation, "empty store")

@@ -146,7 +146,9 @@ class Commits:
             )
         for node in sorted(deleted):
             is_member = node in members_of(tail)
-            if node == state.node or (is_member and (not state.is_off(node) or state.is_assumed_off(node))):
+            if node == state.node or (
+                is_member and (not state.off_nodes.is_off(node) or state.off_nodes.is_assumed_off(node))
+            ):
                 is_here = node == state.node or state.membership.is_heard(node)
                 why = "it is in the cluster" if is_here else "it is not confirmed to be off"
                 fence = f"first: node fence {node}, or, when it is off, node fence {node} --confirm"

@@ -29,7 +29,7 @@ def successors(state: NodeState, cluster_nodes: ClusterNodes) -> list[NodeId]:
 
 
 def _is_leaving(state: NodeState, cluster_nodes: ClusterNodes, peer: NodeId) -> bool:
-    return state.has_left(peer) or peer in cluster_nodes.leaving or peer in state.membership.leaving
+    return state.off_nodes.has_left(peer) or peer in cluster_nodes.leaving or peer in state.membership.leaving
 
 
 def heir(now: Millis, arbiter: Arbiter, state: NodeState, cluster_nodes: ClusterNodes) -> NodeId | None:

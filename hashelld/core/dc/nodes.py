@@ -199,7 +199,7 @@ class ClusterNodes:
         for node in self.configured:
             if node == state.node or self.is_joined(node) or not state.membership.is_heard(node):
                 continue
-            if not self._has_our_timings(node) or state.is_off(node) or self.is_deleted(node):
+            if not self._has_our_timings(node) or state.off_nodes.is_off(node) or self.is_deleted(node):
                 continue
             if now - self._asked_ms.get(node, -1_000_000) >= state.settings.again_ms // 2:
                 self._asked_ms[node] = now
@@ -281,7 +281,7 @@ class ClusterNodes:
         if has_fencing(state.log.cib) or not self.replication.has_barrier:
             return
         for node in self.places:
-            if not self.is_lost(now, node) or state.is_off(node) or node in self._confirming:
+            if not self.is_lost(now, node) or state.off_nodes.is_off(node) or node in self._confirming:
                 continue
             if now >= self._takeover_ms(node) and self._may_take_over(now, node):
                 self.confirm(node, state.incarnation_of(node), TAKEOVER_DELAY, wall_ms)
@@ -325,11 +325,11 @@ class ClusterNodes:
                 continue
             if state.membership.is_heard(node):
                 moments.append(self.replication.due_ms(node))
-                if not self.is_joined(node) and not state.is_off(node):
+                if not self.is_joined(node) and not state.off_nodes.is_off(node):
                     moments.append(self._asked_ms.get(node, now) + state.settings.again_ms // 2)
             elif state.membership.presence(node) is Presence.NEVER and not self.is_lost(now, node):
                 moments.append(self._awaits_ms + state.settings.initdead_ms)
-            elif self.is_lost(now, node) and node not in self._confirming and not state.is_off(node):
+            elif self.is_lost(now, node) and node not in self._confirming and not state.off_nodes.is_off(node):
                 moments += [self._takeover_ms(node), self._recheck_ms(node)]
         return min((m for m in moments if m > now), default=None)
 
@@ -427,7 +427,7 @@ class ClusterNodes:
                 node=node, online=not due, pending=due, is_leaving=is_leaving, fence_requested=wanted_off, status=own
             )
         status = self.statuses.get(node) or NodeStatus(node=node)
-        if state.is_off(node) or node not in state.members:
+        if state.off_nodes.is_off(node) or node not in state.members:
             return NodeView(node=node, status=NodeStatus(node=node))
         if self.is_joined(node) and not self.rejoins.is_due(node):
             leaving = node in self.leaving

@@ -237,7 +237,7 @@ class Recorder:
 
     def _has_left(self, node: NodeId) -> bool:
         applied = self._state.log.applied
-        return applied is not None and applied.off_by.get(node) == LEFT and self._state.has_left(node)
+        return applied is not None and applied.off_by.get(node) == LEFT and self._state.off_nodes.has_left(node)
 
     def _on_off(self, node: NodeId, by: str, wall_ms: int) -> None:
         """It is confirmed that a node is off, or (without fencing) only assumed."""

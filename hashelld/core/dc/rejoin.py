@@ -29,7 +29,7 @@ class Rejoins:
         state, applied = self._state, self._state.log.applied
         if applied is None or node not in applied.off:
             return False
-        return node == state.node or (self._is_joined(node) and not state.is_off(node))
+        return node == state.node or (self._is_joined(node) and not state.off_nodes.is_off(node))
 
     def note(self, wall_ms: int) -> None:
         """Order the entries, once for each incarnation."""

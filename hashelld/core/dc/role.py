@@ -151,7 +151,7 @@ class DcRole:
         state = self._state
         for entry in entries:
             if isinstance(entry.change, Departure | Confirmation):
-                state.on_confirmed(now, entry.change.node)
+                state.off_nodes.on_confirmed(now, entry.change.node)
             if isinstance(entry.change, ElectorateChange):
                 for node in entry.change.electorate.votes:
                     tail = state.log.applied

@@ -70,7 +70,7 @@ class Survivors:
         Empty: none, or one that leaves nodes running.
         """
         state, applied = self._state, self._state.log.applied
-        by = applied.off_by.get(node, "") if applied is not None and state.has_left(node) else ""
+        by = applied.off_by.get(node, "") if applied is not None and state.off_nodes.has_left(node) else ""
         devices = frozenset(by.split(","))
         if not devices <= {found.id for found in state.log.cib.resources} or devices <= fabric:
             return ""  # It had left, or somebody else vouched for it: an administrator, or its own watchdog.

@@ -36,7 +36,7 @@ class Voters:
         """The configuration does not contain them any more, and they are off: nothing waits for their votes."""
         state = self._state
         kept = {state.electorate.network_arbiter, *(node.id for node in state.log.cib.nodes)}
-        gone = {name for name in state.electorate.votes if name not in kept and state.is_off(name)}
+        gone = {name for name in state.electorate.votes if name not in kept and state.off_nodes.is_off(name)}
         if not gone or state.node in gone:
             return False
         votes = {name: count for name, count in state.electorate.votes.items() if name not in gone}
@@ -113,7 +113,7 @@ class Voters:
             return []
         votes = state.electorate.votes
         others = (n for n, count in votes.items() if count and n != state.node and not state.is_arbiter(n))
-        return [node for node in others if state.is_off(node) and not state.membership.is_heard(node)]
+        return [node for node in others if state.off_nodes.is_off(node) and not state.membership.is_heard(node)]
 
     def _loss_ends_ms(self, node: NodeId) -> Millis:
         since_ms = max(self._nodes.took_ms, self._nodes.lost_since_ms(node))

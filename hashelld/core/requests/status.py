@@ -241,7 +241,7 @@ def _link(machines: Machines, now: Millis, peer: NodeId) -> LinkStatus:
     heard_ms = membership.heard_ms(peer)
     incarnation = membership.incarnation(peer)
     presence = membership.presence(peer).value
-    if machines.state.is_off(peer) and membership.presence(peer) is not Presence.ALIVE:
+    if machines.state.off_nodes.is_off(peer) and membership.presence(peer) is not Presence.ALIVE:
         presence = "left" if _left(machines, peer) else "off"
     wall_offset_ms = membership.wall_offset_ms(peer)
     return LinkStatus(

@@ -74,7 +74,7 @@ def _told_unknown(machines: Machines, nodes: tuple[NodeView, ...], summary: Summ
         if view.unclean and view.status.operations:
             begun = tuple(resource for node, resource in summary.starting if node == view.node)
             yield Unknown(node=view.node, since_ms=since_ms, has_history=True, resources=begun)
-        elif view.unclean or view.pending or machines.state.is_assumed_off(view.node):
+        elif view.unclean or view.pending or machines.state.off_nodes.is_assumed_off(view.node):
             yield Unknown(node=view.node, since_ms=since_ms)
         elif is_fresh:
             yield Unknown(node=view.node, since_ms=since_ms, has_history=True)

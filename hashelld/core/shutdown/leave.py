@@ -76,7 +76,7 @@ class Leave:
             if role.dc.controller.may_exit and (is_running or not machines.stop_all.is_serving()):
                 machines.member.leave(is_running=is_running)
             return
-        if state.is_off(state.node) and not machines.stop_all.is_serving():
+        if state.off_nodes.is_off(state.node) and not machines.stop_all.is_serving():
             # The log says so; the DC's message was lost, or came before the last stop was done.
             machines.member.leave()
             return
