@@ -174,11 +174,6 @@ class TransitionRun:
         return len(self._transition.actions) - self._done
 
     @property
-    def is_aborted(self) -> bool:
-        """Was it aborted, or did an action fail?"""
-        return self._is_aborted
-
-    @property
     def is_finished(self) -> bool:
         """Is nothing under way, and can nothing more begin?"""
         if self._in_flight:

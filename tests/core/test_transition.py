@@ -23,6 +23,10 @@ def indexes(run: TransitionRun) -> list[int]:
     return [index for index, _ in run.ready()]
 
 
+def is_aborted(run: TransitionRun) -> bool:
+    return run._is_aborted
+
+
 def test_an_empty_transition_is_finished():
     run = execution()
     assert run.ready() == []
@@ -44,7 +48,7 @@ def test_actions_start_when_their_predecessors_are_done():
     assert not run.is_finished
     run.on_done(3, True)
     assert run.is_finished
-    assert not run.is_aborted
+    assert not is_aborted(run)
 
 
 def test_giving_up_an_action_leaves_out_only_what_waits_for_it():
@@ -120,7 +124,7 @@ def test_after_a_failure_no_action_starts_and_those_in_flight_finish():
     run = execution(step(), step(), step(0), step(1))
     assert indexes(run) == [0, 1]
     run.on_done(0, False)
-    assert run.is_aborted
+    assert is_aborted(run)
     assert not run.is_finished
     run.on_done(1, True)
     assert indexes(run) == []
@@ -156,7 +160,7 @@ def test_repeated_and_unexpected_results_are_ignored():
     indexes(run)
     run.on_done(0, True)
     run.on_done(0, False)
-    assert not run.is_aborted
+    assert not is_aborted(run)
     assert indexes(run) == [1]
 
 
@@ -201,7 +205,7 @@ def test_an_action_that_ends_after_an_abort_is_followed_by_its_notifications():
     assert indexes(run) == [2], "neither the next action nor the notification before it"
     run.on_done(2, True)
     assert run.is_finished
-    assert run.is_aborted
+    assert is_aborted(run)
 
 
 def test_a_failed_action_is_not_followed_by_notifications():
