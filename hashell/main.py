@@ -226,7 +226,7 @@ def _session(arguments: Arguments) -> Session:
     options.wait_ms = arguments.wait_ms or options.wait_ms
     options.width = min(os.get_terminal_size(sys.stdout.fileno()).columns or 80, 80) if is_terminal else 80
     client = _client(arguments, tells=not arguments.values.keys() & {"complete", "names"})
-    session = Session(client, options, ask_user=_ask_user if is_asked else None)
+    session = Session(client, options, ask_user=_ask_user if is_asked else None, shows_waits=True)
     if is_asked or _concerns_shadows(arguments):
         _add_stores(session, arguments)
     return session

@@ -6,7 +6,6 @@ it. Only a change that was certainly not made is repeated. If the result is unkn
 
 from __future__ import annotations
 
-import sys
 import time
 from typing import TYPE_CHECKING, Final
 
@@ -15,7 +14,10 @@ from hashelld.wire import client as wire
 
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from hashell.client.port import Client
+    from hashell.views.progress import Progress
 
 
 LIMIT_S: Final = 10.0
@@ -23,16 +25,17 @@ REST_S: Final = 0.2
 CHANGES: Final = (wire.MakeCommit, wire.Cleanup, wire.FenceNode, wire.SetAttribute, wire.SetTicket)
 NOT_DONE: Final = frozenset({"no-quorum", "no-dc", "busy"})
 """The codes of refusals that change nothing and are often over soon."""
+_NO_DC: Final = "waiting for a DC with quorum; nothing has been changed yet"
+_NO_RESULT: Final = "waiting for a DC that knows the result of the commit"
 
 
 class Patience:
-    """How long to wait for a DC. Meanwhile a message is shown on standard error, if that is a terminal."""
+    """How long to wait for a DC."""
 
-    __slots__ = ("_width", "limit_s")
+    __slots__ = ("limit_s",)
 
     def __init__(self, limit_s: float = LIMIT_S) -> None:
         self.limit_s = limit_s
-        self._width = 0
 
     def now(self) -> float:
         """The monotonic time in seconds."""
@@ -42,49 +45,38 @@ class Patience:
         """Pause before the next request."""
         time.sleep(REST_S)
 
-    def tell(self, text: str) -> None:
-        """Show what the shell is waiting for."""
-        if sys.stderr.isatty():
-            sys.stderr.write(f"\r{text:<{self._width}}")
-            sys.stderr.flush()
-            self._width = len(text)
 
-    def end(self) -> None:
-        """Erase the message."""
-        if self._width:
-            sys.stderr.write(f"\r{'':<{self._width}}\r")
-            sys.stderr.flush()
-            self._width = 0
-
-
-def ask(client: Client, request: wire.Request, timeout_ms: int, patience: Patience) -> wire.Answer:
+def ask(
+    client: Client, request: wire.Request, timeout_ms: int, patience: Patience, progress: Callable[[], Progress]
+) -> wire.Answer:
     """Send a request and return the answer. A change that was refused for lack of a DC is repeated for a while.
 
     The request is the same each time. A commit is made only once, because the cluster recognizes its id.
+    `progress` is called only for a wait, so that other commands do not load it.
     """
     answer = client.ask(request, timeout_ms)
     if not isinstance(request, CHANGES) or not _is_not_done(answer):
         return answer
     ends = patience.now() + patience.limit_s
-    try:
+    with progress().waiting(_NO_DC):
         while _is_not_done(answer) and patience.now() < ends:
-            patience.tell("waiting for a DC with quorum; nothing has been changed yet")
+            progress().update(_NO_DC)
             patience.rest()
             if _is_led(client.ask(wire.GetStatus())):
                 answer = client.ask(request, timeout_ms)
-    finally:
-        patience.end()
     return answer
 
 
-def outcome_of(client: Client, commit_id: str, lost: TimedOut, patience: Patience) -> wire.Committed:
+def outcome_of(
+    client: Client, commit_id: str, lost: TimedOut, patience: Patience, progress: Progress
+) -> wire.Committed:
     """Find out whether a commit was made whose answer was lost; raises `TimedOut` if that stays unknown.
 
     The result is known once a new DC has committed an entry of its own epoch and this node has it.
     """
     ends = patience.now() + patience.limit_s
     is_settled = False
-    try:
+    with progress.waiting(_NO_RESULT):
         while True:
             try:
                 answer = client.ask(wire.AskCommit(commit_id))
@@ -96,10 +88,8 @@ def outcome_of(client: Client, commit_id: str, lost: TimedOut, patience: Patienc
             except (Unreachable, TimedOut):
                 if patience.now() >= ends:
                     break
-            patience.tell("waiting for a DC that knows the result of the commit")
+            progress.update(_NO_RESULT)
             patience.rest()
-    finally:
-        patience.end()
     raise TimedOut(f"{lost} It is unknown whether the commit {commit_id} was made.") from lost
 
 

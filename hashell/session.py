@@ -26,6 +26,7 @@ from hashelld.wire import client as wire
 if TYPE_CHECKING:
     from hashell.client.port import Client, DraftStore, Programs, SavedDraft, Shadows
     from hashell.grammar.scope import AgentSource
+    from hashell.views.progress import Progress
 
 
 COMMIT_TIMEOUT_MS: Final = 30_000
@@ -44,6 +45,7 @@ class Session:
         "_draft",
         "_live",
         "_programs",
+        "_progress",
         "_redo",
         "_status",
         "_undo",
@@ -59,6 +61,7 @@ class Session:
         "patience",
         "shadow",
         "shadows",
+        "shows_waits",
         "touched",
         "window",
     )
@@ -74,12 +77,16 @@ class Session:
         shadows: Shadows | None = None,
         programs: Programs | None = None,
         patience: retry.Patience | None = None,
+        shows_waits: bool = False,
     ) -> None:
         self.client = self._live = client
         self.shadow = ""
         self.shadows = shadows
         self.options = options or Options()
         self.patience = patience or retry.Patience()
+        self.shows_waits = shows_waits
+        """May a command draw on standard error while it waits? Not where something else owns the screen."""
+        self._progress: Progress | None = None
         self.level = ""
         self.command_line = ""
         self.committed: Version | None = None
@@ -105,6 +112,7 @@ class Session:
     def begin(self, command_line: str, status: wire.StatusIs | None = None) -> None:
         """Start a new command, and drop the data that the last one cached. With a `status`, that one counts."""
         self.command_line = command_line
+        self._progress = None
         self.committed, self.before, self.touched = None, None, frozenset()
         self.forget()
         self._status = status
@@ -118,7 +126,7 @@ class Session:
 
         Raises `Refused` if the cluster refuses, and `TimedOut` if the result is unknown.
         """
-        answer = retry.ask(self.client, request, timeout_ms, self.patience)
+        answer = retry.ask(self.client, request, timeout_ms, self.patience, lambda: self.progress)
         if isinstance(answer, wire.Refused):
             advice = ("Use --force to do it anyway.",) if answer.code == "objection" else ()
             text = "\n  ".join(dict.fromkeys((answer.text, *answer.details, *advice)))
@@ -189,6 +197,19 @@ class Session:
 
             self._programs = LocalPrograms()
         return self._programs
+
+    @property
+    def progress(self) -> Progress:
+        """Shows the progress of the current command; its module is imported at first use."""
+        if self._progress is None:
+            from hashell.views.progress import progress_here
+
+            self._progress = progress_here(as_json=self.options.json, shows_waits=self.shows_waits)
+        return self._progress
+
+    @progress.setter
+    def progress(self, progress: Progress) -> None:
+        self._progress = progress
 
     def use_shadow(self, name: str) -> None:
         """Switch to a shadow, or back to the cluster (empty name). Refused while a draft has changes."""
@@ -374,7 +395,7 @@ class Session:
         try:
             answer = self.ask(request, COMMIT_TIMEOUT_MS)
         except TimedOut as lost:
-            answer = retry.outcome_of(self.client, request.id, lost, self.patience)
+            answer = retry.outcome_of(self.client, request.id, lost, self.patience, self.progress)
         finally:
             self.forget()
         if isinstance(answer, wire.Conflict):

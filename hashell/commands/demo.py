@@ -35,4 +35,4 @@ def demo(session: Session, *, script: Script | None = None, as_: Old | None = No
 
     if script is not None and as_ is not None:
         raise Usage("--script and --as are two different scenes: choose one")
-    return run_demo(script, as_, as_json=session.options.json)
+    return run_demo(script, as_, session.progress)

@@ -77,9 +77,10 @@ def report(session: Session, file: Archive | None = None, *, lines: Lines = 1_00
         raise Usage("report FILE: an archive is not printed")
     if lines < 0:
         raise Usage("--lines needs a number that is not negative")
-    status, cib = session.status(), session.applied().cib
-    known = session.expect(GetHistory(HISTORY_MAX, with_incidents=True), HistoryIs)
-    files = contents(status, cib, known, _log_of(session, lines), session.client.software)
+    with session.progress.waiting("collecting configuration, status, history and log"):
+        status, cib = session.status(), session.applied().cib
+        known = session.expect(GetHistory(HISTORY_MAX, with_incidents=True), HistoryIs)
+        files = contents(status, cib, known, _log_of(session, lines), session.client.software)
     path = FilePath(file or default_name(status))
     data = archive(files, status.wall_ms // 1000, is_packed=path.suffix in (".gz", ".tgz"))
     write_private(path, data, replaces=session.options.force)

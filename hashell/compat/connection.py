@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 def session_here(options: Options | None = None, ask_user: Callable[[str], bool] | None = None) -> Session:
     """A session with the cluster of this machine, or with the CIB file that CIB_file names."""
     prefer(os.environ)
-    return Session(_client(), options or Options(yes=True, wait=True), ask_user=ask_user)
+    return Session(_client(), options or Options(yes=True, wait=True), ask_user=ask_user, shows_waits=True)
 
 
 def _client() -> Client:

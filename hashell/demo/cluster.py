@@ -11,6 +11,7 @@ from hashell.demo.nodes import ADDRESS, DemoCluster, DemoNode
 from hashell.errors import TimedOut, Unreachable
 from hashell.planning.wait import settle
 from hashell.session import Session
+from hashell.views.progress import Progress
 from hashelld.cib.edit import Put
 from hashelld.cib.lang.lower import read_cib
 from hashelld.wire.client import StatusIs
@@ -40,11 +41,13 @@ class Watcher:
 
     __slots__ = ("_cluster", "_node", "session")
 
-    def __init__(self, cluster: DemoCluster, node: DemoNode) -> None:
+    def __init__(self, cluster: DemoCluster, node: DemoNode, progress: Progress | None = None) -> None:
         self._cluster = cluster
         self._node = node
         self.session = Session(ZmqClient(node.socket))
         self.session.command_line = "hashell demo"
+        if progress is not None:
+            self.session.progress = progress
 
     def __enter__(self) -> Watcher:
         return self
@@ -71,7 +74,8 @@ class Watcher:
             online = [view for view in status.nodes if view.online]
             return status.quorum.has_quorum and status.dc is not None and len(online) == len(self._cluster.nodes)
 
-        return self.wait_until("The nodes did not form a cluster", is_founded, START_S)
+        with self.session.progress.waiting("waiting until the nodes form a cluster"):
+            return self.wait_until("The nodes did not form a cluster", is_founded, START_S)
 
     def wait_idle(self) -> StatusIs:
         """Wait until the cluster is idle."""

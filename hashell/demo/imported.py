@@ -17,7 +17,7 @@ from hashell.demo.nodes import ADDRESS, DemoCluster, program
 from hashell.demo.polling import Poller
 from hashell.errors import Refused, TimedOut
 from hashell.migration.sources import Order, convert
-from hashell.views.progress import Narrator
+from hashell.views.progress import Progress
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.edit import Put
 from hashelld.cib.lang.lower import read_cib
@@ -44,36 +44,36 @@ class Measured(msgspec.Struct, frozen=True, kw_only=True):
     total_ms: int
 
 
-def play_example(cluster: DemoCluster, example: Example, narrator: Narrator) -> Measured:
+def play_example(cluster: DemoCluster, example: Example, progress: Progress) -> Measured:
     """Import the example, use the old commands, kill the first node, and start it again."""
     begun = time.monotonic()
-    cib = _imported(cluster, example, narrator)
-    narrator.heading("Two daemons on this machine")
+    cib = _imported(cluster, example, progress)
+    progress.heading("Two daemons on this machine")
     cluster.start()
     first, second = cluster.nodes  # FIRST and SECOND
-    with Watcher(cluster, second) as watcher, Poller(ADDRESS, cluster.web_port) as poller:
+    with Watcher(cluster, second, progress) as watcher, Poller(ADDRESS, cluster.web_port) as poller:
         watcher.wait_founded()
         watcher.session.commit(tuple(Put(found) for found in with_stand_ins(cib, cluster.web_port)))
-        _wait_for(poller, FIRST)
-        narrator.event(f"{cluster.url} answers from {FIRST}")
-        narrator.paragraph(_STAND_INS)
+        _wait_for(poller, FIRST, progress)
+        progress.event(f"{cluster.url} answers from {FIRST}")
+        progress.paragraph(_STAND_INS)
         watcher.wait_idle()
-        commands = _Commands(cluster, narrator)
+        commands = _Commands(cluster, progress)
         for words in example.shows:
             commands.run(words)
         commands.run(example.leaves)
-        left = _moved(poller, SECOND, narrator)
+        left = _moved(poller, SECOND, progress)
         watcher.wait_idle()
         commands.run(example.returns)
-        returned = _moved(poller, FIRST, narrator)
+        returned = _moved(poller, FIRST, progress)
         watcher.wait_idle()
-        narrator.heading(f"kill -9 of all processes of {FIRST}")
+        progress.heading(f"kill -9 of all processes of {FIRST}")
         cluster.kill(first)
-        failover = _moved(poller, SECOND, narrator)
+        failover = _moved(poller, SECOND, progress)
         watcher.wait_idle()
-        narrator.heading(f"{FIRST} starts again")
+        progress.heading(f"{FIRST} starts again")
         cluster.boot(first)
-        failback = _moved(poller, FIRST, narrator)
+        failback = _moved(poller, FIRST, progress)
     measured = Measured(
         software=example.software,
         command_gap_ms=left,
@@ -82,28 +82,28 @@ def play_example(cluster: DemoCluster, example: Example, narrator: Narrator) -> 
         failback_gap_ms=failback,
         total_ms=round((time.monotonic() - begun) * 1000),
     )
-    narrator.heading("Interruptions measured by the client")
+    progress.heading("Interruptions measured by the client")
     commands_and_gaps = [(" ".join(example.leaves), left), (" ".join(example.returns), returned)]
     rows = [*commands_and_gaps, (f"{FIRST} killed", failover), (f"{FIRST} back", failback)]
     width = max(len(name) for name, _ in rows)
-    narrator.text("\n".join(f"{name:<{width}}  {gap_ms:>5} ms" for name, gap_ms in rows), indent="  ")
-    narrator.text("\nhashell-migration(7) tells how to move your own cluster.")
+    progress.text("\n".join(f"{name:<{width}}  {gap_ms:>5} ms" for name, gap_ms in rows), indent="  ")
+    progress.text("\nhashell-migration(7) tells how to move your own cluster.")
     return measured
 
 
-def _imported(cluster: DemoCluster, example: Example, narrator: Narrator) -> Cib:
+def _imported(cluster: DemoCluster, example: Example, progress: Progress) -> Cib:
     """Write the example's files, and convert them as `cluster import` does."""
     folder = cluster.folder / example.kind
     folder.mkdir()
-    narrator.heading(f"A cluster of {example.software}")
+    progress.heading(f"A cluster of {example.software}")
     for name, text in example.files.items():
         path = folder / name
         path.touch(mode=0o600)  # Heartbeat refuses a key that others can read.
         path.write_text(text, encoding="utf-8")
-        narrator.text(f"{name}:")
-        narrator.text(text.removesuffix("\n"), indent="    ")
+        progress.text(f"{name}:")
+        progress.text(text.removesuffix("\n"), indent="    ")
     given = " ".join(f"{node}={folder / file}" for node, file in example.others.items())
-    narrator.heading(f"hashell cluster import {example.kind} {folder / example.source} {given}".rstrip())
+    progress.heading(f"hashell cluster import {example.kind} {folder / example.source} {given}".rstrip())
     order = Order(
         path=str(folder / example.source),
         own=FIRST,
@@ -117,9 +117,9 @@ def _imported(cluster: DemoCluster, example: Example, narrator: Narrator) -> Cib
         raise Refused("\n".join(made.errors))
     text = made.configuration or f"{example.configuration}property stonith-enabled=false\n"
     for notice in made.notices:
-        narrator.paragraph(notice)
-    narrator.text("")
-    narrator.text(text.removesuffix("\n"), indent="    ")
+        progress.paragraph(notice)
+    progress.text("")
+    progress.text(text.removesuffix("\n"), indent="    ")
     cib, mistakes = read_cib(text)
     if mistakes:
         raise Refused("\n".join(mistake.message for mistake in mistakes))
@@ -143,18 +143,20 @@ def with_stand_ins(cib: Cib, web_port: int) -> Iterator[Object]:
 class _Commands:
     """The programs of `hashell tools install`, which ask the daemon of the first node."""
 
-    def __init__(self, cluster: DemoCluster, narrator: Narrator) -> None:
+    def __init__(self, cluster: DemoCluster, progress: Progress) -> None:
         self._folder = cluster.folder / "bin"
         self._environment = {**os.environ, "HASHELL_SOCKET": cluster.nodes[0].socket}
-        self._narrator = narrator
+        self._progress = progress
         self._run(program("hashell", "tools", "install", str(self._folder)))
 
     def run(self, words: tuple[str, ...]) -> None:
         """Run a command, and show what it prints."""
-        self._narrator.heading(f"{FIRST}# {' '.join(words)}")
+        self._progress.heading(f"{FIRST}# {' '.join(words)}")
         name, *rest = words
         command = program("hashell", *rest) if name == "hashell" else [str(self._folder / name), *rest]
-        self._narrator.text(self._run(command).rstrip("\n"))
+        with self._progress.waiting(f"waiting for {name}"):
+            printed = self._run(command)
+        self._progress.text(printed.rstrip("\n"))
 
     def _run(self, command: list[str]) -> str:
         ended = subprocess.run(  # noqa: S603 - our own programs
@@ -166,15 +168,17 @@ class _Commands:
         return ended.stdout
 
 
-def _wait_for(poller: Poller, node: NodeId) -> None:
-    if poller.wait_for(frozenset({node}), SETTLE_S) is None:
+def _wait_for(poller: Poller, node: NodeId, progress: Progress) -> None:
+    with progress.waiting(f"waiting until the service answers from {node}"):
+        seen = poller.wait_for(frozenset({node}), SETTLE_S)
+    if seen is None:
         raise TimedOut(f"The web server did not answer from {node} within {SETTLE_S:g} s.")
 
 
-def _moved(poller: Poller, node: NodeId, narrator: Narrator) -> int:
+def _moved(poller: Poller, node: NodeId, progress: Progress) -> int:
     """Wait until the service answers from the node, and return the interruption."""
-    _wait_for(poller, node)
+    _wait_for(poller, node, progress)
     move = poller.last_move()
     assert move is not None, "it answered from the other node before"
-    narrator.event(f"the service moved to {node}; interruption", f"{move.gap_ms} ms")
+    progress.event(f"the service moved to {node}; interruption", f"{move.gap_ms} ms")
     return move.gap_ms

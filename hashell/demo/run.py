@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import signal
 import subprocess  # noqa: TID251 - the prompt is a program of its own, with the terminal to itself
-import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from types import FrameType
@@ -21,49 +20,46 @@ from hashell.demo.polling import Poller
 from hashell.demo.script import play_failover
 from hashell.errors import HashellError, Refused, TimedOut
 from hashell.outcomes import Message, Outcome
-from hashell.views.progress import Narrator
-from hashell.views.render import theme_of
+from hashell.views.progress import Progress
 
 
 _SIGNALS: Final = (signal.SIGTERM, signal.SIGHUP)
 
 
-def run_demo(script: str | None, old: str | None, *, as_json: bool) -> Outcome:
-    """Run the demo. With --json, messages go to standard error."""
-    stream = sys.stderr if as_json else sys.stdout
-    narrator = Narrator(stream, theme_of(stream, is_tty=stream.isatty()))
+def run_demo(script: str | None, old: str | None, progress: Progress) -> Outcome:
+    """Run the demo: the example of an `old` cluster, a script, or else the prompt."""
     names = NAMES if old is None else tuple(ADDRESSES)
     with _ended_by_signals(), DemoCluster(names) as cluster:
         try:
             if old is not None:
-                return Message(text="", data=msgspec.to_builtins(play_example(cluster, EXAMPLES[old], narrator)))
+                return Message(text="", data=msgspec.to_builtins(play_example(cluster, EXAMPLES[old], progress)))
             if script is not None:
-                return Message(text="", data=msgspec.to_builtins(play_failover(cluster, narrator)))
+                return Message(text="", data=msgspec.to_builtins(play_failover(cluster, progress)))
             with page_of(cluster.nodes[0]) as link:
-                return _converse(cluster, narrator, link)
+                return _converse(cluster, progress, link)
         except HashellError as failure:
             # The logs are deleted at the end, so their last lines are part of the error.
             raise type(failure)(f"{failure}\n{tails(cluster)}") from failure
 
 
-def _converse(cluster: DemoCluster, narrator: Narrator, link: str) -> Outcome:
-    narrator.text("Starting three daemons on this machine, without root.")
+def _converse(cluster: DemoCluster, progress: Progress, link: str) -> Outcome:
+    progress.text("Starting three daemons on this machine, without root.")
     cluster.start()
-    with Watcher(cluster, cluster.nodes[0]) as watcher:
+    with Watcher(cluster, cluster.nodes[0], progress) as watcher:
         status = watcher.wait_founded()
-        narrator.event(f"{', '.join(NAMES)} form a cluster: {status.quorum.reason}, DC is {status.dc}")
+        progress.event(f"{', '.join(NAMES)} form a cluster: {status.quorum.reason}, DC is {status.dc}")
         watcher.configure(configuration(cluster.web_port))
-    with Poller(ADDRESS, cluster.web_port) as poller:
+    with Poller(ADDRESS, cluster.web_port) as poller, progress.waiting("waiting for the web server"):
         seen = poller.wait_for(frozenset(NAMES), SETTLE_S)
     if seen is None:
         raise TimedOut(f"The web server did not answer at {cluster.url} within {SETTLE_S:g} s.")
-    narrator.event(f"web answers at {cluster.url} from {seen.node}")
-    narrator.text(_welcome(cluster, link))
+    progress.event(f"web answers at {cluster.url} from {seen.node}")
+    progress.text(_welcome(cluster, link))
     with _interrupts_are_for_the_prompt():
         ended = subprocess.run(  # noqa: S603 - this very program
             program("hashell", "--socket", cluster.nodes[0].socket), check=False
         )
-    narrator.text("Stopping the demo's daemons and deleting their files.")
+    progress.text("Stopping the demo's daemons and deleting their files.")
     if ended.returncode:
         raise Refused(f"The prompt ended with exit code {ended.returncode}.")
     return Message(text="")

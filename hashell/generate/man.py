@@ -55,6 +55,10 @@ Errors are told on standard error. With `--json` they are one JSON object there,
 
 With `--wait` the exit code is 0 when the change is carried out, 1 when the cluster failed to do so, with the agent's
 reason, and 4 when the time is over.
+
+On a terminal, a wait of more than half a second shows a spinner on standard error, with what the command waits for
+and the elapsed time. The line is erased when the wait ends. There is no spinner with `--json`, with `TERM=dumb`, when
+the output goes to a pipe or a file, or for a job in the background.
 """
 _ENVIRONMENT: Final = (
     ("HASHELL_SOCKET", "Socket of the daemon to talk to."),

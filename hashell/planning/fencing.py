@@ -19,19 +19,20 @@ def await_off(session: Session, node: NodeId, before: StatusIs) -> str:
     limit_ms = session.options.wait_ms
     began = time.monotonic()
     watch = session.client.events(LOOK_MS)
-    while True:
-        session.forget()
-        status = session.status()
-        fresh = [one for one in status.fenced if one.target == node and one.operation != "on"]
-        newest = next((one for one in reversed(fresh) if _key(one) not in known), None)
-        if newest is not None and not newest.ok:
-            raise Failed(f"{node} is not fenced: {newest.reason or newest.device}\nThe cluster tries again.")
-        if _is_off(status, node, old):
-            return "" if newest is None else newest.device
-        if time.monotonic() - began >= limit_ms / 1000:
-            doing = ", ".join(status.fencing) or f"its phase is {status.phase}"
-            raise TimedOut(f"{node} is not fenced after {format_duration(limit_ms)}: {doing}.")
-        next(watch)
+    with session.progress.waiting(f"waiting until {node} is fenced"):
+        while True:
+            session.forget()
+            status = session.status()
+            fresh = [one for one in status.fenced if one.target == node and one.operation != "on"]
+            newest = next((one for one in reversed(fresh) if _key(one) not in known), None)
+            if newest is not None and not newest.ok:
+                raise Failed(f"{node} is not fenced: {newest.reason or newest.device}\nThe cluster tries again.")
+            if _is_off(status, node, old):
+                return "" if newest is None else newest.device
+            if time.monotonic() - began >= limit_ms / 1000:
+                doing = ", ".join(status.fencing) or f"its phase is {status.phase}"
+                raise TimedOut(f"{node} is not fenced after {format_duration(limit_ms)}: {doing}.")
+            next(watch)
 
 
 def _key(one: Fenced) -> tuple[str, int, int]:

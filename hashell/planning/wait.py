@@ -22,7 +22,6 @@ LOOK_MS: Final = 200
 """The cluster is looked at after every event, and so often without any."""
 QUIET_S: Final = 3.0
 """A DC that does nothing for so long will not do more, even if we would."""
-LINE_LENGTH_MAX: Final = 70
 
 
 def settle(
@@ -40,25 +39,31 @@ def settle(
     began = busy_at = time.monotonic()
     session.forget()
     watch = session.client.events(LOOK_MS)
-    while True:
-        status = session.status()
-        now = time.monotonic()
-        awaited = _awaited(session)
-        is_idle = _is_idle(status, version) and not awaited and shows_change(status)
-        if is_idle and (now - busy_at >= QUIET_S or not _left(session)):
-            session.patience.end()
-            session.committed = None  # The command has waited for it.
-            return status
-        busy_at = busy_at if is_idle else now
-        if now - began >= limit_ms / 1000:
-            session.patience.end()
-            unclean = (f"{view.node} is not fenced yet" for view in status.nodes if view.unclean)
-            doing = (*fresh_failures(session), *status.in_flight, *awaited, *unclean, *status.blocked, *status.fencing)
-            rest = ", ".join(doing) or f"its phase is {status.phase}"
-            raise TimedOut(f"The cluster is not idle after {format_duration(limit_ms)}: {rest}.")
-        session.patience.tell(f"waiting: {', '.join(status.in_flight or awaited) or status.phase}"[:LINE_LENGTH_MAX])
-        next(watch)
-        session.forget()
+    with session.progress.waiting("waiting until the cluster is idle"):
+        while True:
+            status = session.status()
+            now = time.monotonic()
+            awaited = _awaited(session)
+            is_idle = _is_idle(status, version) and not awaited and shows_change(status)
+            if is_idle and (now - busy_at >= QUIET_S or not _left(session)):
+                session.committed = None  # The command has waited for it.
+                return status
+            busy_at = busy_at if is_idle else now
+            if now - began >= limit_ms / 1000:
+                unclean = (f"{view.node} is not fenced yet" for view in status.nodes if view.unclean)
+                doing = (
+                    *fresh_failures(session),
+                    *status.in_flight,
+                    *awaited,
+                    *unclean,
+                    *status.blocked,
+                    *status.fencing,
+                )
+                rest = ", ".join(doing) or f"its phase is {status.phase}"
+                raise TimedOut(f"The cluster is not idle after {format_duration(limit_ms)}: {rest}.")
+            session.progress.update(f"waiting: {', '.join(status.in_flight or awaited) or status.phase}")
+            next(watch)
+            session.forget()
 
 
 def _is_idle(status: StatusIs, version: Version | None) -> bool:

@@ -1,28 +1,90 @@
-"""Report progress: each event is printed when it happens, with the time since the start."""
+"""The progress of a long command: finished steps stay as lines, and a transient line says what it waits for."""
 
 from __future__ import annotations
 
+import os
+import sys
 import time
-from typing import TextIO
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import TYPE_CHECKING, Final, TextIO
 
 from hashell.outcomes import Outcome
-from hashell.views.layout import pad, paragraph
-from hashell.views.render import render
-from hashell.views.theme import Style, Theme
+from hashell.views.layout import one_line, pad, paragraph
+from hashell.views.render import render, theme_of
+from hashell.views.theme import Style
 
 
-COLUMN = 9
+if TYPE_CHECKING:
+    from hashell.views.spinner import Spinner
 
 
-class Narrator:
-    """Writes progress lines to a stream, with the time since the narrator was created."""
+COLUMN: Final = 9
+PLAIN_LENGTH_MAX: Final = 70
 
-    __slots__ = ("_begun", "_stream", "_theme")
 
-    def __init__(self, stream: TextIO, theme: Theme) -> None:
+def progress_here(*, as_json: bool, shows_waits: bool) -> Progress:
+    """The progress on this program's streams. With --json, standard output is kept free for the result.
+
+    Waits are shown only if standard error is a terminal. With --json, before a pipe (whose reader may be a pager) and
+    on a dumb terminal, they get no spinner.
+    """
+    terminal = sys.stderr if shows_waits and sys.stderr.isatty() else None
+    spins = not as_json and sys.stdout.isatty() and os.environ.get("TERM", "") not in ("", "dumb", "unknown")
+    return Progress(sys.stderr if as_json else sys.stdout, terminal, spins=spins)
+
+
+class Progress:
+    """Writes steps and events to `stream`, with the time since the first line. Shows waits on `terminal`, if any."""
+
+    __slots__ = ("_begun_s", "_plain_width", "_spinner", "_spins", "_stream", "_terminal", "_theme")
+
+    def __init__(self, stream: TextIO, terminal: TextIO | None = None, *, spins: bool = False) -> None:
         self._stream = stream
-        self._theme = theme
-        self._begun = time.monotonic()
+        self._theme = theme_of(stream, is_tty=stream.isatty())
+        self._terminal = terminal
+        self._spins = spins
+        self._spinner: Spinner | None = None
+        self._plain_width = 0
+        self._begun_s: float | None = None
+
+    @contextmanager
+    def waiting(self, text: str) -> Iterator[None]:
+        """Show a spinner with this text while the block runs. The block must not ask the user anything.
+
+        A wait inside another one replaces the text for its duration, and the elapsed time runs on.
+        """
+        if self._terminal is None or not self._spins:
+            try:
+                yield
+            finally:
+                self._erase_plain()
+        elif (spinner := self._spinner) is not None:
+            outer, spinner.text = spinner.text, text
+            try:
+                yield
+            finally:
+                spinner.text = outer
+        else:
+            from hashell.views.spinner import Spinner
+
+            spinner = self._spinner = Spinner(self._terminal, text)
+            try:
+                spinner.start()
+                yield
+            finally:
+                self._spinner = None
+                spinner.stop()
+
+    def update(self, text: str) -> None:
+        """Inside `waiting`, say what holds the command up. A terminal without a spinner gets it as a plain line."""
+        if self._spinner is not None:
+            self._spinner.text = text
+        elif self._terminal is not None:
+            line = one_line(text)[:PLAIN_LENGTH_MAX]
+            self._terminal.write(f"\r{line:<{self._plain_width}}")
+            self._terminal.flush()
+            self._plain_width = len(line)
 
     def heading(self, text: str) -> None:
         """The title of the next step, after an empty line."""
@@ -32,7 +94,7 @@ class Narrator:
 
     def event(self, text: str, measured: str = "") -> None:
         """An event that has just happened; `measured` is its duration."""
-        stamp = f"{time.monotonic() - self._begun:6.2f} s"
+        stamp = f"{self._elapsed_s():6.2f} s"
         lines = paragraph(
             self._theme, f"{text}{': ' if measured else ''}{measured}", indent=" " * (COLUMN + 1), first=""
         )
@@ -58,6 +120,21 @@ class Narrator:
         for line in render(outcome, self._theme):
             self._write(line)
 
+    def _elapsed_s(self) -> float:
+        return 0.0 if self._begun_s is None else time.monotonic() - self._begun_s
+
     def _write(self, line: str) -> None:
+        if self._begun_s is None:
+            self._begun_s = time.monotonic()
+        if self._spinner is not None:
+            self._spinner.write_above(self._stream, line + "\n")
+            return
+        self._erase_plain()
         self._stream.write(line + "\n")
         self._stream.flush()
+
+    def _erase_plain(self) -> None:
+        if self._terminal is not None and self._plain_width:
+            self._terminal.write(f"\r{'':<{self._plain_width}}\r")
+            self._terminal.flush()
+            self._plain_width = 0

@@ -54,12 +54,13 @@ _PLAIN: Final = {"on": "*", "off": "-", "bad": "x", "dot": "-", "arrow": "->"}
 class Theme:
     """The format of a stream: with or without colour, with Unicode or ASCII marks, and its width in columns."""
 
-    __slots__ = ("_codes", "_marks", "has_colour", "width")
+    __slots__ = ("_codes", "_marks", "has_colour", "has_unicode", "width")
 
     def __init__(
         self, *, has_colour: bool = False, has_unicode: bool = True, width: int = 80, palette: str = "default"
     ) -> None:
         self.has_colour = has_colour
+        self.has_unicode = has_unicode
         self.width = width
         self._codes = PALETTES.get(palette, _CODES)
         self._marks = _FANCY if has_unicode else _PLAIN

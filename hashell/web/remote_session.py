@@ -9,7 +9,6 @@ from hashell.client.port import AgentCall, Client, Ended
 from hashell.errors import Refused
 from hashell.grammar.scope import AgentSource
 from hashell.options import Options
-from hashell.retry import Patience
 from hashell.session import Session
 from hashelld.model.resource import Agent
 
@@ -21,17 +20,7 @@ WAIT_MS: Final = 60_000
 def session_for(client: Client, agents: AgentSource | None = None, ask: Callable[[str], bool] | None = None) -> Session:
     """A session for somebody elsewhere: secrets are masked, and it has neither files nor programs."""
     options = Options(shows_secrets=False, wait_ms=WAIT_MS)
-    return Session(client, options, ask_user=ask, agents=agents, programs=NoPrograms(), patience=Quiet())
-
-
-class Quiet(Patience):
-    """Waits without telling it on a terminal: nobody there has asked."""
-
-    def tell(self, text: str) -> None:
-        """Nothing is shown."""
-
-    def end(self) -> None:
-        """There is nothing to erase."""
+    return Session(client, options, ask_user=ask, agents=agents, programs=NoPrograms())
 
 
 class NoPrograms:

@@ -13,7 +13,6 @@ class Hasty(Patience):
     def __init__(self, happenings: Iterable[Callable[[], object]] = ()) -> None:
         super().__init__()
         self.rests = 0
-        self.told: list[str] = []
         self.happenings = iter(happenings)
 
     def now(self) -> float:
@@ -22,6 +21,3 @@ class Hasty(Patience):
     def rest(self) -> None:
         self.rests += 1
         next(self.happenings, lambda: None)()
-
-    def tell(self, text: str) -> None:
-        self.told.append(text)

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+from io import StringIO
+
 import pytest
 from msgspec.structs import replace
 
 from hashell.errors import Refused, TimedOut, Unreachable
 from hashell.retry import LIMIT_S
 from hashell.session import Session
+from hashell.views.progress import Progress
 from hashelld.cib.edit import Put
 from hashelld.model.ids import Epoch, NodeId
 from hashelld.model.node import Node
@@ -82,9 +85,11 @@ def test_a_commit_waits_for_a_dc(code: str) -> None:
     patience = Hasty()
     session, client = scene(patience, code)
     patience.happenings = iter((lambda: None, client.elect))
+    terminal = StringIO()
+    session.progress = Progress(StringIO(), terminal)
     assert session.commit(EDITS).edits == EDITS
     assert patience.rests == 2
-    assert "waiting for a DC" in patience.told[0]
+    assert terminal.getvalue().startswith("\rwaiting for a DC")
     assert client.cib.node(NodeId("node9")) is not None
     assert len({one.id for one in commits(client)}) == 1
 

@@ -28,7 +28,7 @@ def test_libraries_are_imported_only_where_they_belong():
 
 def test_every_dependency_is_imported():
     used = {imported.name.partition(".")[0] for module in modules() for imported in imports_of(module)}
-    assert THIRD_PARTIES.keys() - used <= {"rich"}
+    assert THIRD_PARTIES.keys() <= used
 
 
 def test_the_daemon_never_imports_the_shell():

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 from contextlib import suppress
 from typing import Final
 
@@ -10,15 +9,13 @@ import msgspec
 
 from hashell.cluster.crash_test.scenarios import Scene, Task, fence, kill_daemon, resource, split
 from hashell.cluster.crash_test.snapshot import Snapshot, keeps_quorum, look, objections
-from hashell.cluster.crash_test.watch import Clock, NotSeen, RealClock, Teller, Watch
+from hashell.cluster.crash_test.watch import Clock, NotSeen, Watch
 from hashell.configuration.agents import made_of
 from hashell.configuration.objects import containers_of, fencing_devices, is_fencing_on, resource_of
 from hashell.errors import NoSuch, Refused, TimedOut, Usage
 from hashell.outcomes import Message, Outcome
 from hashell.planning.wait import settle
 from hashell.session import Session
-from hashell.views.progress import Narrator
-from hashell.views.render import theme_of
 from hashelld.cib.document import Cib
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import NodeId
@@ -32,16 +29,7 @@ FINISH_MS: Final = 20_000
 _TARGETS: Final = {"fence": "a node", "resource": "a primitive"}
 
 
-def crash_test(session: Session, test: str, target: str | None, *, for_ms: int, within_ms: int) -> Outcome:
-    """Run a crash test, with progress on standard output; with --json, on standard error."""
-    stream = sys.stderr if session.options.json else sys.stdout
-    narrator = Narrator(stream, theme_of(stream, is_tty=stream.isatty()))
-    return drill(session, test, target or "", narrator, RealClock(), for_ms=for_ms, within_ms=within_ms)
-
-
-def drill(
-    session: Session, test: str, target: str, narrator: Teller, clock: Clock, *, for_ms: int, within_ms: int
-) -> Outcome:
+def crash_test(session: Session, test: str, target: str, clock: Clock, *, for_ms: int, within_ms: int) -> Outcome:
     """Run a crash test. Raises `Refused` if nothing was done."""
     task = _task(session, test, target, for_ms)
     _let_finish(session)
@@ -55,7 +43,7 @@ def drill(
             )
         )
     session.confirm(_question(test, task, status, cib, before))
-    watch = Watch(session, narrator, clock, within_ms)
+    watch = Watch(session, clock, within_ms)
     try:
         SCENES[test](watch, task, before)
     except NotSeen as missing:

@@ -17,16 +17,6 @@ from hashelld.wire.client import StatusIs
 LOOK_S: Final = 0.05
 
 
-class Teller(Protocol):
-    """Shows progress to the user; `hashell.views.progress.Narrator` is one."""
-
-    def heading(self, text: str) -> None:
-        """Show the next step."""
-
-    def event(self, text: str, measured: str = "") -> None:
-        """Show an event."""
-
-
 class Clock(Protocol):
     """The time; tests use their own clock."""
 
@@ -65,33 +55,33 @@ class NotSeen(Exception):
 class Watch:
     """The progress of one crash test."""
 
-    __slots__ = ("_begun", "_clock", "_narrator", "session", "steps", "within_ms", "wrong")
+    __slots__ = ("_begun", "_clock", "_progress", "session", "steps", "within_ms", "wrong")
 
-    def __init__(self, session: Session, narrator: Teller, clock: Clock, within_ms: int) -> None:
+    def __init__(self, session: Session, clock: Clock, within_ms: int) -> None:
         self.session = session
         self.within_ms = within_ms
         self.steps: list[Step] = []
         self.wrong: list[str] = []
         """Everything that went wrong."""
-        self._narrator = narrator
+        self._progress = session.progress
         self._clock = clock
         self._begun = clock.now()
 
     def begin(self, text: str) -> None:
         """Begin a step: times are measured from now on."""
-        self._narrator.heading(text)
+        self._progress.heading(text)
         self._begun = self._clock.now()
 
     def seen(self, text: str) -> None:
         """Report an event that has just happened, with its time."""
         took_ms = round((self._clock.now() - self._begun) * 1000)
         self.steps.append(Step(text, took_ms))
-        self._narrator.event(text, f"{took_ms} ms")
+        self._progress.event(text, f"{took_ms} ms")
 
     def note(self, text: str) -> None:
         """Report something without a time."""
         self.steps.append(Step(text))
-        self._narrator.event(text)
+        self._progress.event(text)
 
     def miss(self, text: str) -> None:
         """Record that something went wrong."""
@@ -110,14 +100,15 @@ class Watch:
         """Wait until `is_so` is true of the status, and return it. Raises `NotSeen` after the time limit."""
         limit_s = (self.within_ms if limit_ms is None else limit_ms) / 1000
         ends = self._clock.now() + limit_s
-        while True:
-            status = self.status()
-            if status is not None and is_so(status):
-                return status
-            if self._clock.now() >= ends:
-                silence = "; hashelld does not answer" if status is None else ""
-                raise NotSeen(f"did not happen within {limit_s:g} s: {what}{silence}")
-            self._clock.rest()
+        with self._progress.waiting(f"waiting until {what}"):
+            while True:
+                status = self.status()
+                if status is not None and is_so(status):
+                    return status
+                if self._clock.now() >= ends:
+                    silence = "; hashelld does not answer" if status is None else ""
+                    raise NotSeen(f"did not happen within {limit_s:g} s: {what}{silence}")
+                self._clock.rest()
 
     def settle(self) -> None:
         """Wait until the cluster is idle."""

@@ -15,12 +15,11 @@ from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Member
 from hashell.cluster.init.checks import Finding
 from hashell.cluster.init.facts import Facts
 from hashell.cluster.init.questions import Ask, ask_members, ask_name, first_address, is_agreed
-from hashell.cluster.init.steps import Plan, Steps, Teller, pause
+from hashell.cluster.init.steps import Plan, Steps, pause
 from hashell.errors import HashellError, Refused, TimedOut
 from hashell.outcomes import Message, Outcome
 from hashell.session import Session
-from hashell.views.progress import Narrator
-from hashell.views.render import theme_of
+from hashell.views.progress import Progress
 from hashelld import __version__
 from hashelld.wire.client import StatusIs
 
@@ -34,34 +33,32 @@ def init_cluster(session: Session, *, name: str, members: tuple[Member, ...], ow
     """Found a cluster. Without members, the user is asked for them. With --json, progress goes to standard error."""
     if os.geteuid() != 0:
         raise Refused("Only root can set up a cluster: it writes to /etc/hashell and starts a service.")
-    stream = sys.stderr if session.options.json else sys.stdout
     ask = _ask_on_terminal if session.is_interactive else None
     folder = Path(DEFAULT_DIR)
     plan = Plan(name=name, members=members, own=own, port=port, folder=folder) if members else None
     if plan is None:
         plan = asked(session, _ask_on_terminal, Plan(name=name, members=(), own=own, port=port, folder=folder))
-    teller = Narrator(stream, theme_of(stream, is_tty=stream.isatty()))
-    return found(session, plan, teller, ask, is_agreed_to=bool(members))
+    return found(session, plan, ask, is_agreed_to=bool(members))
 
 
-def found(session: Session, plan: Plan, teller: Teller, ask: Ask | None, *, is_agreed_to: bool = True) -> Outcome:
-    """Found a cluster, with progress for the teller. Without `ask`, nobody is there to answer.
+def found(session: Session, plan: Plan, ask: Ask | None, *, is_agreed_to: bool = True) -> Outcome:
+    """Found a cluster. Without `ask`, nobody is there to answer.
 
     `is_agreed_to`: the user has already said that the other nodes are to be set up by ssh.
     """
-    steps = Steps(session, plan, teller)
+    steps, progress = Steps(session, plan), session.progress
     if is_agreed_to or ask is None or not plan.others or is_agreed(ask, _question(plan)):
-        by_hand = _reach_all(steps, plan, teller, may_ask=ask is not None)
+        by_hand = _reach_all(steps, plan, progress, may_ask=ask is not None)
     else:
         by_hand = dict.fromkeys((member.name for member in plan.others), "you set it up")
     reached = [member for member in plan.members if member.name not in by_hand]
-    facts = check_all(steps, reached, teller)
-    token = set_up(steps, plan, facts, teller)
+    facts = check_all(steps, reached, progress)
+    token = set_up(steps, plan, facts, progress)
     for member in reached:
         steps.start(member)
     if by_hand:
-        _tell_by_hand(teller, by_hand, token)
-    teller.heading("Wait for the cluster")
+        _tell_by_hand(progress, by_hand, token)
+    progress.heading("Wait for the cluster")
     is_waiting = ask is not None or not by_hand
     status = _await_cluster(session, plan, JOIN_S if by_hand else START_S) if is_waiting else None
     data: dict[str, object] = {"config": str(plan.folder / CONFIG_NAME), "node": plan.own, "token": token}
@@ -71,9 +68,9 @@ def found(session: Session, plan: Plan, teller: Teller, ask: Ask | None, *, is_a
     return Message(text=_next_steps(status), data={**data, "dc": status.dc})
 
 
-def set_up(steps: Steps, plan: Plan, facts: Mapping[str, Facts], teller: Teller) -> str:
+def set_up(steps: Steps, plan: Plan, facts: Mapping[str, Facts], progress: Progress) -> str:
     """Install hashell on these machines, and write the files of each. Returns the token for further nodes."""
-    teller.heading("Set up the nodes")
+    progress.heading("Set up the nodes")
     reached = [member for member in plan.members if member.name in facts]
     for member in reached:
         steps.add_names(member, facts[member.name])
@@ -106,39 +103,39 @@ def _question(plan: Plan) -> str:
     return f"Set up {', '.join(member.name for member in plan.others)} from here, by ssh?"
 
 
-def _reach_all(steps: Steps, plan: Plan, teller: Teller, *, may_ask: bool) -> dict[str, str]:
+def _reach_all(steps: Steps, plan: Plan, progress: Progress, *, may_ask: bool) -> dict[str, str]:
     """The nodes that ssh cannot reach, and why."""
     if not plan.others:
         return {}
-    teller.heading("Reach the nodes")
+    progress.heading("Reach the nodes")
     why = {member.name: steps.reach(member, may_ask=may_ask) for member in plan.others}
     by_hand = {name: reason for name, reason in why.items() if reason}
     for name, reason in by_hand.items():
-        teller.event(f"{name} cannot be reached by ssh ({reason}): it joins with a token")
+        progress.event(f"{name} cannot be reached by ssh ({reason}): it joins with a token")
     return by_hand
 
 
-def check_all(steps: Steps, members: list[Member], teller: Teller) -> dict[str, Facts]:
+def check_all(steps: Steps, members: list[Member], progress: Progress) -> dict[str, Facts]:
     """Ask all machines, and stop before anything is changed if one of them cannot be a node."""
-    teller.heading("Check the nodes")
+    progress.heading("Check the nodes")
     facts: dict[str, Facts] = {}
     wrong: list[Finding] = []
     for member in members:
         facts[member.name], found = steps.ask(member)
         wrong += found
         if not found:
-            teller.event(f"{member.name}: clock, port and service are fine")
+            progress.event(f"{member.name}: clock, port and service are fine")
     for one in wrong:
-        teller.event(f"{one.node}: {one.text}. Mend it there: {one.mend}")
+        progress.event(f"{one.node}: {one.text}. Mend it there: {one.mend}")
     blocking = [f"{one.node}: {one.text}" for one in wrong if one.is_blocking]
     if blocking:
         raise Refused("\n".join(("Nothing was changed, because of these problems:", *blocking)))
     return facts
 
 
-def _tell_by_hand(teller: Teller, by_hand: dict[str, str], token: str) -> None:
-    teller.heading(f"Set up {', '.join(by_hand)}")
-    teller.text(
+def _tell_by_hand(progress: Progress, by_hand: dict[str, str], token: str) -> None:
+    progress.heading(f"Set up {', '.join(by_hand)}")
+    progress.text(
         f"Install hashell {__version__} there, and run this (the token is a secret: it contains the key):\n\n"
         f"  hashell cluster join {token}\n  hashell cluster enable\n  hashell cluster start\n"
     )
@@ -148,24 +145,25 @@ def _await_cluster(session: Session, plan: Plan, limit_s: float) -> StatusIs:
     """Wait until all nodes are online and there is a DC."""
     ends = time.monotonic() + limit_s
     wanted = {member.name for member in plan.members if not member.is_arbiter}
-    while True:
-        missing = "hashelld does not answer here"
-        try:
-            session.forget()
-            status = session.status()
-            away = wanted - {str(view.node) for view in status.nodes if view.online}
-            if not away and status.dc is not None and status.quorum.has_quorum:
-                return status
-            missing = f"{', '.join(sorted(away)) or 'a DC'} is missing"
-        except HashellError:
-            pass
-        if time.monotonic() >= ends:
-            port = f"port {plan.port}, TCP and UDP"
-            raise TimedOut(
-                f"The cluster is not complete after {limit_s:g} s: {missing}. Does a firewall block {port}? "
-                "See: hashell cluster health. You can run this command again."
-            )
-        pause()
+    with session.progress.waiting("waiting until all nodes are online and there is a DC"):
+        while True:
+            missing = "hashelld does not answer here"
+            try:
+                session.forget()
+                status = session.status()
+                away = wanted - {str(view.node) for view in status.nodes if view.online}
+                if not away and status.dc is not None and status.quorum.has_quorum:
+                    return status
+                missing = f"{', '.join(sorted(away)) or 'a DC'} is missing"
+            except HashellError:
+                pass
+            if time.monotonic() >= ends:
+                port = f"port {plan.port}, TCP and UDP"
+                raise TimedOut(
+                    f"The cluster is not complete after {limit_s:g} s: {missing}. Does a firewall block {port}? "
+                    "See: hashell cluster health. You can run this command again."
+                )
+            pause()
 
 
 def _next_steps(status: StatusIs) -> str:

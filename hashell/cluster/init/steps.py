@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from pathlib import Path
-from typing import Final, Protocol
+from typing import Final
 
 import msgspec
 
@@ -28,19 +28,6 @@ _KNOW_KEY: Final = """\
 ssh-keygen -F {name} >/dev/null ||
     ssh-keygen -F {address} | awk '!/^#/ {{ print "{name}", $2, $3 }}' >>~/.ssh/known_hosts
 """
-
-
-class Teller(Protocol):
-    """Shows progress to the user; `hashell.views.progress.Narrator` is one."""
-
-    def heading(self, text: str) -> None:
-        """Show the next step."""
-
-    def event(self, text: str, measured: str = "") -> None:
-        """Show what was done."""
-
-    def text(self, text: str, indent: str = "") -> None:
-        """Show text."""
 
 
 class Plan(msgspec.Struct, frozen=True, kw_only=True):
@@ -71,12 +58,12 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
 class Steps:
     """The steps for one plan."""
 
-    __slots__ = ("_plan", "_session", "_teller", "_wanted")
+    __slots__ = ("_plan", "_progress", "_session", "_wanted")
 
-    def __init__(self, session: Session, plan: Plan, teller: Teller) -> None:
+    def __init__(self, session: Session, plan: Plan) -> None:
         self._session = session
         self._plan = plan
-        self._teller = teller
+        self._progress = session.progress
         self._wanted = Wanted(
             toml=plan.toml,
             port=plan.port,
@@ -87,31 +74,35 @@ class Steps:
     def reach(self, member: Member, *, may_ask: bool) -> str:
         """Log in with a key. If that fails and the user is there, copy a key. Returns why it is not possible."""
         address = member.addresses[0]
-        tried = at_address(self._session, address, "true")
+        tried = self._log_in(member)
         if tried.code != 0 and may_ask:
-            self._teller.event(f"{member.name} does not accept a key yet: ssh-copy-id {login(address)}")
+            self._progress.event(f"{member.name} does not accept a key yet: ssh-copy-id {login(address)}")
             self._copy_key(address)
-            tried = at_address(self._session, address, "true")
+            tried = self._log_in(member)
         if tried.code != 0:
             return _last_line(tried)
         # Later commands, such as `cluster start --all`, log in by name: ssh knows the same key under it from now on.
         self._session.programs.run(("sh", "-c", _KNOW_KEY.format(name=member.name, address=address)))
-        self._teller.event(f"{member.name}: ssh {login(address)} works")
+        self._progress.event(f"{member.name}: ssh {login(address)} works")
         return ""
+
+    def _log_in(self, member: Member) -> Ended:
+        with self._progress.waiting(f"{member.name}: logging in by ssh"):
+            return at_address(self._session, member.addresses[0], "true")
 
     def _copy_key(self, address: str) -> None:
         key = Path("~/.ssh/id_ed25519").expanduser()
         if not list(key.parent.glob("id_*.pub")):
             key.parent.mkdir(mode=0o700, exist_ok=True)
             self._session.programs.run(("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", str(key)))
-        # It asks for the password, and to confirm the host's key, on the terminal itself.
+        # It asks for the password, and to confirm the host's key, on the terminal itself: no spinner may run.
         self._session.programs.run(("ssh-copy-id", "-o", "ConnectTimeout=5", login(address)), timeout_s=LOGIN_S)
 
     def ask(self, member: Member) -> tuple[Facts, tuple[Finding, ...]]:
         """What a machine is like, and its problems."""
         line = probe(self._wanted.addresses, self._plan.port, self._plan.folder / config_files.CONFIG_NAME)
         before_ms = self._now_ms()
-        ended = self._run(member, line)
+        ended = self._run(member, "checking clock, port and service", line)
         if ended.code != 0:
             raise Refused(f"{member.name}: {_last_line(ended)}")
         facts = read_facts(ended.out)
@@ -121,63 +112,65 @@ class Steps:
         told = self._session.programs.run(("date", "+%s%3N")).out.strip()
         return int(told) if told.isdecimal() else 0
 
-    def _run(self, member: Member, line: str, text: str = "") -> Ended:
-        if member.name == self._plan.own:
-            return self._session.programs.run(("sh", "-c", line), text=text, timeout_s=INSTALL_S)
-        return at_address(self._session, member.addresses[0], line, text)
+    def _run(self, member: Member, doing: str, line: str, text: str = "") -> Ended:
+        with self._progress.waiting(f"{member.name}: {doing}"):
+            if member.name == self._plan.own:
+                return self._session.programs.run(("sh", "-c", line), text=text, timeout_s=INSTALL_S)
+            return at_address(self._session, member.addresses[0], line, text)
 
     def add_names(self, member: Member, facts: Facts) -> None:
         """Add the names of nodes that a machine does not know to its /etc/hosts."""
         if not facts.unknown:
             return
         lines = "".join(f"{self._wanted.addresses[name]} {name}\n" for name in facts.unknown)
-        ended = self._run(member, "cat >>/etc/hosts", lines)
+        ended = self._run(member, "adding names to /etc/hosts", "cat >>/etc/hosts", lines)
         if ended.code != 0:
             raise Refused(f"{member.name}: {_last_line(ended)}")
-        self._teller.event(f"{member.name}: added {', '.join(facts.unknown)} to /etc/hosts")
+        self._progress.event(f"{member.name}: added {', '.join(facts.unknown)} to /etc/hosts")
 
     def install(self, member: Member, facts: Facts, version: str) -> None:
         """Install the hashell of this machine, unless the node has the same version."""
         if facts.version == version:
-            self._teller.event(f"{member.name}: {version} is installed")
+            self._progress.event(f"{member.name}: {version} is installed")
             return
         line = install_line((*SSH, login(member.addresses[0])))
         advice = f"Install {version} there as you did here, and run this command again."
         if not line:
             raise Refused(f"{member.name} has {facts.version or 'no hashell'}. {advice}")
-        self._teller.event(f"{member.name}: installing {version} from here")
-        ended = self._session.programs.run(("sh", "-c", line), timeout_s=INSTALL_S)
-        found = self._run(member, 'PATH="$PATH":/usr/local/bin hashell --version')
+        self._progress.event(f"{member.name}: installing {version} from here")
+        with self._progress.waiting(f"{member.name}: installing {version}"):
+            ended = self._session.programs.run(("sh", "-c", line), timeout_s=INSTALL_S)
+        found = self._run(member, "checking the version", 'PATH="$PATH":/usr/local/bin hashell --version')
         if found.out.strip() != version:
             raise Refused(f"{member.name}: {_last_line(ended if ended.code else found)}\n{advice}")
-        self._teller.event(f"{member.name}: {version} is installed")
+        self._progress.event(f"{member.name}: {version} is installed")
 
     def write_own(self, facts: Facts) -> str:
         """Write this node's files, unless they are there. Returns the token for the others."""
         key_path = self._plan.folder / config_files.KEY_NAME
         if is_same_cluster(facts.config, self._wanted.toml) and key_path.exists():
             key = key_path.read_text(encoding="utf-8")
-            self._teller.event(f"{self._plan.own}: the files are there")
+            self._progress.event(f"{self._plan.own}: the files are there")
             return config_files.make_token(facts.config, key)
         key = config_files.new_key()
         config_files.write_files(self._plan.folder, self._wanted.toml, key, replaces=self._session.options.force)
-        self._teller.event(f"{self._plan.own}: wrote {self._plan.folder / config_files.CONFIG_NAME} and {key_path}")
+        self._progress.event(f"{self._plan.own}: wrote {self._plan.folder / config_files.CONFIG_NAME} and {key_path}")
         return config_files.make_token(self._wanted.toml, key)
 
     def join(self, member: Member, token: str) -> None:
         """Write a node's files from the token, which goes through standard input: others could see an argument."""
         line = f'PATH="$PATH":/usr/local/bin hashell cluster join --file - --own {member.name} --force'
-        ended = self._run(member, line, token)
+        ended = self._run(member, "joining", line, token)
         if ended.code != 0:
             raise Refused(f"{member.name}: {_last_line(ended)}")
-        self._teller.event(f"{member.name}: joined (hashell cluster join)")
+        self._progress.event(f"{member.name}: joined (hashell cluster join)")
 
     def start(self, member: Member) -> None:
         """Start the service, now and at every boot."""
-        ended = self._run(member, service_line("enable --now"))
+        ended = self._run(member, "starting hashelld", service_line("enable --now"))
         if ended.code != 0:
             raise Refused(f"{member.name}: {_last_line(ended)}\nIts log: journalctl -u hashelld")
-        self._teller.event(f"{member.name}: hashelld runs (hashell cluster enable; hashell cluster start)")
+        self._progress.event(f"{member.name}: hashelld runs (hashell cluster enable; hashell cluster start)")
 
 
 def pause() -> None:

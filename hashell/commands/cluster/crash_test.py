@@ -63,5 +63,6 @@ def cluster_crash_test(
     if this shell is gone.
     """
     from hashell.cluster.crash_test.run import crash_test
+    from hashell.cluster.crash_test.watch import RealClock
 
-    return crash_test(session, test, target, for_ms=for_, within_ms=within)
+    return crash_test(session, test, target or "", RealClock(), for_ms=for_, within_ms=within)

@@ -64,18 +64,19 @@ def cluster_wait_for_startup(session: Session, limit: TimeLimit = STARTUP_MS) ->
     """Wait until this node's daemon answers and the cluster has quorum and a DC; exit code 4 at the time limit."""
     ends = time.monotonic() + limit / 1000
     trouble = ""
-    while True:
-        try:
-            session.forget()
-            status = session.status()
-            if status.dc and status.quorum.has_quorum:
-                return Message(text=f"{status.cluster} is up: DC is {status.dc}.", data={"dc": status.dc})
-            trouble = "there is no DC" if status.quorum.has_quorum else f"no quorum: {status.quorum.reason}"
-        except HashellError as silence:
-            trouble = str(silence)
-        if time.monotonic() >= ends:
-            raise TimedOut(f"Not up within {limit / 1000:g} s: {trouble}")
-        time.sleep(LOOK_MS / 1000)
+    with session.progress.waiting("waiting for hashelld, quorum and a DC"):
+        while True:
+            try:
+                session.forget()
+                status = session.status()
+                if status.dc and status.quorum.has_quorum:
+                    return Message(text=f"{status.cluster} is up: DC is {status.dc}.", data={"dc": status.dc})
+                trouble = "there is no DC" if status.quorum.has_quorum else f"no quorum: {status.quorum.reason}"
+            except HashellError as silence:
+                trouble = str(silence)
+            if time.monotonic() >= ends:
+                raise TimedOut(f"Not up within {limit / 1000:g} s: {trouble}")
+            time.sleep(LOOK_MS / 1000)
 
 
 def _unit(session: Session, verb: str, nodes: tuple[str, ...], *, is_all: bool) -> Outcome:
@@ -83,7 +84,10 @@ def _unit(session: Session, verb: str, nodes: tuple[str, ...], *, is_all: bool) 
         raise Usage("Name nodes or use --all, not both.")
     names = all_nodes(session) if is_all else nodes or (own_node(session),)
     line = service_line(verb)
-    answers = [on_node(session, node, line) for node in names]
+    answers = []
+    for node in names:
+        with session.progress.waiting(f"{node}: systemctl {verb} hashelld"):
+            answers.append(on_node(session, node, line))
     done = Message(text=f"hashelld on {', '.join(names)}: {verb} is done.", data={"nodes": list(names), "verb": verb})
     return refuse_failures(answers, done)
 

@@ -86,9 +86,10 @@ def _without(session: Session, node: NodeId) -> QuorumStatus:
     """The votes once this node has none any more; or as they are after a while."""
     end_s = time.monotonic() + SETTLE_S
     watch = session.client.events(LOOK_MS)
-    while True:
-        session.forget()
-        quorum = session.status().quorum
-        if node not in quorum.voters or time.monotonic() >= end_s:
-            return quorum
-        next(watch)
+    with session.progress.waiting(f"waiting until {node} has no vote"):
+        while True:
+            session.forget()
+            quorum = session.status().quorum
+            if node not in quorum.voters or time.monotonic() >= end_s:
+                return quorum
+            next(watch)

@@ -202,7 +202,8 @@ def cluster_quorum(
 
 
 def _changed(session: Session, wish: ChangeQuorum) -> Outcome:
-    done = session.expect(wish, Done, CHANGE_MS)
+    with session.progress.waiting("waiting until the nodes have stored the change"):
+        done = session.expect(wish, Done, CHANGE_MS)
     session.forget()
     status = session.status()
     return Message(text=f"{done.text}.\n{quorum_text(status)}", data={"done": done.text, **quorum_data(status)})
@@ -212,7 +213,8 @@ def _force_start(session: Session) -> Outcome:
     lost = session.expect(ForceStart(is_question=True), Done).text
     question = f"{lost}\nDo you vouch that they are off, and accept that what only they had stored is lost?"
     session.confirm(question)
-    done = session.expect(ForceStart(), Done, FORCE_MS)
+    with session.progress.waiting("waiting for the forced start"):
+        done = session.expect(ForceStart(), Done, FORCE_MS)
     return Message(text=done.text, data={"done": done.text})
 
 

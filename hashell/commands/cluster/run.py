@@ -34,7 +34,7 @@ Checksum = Annotated[bool, flag("compare checksums, not lines")]
 @command("cluster", "run", examples=("cluster run 'uname -r'", "cluster run 'df -h /srv' node1 node2"))
 def cluster_run(session: Session, line: Command, *nodes: Machine) -> Outcome:
     """Run the same command on nodes (by default all), by ssh; exit code 1 if it fails on one of them."""
-    answers = [on_node(session, node, line) for node in nodes or all_nodes(session)]
+    answers = [_run_on(session, node, line) for node in nodes or all_nodes(session)]
     rows = tuple((one.node, exit_code(one), text) for one in answers for text in _lines(one))
     return refuse_failures(answers, Table(columns=("node", "exit", "output"), rows=rows))
 
@@ -47,7 +47,8 @@ def cluster_copy(session: Session, path: Path, *nodes: Machine) -> Outcome:
     full = os.path.abspath(path)  # noqa: PTH100 - as above
     answers = []
     for node in nodes or [name for name in all_nodes(session) if name != own_node(session)]:
-        ended = session.programs.run(("scp", *SSH[1:], "-p", full, f"{login(node)}:{full}"), timeout_s=COMMAND_S)
+        with session.progress.waiting(f"copying {path} to {node}"):
+            ended = session.programs.run(("scp", *SSH[1:], "-p", full, f"{login(node)}:{full}"), timeout_s=COMMAND_S)
         answers.append(Answered(node=node, code=ended.code, out="copied", err=ended.err))
     if not answers:
         raise Refused("There is no other node to copy to.")
@@ -60,7 +61,8 @@ def cluster_diff(session: Session, path: Path, *nodes: Machine, checksum: Checks
     """Compare a file of nodes (by default all) with the first one's."""
     names = nodes or all_nodes(session)
     line = f"{'sha256sum' if checksum else 'cat'} -- {shlex.quote(path)}"
-    answers = [on_node(session, node, line) for node in names]
+    with session.progress.waiting(f"reading {path} on {', '.join(names)}"):
+        answers = [on_node(session, node, line) for node in names]
     if checksum:
         rows = tuple((one.node, one.out.partition(" ")[0] or one.err.strip()) for one in answers)
         return refuse_failures(answers, Table(columns=("node", "sha256"), rows=rows))
@@ -71,6 +73,14 @@ def cluster_diff(session: Session, path: Path, *nodes: Machine, checksum: Checks
         parts += unified_diff(old, new, f"{first.node}:{path}", f"{one.node}:{path}", lineterm="")
     told = Message(text=f"{path} is the same on {', '.join(one.node for one in answers)}.", data={"differs": False})
     return refuse_failures(answers, Listing(text="\n".join(parts) + "\n", language="diff") if parts else told)
+
+
+def _run_on(session: Session, node: str, line: str) -> Answered:
+    """On this node, the user's command can ask on the terminal, so no spinner is drawn there."""
+    if node == own_node(session):
+        return on_node(session, node, line)
+    with session.progress.waiting(f"running the command on {node}"):
+        return on_node(session, node, line)
 
 
 def _lines(answered: Answered) -> Iterator[str]:

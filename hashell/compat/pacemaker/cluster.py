@@ -57,7 +57,7 @@ class Cluster(Protocol):
 def cluster_of(socket: str, file: str = "") -> Cluster:
     """The cluster of the daemon at this socket, or the CIB file if one is given."""
     if not file:
-        return LiveCluster(Session(OneShotClient(socket), Options(force=True, yes=True)))
+        return LiveCluster(Session(OneShotClient(socket), Options(force=True, yes=True), shows_waits=True))
     from hashell.compat.pacemaker.cib_file import CibFile
 
     return CibFile(file)

@@ -102,17 +102,18 @@ class Machines:
     def await_picture(self, side: Side, limit_s: float, places: dict[str, list[str]] | None = None) -> Picture:
         """Wait until all nodes are online, nothing is under way, and the resources run where they should."""
         ends = time.monotonic() + limit_s
-        while True:
-            try:
-                seen = self.picture(side)
-                lacking = missing(seen, self.workers, places)
-                if not lacking:
-                    return seen
-            except Refused as refused:
-                lacking = str(refused)
-            if time.monotonic() >= ends:
-                raise Refused(f"{side.title}: {lacking}")
-            time.sleep(LOOK_S)
+        with self._session.progress.waiting(f"waiting until {side.title} is idle, with all nodes online"):
+            while True:
+                try:
+                    seen = self.picture(side)
+                    lacking = missing(seen, self.workers, places)
+                    if not lacking:
+                        return seen
+                except Refused as refused:
+                    lacking = str(refused)
+                if time.monotonic() >= ends:
+                    raise Refused(f"{side.title}: {lacking}")
+                time.sleep(LOOK_S)
 
 
 def read_picture(text: str) -> Picture:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import sys
 
 import msgspec
 
@@ -17,8 +16,6 @@ from hashell.migration.live.targets import ToHashelld, ToPacemaker
 from hashell.outcomes import Message, Outcome
 from hashell.session import Session
 from hashell.settings import HASHELLD
-from hashell.views.progress import Narrator
-from hashell.views.render import theme_of
 from hashelld.cib.document import Cib
 
 
@@ -44,10 +41,8 @@ def move_cluster(session: Session, to: str, *, own: str | None, is_trial: bool) 
         f"Move {', '.join(machines.workers)} from {old.title} to {new.title}? The resources run on, but until the end"
         " they are not monitored, and no node can be fenced."
     )
-    stream = sys.stderr if session.options.json else sys.stdout
-    teller = Narrator(stream, theme_of(stream, is_tty=stream.isatty()))
     try:
-        Move(session, machines, record, old, target, teller).carry_out()
+        Move(session, machines, record, old, target).carry_out()
     except Refused as refused:
         again = "cluster import pacemaker" if to == HASHELLD else "cluster export pacemaker"
         back = "cluster export pacemaker" if to == HASHELLD else "cluster import pacemaker"

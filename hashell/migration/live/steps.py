@@ -8,11 +8,11 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
+from contextlib import nullcontext
 from typing import Final
 
 import msgspec
 
-from hashell.cluster.init.steps import Teller
 from hashell.configuration.files import from_xml
 from hashell.errors import Refused
 from hashell.migration.live import record as records
@@ -42,24 +42,22 @@ class Step(msgspec.Struct, frozen=True, kw_only=True):
 class Move:
     """One move, from the old software to the new one."""
 
-    __slots__ = ("_machines", "_new", "_old", "_record", "_session", "_target", "_teller")
+    __slots__ = ("_machines", "_new", "_old", "_progress", "_record", "_session", "_target")
 
-    def __init__(
-        self, session: Session, machines: Machines, record: Record, old: Side, target: Target, teller: Teller
-    ) -> None:
+    def __init__(self, session: Session, machines: Machines, record: Record, old: Side, target: Target) -> None:
         self._session = session
         self._machines = machines
         self._record = record
         self._old = old
         self._new = target.side
         self._target = target
-        self._teller = teller
+        self._progress = session.progress
 
     def carry_out(self) -> None:
         """Do all steps that are not done yet."""
         work: dict[str, Callable[[], None]] = {
             "check": self._check,
-            "prepare": lambda: self._target.prepare(self._machines, self._teller),
+            "prepare": lambda: self._target.prepare(self._machines),
             "freeze": self._freeze,
             "stop": self._stop,
             "start": self._start,
@@ -67,11 +65,13 @@ class Move:
             "release": self._release,
         }
         for step in steps_of(self._old, self._new, self._machines.workers):
-            self._teller.heading(step.text)
+            self._progress.heading(step.text)
             if step.name in self._record.done:
-                self._teller.event("is done")
+                self._progress.event("is done")
                 continue
-            work[step.name]()
+            # Preparing may ask for an ssh password, so it shows its own waits.
+            with nullcontext() if step.name == "prepare" else self._progress.waiting(step.text):
+                work[step.name]()
             self._record.done.append(step.name)
             records.save(self._record)
         records.forget()
@@ -85,7 +85,7 @@ class Move:
         if obstacles and not self._session.options.force:
             raise Refused("\n".join(("Nothing was changed, because of this (--force ignores it):", *obstacles)))
         names = {name.partition(" ")[0] for name in seen.places}
-        self._teller.event(f"{counted(len(names), 'resource')} on {counted(len(seen.online), 'node')}")
+        self._progress.event(f"{counted(len(names), 'resource')} on {counted(len(seen.online), 'node')}")
 
     def _read(self, text: str) -> Cib:
         return from_xml(text, self._old.title)[0]
@@ -103,12 +103,12 @@ class Move:
         if not is_frozen(self._read(self._record.frozen)):
             raise Refused(f"{self._old.title} did not take {' '.join(values)}: another set of properties overrides it")
         self._record.places, self._record.attributes = seen.places, seen.attributes
-        self._teller.event(f"{self._old.title} leaves everything as it is; nothing can be fenced until the end")
+        self._progress.event(f"{self._old.title} leaves everything as it is; nothing can be fenced until the end")
 
     def _stop(self) -> None:
         for name in self._machines.of(self._old):
-            self._on(name, self._old.stop)
-            self._teller.event(f"{name}: {self._old.title} has ended, the resources run on")
+            self._on(name, f"stopping {self._old.title}", self._old.stop)
+            self._progress.event(f"{name}: {self._old.title} has ended, the resources run on")
         self._make_sure()
 
     def _make_sure(self) -> None:
@@ -121,11 +121,12 @@ class Move:
         self._make_sure()
         text = self._target.adapted(self._record.frozen)
         for name in self._machines.of(self._new):
-            self._on(name, self._new.start, text)
-            self._teller.event(f"{name}: {self._new.title} runs")
+            self._on(name, f"starting {self._new.title}", self._new.start, text)
+            self._progress.event(f"{name}: {self._new.title} runs")
 
-    def _on(self, name: str, line: str, text: str = "") -> None:
-        code, said = self._machines.on(name, line, text)
+    def _on(self, name: str, doing: str, line: str, text: str = "") -> None:
+        with self._progress.waiting(f"{name}: {doing}"):
+            code, said = self._machines.on(name, line, text)
         if code != 0:
             raise Refused(f"{name}: {said or f'exit code {code}'}")
 
@@ -135,7 +136,7 @@ class Move:
         self._load(self._record.frozen)
         seen = self._machines.await_picture(self._new, START_S, self._wanted)
         self._restore_attributes(seen)
-        self._teller.event(f"{self._new.title} sees every resource where it runs")
+        self._progress.event(f"{self._new.title} sees every resource where it runs")
 
     @property
     def _wanted(self) -> dict[str, list[str]] | None:
@@ -165,7 +166,7 @@ class Move:
         self._machines.await_picture(self._new, START_S, self._wanted)
         is_paused = is_frozen(self._read(self._record.original))
         now = "is in maintenance, as it was before" if is_paused else "manages the resources"
-        self._teller.event(f"{self._new.title} {now}; fencing is as it was before")
+        self._progress.event(f"{self._new.title} {now}; fencing is as it was before")
 
 
 def is_frozen(cib: Cib) -> bool:

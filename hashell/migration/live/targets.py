@@ -10,7 +10,7 @@ from typing import Final, Protocol
 
 from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Member, addresses_in, command_of
 from hashell.cluster.init.run import check_all, set_up
-from hashell.cluster.init.steps import Plan, Steps, Teller
+from hashell.cluster.init.steps import Plan, Steps
 from hashell.configuration.files import as_xml, from_xml
 from hashell.errors import Refused
 from hashell.migration.corosync import read_corosync
@@ -49,7 +49,7 @@ class Target(Protocol):
     def obstacles(self, cib: Cib, machines: Machines) -> Iterator[str]:
         """Why this cluster cannot move."""
 
-    def prepare(self, machines: Machines, teller: Teller) -> None:
+    def prepare(self, machines: Machines) -> None:
         """Install what is missing, and write the files of every node."""
 
     def adapted(self, text: str) -> str:
@@ -98,7 +98,7 @@ class ToHashelld:
         yield from bound_resources(cib)
         yield from (found.message for found in errors(verify(cib)))
 
-    def prepare(self, machines: Machines, teller: Teller) -> None:
+    def prepare(self, machines: Machines) -> None:
         """As `cluster init --ssh` does, but without a start."""
         plan = Plan(
             name=self._found.cluster,
@@ -108,12 +108,13 @@ class ToHashelld:
             folder=Path(DEFAULT_DIR),
             text=toml_of(self._found, machines.own),
         )
-        steps = Steps(self._session, plan, teller)
+        steps = Steps(self._session, plan)
         for member in plan.others:
             reason = steps.reach(member, may_ask=self._session.is_interactive)
             if reason:
                 raise Refused(f"{member.name} cannot be reached by ssh: {reason}")
-        set_up(steps, plan, check_all(steps, list(plan.members), teller), teller)
+        progress = self._session.progress
+        set_up(steps, plan, check_all(steps, list(plan.members), progress), progress)
 
     def adapted(self, text: str) -> str:
         """hashelld takes Pacemaker's configuration as it is."""
@@ -168,7 +169,7 @@ class ToPacemaker:
             if code != 0:
                 yield f"{name}: Pacemaker is missing: apt-get install pacemaker, or dnf install pacemaker"
 
-    def prepare(self, machines: Machines, teller: Teller) -> None:
+    def prepare(self, machines: Machines) -> None:
         """The same corosync.conf and authkey on every node."""
         key = KEY.read_bytes() if KEY.exists() else os.urandom(KEY_BYTES)
         files = {COROSYNC: (self._conf.encode(), "644"), KEY: (key, "400")}
@@ -178,11 +179,12 @@ class ToPacemaker:
                 f" && {{ cmp -s {path}.new {path} || [ ! -e {path} ] || cp -p {path} {path}.before-move; }}"
                 f" && mv {path}.new {path}"
             )
-            machines.everywhere(self.side, line, b64encode(content).decode())
+            with self._session.progress.waiting(f"writing {path} on all nodes"):
+                machines.everywhere(self.side, line, b64encode(content).decode())
         done = (
             "was there already" if self._is_kept else "is written; an older file is kept as corosync.conf.before-move"
         )
-        teller.event(f"{COROSYNC} {done}")
+        self._session.progress.event(f"{COROSYNC} {done}")
 
     def adapted(self, text: str) -> str:
         """The nodes have the ids of corosync.conf."""

@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from io import StringIO
 
 import pytest
 from msgspec.structs import replace
 
 from hashell.client.port import Ended
-from hashell.cluster.crash_test.run import drill
+from hashell.cluster.crash_test.run import crash_test
 from hashell.errors import Refused, TimedOut, Unreachable, Usage
 from hashell.options import Options
 from hashell.outcomes import Message
+from hashell.views.progress import Progress
 from hashelld.model.history import ActionResult, NodeStatus
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.wire import client as wire
@@ -20,19 +22,6 @@ from tests.shell.memory import NOON_MS, WEB, MemoryClient, Shell
 
 FENCED = WEB.replace("stonith-enabled=false", "stonith-enabled=true") + "primitive f stonith:fence_x\n"
 PID = 100
-
-
-class Teller:
-    """Collects the progress messages."""
-
-    def __init__(self) -> None:
-        self.lines: list[str] = []
-
-    def heading(self, text: str) -> None:
-        self.lines.append(text)
-
-    def event(self, text: str, measured: str = "") -> None:
-        self.lines.append(text)
 
 
 class Clock:
@@ -111,11 +100,12 @@ class Scene:
         self.cluster = Cluster(text)
         self.cluster.hear("alive")
         self.shell.session.client = self.cluster
-        self.teller = Teller()
+        self.printed = StringIO()
+        self.shell.session.progress = Progress(self.printed)
 
     def play(self, test: str, target: str = "", *happenings: Callable[[], object], for_ms: int = 2_000) -> Message:
         clock = Clock(happenings)
-        outcome = drill(self.shell.session, test, target, self.teller, clock, for_ms=for_ms, within_ms=3_000)
+        outcome = crash_test(self.shell.session, test, target, clock, for_ms=for_ms, within_ms=3_000)
         assert isinstance(outcome, Message)
         return outcome
 
@@ -140,7 +130,7 @@ def test_a_killed_daemon_comes_back() -> None:
     said = scene.play("kill", "", lambda: None, scene.back)
     assert wrong(said) == []
     assert scene.shell.programs.killed == [PID]
-    assert "its resources kept running: nothing was started, stopped or moved" in scene.teller.lines
+    assert " its resources kept running: nothing was started, stopped or moved\n" in scene.printed.getvalue()
 
 
 def test_a_restarted_resource_fails_the_test() -> None:
@@ -208,7 +198,7 @@ def test_a_fenced_node_comes_back() -> None:
     said = scene.play("fence", "node2", lambda: None, off, lambda: scene.cluster.change("node2", online=True))
     assert wrong(said) == []
     assert wire.FenceNode(NodeId("node2")) in scene.cluster.asked
-    assert any("f says that node2 is off" in line for line in scene.teller.lines)
+    assert "f says that node2 is off" in scene.printed.getvalue()
 
 
 def test_recovery_is_reported_after_the_fenced_daemon_has_stopped() -> None:

@@ -28,26 +28,6 @@ MEMBERS = (Member("node1", ("10.0.0.1",)), Member("node2", ("10.0.0.2",)))
 LISTENER = 'tcp LISTEN 0 100 0.0.0.0:5409 0.0.0.0:* users:(("nginx",pid=7,fd=3))'
 
 
-class Recorder:
-    """Keeps what a user would see."""
-
-    def __init__(self) -> None:
-        self.lines: list[str] = []
-
-    def heading(self, text: str) -> None:
-        self.lines.append(text)
-
-    def event(self, text: str, measured: str = "") -> None:
-        self.lines.append(text)
-
-    def text(self, text: str, indent: str = "") -> None:
-        self.lines.append(text)
-
-    @property
-    def told(self) -> str:
-        return "\n".join(self.lines)
-
-
 def plan_in(folder: Path) -> Plan:
     return Plan(name="web", members=MEMBERS, own="node1", port=5409, folder=folder)
 
@@ -63,15 +43,15 @@ def shell_with(here: str = FACTS, there: str = FACTS, code: int = 0) -> Shell:
     return shell
 
 
-def test_all_nodes_are_set_up_by_ssh(tmp_path: Path) -> None:
-    shell, teller = shell_with(there=f"{FACTS}unknown=node1\n"), Recorder()
-    said = found(shell.session, plan_in(tmp_path), teller, None)
+def test_all_nodes_are_set_up_by_ssh(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    shell = shell_with(there=f"{FACTS}unknown=node1\n")
+    said = found(shell.session, plan_in(tmp_path), None)
     assert isinstance(said, Message)
     assert load(str(tmp_path / "hashelld.toml"), "node1").cluster_name == "web"
     assert "ra list stonith" in said.text
     assert "params ip=" in said.text
     assert "crash-test" in said.text
-    assert "node2: added node1 to /etc/hosts" in teller.lines
+    assert " node2: added node1 to /etc/hosts\n" in capsys.readouterr().out
     lines = [" ".join(words) for words in shell.programs.ran]
     assert any("hashell cluster join --file - --own node2" in line for line in lines)
     assert sum("systemctl enable --now hashelld.service" in line for line in lines) == 2
@@ -79,10 +59,10 @@ def test_all_nodes_are_set_up_by_ssh(tmp_path: Path) -> None:
 
 
 def test_a_second_run_keeps_the_key(tmp_path: Path) -> None:
-    first = found(shell_with().session, plan_in(tmp_path), Recorder(), None)
+    first = found(shell_with().session, plan_in(tmp_path), None)
     config = (tmp_path / "hashelld.toml").read_text().replace("port = 5409\n", 'port = 5409\ndeadtime = "1s"\n')
     facts = f"{FACTS}--- configuration\n{config}"
-    second = found(shell_with(here=facts, there=facts).session, plan_in(tmp_path), Recorder(), None)
+    second = found(shell_with(here=facts, there=facts).session, plan_in(tmp_path), None)
     assert isinstance(first, Message)
     assert isinstance(second, Message)
     tokens = [config_files.read_token(str(one.data["token"])) for one in (first, second)]
@@ -90,13 +70,13 @@ def test_a_second_run_keeps_the_key(tmp_path: Path) -> None:
     assert 'deadtime = "1s"' in tokens[1].toml, "what was edited since then stays"
 
 
-def test_a_node_that_ssh_cannot_reach_joins_with_the_token(tmp_path: Path) -> None:
-    teller = Recorder()
-    said = found(shell_with(code=255).session, plan_in(tmp_path), teller, None)
+def test_a_node_that_ssh_cannot_reach_joins_with_the_token(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    said = found(shell_with(code=255).session, plan_in(tmp_path), None)
     assert isinstance(said, Message)
     assert said.data["by_hand"] == ["node2"]
-    assert "Permission denied" in teller.told
-    assert f"hashell cluster join {said.data['token']}" in teller.told
+    printed = capsys.readouterr().out
+    assert "Permission denied" in printed
+    assert f"hashell cluster join {said.data['token']}" in printed
 
 
 def test_the_user_can_set_up_the_other_nodes_by_hand(tmp_path: Path) -> None:
@@ -107,7 +87,7 @@ def test_the_user_can_set_up_the_other_nodes_by_hand(tmp_path: Path) -> None:
         questions.append(question)
         return "no"
 
-    said = found(shell.session, plan_in(tmp_path), Recorder(), ask, is_agreed_to=False)
+    said = found(shell.session, plan_in(tmp_path), ask, is_agreed_to=False)
     assert isinstance(said, Message)
     assert said.data["by_hand"] == ["node2"]
     assert questions == ["Set up node2 from here, by ssh? (yes or no)"]
@@ -118,7 +98,7 @@ def test_another_cluster_is_not_overwritten(tmp_path: Path) -> None:
     other = config_text(cluster="old", members=MEMBERS, port=5409, folder=tmp_path, own="node2")
     shell = shell_with(there=f"{FACTS}--- configuration\n{other}")
     with pytest.raises(Refused, match=r"node2: .* another cluster"):
-        found(shell.session, plan_in(tmp_path), Recorder(), None)
+        found(shell.session, plan_in(tmp_path), None)
     assert list(tmp_path.iterdir()) == []
 
 
