@@ -1,10 +1,11 @@
 """The network arbiter: a node that votes and stores the log, but runs nothing (hashelld-arbitration(7), ARBITER).
 
-A DC starts nothing until every other configured node has joined, has left, or is confirmed off, because each may run
-something that nobody else knows of. The arbiter cannot: it has been the arbiter since the cluster was created, and no
-DC ever planned or ordered anything there. So nobody waits for it, and nobody fences it. A silent arbiter can still
-vote, as any node can; its vote is on its disk and belongs to an epoch. If it was DC, its orders belong to an older
-epoch, and every node that has joined a newer one refuses them.
+- A node is the arbiter from the creation of the cluster, or never. Nobody waits for the arbiter and nobody fences it,
+  which is safe only because no DC has ever started a resource there.
+- It votes by the same rules as every node, and keeps the log for that: without the log, it could vote for a candidate
+  that lacks an acknowledged commit.
+- It is the last choice for DC. If it is elected, it hands the role over once another node has the whole log and hears
+  the same nodes.
 """
 
 from __future__ import annotations
@@ -34,6 +35,9 @@ class Arbiter:
     def __init__(self, state: NodeState) -> None:
         self._state = state
         self._offered_ms: Millis | None = None
+        """When it last handed the DC role over. It then pauses, or a successor that cannot win would cause one election
+        after another.
+        """
 
     @property
     def is_here(self) -> bool:
@@ -41,8 +45,10 @@ class Arbiter:
         return self._state.is_arbiter(self._state.node)
 
     def check(self) -> None:
-        """If hashelld.toml turns an ordinary node into the arbiter, the daemon refuses to start: the node may run
-        something.
+        """Compare the arbiter in hashelld.toml with the one in the log, which is the one that counts.
+
+        If the file turns this node into the arbiter, the daemon refuses to start: resources may be running here. Any
+        other difference is only reported.
         """
         state = self._state
         wanted, known = state.settings.founding.network_arbiter, state.electorate.network_arbiter
@@ -58,11 +64,11 @@ class Arbiter:
         state.notices["arbiter"] = f"{text}: the file is ignored"
 
     def plans_after_ms(self, now: Millis) -> Millis:
-        """An arbiter that becomes DC waits for others to catch up with the log, and leaves acting to its successor."""
+        """When a new DC may make its first plan. An arbiter waits, so that a successor can catch up and act instead."""
         return now + self._state.settings.deadtime_ms if self.may_offer(now) else now
 
     def offered(self, now: Millis) -> None:
-        """It hands over the DC role, and does not try again for a while if it gets the role back."""
+        """Note that this node hands the DC role over now."""
         self._offered_ms = now
 
     def may_offer(self, now: Millis) -> bool:

@@ -1,4 +1,9 @@
-"""The sectors of the quorum disk as they were read last: what the other nodes wrote, and which nodes still write."""
+"""The sectors of the quorum disk as they were read last: what the other nodes wrote, and which nodes still write.
+
+- An unreadable sector is not an empty one: it may hold the highest promise or the newest version. `promised` and
+  `newest_vouched` skip it, so the caller must check `unreadable` before it relies on them.
+- A node counts as alive while its sector changes. Changes are timed by this node's clock, so clocks need not agree.
+"""
 
 from __future__ import annotations
 
@@ -12,54 +17,65 @@ class _Seen(msgspec.Struct):
     """When the sector of another node changed last."""
 
     mark: tuple[int, str]
+    """The sector's counter, and the token of the incarnation that wrote it."""
     moved_ms: Millis
 
 
 class Sectors:
-    """One for each place; None if it was unreadable. `own` is the place of this node."""
+    """The sectors of all nodes. `own` is the place of this node."""
 
     def __init__(self, own: int) -> None:
         self._own = own
         self.found: tuple[Sector | None, ...] = ()
+        """One sector for each place; None if both of its copies were unreadable."""
         self._seen: dict[int, _Seen] = {}
 
     def _others(self) -> list[tuple[int, Sector]]:
         """The sectors of other nodes that are readable."""
         return [
-            (at, found) for at, found in enumerate(self.found) if found is not None and found.node and at != self._own
+            (at, sector)
+            for at, sector in enumerate(self.found)
+            if sector is not None and sector.node and at != self._own
         ]
 
     @property
     def are_blank(self) -> bool:
-        """Were the sectors read, and do all belong to a cluster that is not created yet?"""
-        blanks = (found is not None and not found.cluster and not found.vouched.serial for found in self.found)
+        """Are all sectors readable, and does none show a trace of a cluster that was created before?"""
+        blanks = (sector is not None and not sector.cluster and not sector.vouched.serial for sector in self.found)
         return bool(self.found) and all(blanks)
 
     @property
     def unreadable(self) -> int | None:
         """The first place of another node that cannot be read."""
-        return next((at for at, found in enumerate(self.found) if found is None and at != self._own), None)
+        return next((at for at, sector in enumerate(self.found) if sector is None and at != self._own), None)
 
     def promised(self) -> int:
         """The highest election number that another sector promises."""
-        return max((found.promised.number for _, found in self._others()), default=0)
+        return max((sector.promised.number for _, sector in self._others()), default=0)
 
     def newest_vouched(self) -> Version:
-        """The newest version that any sector confirms, this node's own included."""
-        return max((found.vouched for found in self.found if found is not None), default=NO_VERSION)
+        """The newest version that any sector confirms.
+
+        This node's own sector is included: its store may have lost what an earlier incarnation confirmed there.
+        """
+        return max((sector.vouched for sector in self.found if sector is not None), default=NO_VERSION)
 
     def look(self, now: Millis, *, is_gap: bool) -> None:
-        """Which nodes still count up? A node that did so while this node was not looking counts, too."""
-        for place, found in self._others():
-            mark = (found.counter, found.incarnation.token)
+        """Note which sectors have changed since the last round.
+
+        A sector that is seen for the first time, or after a gap in the rounds, counts as just changed: a DC counts as
+        gone only after this node has watched its sector stand still.
+        """
+        for place, sector in self._others():
+            mark = (sector.counter, sector.incarnation.token)
             seen = self._seen.get(place)
             if seen is None or seen.mark != mark or is_gap:
                 self._seen[place] = _Seen(mark, now)
 
     def forget_moves(self) -> None:
-        """This node was not running, or reads another disk now."""
+        """Forget when the sectors changed: this node was not running, or reads another disk now."""
         self._seen.clear()
 
     def has_dc_since(self, moment: Millis) -> bool:
-        """Did the sector of a DC with a quorum change after that?"""
-        return any(found.is_quorate_dc and self._seen[place].moved_ms > moment for place, found in self._others())
+        """Did the sector of another node that says it is a DC with a quorum change after this moment?"""
+        return any(sector.is_quorate_dc and self._seen[place].moved_ms > moment for place, sector in self._others())

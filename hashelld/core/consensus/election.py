@@ -1,4 +1,21 @@
-"""Elections: pre-votes, votes that are stored on disk, one DC per epoch (hashelld-safety(7), VOTES AND THE DC)."""
+"""Elections: how a follower becomes pre-candidate, candidate and DC (hashelld-safety(7), VOTES AND THE DC).
+
+This is Raft's election with pre-votes; an election number is Raft's term.
+
+- A node votes for one candidate for each number, and never for a number below the one it has promised. Two quorums have
+  a voter in common, so they cannot elect two DCs with one number.
+- A vote counts only once it is on the voter's disk, the candidate's own vote too. A node that crashed could otherwise
+  forget its vote, and give it again to another candidate.
+- A node votes only for a candidate whose log is at least as new as its own. A quorum has stored every acknowledged
+  entry, so the winner has them all.
+- The vote of a node that has lost stored data does not count: it may have lost a vote or an entry.
+- A node votes only if it misses the DC, or if the DC hands over. A pre-candidate first asks whether it would win, which
+  changes no promise. A node with a bad link therefore does not depose a healthy DC each time it returns.
+
+Three kinds of candidate win without a quorum of the newest electorate: the survivor of a pair (`stand_alone`), a node
+that the administrator forces (`stand_forced`), and a former DC that withdraws its own change of the electorate
+(`NodeState.can_withdraw`).
+"""
 
 from __future__ import annotations
 
@@ -21,7 +38,11 @@ BEHIND_DELAY_MS: Final = 60
 
 
 FOUNDING_WAIT_MS: Final = 1_000
-"""When a cluster is created, wait so long for connected nodes that cannot vote yet. Others are added later."""
+"""When a cluster is created, a pre-candidate waits so long for the pre-votes of all connected nodes.
+
+A node that has not voted in that election cannot be told from one that lost its store: it has to be removed from the
+electorate and added again.
+"""
 HEIR_FACTOR: Final = 4
 """The successor of a DC repeats its candidacy for the time of so many unanswered messages."""
 
@@ -35,7 +56,7 @@ class Stage(Enum):
 
 
 class Election:
-    """The elections as one node sees them. When `is_elected` turns true, the node becomes DC and calls `rest`."""
+    """The elections as one node sees them. When `is_elected` turns true, the node becomes DC and calls `end`."""
 
     def __init__(self, state: NodeState, disk: QuorumDiskVote) -> None:
         self._state = state
@@ -43,25 +64,41 @@ class Election:
         self.stage = Stage.FOLLOWER
         self.is_elected = False
         self.is_alone = False
-        """A candidate that lost its only peer: its own vote is enough, because the peer is confirmed off."""
+        """This candidate's own vote is enough. It may be true only while the claim's confirmation that the peer is off
+        holds, or both nodes of a pair could be DC.
+        """
         self._forced: frozenset[NodeId] | None = None
-        """A forced candidate: all of these nodes have to vote, the others are declared off."""
+        """In a force-start, the nodes that all have to vote. Each vote shows that the voter has no newer log, so no
+        acknowledged commit that one of them has is lost.
+        """
         self.seen_all = False
-        """wait_for_all: all nodes were seen since the start, or a DC was joined."""
+        """wait_for_all: all voters were seen since the start, or a DC asked this node to join. It is never reset: after
+        an outage, a quorum would otherwise wait for a node that may be broken.
+        """
         self._number = 0
+        """The number of this candidacy. Only answers that name it count: others belong to an earlier attempt."""
         self._asked_ms: Millis = 0
         """When this candidacy began."""
         self._is_handover = False
+        """This node asks for votes as the successor of a DC, so voters need not wait until they miss that DC."""
         self._given_ms: Millis = 0
+        """When this node was made the successor."""
         self._is_withdrawing = False
-        """It was elected without the quorum that its own, withdrawn change of the electorate needs."""
+        """It was elected by the previous electorate only, so `end` has to drop its own change of the electorate."""
         self._handed_by: NodeId | None = None
         """The DC that hands over to this node."""
         self._heir_until_ms: Millis | None = None
-        """The DC that hands over: until the end of this time, only its successor may be a candidate."""
+        """Until then, this node leaves the election to the successor of a DC. Rivals could depose the successor, and
+        keep the cluster without a DC until no-quorum-policy stops its resources.
+        """
         self._voters: set[NodeId] = set()
+        """The nodes that granted `_number`: pre-votes of a pre-candidate, votes of a candidate. It is emptied between
+        the two, because a pre-vote binds nobody. This node's own vote is added only when it is stored.
+        """
         self._told_acknowledged = NO_VERSION
-        """The newest version that a voter reported as acknowledged: this node's own disk may have lost it."""
+        """The newest version that a voter reported as acknowledged. No change up to it may be withdrawn, even if this
+        node's own disk has lost the fact that it was acknowledged.
+        """
         self._retry_ms: Millis | None = None
 
     # -- this node's candidacy
@@ -79,20 +116,23 @@ class Election:
         return self._retry_ms is not None and now < self._retry_ms
 
     def end(self) -> None:
-        """This node is DC."""
+        """This node becomes DC. Call this before its first entry is ordered, which replaces a withdrawn change."""
         if self._is_withdrawing:
             self._state.withdraw()
         self.rest()
 
     def rest(self) -> None:
-        """End the candidacy: a DC is heard, or this node is DC."""
+        """Become a follower again. The promise stays: it is in `NodeState`, and is never taken back."""
         self.stage, self.is_elected, self.is_alone, self._retry_ms = Stage.FOLLOWER, False, False, None
         self._is_handover = self._is_withdrawing = False
         self._handed_by = None
         self._forced = None
 
     def on_dc(self, dc: NodeId) -> None:
-        """A DC is heard. A DC that has just handed over to this node may still be heard for a moment."""
+        """A DC is heard: end the candidacy, unless that DC has just handed over to this node.
+
+        Its last heartbeats still say that it is DC.
+        """
         if dc != self._handed_by:
             self.rest()
 
@@ -134,7 +174,11 @@ class Election:
         return is_fit and self._is_enough(present) and state.is_qualified(present)
 
     def _is_enough(self, votes: frozenset[NodeId]) -> bool:
-        """Are these votes enough? By the previous electorate, if this node's own change cannot get a quorum now."""
+        """Do these votes elect this node?
+
+        A quorum of the previous electorate is enough if this node can withdraw its own change, but only as a last
+        resort: while the connected voters could give it an ordinary quorum, it waits for their votes.
+        """
         state = self._state
         if state.has_quorum(votes):
             return True
@@ -144,7 +188,11 @@ class Election:
 
     @property
     def _is_founding_possible(self) -> bool:
-        """May a new cluster be created: are all known nodes' stores empty, this one's too, and all files equal?"""
+        """May a new cluster be created? Only with equal files, and if nothing shows that a cluster exists already.
+
+        Nodes that lost their stores would otherwise create a second cluster, with an empty configuration, beside the
+        first. With unequal files, they might not agree on what a quorum is.
+        """
         state = self._state
         if not state.log.is_empty or state.was_set_aside or not self._disk.allows_founding:
             return False
@@ -157,7 +205,10 @@ class Election:
         return True
 
     def stand_by_handover(self, now: Millis, by: NodeId | None = None) -> None:
-        """The DC hands its role over to this node: become a candidate at once, while the DC is still heard."""
+        """The DC hands its role over to this node: become a candidate at once, without pre-votes.
+
+        The voters may still hear the DC, and refuse a pre-vote. `by` is None if this node was that DC itself.
+        """
         state = self._state
         present = frozenset({state.node, *self._heard_voters()})
         if state.may_vote and not state.is_leaving and state.is_qualified(present):
@@ -178,16 +229,17 @@ class Election:
         self._heir_until_ms = now + self._state.settings.again_ms
 
     def stand_alone(self, now: Millis) -> None:
-        """The peer is confirmed off: this node's own vote is enough."""
+        """Become a candidate whose own vote is enough. The caller has made sure that the peer is off."""
         self._stand(now)
         self.is_alone = True
 
     def stand_forced(self, now: Millis, voters: frozenset[NodeId], step: int) -> None:
-        """The administrator declares all others off: use a number far above every known one; all these must vote."""
+        """Become a candidate that needs the votes of all `voters`, with a number `step` above every known one."""
         self._stand(now, step)
         self._forced = voters
 
     def _ask(self, now: Millis) -> None:
+        """Become a pre-candidate, and ask for pre-votes."""
         state = self._state
         if self.stage is Stage.FOLLOWER:
             self._asked_ms = now
@@ -207,12 +259,14 @@ class Election:
             self._stand(now)
 
     def _stand(self, now: Millis, step: int = 1) -> None:
+        """Become a candidate: vote for this node with a new number, and ask for votes."""
         state = self._state
         self.stage = Stage.CANDIDATE
         self.is_alone, self._forced = False, None
         self._number = state.highest + step
         self._voters = set()
         self._retry_ms = now + state.settings.again_ms + state.draw(0, RETRY_MAX_MS)
+        # The promise comes first: messages that follow a write wait until it is on disk.
         state.promise(self._number, state.node)
         state.note("election.standing", number=self._number, version=str(state.log.version))
         for peer in self._heard_voters():
@@ -233,9 +287,11 @@ class Election:
 
     def _count(self) -> None:
         state = self._state
-        if state.node not in self._voters:
+        if state.node not in self._voters:  # Its own vote is not on disk yet.
             return
-        if state.epoch.node:  # Another node has won. By an electorate that it made smaller, these votes may be enough.
+        # This node has accepted the winner of this number. If the winner makes the electorate smaller, the votes
+        # collected here could become a quorum, and elect a second DC with the same number.
+        if state.epoch.node:
             return
         disk = self._disk
         if self._forced is not None:
@@ -246,9 +302,11 @@ class Election:
                 self._is_withdrawing = not state.has_quorum(disk.granted(self._number) | self._voters)
             self.is_elected = True
         elif self._is_enough(disk.name | self._voters) and not state.log.is_empty:
+            # A bid deposes a DC with a lower number, so it is made only if the disk's vote is all that is missing.
             disk.bid(self._number)
 
     def _heard_voters(self) -> list[NodeId]:
+        """The connected peers whose votes count, those of the previous electorate too while a change is under way."""
         state = self._state
         tail = state.log.tail
         names = set(state.electorate.votes)
@@ -285,6 +343,7 @@ class Election:
             self._count()
 
     def _learn(self, answer: PreVoteAnswer | VoteAnswer) -> None:
+        """Refusals count here, too: they tell which number the next attempt must exceed, and what is acknowledged."""
         self._state.highest = max(self._state.highest, answer.promised)
         self._told_acknowledged = max(self._told_acknowledged, answer.acknowledged)
 
@@ -297,7 +356,7 @@ class Election:
         state.send(peer, PreVoteAnswer(ballot.number, granted, state.promised, state.log.acknowledged))
 
     def on_vote(self, now: Millis, peer: NodeId, ballot: Vote, *, is_dc: bool) -> None:
-        """Vote. The vote is on disk before the answer leaves."""
+        """Grant or refuse a vote. The answer is sent after the promise, and so waits until the vote is on disk."""
         state = self._state
         granted = self._would_vote(now, peer, ballot, is_dc=is_dc)
         if granted:
@@ -315,8 +374,10 @@ class Election:
         is_given = ballot.number == state.promised and state.voted == peer
         if is_dc or not (ballot.number > state.promised or is_given):
             return False
+        # This node need not be in the electorate itself: whether its vote counts depends on the candidate's electorate,
+        # which may be newer.
         if peer not in state.electorate.votes:
-            return False  # Whether this node's vote counts depends on the candidate's electorate, which may be newer.
+            return False
         is_founding = self._is_founding_possible and ballot.version == NO_VERSION
         is_fit = state.is_voter and ballot.version >= state.log.version and not state.is_forgetful(peer)
         if not (is_founding or is_fit):
@@ -340,10 +401,11 @@ class Election:
         return now - state.started_ms >= self.start_wait_ms() and is_missed
 
     def start_wait_ms(self) -> Millis:
-        """How long after its start a node waits for others that it does not hear.
+        """How long after its start a node waits for nodes that it does not hear, before it votes or is a candidate.
 
-        Warntime is enough for voters without any sign of life: nothing starts elsewhere before initdead anyway. It
-        takes deadtime if a node was heard, or counts as off: after a force-start, it may have continued alone.
+        Warntime is enough for voters of which no connected node has a sign of life: nothing is taken over from them
+        before initdead anyway. It takes deadtime if a missing node was heard before, or counts as off: after a
+        force-start, it may have continued alone.
         """
         state = self._state
         silent = state.unseen - state.membership.known

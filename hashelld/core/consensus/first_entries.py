@@ -1,4 +1,11 @@
-"""The first entries of a new DC, if it does not continue with the electorate as it is."""
+"""The first entries of a new DC that does not continue with the electorate as it is.
+
+- hashelld.toml says who votes only when the cluster is created. From then on the log does, so that nodes with different
+  files cannot count different quorums.
+- A DC that was elected without a quorum, by a force-start or a `two_node` claim, begins with the electorate of those
+  that elected it: by the old one, it could acknowledge nothing. The confirmations that the others are off follow, so
+  that a later DC knows of them, too.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +21,11 @@ from hashelld.wire.log import DISK, ElectorateChange, Founding
 
 
 def founding_by(state: NodeState, disk: QuorumDiskVote) -> Founding:
-    """The electorate of the file, with the quorum disk that is there now. The arbiter is not in the configuration."""
+    """The entry that creates the cluster: the electorate of the file, with the quorum disk that is there now.
+
+    The cluster's id contains the random token of this incarnation, so that two clusters of the same name refuse each
+    other's messages. The arbiter runs nothing, and so is not a node of the configuration.
+    """
     settings = state.settings
     founding = settings.founding
     nodes = tuple(ConfiguredNode(id=name) for name in founding.votes if name != founding.network_arbiter)

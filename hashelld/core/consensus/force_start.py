@@ -1,8 +1,14 @@
 """Force-start: the administrator declares all nodes off that are not connected, and the connected ones vote alone.
 
-This is for a cluster that has lost its quorum for good. Changes that only the other nodes had stored are lost; the
-history keeps the event, and the newest version that each of them was known to have (hashelld-arbitration(7),
-FORCE-START).
+This is for a cluster that has lost its quorum for good (hashelld-arbitration(7), FORCE-START). Nothing checks that the
+other nodes are off, and changes that only they had stored are lost. These rules limit the damage:
+
+- It is refused while a DC with a quorum is heard.
+- Every connected voter with an intact store has to vote, by the usual rules. So none of them has a newer log than the
+  new DC.
+- The request ends if a DC is heard, a voter goes, the daemon is blocked, or initdead has passed. The administrator's
+  word is for the situation of that moment, and must not take effect in a later one.
+- The log records who forced the start, and the newest version that each missing node was known to have.
 """
 
 from __future__ import annotations
@@ -22,7 +28,9 @@ from hashelld.wire.log import Author, ElectorateChange
 
 
 NUMBER_STEP: Final = 1_000
-"""The forced epoch is so far above all known ones that no DC among the nodes left behind can have its number."""
+"""A forced epoch is so far above all known ones. The missing nodes may have held elections that nobody here knows of;
+if their epoch were the higher one, their log could replace the forced one when they return.
+"""
 
 
 class _Wish:
@@ -36,6 +44,7 @@ class _Wish:
         self.voters = voters
         self.end_ms = end_ms
         self.has_stood = False
+        """The number has been raised by `NUMBER_STEP` already: further attempts raise it by one."""
 
 
 class Forced(msgspec.Struct, frozen=True):
@@ -43,6 +52,7 @@ class Forced(msgspec.Struct, frozen=True):
 
     change: ElectorateChange
     confirmed: tuple[Confirmed, ...]
+    """The nodes that are declared off. The new DC takes their resources over without fencing them."""
     origin: Origin
     told: str
     """What the user is told once the change is acknowledged."""
@@ -60,8 +70,9 @@ class ForcedStart:
     def on_request(
         self, now: Millis, author: Author, request: ForceStart, origin: Origin, dc: NodeId | None
     ) -> Answer | None:
-        """Why it is refused, what may be lost, or None: then the answer comes when this node is DC. `dc` is the one
-        heard.
+        """Begin a force-start, refuse it, or tell what it would lose. `dc` is the DC that this node hears.
+
+        None: it has begun, and the shell gets its answer later.
         """
         voters = self._present()
         refused = self._refusal(voters, dc)
@@ -90,14 +101,15 @@ class ForcedStart:
         return True
 
     def rest(self, why: str) -> None:
-        """A DC with a quorum is heard, or this node was blocked: the administrator's decision was for another
-        situation.
-        """
+        """Give the force-start up, because a DC with a quorum is heard or this daemon was blocked."""
         if self._wish is not None:
             self._end(Refused("invalid", f"{why}; nothing was changed"))
 
     def take(self) -> Forced | None:
-        """This node is elected: what it begins with as DC; None if it was not a force-start."""
+        """This node is elected: what it begins with as DC; None if it was not a force-start.
+
+        Call this before `Election.end`, which forgets that the candidacy was forced.
+        """
         wish, state = self._wish, self._state
         if wish is None or not self._election.is_forced:
             return None
@@ -105,7 +117,7 @@ class ForcedStart:
         assert tail is not None
         known = members_of(tail)
         votes = {name: known.get(name, 1) for name in sorted(wish.voters)}
-        if not sum(votes.values()):
+        if not sum(votes.values()):  # An electorate without any vote could never have a quorum.
             votes[state.node] = 1
         absent = self._absent()
         by = f"admin {wish.author.user}, force-start"
@@ -116,8 +128,8 @@ class ForcedStart:
         state.note("force.done", voters=" ".join(votes), absent=" ".join(absent))
         self._wish = None
         confirmed = tuple(Confirmed(name, state.incarnation_of(name), by) for name in absent)
-        told = f"{' '.join(votes)} {'continues' if len(votes) == 1 else 'continue'} alone; {reason}"
-        return Forced(change, confirmed, wish.origin, told)
+        text = f"{' '.join(votes)} {'continues' if len(votes) == 1 else 'continue'} alone; {reason}"
+        return Forced(change, confirmed, wish.origin, text)
 
     def _end(self, answer: Answer) -> None:
         wish, self._wish = self._wish, None
@@ -168,7 +180,7 @@ class ForcedStart:
         return "\n".join(lines)
 
     def _told(self, name: NodeId) -> str:
-        """`n2 (newest known 3.n2:41, 2 more than here)`."""
+        """A missing node and its version, for people: `n2 (newest known 3.n2:41, 2 more than here)`."""
         newest, own = self._newest(name), self._state.log.version
         if newest == NO_VERSION:
             return f"{name} (version unknown)"
@@ -186,5 +198,5 @@ class ForcedStart:
         """The newest version that this node knows a peer to have stored."""
         state = self._state
         content, known = state.membership.content(name), state.remembered.get(name)
-        found = [one.stored for one in (content, known) if one is not None]
-        return max(found, default=NO_VERSION)
+        versions = [report.stored for report in (content, known) if report is not None]
+        return max(versions, default=NO_VERSION)

@@ -1,10 +1,18 @@
 """The vote of the quorum disk, as one node asks for it and holds it (hashelld-safety(7), ARBITERS).
 
-The disk is a voter with a memory but without a log. In each round a node writes its own sector and then reads all
-others. Only what was read after the write counts, so that of two nodes at least one sees the other. A candidate gets
-the disk's vote for a number if no other sector promises this number or a higher one, and if no sector confirms a
-version newer than the candidate's. The disk confirms an entry of a DC if no other sector promises a higher number. This
-module is the part of one node.
+The disk is a voter without a log. It runs no code: each node has a sector, and works out the disk's answer in rounds. A
+candidate *bids* for the vote by writing its number. A DC has the disk *vouch* for an entry by writing its version.
+
+- In a round, a node writes its own sector first, and then reads the others. Of two nodes that do so at the same time,
+  at least one sees what the other wrote. If they read first, both could get the vote.
+- A bid is granted if no other sector promises this number or a higher one, and no sector vouches for a version newer
+  than the candidate's. The winner could otherwise lack an entry that a DC and the disk have acknowledged.
+- The disk vouches for an entry, and a DC keeps its vote, only if no other sector promises a higher number.
+- A node adds to its sector only promises and versions that are in its own store. A version that no store has would make
+  the disk refuse every candidate.
+- A round decides nothing if the sector of another node is unreadable: it may hold the promise or version that matters.
+- A DC loses the vote `lapse_ms` after its last good round began. If its disk hangs, it cannot see that another node has
+  got the vote.
 """
 
 from __future__ import annotations
@@ -31,10 +39,9 @@ NO_VOTE: Final[frozenset[NodeId]] = frozenset()
 
 
 class QuorumDiskVote:
-    """Give it rounds and the time. It answers with sets that contain the disk as a voter, or are empty.
+    """The disk's vote as one node sees it. Give it the results of rounds, and the time.
 
-    `likely`: the disk would vote for this node. `held`: this node is DC, and the disk has promised no other node a
-    higher number.
+    Its answers are sets that contain the disk as a voter or are empty, so that callers can add them to nodes' votes.
     """
 
     def __init__(self, state: NodeState) -> None:
@@ -43,27 +50,44 @@ class QuorumDiskVote:
         self.uuid = ""
         """Uuid of the disk that was read; empty if none was read yet."""
         self.likely = NO_VOTE
+        """The disk's pre-vote. It comes from reading alone, so it permits a candidacy, but never elects anybody."""
         self.held = NO_VOTE
+        """The disk, while this node is DC and has its vote. It counts for the DC's quorum, so it has to lapse."""
         self.is_deposed = False
         """This node is DC, and the disk has promised a higher number to another one."""
         self._token = 0
         self._began_ms: Millis | None = None
-        """When the current round began."""
+        """When the round under way began; None: there is none. No other begins before it ends, even if it is overdue.
+        """
         self._due_ms: Millis = state.started_ms
         self._written: Sector | None = None
+        """What the round under way writes; None: it only reads, and so cannot grant, renew or vouch for anything."""
         self._said: Sector | None = None
-        """The newest sector that was written, or tried; None: this node's place was not read yet."""
+        """The newest sector that this node wrote or tried to write; a write that failed may have reached the disk. The
+        next sector builds on it, so that promise and vouched version never go back. None: this node's place was not
+        read yet, and a write could erase what an earlier incarnation left there.
+        """
         self._confirmed = 0
         """The counter of this node's newest sector that was read back."""
         self._read_ms: Millis | None = None
+        """When the last good round began; None after a fault or a gap."""
         self._sectors = Sectors(self._settings.place if self._settings is not None else 0)
         self._problem = ""
         self._nodes: Epoch | None = None
+        """The epoch in which this node is DC; None: it is not DC."""
         self._held_ms: Millis | None = None
+        """When the last round that supported this DC began. The end of the round would not do: a round that hung would
+        renew the vote with what it read long ago.
+        """
         self._bid: int | None = None
         self._granted: tuple[int, Millis] | None = None
+        """The number for which the disk voted, and when that round began. The vote counts for no other number."""
         self._wanted = NO_VERSION
+        """The newest version that this DC has asked the disk to vouch for. It counts only once it is in `_vouched`."""
         self._vouched: tuple[Epoch, Version] | None = None
+        """This DC's epoch, and the newest version that it wrote without then reading a higher promise. The disk counts
+        as a copy of the entries up to it, because every later bid reads this version.
+        """
         self._is_urgent = False
 
     # -- questions of the other parts
@@ -86,8 +110,9 @@ class QuorumDiskVote:
         return bool(self.name) and self._sectors.are_blank
 
     def is_undecided(self, since_ms: Millis) -> bool:
-        """Does the disk leave open whether a DC that has been missed since then is gone? If the DC writes to it, it is
-        not.
+        """May the DC that has been missed since then be gone, so that the disk's vote is worth waiting for?
+
+        Not if the DC has written its sector since, or if the disk does not answer.
         """
         if self._settings is None or not self.is_answering:
             return False
@@ -99,28 +124,30 @@ class QuorumDiskVote:
         return self._named if self._granted is not None and self._granted[0] == number else NO_VOTE
 
     def vouches(self, epoch: Epoch, serial: int) -> frozenset[NodeId]:
-        """The disk, if it confirms an entry of the DC of this epoch, this entry or a later one."""
-        found = self._vouched
-        is_enough = found is not None and found[0] == epoch and found[1].serial >= serial
+        """The disk, if it has vouched for the entry with this serial, or a later one, in this epoch."""
+        vouched = self._vouched
+        is_enough = vouched is not None and vouched[0] == epoch and vouched[1].serial >= serial
         return self._named if is_enough else NO_VOTE
 
     def is_held_since(self, moment: Millis) -> bool:
-        """Has a round that began at this time or later shown that the disk still supports this DC? If not, a round is
-        begun.
+        """Has a round that began at this moment or later shown that the disk supports this DC? If not, ask for one.
+
+        A DC that needs the disk's vote asks this before it fences a lost node: that node may have got the vote since
+        the last round, although `held` has not lapsed yet.
         """
         is_held = self._held_ms is not None and self._held_ms >= moment
         self._is_urgent = self._is_urgent or not is_held
         return is_held
 
     def bid(self, number: int) -> None:
-        """Ask for the disk's vote. This node's own vote for the number is on its disk already."""
+        """Ask for the disk's vote, once for each number. This node's own vote for it must be stored already."""
         is_asked = self._bid == number or (self._said is not None and number <= self._said.promised.number)
         if not is_asked:
             self._bid, self._granted, self._is_urgent = number, None, True
             self._state.note("disk.bid", number=number)
 
     def vouch(self, version: Version) -> None:
-        """Ask the disk to confirm an entry of this DC that is on this node's disk."""
+        """Ask the disk to vouch for an entry of this DC. The entry must be in this node's store already."""
         if version > self._wanted:
             self._wanted, self._is_urgent = version, True
 
@@ -158,7 +185,7 @@ class QuorumDiskVote:
         self._fault(failed.reason)
 
     def on_read(self, now: Millis, read: DiskRead) -> None:
-        """A round is complete. Everything that counts is decided here."""
+        """A round is complete: check that it can be trusted, and then draw its conclusions."""
         if self._settings is None or read.token != self._token or self._began_ms is None:
             return
         began_ms, written = self._began_ms, self._written
@@ -172,6 +199,7 @@ class QuorumDiskVote:
         if not problem and own is not None and own.node not in ("", self._state.node):
             problem = f"place {place + 1} belongs to {own.node}; the order of [[nodes]] must not change"
             self._said = None
+        # If this node cannot read its own write back, the others may not see it either.
         if not problem and written is not None and own != written:
             problem = f"place {place + 1} does not hold what this node wrote"
         if problem:
@@ -196,14 +224,17 @@ class QuorumDiskVote:
             self._decide(began_ms, written)
 
     def _misfit(self, read: DiskRead, place: int) -> str:
-        """Why this disk does not belong to this cluster; empty if it does."""
+        """Why this disk does not belong to this cluster; empty if it does.
+
+        The uuid counts, not the path: two sides with different disks would each get a vote.
+        """
         uuid, header = read.header.uuid, read.header
         wanted = self._electorate_disks()
         if not wanted:
             return "hashelld.toml names it, but the running cluster has not given it a vote"
         if DISK + uuid not in wanted:
-            told = " or ".join(sorted(name.removeprefix(DISK) for name in wanted))
-            return f"it is another disk: its uuid is {uuid}, the electorate's is {told}"
+            expected = " or ".join(sorted(name.removeprefix(DISK) for name in wanted))
+            return f"it is another disk: its uuid is {uuid}, the electorate's is {expected}"
         if header.cluster and header.cluster != self._state.settings.cluster_name:
             return f"it was created for the cluster '{header.cluster}'"
         return "" if place < len(read.sectors) else f"it has places for {header.places} nodes only"
@@ -227,12 +258,16 @@ class QuorumDiskVote:
         self._sectors.forget_moves()
 
     def _learn(self, own: Sector | None) -> bool:
-        """What the disk remembers of this node when it is first read after a start; False: this is unknown."""
+        """Take over this node's sector when it is first read; False: what it held is unknown.
+
+        If the sector knows more than the store, the store has lost data, as after a restore from a backup. The node
+        then gives up its vote (hashelld-safety(7), A store that forgot does not vote).
+        """
         state = self._state
         if own is None:
             if not state.may_vote:
                 return False
-            # The disk never confirmed or promised more than this node had stored: a node stores first.
+            # A node stores before it writes to the disk, so an intact store has at least what the sector had.
             promised = Epoch(state.promised, state.node)
             own = Sector(node=state.node, counter=COPIES, promised=promised, vouched=state.log.version)
         self._said, self._confirmed = own, own.counter
@@ -250,7 +285,7 @@ class QuorumDiskVote:
         return True
 
     def _look(self, now: Millis, began_ms: Millis) -> None:
-        """Which nodes still count up? A node that did so while this node was not looking counts, too."""
+        """Note which nodes still write, and the highest number that the next bid has to exceed."""
         assert self._settings is not None
         is_gap = self._read_ms is None or now - self._read_ms > 2 * STALE_ROUNDS * self._settings.interval_ms
         self._read_ms = began_ms
@@ -259,7 +294,11 @@ class QuorumDiskVote:
             self._state.highest = max(self._state.highest, self._sectors.promised())
 
     def _decide(self, began_ms: Millis, written: Sector) -> None:
-        """What the round decides, if everything was written first, then read, and readable."""
+        """Grant or refuse the bid, and renew or end the DC's vote, after a round that wrote and then read everything.
+
+        Only what `written` contains is decided. A bid or a version that was asked for during the round is not on the
+        disk yet, so other nodes cannot have seen it.
+        """
         state = self._state
         promised = self._sectors.promised()
         if self._bid is not None and written.promised == Epoch(self._bid, state.node):
@@ -279,7 +318,7 @@ class QuorumDiskVote:
     # -- time
 
     def on_time(self, now: Millis) -> None:
-        """What ends because time has passed."""
+        """Notice a round that is overdue, let the vote lapse, and bring `held` and `likely` up to date."""
         settings = self._settings
         if settings is None:
             self._tell_missing()
@@ -292,8 +331,9 @@ class QuorumDiskVote:
         self.likely = self._named if self._is_likely(now) else NO_VOTE
 
     def _is_likely(self, now: Millis) -> bool:
-        """The disk's pre-vote: no DC with a quorum is alive on the disk, and this node lacks nothing that the disk
-        confirms.
+        """Would the disk vote for this node? Not while a DC still writes, or if this node lacks a vouched version.
+
+        A bid would depose that DC. So if both sides of a cut reach the disk, the side with the DC continues.
         """
         settings, state, read_ms = self._settings, self._state, self._read_ms
         if settings is None or read_ms is None or self._problem or state.log.is_empty or not state.may_vote:
@@ -318,7 +358,12 @@ class QuorumDiskVote:
         self._state.emit(DiskRound(token=self._token, uuid=uuid, place=settings.place, sector=self._written))
 
     def _next_sector(self) -> Sector | None:
-        """What to write; None while nothing may be written."""
+        """What to write; None while nothing may be written.
+
+        A round does not wait for the store, as messages do. So a bid goes in only when its promise is stored, and
+        `stored` rises only while no write is under way. After a crash, the sector would otherwise know more than the
+        store, and this node would seem to have lost data.
+        """
         state, said = self._state, self._said
         if said is None or DISK + self.uuid not in self._electorate_disks() or said.node not in ("", state.node):
             return None
@@ -327,7 +372,8 @@ class QuorumDiskVote:
             promised = max(promised, Epoch(self._bid, state.node))
         if self._nodes is not None:
             promised = max(promised, self._nodes)
-        # If a write was not read back, its copy may be damaged: the next write goes to it again, the other one is good.
+        # The counter selects the copy. A write that was not read back may have damaged its copy, so the next write goes
+        # to the same one: the other may be the only good copy.
         step = 1 if said.counter == self._confirmed else COPIES
         self._said = Sector(
             node=state.node,
@@ -365,7 +411,7 @@ class QuorumDiskVote:
         return arbiter_of(self._state.electorate) in self._named
 
     def _fault(self, problem: str) -> None:
-        """Nothing that was read counts for anything new; votes that are held end after their time."""
+        """The disk cannot be used for now. A vote that is held lasts until it lapses, so one bad round ends no DC."""
         if problem != self._problem:
             self._state.note("disk.problem", reason=problem)
         self._problem = problem
@@ -376,8 +422,8 @@ class QuorumDiskVote:
     def _tell_missing(self) -> None:
         notices, arbiter = self._state.notices, self._state.electorate.arbiter
         if arbiter is not None and arbiter.startswith(DISK):
-            told = f"the quorum disk {arbiter.removeprefix(DISK)} has a vote, but hashelld.toml on this node names none"
-            notices[NOTICE] = told
+            text = f"the quorum disk {arbiter.removeprefix(DISK)} has a vote, but hashelld.toml on this node names none"
+            notices[NOTICE] = text
         else:
             notices.pop(NOTICE, None)
 

@@ -1,4 +1,20 @@
-"""Replication of the log: the DC orders entries, and a quorum stores them (hashelld-safety(7), THE LOG)."""
+"""Replication of the log: the DC orders entries, and a quorum stores them (hashelld-safety(7), THE LOG).
+
+This is Raft's log replication; "acknowledged" is Raft's "committed".
+
+- An entry is acknowledged when a quorum has it on disk. Every later DC needs a vote from that quorum, and so has the
+  entry. While the electorate changes, it takes a quorum of the old one and of the new one.
+- A DC counts copies only for entries of its own epoch; older ones are acknowledged together with its first entry, the
+  barrier. An older entry can be on a quorum and still be replaced, by a DC whose log ends in a later epoch.
+- A copy counts only if the node's current incarnation has reported it, and the node has lost no stored data.
+- A follower appends entries only after an entry whose version and digest equal the DC's. Where its log differs from
+  there on, the DC's entries replace its own.
+- A follower's answer waits until the entries that it has taken are on its disk. Every node stores that an entry is
+  acknowledged before it tells anybody, so that the version it shows does not go back after a restart.
+
+Acknowledged entries are replaced only after a force-start, a split of two nodes without fencing, or the loss of stored
+data. The node that had them keeps them aside, and reports that history is lost.
+"""
 
 from __future__ import annotations
 
@@ -23,9 +39,15 @@ class _Progress:
 
     def __init__(self) -> None:
         self.matched: int | None = None
+        """The node has reported all entries up to this serial as stored; None: unknown. Only an answer raises it, never
+        sending, because `holders` counts it as a copy on disk.
+        """
         self.incarnation_token = ""
+        """The incarnation that reported `matched`. A later one may have started with an older or an empty store."""
         self.needs_all = False
+        """The node's log differs, and it is not known where: it is sent all entries after the base."""
         self.needs_install = False
+        """The entries that the node needs are compacted away: it is sent the checkpoint."""
         self.sent_ms: Millis = -1_000_000
 
 
@@ -36,24 +58,25 @@ class DcReplication:
         self._state = state
         self._disk = disk
         self._heeded_ms = now
-        """When this DC was elected, or when no change of the electorate was under way last."""
+        """When the barrier and the electorate were last seen acknowledged; at first, when this DC was elected."""
         self.epoch: Epoch = state.epoch
         self._progress: dict[NodeId, _Progress] = {}
         self._first_serial = state.log.version.serial + 1
-        """Serial of the barrier, the first entry of this DC: only from here on are entries acknowledged by counting
-        copies.
+        """Serial of the barrier. Copies are counted only from here on: an entry of an older epoch that was acknowledged
+        by its copies alone could still be replaced by another DC.
         """
 
     @property
     def has_barrier(self) -> bool:
-        """Is an entry of this epoch acknowledged?"""
+        """Is an entry of this epoch acknowledged? Until then, the applied configuration may lack earlier commits."""
         return self._state.log.acknowledged.serial >= self._first_serial
 
     def is_unheeded(self, now: Millis) -> bool:
-        """For initdead, has no quorum stored the barrier of this DC, though one is connected?
+        """Should this DC give up, because for initdead no quorum has stored what it needs to go on?
 
-        Or has no quorum stored a change of the electorate, though there would be a quorum without the change? Peers
-        that have lost stored data do not count.
+        That is its barrier, or a change of the electorate that it could withdraw and that the connected nodes cannot
+        acknowledge. Peers that have lost stored data are heard but do not count, so without this limit a DC could keep
+        its role for ever and acknowledge nothing.
         """
         state = self._state
         if self.has_barrier and state.log.is_settled:
@@ -82,18 +105,16 @@ class DcReplication:
         return version
 
     def begin(self, wall_ms: int, *, founding: Founding | None, alone: ElectorateChange | None) -> None:
-        """The first entry of a DC: the creation of the cluster, the electorate of a node that continues alone, or a
-        barrier.
-        """
+        """Order the barrier. The creation of the cluster, or a new electorate, serves as one if there is any."""
         self.order(founding or alone or Barrier(), wall_ms)
 
     def matched(self, node: NodeId) -> int | None:
         """Serial up to which a node's disk is known to equal this log; None if this is unknown."""
-        found = self._progress.get(node)
-        return found.matched if found is not None else None
+        progress = self._progress.get(node)
+        return progress.matched if progress is not None else None
 
     def holders(self, serial: int) -> frozenset[NodeId]:
-        """Voters that have stored everything up to this serial."""
+        """The nodes whose copies of all entries up to this serial count, and the quorum disk if it vouches for them."""
         state = self._state
         names = {
             node
@@ -108,9 +129,11 @@ class DcReplication:
         return self._disk.vouches(self.epoch, serial) | names
 
     def ask_disk(self) -> None:
-        """Have the quorum disk confirm what is stored here, if the connected nodes are no quorum without the disk.
+        """Have the quorum disk vouch for what is stored here, but only if the connected nodes need it for a quorum.
 
-        Not earlier: if this node then died, no node without the entry could ever be DC, although nobody was told of it.
+        The disk refuses every candidate that lacks a version it has vouched for. If it vouched without need and this
+        node died before a peer had the entry, the disk would vote for no survivor, although no user was told of the
+        entry.
         """
         state = self._state
         serial = state.stored_serial
@@ -136,14 +159,17 @@ class DcReplication:
             return ()
         entries = state.log.acknowledge(state.log.point(best)[0])
         if entries:
+            # The answer to the shell waits for this write. After a restart, this node must not withdraw a change that
+            # it has reported as done.
             state.persist(Persist(token=0, acknowledged=state.log.acknowledged))
         return entries
 
     def _needs_change(self, serial: int) -> bool:
-        """Is an entry stored by a quorum only because a later change removes a voter, and is that not stored yet?
+        """Do this entry's copies make a quorum only by a later change of the electorate, which is not stored yet?
 
-        Of a `two_node` pair, the node that stays then has a quorum alone. If its daemon ended now, both would be needed
-        again.
+        Then the entry has to wait for that change. When a `two_node` pair drops a node, the other one is a quorum alone
+        as soon as the change is ordered. If its daemon ended before the change is on disk, both nodes would vote again,
+        with an acknowledged entry on only one of them.
         """
         tail = self._state.log.tail
         if tail is None or self._state.log.is_settled or serial >= tail.electorate_version.serial:
@@ -181,6 +207,7 @@ class DcReplication:
         log = state.log
         serial = answer.stored.serial
         if answer.matches:
+            # The serial alone proves nothing: the peer may have an entry of another epoch there.
             is_here = log.base_serial <= serial <= log.version.serial and log.point(serial)[0] == answer.stored
             if not is_here:
                 return
@@ -191,9 +218,10 @@ class DcReplication:
                 self.send(now, peer)
             return
         progress.matched = None
+        # The checkpoint is the last resort, because it replaces the peer's whole log. A refusal of an entry after the
+        # base does not call for it, even a second one: it may have crossed the message with all entries.
         is_before_base = serial < log.base_serial or answer.refused.serial <= log.base_serial
         if log.base is not None and is_before_base:
-            # Not for a refusal that was under way when everything was sent: a checkpoint lowers what is stored.
             progress.needs_install = True
         progress.needs_all = True
         self.send(now, peer)
@@ -209,18 +237,20 @@ class DcReplication:
 
 
 class MemberReplication:
-    """The side of the other nodes: stores what the DC sends."""
+    """The follower's side: stores what the DC sends."""
 
     def __init__(self, state: NodeState) -> None:
         self._state = state
         self.history_lost = False
-        """Acknowledged entries were set aside: resources have to stop before this node joins."""
+        """Acknowledged entries were set aside. This node stops its resources before it joins: it may have started them
+        in a history that the cluster does not share, and they may run elsewhere, too.
+        """
 
     def on_append(self, peer: NodeId, epoch: Epoch, message: Append) -> tuple[Entry, ...]:
         """Store the entries, and answer when they are on disk. Returns the entries that are newly acknowledged."""
         state = self._state
         log = state.log
-        is_voter = state.is_voter
+        is_voter = state.is_voter  # Read before entries are stored: a founder is known by its empty log.
         state.accept(epoch)
         state.has_log(peer)
         is_start = message.previous == NO_VERSION and not message.previous_digest
@@ -234,6 +264,7 @@ class MemberReplication:
         if last.serial < log.base_serial:
             state.send(peer, Appended(log.version, matches=False))
             return ()
+        # This log is known to equal the DC's only up to `last`. What follows may be left over from an older epoch.
         acknowledged = log.acknowledge(min(message.acknowledged, last))
         if acknowledged:  # On disk before it is shown: the shown version does not go back after a restart either.
             write = msgspec.structs.replace(write or Persist(token=0), acknowledged=log.acknowledged)
@@ -257,7 +288,7 @@ class MemberReplication:
         if _is_lost_by(message.checkpoint, log.acknowledged):
             self._lose_history()
         log.install(message.checkpoint)
-        if was_empty:
+        if was_empty:  # A full log does not bring back the votes that this node may have forgotten.
             state.may_vote = False
         state.on_truncated()
         state.persist(
@@ -273,14 +304,21 @@ class MemberReplication:
         return ()
 
     def _behind_base(self, message: Append) -> Append:
-        """The part of a message that lies after the base of this log; what lies before is acknowledged and equal."""
+        """The part of a message that lies after the base of this log.
+
+        What lies before cannot be compared any more. It is acknowledged here, and is taken to equal the DC's.
+        """
         base = self._state.log.base
         assert base is not None
         rest = tuple(entry for entry in message.entries if entry.version.serial > base.version.serial)
         return Append(base.version, base.entry, rest, message.acknowledged)
 
     def _store(self, message: Append, *, is_voter: bool) -> Persist | None:
-        """Take the entries that are new; returns what has to be stored."""
+        """Take the entries that are new; returns what has to be stored.
+
+        The log is cut only where the message brings an entry that it lacks. A message that merely repeats entries must
+        not drop those after them, which the DC may have counted already.
+        """
         state = self._state
         log = state.log
         fresh = [e for e in message.entries if log.digest_at(e.version) is None]
@@ -318,6 +356,11 @@ class MemberReplication:
         state.note("log.history-lost", version=str(state.log.acknowledged))
 
     def _take_effect(self, entries: tuple[Entry, ...]) -> None:
+        """Draw the conclusions from what is acknowledged: whether this node is in sync, and whether it votes again.
+
+        Being in sync permits a `two_node` claim, so it takes an acknowledged electorate in which this node votes. Until
+        then, the peer may be acknowledging commits alone.
+        """
         state = self._state
         tail = state.log.tail
         is_member = tail is not None and state.node in tail.electorate.votes and len(tail.electorate.votes) > 1
@@ -327,10 +370,11 @@ class MemberReplication:
             self._readmit(entry)
 
     def _readmit_early(self) -> None:
-        """A node that is being added may be needed to acknowledge its own addition: of two nodes, both are.
+        """Let this node vote as soon as it has stored the change that adds it, before that change is acknowledged.
 
-        The electorate without this node is acknowledged, so what it had lost can no longer be part of a quorum, and its
-        vote counts from here on. Nodes that have stored that electorate do not vote for a candidate that lacks it.
+        It may be needed to acknowledge its own addition: of two nodes, both are. This is safe once the electorate
+        without this node is acknowledged, because what it had lost is then part of no quorum: nodes that have stored
+        that electorate do not vote for a candidate that lacks it.
         """
         state = self._state
         log, tail = state.log, state.log.tail
@@ -362,8 +406,9 @@ class MemberReplication:
 
 
 def _is_lost_by(checkpoint: Checkpoint, acknowledged: Version) -> bool:
-    """Does the DC's checkpoint lack what was acknowledged here: is it shorter, or did a force-start take another
-    course?
+    """Does the DC's checkpoint lack entries that were acknowledged here?
+
+    It does if it is shorter, or if a force-start began at or before the newest of them, and this node missed it.
     """
     forks = (forced for forced in checkpoint.forced if forced.serial <= acknowledged.serial)
     is_shorter = acknowledged.serial > checkpoint.version.serial

@@ -1,7 +1,18 @@
 """Two nodes (two_node): a node that has lost its peer makes sure that the peer is off, then continues alone.
 
-Only a node whose log is up to date may do so. Instead of fencing, it is enough that the peer left cleanly, or that its
-store is empty (hashelld-arbitration(7), TWO NODES).
+The quorum of a pair is both nodes. In a *claim*, the confirmation that the peer is off replaces the peer's vote
+(hashelld-safety(7), TWO NODES).
+
+- Only a node that is in sync may claim. One that has just started may lack what its peer acknowledged alone.
+- A claim calls only levels of devices that end the peer's daemon. A peer that is merely cut off from its storage would
+  claim, too.
+- No device is needed if the peer left cleanly or has an empty store, or if an administrator confirms that it is off.
+- A confirmation holds for one incarnation of the peer. A later one may be running resources again.
+- With ping nodes, a node acts against a silent peer only while they answer: it may be the one that is cut off.
+- Resources keep running during a claim, unless the ping nodes are lost, too. Every failover would otherwise begin with
+  an outage on the survivor.
+
+With fencing disabled, a claim succeeds after `takeover_delay`, and nothing keeps both nodes from continuing alone.
 """
 
 from __future__ import annotations
@@ -27,7 +38,7 @@ _SILENT: Final = "claim-ping"
 
 
 class Confirmed(msgspec.Struct, frozen=True):
-    """The peer is off, or has left, since this incarnation of it."""
+    """This incarnation of the peer is off, or has left. `by` names the device, the person or the reason."""
 
     peer: NodeId
     incarnation: Incarnation
@@ -35,24 +46,30 @@ class Confirmed(msgspec.Struct, frozen=True):
 
 
 class TwoNodeClaim:
-    """The claim of one node to continue alone. `confirmed` is set when it may, and cleared when the peer is heard
-    again.
-    """
+    """The claim of one node to continue alone."""
 
     def __init__(self, state: NodeState, fencer: Fencer, delay_ms: Callable[[Millis, NodeId], Millis]) -> None:
         self._state = state
         self._fencer = fencer
         self._delay_ms = delay_ms
         self.confirmed: Confirmed | None = None
+        """While this is set, the node may elect itself. It is cleared when the lost peer is back, or a later
+        incarnation of it is known: the node would otherwise become DC beside a peer that runs.
+        """
         self._is_begun = False
         self._is_fencing = False
         self._retry_ms: Millis | None = None
         self._unqualified_ms: Millis | None = None
-        """When the ping nodes were last known not to answer since the peer was lost."""
+        """When the ping nodes were last known not to answer since the peer was lost. Waiting times count from here:
+        until then, this node may have been the one that was cut off.
+        """
 
     @property
     def peer(self) -> NodeId | None:
-        """The other node of a pair; None if the cluster is no pair, or is changing."""
+        """The other node of a pair; None if the cluster is not a pair, or its electorate is changing.
+
+        A claim changes the electorate, and only one change may be under way at a time.
+        """
         electorate = self._state.electorate
         is_pair = electorate.two_node and len(electorate.votes) == 2 and self._state.node in electorate.votes
         if not is_pair or not self._state.log.is_settled:
@@ -61,12 +78,12 @@ class TwoNodeClaim:
 
     @property
     def is_possible(self) -> bool:
-        """May this node continue alone if it loses its peer? Until then, its resources are frozen."""
+        """May this node claim if it loses its peer?"""
         state = self._state
         return self.peer is not None and state.in_sync and state.may_vote and not state.is_leaving
 
     def is_wanted(self) -> bool:
-        """Is the peer lost, so that this node has to act?"""
+        """May this node claim, and is its peer lost, off, or without a store?"""
         peer = self.peer
         if peer is None or not self.is_possible:
             return False
@@ -83,7 +100,7 @@ class TwoNodeClaim:
         return self.is_wanted() and self._reach is Reach.YES
 
     def _is_in_doubt(self) -> bool:
-        """Is the peer only silent? A peer that left, or whose store is empty, cannot be running anything."""
+        """Is the peer only silent, so that it may be claiming, too? One that is off or has an empty store cannot."""
         state, peer = self._state, self.peer
         if peer is None or self.confirmed is not None or not self.is_wanted():
             return False
@@ -111,7 +128,10 @@ class TwoNodeClaim:
         self._make_sure(now, peer, incarnation)
 
     def _make_sure(self, now: Millis, peer: NodeId, incarnation: Incarnation) -> None:
-        """The peer is off, or has to be fenced."""
+        """Confirm that the peer is off, fence it, or wait.
+
+        In maintenance no device is called: the claim waits for the administrator's confirmation.
+        """
         state = self._state
         if state.off_nodes.is_off(peer):
             self._confirm(peer, incarnation, "left")
@@ -158,7 +178,11 @@ class TwoNodeClaim:
         return True
 
     def on_fenced(self, now: Millis, done: FencingDone) -> None:
-        """Fencing ended. Its confirmation holds only for the incarnation of the peer that was lost."""
+        """Fencing ended. A success counts only for the incarnation of the peer that is lost now.
+
+        It does not count if the device has been wrong about this incarnation before: the peer is silent whether the
+        device is right or not.
+        """
         self._is_fencing = False
         state = self._state
         if done.target != self.peer or not self.is_wanted():
@@ -186,13 +210,17 @@ class TwoNodeClaim:
         self.carry_out(now, outcomes)
 
     def _has_fenced(self, peer: NodeId, incarnation: Incarnation) -> str:
-        """The device with which this node fenced the peer as DC, if the peer fell silent at that moment."""
-        found = self._fencer.history.success(peer, incarnation)
-        if found is None or not found.done.ends_daemon:
+        """The device with which this node has fenced the peer already, if the peer then fell silent; else empty.
+
+        A DC that fences its peer loses its quorum by that, and has to claim. It need not fence the peer a second time,
+        unless the peer was heard for longer than warntime after the device's report.
+        """
+        success = self._fencer.history.success(peer, incarnation)
+        if success is None or not success.done.ends_daemon:
             return ""
         heard_ms = self._state.membership.heard_ms(peer)
-        has_echo = heard_ms is not None and heard_ms > found.ended_ms + self._state.settings.warntime_ms
-        return "" if has_echo else found.done.device
+        has_echo = heard_ms is not None and heard_ms > success.ended_ms + self._state.settings.warntime_ms
+        return "" if has_echo else success.done.device
 
     def carry_out(self, now: Millis, outcomes: list[Effect | FencingDone]) -> None:
         """Forward what the fencer returned."""
@@ -208,7 +236,7 @@ class TwoNodeClaim:
         self._state.note("claim.confirmed", peer=peer, by=by)
 
     def rest(self) -> None:
-        """Begin anew: the peer is heard, or this node is DC."""
+        """End the claim and withdraw its fencing request: it is not wanted any more, or this node is DC."""
         if self._is_fencing and self.peer is not None:
             self._fencer.cancel(self.peer, self._state.incarnation_of(self.peer))
         self.confirmed, self._is_begun, self._is_fencing, self._retry_ms = None, False, False, None
@@ -221,13 +249,13 @@ class TwoNodeClaim:
 
     @property
     def _heard_by_ms(self) -> Millis:
-        """After an outage of the network, a ping node may answer before the peer is heard: give the peer its time.
+        """Until when the peer gets time to be heard after the ping nodes answer again.
 
-        While this node was cut off, the peer may have taken over.
+        When the network comes back, a ping node may answer first. The peer may be healthy, and may have taken over.
         """
         return 0 if self._unqualified_ms is None else self._unqualified_ms + self._state.settings.deadtime_ms
 
     def _takeover_ms(self, peer: NodeId) -> Millis:
-        """For the whole delay, was the peer not heard while the ping nodes answered?"""
+        """When a claim without fencing succeeds. The delay begins anew whenever the ping nodes do not answer."""
         began_ms = max(self._state.membership.since_ms(peer), self._unqualified_ms or 0)
         return max(began_ms + self._state.settings.takeover_ms, self._heard_by_ms)
