@@ -1,6 +1,8 @@
-"""What the installed fencing agents can do: their metadata is read as soon as a device is configured.
+"""What the installed fencing agents can do, according to their metadata.
 
-Rule: fencing never waits for metadata that could have been read before.
+- Metadata is read as soon as a device is configured, not when it is first needed: fencing waits while metadata is being
+  read, and every such wait prolongs an outage.
+- An agent that does not describe itself is still used. What it can do is then assumed from its name.
 """
 
 from __future__ import annotations
@@ -25,7 +27,7 @@ READ_TIMEOUT_MS: Final = 5_000
 
 
 class FenceAgents:
-    """Give it the configuration and the results of its runs."""
+    """The abilities of the configured agents. Give it the configuration, and the results of its runs."""
 
     def __init__(self, settings: Settings, next_run: Callable[[], int]) -> None:
         self._settings = settings
@@ -34,7 +36,9 @@ class FenceAgents:
         self._runs: dict[int, str] = {}
         self._cib: Cib | None = None
         self.serial = 0
-        """Rises with everything that becomes known."""
+        """Rises whenever an agent's abilities become known. What was computed from the assumed ones is then out of
+        date: the agent may turn out to cut off access only.
+        """
 
     def of(self, agent: Agent) -> Abilities:
         """What an agent can do. If its metadata could not be read, this is an assumption."""
@@ -48,7 +52,7 @@ class FenceAgents:
     @property
     def fabric(self) -> frozenset[str]:
         """The agents that only cut off access, as far as this is known."""
-        return FABRIC.difference(self._known) | {name for name, found in self._known.items() if found.is_fabric}
+        return FABRIC.difference(self._known) | {name for name, abilities in self._known.items() if abilities.is_fabric}
 
     @property
     def is_reading(self) -> bool:
@@ -77,7 +81,7 @@ class FenceAgents:
         return run in self._runs
 
     def on_agent_ended(self, event: AgentEnded) -> None:
-        """An agent has described itself. If not, it is asked again after the next change of the configuration."""
+        """Note what an agent says of itself. If that is unusable, it is asked again when the configuration changes."""
         name = self._runs.pop(event.run)
         try:
             self._known[name] = abilities_of(parse_metadata(event.stdout))
@@ -87,7 +91,7 @@ class FenceAgents:
 
 
 def _agents_of(cib: Cib) -> Iterable[Agent]:
-    for found in cib.resources:
-        agent = found.agent if isinstance(found, Primitive | Template) else None
+    for resource in cib.resources:
+        agent = resource.agent if isinstance(resource, Primitive | Template) else None
         if agent is not None and agent.standard == "stonith":
             yield agent

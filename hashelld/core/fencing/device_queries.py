@@ -1,6 +1,9 @@
-"""Whether a device can fence a node: what the device answers when it is asked.
+"""Whether a device can fence a node, as the device says when it is asked for its list or for the node's state.
 
-Rule: a question without an answer is not a yes.
+- No answer counts as no. A device that does not know the node may still report it as off, and its resources would then
+  run twice.
+- A device's list is used again for `LIST_AGE_MAX_MS`, and after that only if the device fails to give a new one. It is
+  not used once the device's agent or parameters have changed: they may lead to another device.
 """
 
 from __future__ import annotations
@@ -35,12 +38,12 @@ class Questions:
         self._lists: dict[str, _Listed] = {}
 
     def known(self, now: Millis, request: Request) -> Answer | None:
-        """The answer that a list which is not old gives; None: the device has to be asked."""
-        found = self._listed(request.device) if request.check is Check.LIST else None
-        return None if found is None or now - found.at_ms >= LIST_AGE_MAX_MS else found.answer(request)
+        """The answer from a recent list of the device; None: the device has to be asked."""
+        listed = self._listed(request.device) if request.check is Check.LIST else None
+        return None if listed is None or now - listed.at_ms >= LIST_AGE_MAX_MS else listed.answer(request)
 
     def answer(self, now: Millis, request: Request, event: AgentEnded) -> Answer:
-        """The device was asked."""
+        """Interpret what the device's agent returned for `list` or `status`."""
         device = request.device
         if request.check is Check.STATUS:
             if event.rc in (STATUS_ON, STATUS_OFF):
@@ -50,20 +53,20 @@ class Questions:
         names = listed_in(event.stdout) if event.rc == 0 else None
         if names is not None:
             self._lists[device.id] = _Listed(device, names, now)
-        found = self._listed(device)
-        if found is not None:  # An old list is better than none.
-            return found.answer(request)
+        listed = self._listed(device)
+        if listed is not None:  # An old list is better than none.
+            return listed.answer(request)
         why = "has no list" if event.rc == 0 else why_failed(device, "list", event)
         return Answer(is_yes=False, reason=f"does not tell which nodes it can fence: {why}", is_final=False)
 
     def _listed(self, device: Device) -> _Listed | None:
         """What a device with this very configuration has listed."""
-        found = self._lists.get(device.id)
-        is_same = found is not None and (found.device.agent, found.device.parameters) == (
+        listed = self._lists.get(device.id)
+        is_same = listed is not None and (listed.device.agent, listed.device.parameters) == (
             device.agent,
             device.parameters,
         )
-        return found if is_same else None
+        return listed if is_same else None
 
 
 class _Listed(msgspec.Struct, frozen=True):

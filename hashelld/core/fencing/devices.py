@@ -1,4 +1,15 @@
-"""Which of the configured fencing devices can fence a node, in which order, with which delays and retries."""
+"""Which of the configured fencing devices can fence a node, in which order, with which delays and retries.
+
+- If the topology has levels for the target, only these are used. A level with a device that cannot be used is left out
+  as a whole: the other devices may be just one of two power supplies.
+- To reboot a node through several devices, all are switched off before any is switched on. One after the other, they
+  would never leave the node without power.
+- Without levels, if nothing tells which of several devices is the target's, none of them is used. The wrong one would
+  switch off a healthy node, and the lost one would count as off (hashelld-safety(7), Use only devices that know the
+  node).
+- Without levels, a device that resources name as their own fences no node: it cuts the node off from these only.
+- A level needs a device that really fences. An agent that only tests a condition succeeds with the target running.
+"""
 
 from __future__ import annotations
 
@@ -39,16 +50,20 @@ class Device(msgspec.Struct, frozen=True, kw_only=True):
     checks: tuple[Check, ...]
     """What to ask the device before it is used."""
     is_guess: bool
-    """Does nothing tell whether it can fence this target or another node?"""
+    """Nothing tells whether it fences this target or another node; see `_confused`."""
     abilities: Abilities
     delay_base_ms: Millis
     delay_max_ms: Millis
     """Upper limit of the whole delay, the base included."""
     timeout_default_ms: Millis
     ends_daemon: bool
-    """Does nothing run any more on a node that it has fenced?"""
+    """Nothing runs any more on a node that it has fenced. It must be false for a device that only cuts off access or
+    tests a condition: a `two_node` claim relies on it, and a peer that still runs would claim, too.
+    """
     is_fabric: bool
-    """Does it only cut off a node's access, so that the node has to get it back before it can use it?"""
+    """It only cuts off a node's access. `steps_of` adds no `on` after its `off`: the node still runs, and would reach
+    the data while its resources start elsewhere.
+    """
     at_once: int | None
     """At most so many agents of this device run at a time; None: no limit."""
 
@@ -80,14 +95,14 @@ class Step(msgspec.Struct, frozen=True):
     device: Device
     operation: str
     is_afterwards: bool = False
-    """The target is off already, and is being switched on again: fencing has succeeded, whatever happens now."""
+    """This call switches the target on again. Fencing has its result by then, whatever the call does."""
 
 
 def steps_of(level: Level, operation: str) -> tuple[Step, ...]:
-    """The calls of a level. To restart a node with several power supplies, all are switched off first.
+    """The calls of a level, in order.
 
-    A device that cannot restart its target switches it off and on. If it only cuts off, its node does not get its
-    access back here.
+    A reboot is one call only if the level has one device, and that can reboot. Otherwise all devices switch off, and
+    then on again, except those that only cut off access.
     """
     if operation != "reboot":
         return tuple(Step(device, operation) for device in level)
@@ -100,13 +115,13 @@ def steps_of(level: Level, operation: str) -> tuple[Step, ...]:
 
 def protecting(cib: Cib) -> frozenset[ResourceId]:
     """The devices that resources name as their own: each cuts a node off from these resources only."""
-    holders = [*(found.meta for found in cib.resources), *((o.set,) for o in cib.objects if _is_rsc_defaults(o))]
-    pairs = (pair for sets in holders for one in sets for pair in one.pairs)
+    holders = [*(resource.meta for resource in cib.resources), *((o.set,) for o in cib.objects if _is_rsc_defaults(o))]
+    pairs = (pair for sets in holders for attribute_set in sets for pair in attribute_set.pairs)
     return frozenset(ResourceId(pair.value) for pair in pairs if pair.name == FENCING_DEVICE and pair.value)
 
 
-def _is_rsc_defaults(found: Object) -> TypeGuard[Properties]:
-    return isinstance(found, Properties) and found.kind == RSC_DEFAULTS
+def _is_rsc_defaults(item: Object) -> TypeGuard[Properties]:
+    return isinstance(item, Properties) and item.kind == RSC_DEFAULTS
 
 
 def path_devices(cib: Cib, target: NodeId, caller: Caller = _ANY) -> tuple[Device, ...]:
@@ -122,13 +137,13 @@ def levels_for(cib: Cib, target: NodeId, caller: Caller = _ANY, *, has_to_end: b
     or lists other nodes only, if its devices do nothing, or if the target's daemon has to end and they leave it
     running. Without a topology, that also goes for devices of which nothing tells which one fences the target.
     """
-    found = _devices_for(cib, target, caller)
+    candidates = _devices_for(cib, target, caller)
     chosen = chosen_levels(cib, target)
-    by_name = {device.id: device for _, device in found}
+    by_name = {device.id: device for _, device in candidates}
     levels: list[Level]
     if chosen is None:
-        unusable = {*protecting(cib), *_confused(cib, [device for _, device in found], caller)}
-        levels = [(device,) for _, device in sorted(found, key=lambda pair: -pair[0]) if device.id not in unusable]
+        unusable = {*protecting(cib), *_confused(cib, [device for _, device in candidates], caller)}
+        levels = [(device,) for _, device in sorted(candidates, key=lambda pair: -pair[0]) if device.id not in unusable]
     else:
         levels = [tuple(by_name[n] for n in names) for names in chosen if all(n in by_name for n in names)]
     return tuple(level for level in levels if any(_does(device, has_to_end=has_to_end) for device in level))
@@ -139,10 +154,10 @@ def _does(device: Device, *, has_to_end: bool) -> bool:
 
 
 def _confused(cib: Cib, devices: list[Device], caller: Caller) -> set[ResourceId]:
-    """The devices that may belong to another node, and would fence that one instead (one `fence_ipmilan` for each node,
-    without lists).
+    """The devices that may belong to another node, as with one `fence_ipmilan` for each node and no host lists.
 
-    One that is kept away from the calling node is for that node. If there is only one left, it is the target's.
+    A device that a constraint keeps away from the calling node is taken to be for that node. If only one device of an
+    agent is left then, it is taken to be the target's; of several, none is used.
     """
     guesses = [device for device in devices if device.is_guess]
     banned = {device.id for device in guesses if is_banned(cib, device.id, caller.node)}
@@ -153,7 +168,7 @@ def _confused(cib: Cib, devices: list[Device], caller: Caller) -> set[ResourceId
 def _devices_for(cib: Cib, target: NodeId, caller: Caller) -> list[tuple[int, Device]]:
     """Every device that can fence the target, as far as the configuration tells, with its priority."""
     own = protecting(cib)
-    found: list[tuple[int, Device]] = []
+    devices: list[tuple[int, Device]] = []
     for resource in cib.resources:
         if not isinstance(resource, Primitive):
             continue
@@ -166,8 +181,8 @@ def _devices_for(cib: Cib, target: NodeId, caller: Caller) -> list[tuple[int, De
             priority = parse_score(meta.get("priority", params.get("priority", "0"))) or 0
             is_fabric = resource.id in own or abilities.is_fabric or is_unfencing(meta.get(PROVIDES))
             device = _device(cib, resource.id, agent, abilities, params, reach, target, is_fabric=is_fabric)
-            found.append((priority, device))
-    return found
+            devices.append((priority, device))
+    return devices
 
 
 def _resolved(cib: Cib, primitive: Primitive) -> tuple[Agent | None, dict[str, str], dict[str, str]]:
@@ -187,7 +202,7 @@ def _values(cib: Cib, sets: tuple[AttributeSet, ...]) -> dict[str, str]:
 
     Sets with rules are ignored: a device must not depend on the time of day.
     """
-    plain = [_referred(cib, one) for one in sets]
+    plain = [_referred(cib, given) for given in sets]
     ordered = sorted((s for s in plain if not s.rules), key=lambda s: parse_score(s.score or "0") or 0)
     values: dict[str, str] = {}
     for attribute_set in ordered:

@@ -1,4 +1,9 @@
-"""Fencing requests that wait until it is known what the devices can do."""
+"""Fencing requests that wait while the metadata of agents is being read.
+
+Their levels are chosen only afterwards, because the metadata tells whether a device ends a node or only cuts off its
+access. A request that is cancelled, or replaced by a different one, ends with a failure, so that its caller does not
+wait for ever.
+"""
 
 from __future__ import annotations
 
@@ -21,7 +26,7 @@ class Early:
 
 
 class EarlyRequests:
-    """The newest one for each target and device."""
+    """The waiting requests: the newest one for each target and device."""
 
     __slots__ = ("_waiting",)
 
@@ -29,7 +34,7 @@ class EarlyRequests:
         self._waiting: dict[Key, Early] = {}
 
     def add(self, early: Early) -> list[FencingDone]:
-        """Keep a request; returns the end of a different one whose place it takes."""
+        """Keep a request. If it replaces one for another incarnation or operation, returns the failure of that one."""
         before = self._waiting.pop(early.asked.key, None)
         self._waiting[early.asked.key] = early
         is_same = before is None or before.asked.is_alike(early.asked)
@@ -42,6 +47,6 @@ class EarlyRequests:
         return waiting
 
     def cancel(self, target: NodeId) -> list[FencingDone]:
-        """The target is heard again."""
+        """Drop the requests for a target; returns their failures."""
         keys = [key for key in self._waiting if key[0] == target]
         return [self._waiting.pop(key).asked.result(ok=False, reason=BACK) for key in keys]

@@ -1,6 +1,18 @@
-"""Fencing on the DC: tries the levels of devices that can fence a node, until one of them confirms that it is off.
+"""The fencer: tries the levels of devices that can fence a node, until one of them confirms that it is off.
 
-Rule: after every delay, and before every device and attempt, it is checked again whether the node may be fenced.
+The DC uses it, and so does a node of a pair that claims to continue alone (hashelld-safety(7), FENCING).
+
+- After every delay, and before every further device and attempt, it asks again whether the node may be fenced. These
+  take time, in which this node may have lost its quorum, or the target may have come back.
+- A level succeeds only if all of its devices do. An `off` or `reboot` that times out has failed.
+- A device that has switched its target off is asked for the target's state, if it can tell. If it says "on", the
+  attempt has failed.
+- A request is for one incarnation of the target, and its result names it. If `cancel` reports a later one, an agent
+  that is acting against the target is killed: it would hit a node that may be running resources again.
+- One request at a time is carried out for a target, so that one does not switch on what another has switched off. A
+  request that only cuts off access has its own turn for each device.
+
+A success is only the devices' word. The caller decides whether to believe it.
 """
 
 from __future__ import annotations
@@ -40,7 +52,7 @@ StonithOutput: TypeAlias = Effect | FencingDone
 
 
 class Fencer:
-    """Give it requests, the results of agents, and the time; carry out what it returns."""
+    """The fencing requests of one node. Give it requests, the results of agents, and the time; do what it returns."""
 
     def __init__(
         self,
@@ -55,6 +67,9 @@ class Fencer:
         self._draw = draw
         self._requests: dict[Key, Request] = {}
         self._following: dict[Key, Request] = {}
+        """The request that waits for the one under way. It cannot share that one's result, which is for another
+        incarnation or operation, may not end the daemon, or was reported already.
+        """
         self._early = EarlyRequests()
         self._queue: list[Request] = []
         """Requests whose next agent is due, and waits until its device has room."""
@@ -94,6 +109,8 @@ class Fencer:
         asked.levels = (
             ((path,),) if path is not None else levels_for(early.cib, asked.target, caller, has_to_end=early.has_to_end)
         )
+        # Devices that were wrong about this node come last: the first success ends the request, and theirs may not
+        # count.
         wrong = self.history.wrong(asked.target, asked.incarnation)
         asked.levels = tuple(sorted(asked.levels, key=lambda level: any(device.id in wrong for device in level)))
         if not asked.levels:
@@ -111,7 +128,10 @@ class Fencer:
         return [] if following is None else [following.result(ok=False, reason=REPLACED)]
 
     def _without_device(self, now: Millis, early: Early) -> list[StonithOutput]:
-        """If no device is configured for the target, its own watchdog may count; never between two nodes."""
+        """No level can fence the target: wait for its own watchdog if that may count, or fail.
+
+        It does not count for a claim, where both nodes keep running, nor if the topology says how the target is fenced.
+        """
         asked, cib = early.asked, early.cib
         why = why_none(cib, asked.target, self.agents.caller, has_to_end=early.has_to_end)
         if early.has_to_end or self._watchdog_fencing is None or chosen_levels(cib, asked.target) is not None:
@@ -131,7 +151,7 @@ class Fencer:
         return [*self._go_on(now, request, event), *self._serve(now, objection)]
 
     def _begin_early(self, now: Millis, objection: Objection) -> list[StonithOutput]:
-        """It is known now what the devices can do: begin the requests that waited for that."""
+        """Begin the requests that waited for metadata, if their targets may still be fenced."""
         out: list[StonithOutput] = []
         for early in self._early.take():
             why = objection(early.asked.target)
@@ -163,11 +183,11 @@ class Fencer:
         return min((moment for moment in moments if moment is not None), default=None)
 
     def cancel(self, target: NodeId, heard: Incarnation) -> list[FencingDone]:
-        """The target is heard: no further device is called, and requests for which no device was called yet are
-        dropped.
+        """The target is heard again, or is known to be off: call no further device against it.
 
-        A device that was called already may finish while the target is in the incarnation that it was called for. When
-        a later incarnation is heard, the device is stopped: the earlier one is gone, whatever the device still does.
+        A request for which no device was called yet is dropped. A device that was called already may finish: the target
+        may go down anyway, and the caller needs the result. If `heard` is a later incarnation, the device's agent is
+        killed: the incarnation that it was called for is gone.
         """
         out = [] if self._watchdog_fencing is None else self._watchdog_fencing.cancel(target, heard)
         out += self._early.cancel(target)
@@ -200,8 +220,8 @@ class Fencer:
     def is_called(self, target: NodeId) -> bool:
         """Was a device called for this node, and is its result still missing?"""
         is_ending = self._watchdog_fencing is not None and self._watchdog_fencing.is_told(target)
-        found = (self._requests[key] for key in _about(self._requests, target))
-        return is_ending or any(request.is_called and not request.is_told for request in found)
+        requests = (self._requests[key] for key in _about(self._requests, target))
+        return is_ending or any(request.is_called and not request.is_told for request in requests)
 
     # Levels, devices and attempts.
 
@@ -239,9 +259,7 @@ class Fencer:
         return [failed, *self._next_level(now, request)]
 
     def _delay(self, now: Millis, request: Request) -> list[StonithOutput]:
-        """The device can fence the target: it is called after its delay, if it has one and this call takes the node
-        down.
-        """
+        """The device can fence the target: call it, after its delay unless the call switches the target on."""
         request.stage, request.tries = Stage.ACTING, 0
         device, delay = request.device, 0
         if request.current.operation != "on":
@@ -258,9 +276,8 @@ class Fencer:
         """Run the agents that are due, as far as their devices have room; the others wait in their order."""
         out: list[StonithOutput] = []
         for delayed in [r for r in self._requests.values() if r.due is not None and objection(r.target)]:
-            self._queue.append(
-                delayed
-            )  # The node must not be fenced any more: the request ends now, not after its delay.
+            # The node must not be fenced any more: the request ends now, not after its delay.
+            self._queue.append(delayed)
             delayed.due = None
         while (request := self._next_served(objection)) is not None:
             self._queue.remove(request)
@@ -268,6 +285,7 @@ class Fencer:
         return out
 
     def _next_served(self, objection: Objection) -> Request | None:
+        """The first queued request whose device has room, or that has to end, which needs no room."""
         for request in self._queue:
             at_once = request.device.at_once
             running = sum(r.run is not None and r.device.id == request.device.id for r in self._requests.values())
@@ -277,6 +295,7 @@ class Fencer:
         return None
 
     def _start(self, now: Millis, request: Request, objection: Objection) -> list[StonithOutput]:
+        """Run the request's next agent. Every call of a device passes here, so here the objection is checked."""
         why = "" if request.is_harmless else BACK if request.is_withdrawn else objection(request.target)
         if why:
             return self._stop(now, request, why)
@@ -301,7 +320,7 @@ class Fencer:
                 return self._on_status(now, request, event)
 
     def _on_act(self, now: Millis, request: Request, event: AgentEnded) -> list[StonithOutput]:
-        """The device was called."""
+        """A device has answered `off`, `reboot` or `on`."""
         device, step = request.device, request.current
         if event.rc == 0:
             if does_switch_off(device.parameters, step.operation) and device.tells_status:
@@ -315,7 +334,10 @@ class Fencer:
         return [failed, *self._try_again(now, request)]
 
     def _on_status(self, now: Millis, request: Request, event: AgentEnded) -> list[StonithOutput]:
-        """A device that reported its target off was asked for the target's state. No answer is not a contradiction."""
+        """A device that reported its target off was asked for the target's state.
+
+        Only "on" contradicts the report. Silence does not, or a device with a broken `status` could never fence.
+        """
         request.stage = Stage.ACTING
         if event.rc != STATUS_ON:
             return self._step_done(now, request)
@@ -329,8 +351,9 @@ class Fencer:
         return self._next_level(now, request)
 
     def _next_level(self, now: Millis, request: Request) -> list[StonithOutput]:
-        """The level failed with its device: begin the next one with its first device. (What only restores power
-        continues.)
+        """A device has failed, and its level with it: begin the next level.
+
+        If the result is reported already, only power is being restored, and the remaining devices still get their turn.
         """
         if request.is_told:
             return self._step_done(now, request)
@@ -340,8 +363,9 @@ class Fencer:
         return self._enter(now, request)
 
     def _step_done(self, now: Millis, request: Request) -> list[StonithOutput]:
-        """The target is off when all devices of the level have cut it off; restoring its power afterwards delays
-        nobody.
+        """Go on to the next call, and report success once every device of the level has cut the target off.
+
+        The report does not wait until the power is restored: the takeover needs only that the target was off.
         """
         out: list[StonithOutput] = []
         is_last = request.step + 1 == len(request.steps)
@@ -355,7 +379,11 @@ class Fencer:
         return [*out, *self._approach(now, request)]
 
     def _stop(self, now: Millis, request: Request, reason: str) -> list[StonithOutput]:
-        """No further device is called; but if only some devices have cut the power, it is restored."""
+        """End a request whose target must not be fenced any more.
+
+        Devices of this level that have cut the power for a reboot restore it, or the node would be left with only some
+        of its power supplies.
+        """
         failed = self._failed(now, request, reason)
         cut = {step.device.id for step in request.steps[: request.step]}
         restoring = tuple(step for step in request.steps if step.is_afterwards and step.device.id in cut)

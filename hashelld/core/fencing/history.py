@@ -1,4 +1,12 @@
-"""The list of finished fencing requests: what people are shown, and which devices were wrong."""
+"""The finished fencing requests: what people are shown, and which devices were wrong.
+
+- A device that reported a node as off while it was alive is remembered for that incarnation of the node. When the node
+  is lost later, nothing could show that the device is wrong again, so callers do not believe it (hashelld-safety(7),
+  Believe a device only if the node falls silent).
+- A new DC takes over the list that the previous one reported, so that a change of the DC does not clear a device.
+- The list is in memory, and holds `HISTORY_MAX` requests. Equal failures in a row are one item, and so do not push the
+  others out; but a mistake that is pushed out is forgotten.
+"""
 
 from __future__ import annotations
 
@@ -57,16 +65,16 @@ class History:
         return taken
 
     def correct(self, now: Millis, done: FencingDone, really: FencingDone) -> None:
-        """A success was none."""
-        found = next((one for one in reversed(self._ended) if one.done == done), None)
-        if found is not None:
-            self._ended.remove(found)
+        """Replace a success by the failure that it turned out to be."""
+        success = next((ended for ended in reversed(self._ended) if ended.done == done), None)
+        if success is not None:
+            self._ended.remove(success)
         self.add(now, really, really.began_ms)
 
     def success(self, target: NodeId, incarnation: Incarnation) -> Ended | None:
-        """The newest fencing of this incarnation of a node by this node, if it succeeded."""
-        found = next((one for one in reversed(self._ended) if _is_off(one.done, target)), None)
-        return found if found is not None and found.done.ok and found.done.incarnation == incarnation else None
+        """This node's newest attempt to fence the target, if it was for this incarnation and succeeded."""
+        newest = next((ended for ended in reversed(self._ended) if _is_off(ended.done, target)), None)
+        return newest if newest is not None and newest.done.ok and newest.done.incarnation == incarnation else None
 
     def wrong(self, target: NodeId, incarnation: Incarnation) -> Counter[str]:
         """How often devices have said that this incarnation of a node is off when it was alive."""
@@ -81,19 +89,19 @@ class History:
         return not self.wrong(done.target, done.incarnation).keys().isdisjoint(done.device.split(","))
 
     def forgive(self) -> None:
-        """The devices have changed: what they did before does not matter."""
-        self._others = tuple(replace(one, survived="") for one in self._others)
-        kept = [replace(one, done=replace(one.done, is_survived=False)) for one in self._ended]
+        """Forget which devices were wrong: their configuration has changed, which may have corrected them."""
+        self._others = tuple(replace(fenced, survived="") for fenced in self._others)
+        kept = [replace(ended, done=replace(ended.done, is_survived=False)) for ended in self._ended]
         self._ended = deque(kept, maxlen=HISTORY_MAX)
 
-    def adopt(self, told: tuple[Fenced, ...]) -> None:
-        """What the previous DC reported."""
-        self._others = tuple(one for one in told if one.by != self._node)
+    def adopt(self, reported: tuple[Fenced, ...]) -> None:
+        """Take over what the previous DC reported, except this node's own requests, which would count twice."""
+        self._others = tuple(fenced for fenced in reported if fenced.by != self._node)
 
     def told(self, wall_offset_ms: int) -> tuple[Fenced, ...]:
-        """For people, newest last."""
+        """The list for people and for the next DC, newest last."""
         own = [self._fenced(ended, wall_offset_ms) for ended in self._ended]
-        return tuple(sorted((*self._others, *own), key=lambda one: one.ended_ms)[-HISTORY_MAX:])
+        return tuple(sorted((*self._others, *own), key=lambda fenced: fenced.ended_ms)[-HISTORY_MAX:])
 
     def _fenced(self, ended: Ended, wall_offset_ms: int) -> Fenced:
         done = ended.done

@@ -1,7 +1,11 @@
-"""Which nodes a fencing device can fence: what the configuration says, and what else the device has to be asked.
+"""Which nodes a fencing device can fence: what the configuration says, and what the device has to be asked.
 
-This follows Pacemaker: a device without a list in the configuration is asked for its own list, or else for the state of
-the node. Only an answer counts as a yes.
+A device that is called for a node that it does not know may report success, or switch off another node. These rules
+hold unless `pcmk_host_check` says otherwise; the first two follow Pacemaker.
+
+- A device for which the configuration lists nodes fences only these.
+- A device without such a list is asked for its own list, or else for the state of the node, if it can tell either.
+- A device that has no list at all, and whose answers do not depend on the node, is marked as a guess.
 """
 
 from __future__ import annotations
@@ -44,7 +48,9 @@ class Reach(msgspec.Struct, frozen=True):
     checks: tuple[Check, ...] = ()
     """What the device has to be asked first: the next question only if there is no answer to the one before."""
     is_guess: bool = False
-    """Would the device give the same answers for every node?"""
+    """The device would give the same answers for every node, so its yes does not show that it is the target's.
+    `levels_for` relies on this mark to leave out devices that may belong to another node.
+    """
 
 
 AbilitiesOf: TypeAlias = Callable[[Agent], Abilities]
@@ -75,7 +81,7 @@ def reach_of(agent: Agent, abilities: Abilities, parameters: Mapping[str, str], 
     if word and word not in [check.value for check in Check]:
         return None  # `verify` has reported this word.
     if word:
-        # The `status` of a plug-in is its own, whatever node it is asked about; but it can list its nodes.
+        # A plug-in's `status` is about the device, whatever node is named, so it is asked for its list instead.
         return Reach(plug, (Check(word) if agent.type.startswith("fence_") else Check.LIST,))
     answers = {
         Check.LIST: can_do(abilities, parameters, "list"),
@@ -98,10 +104,12 @@ def _listed(agent: Agent, parameters: Mapping[str, str]) -> frozenset[str]:
 def is_banned(cib: Cib, device: ResourceId, node: NodeId) -> bool:
     """Does a location constraint keep the device away from a node?
 
-    This is how a device for just one node is often kept away from that node, and from nothing else.
+    A device for just one node is usually kept away from that node, so a ban hints at whose device it is.
     """
-    found = (one for one in cib.objects if isinstance(one, Location) and one.resource == device and not one.lifetime)
-    return any(_bans(one, node) for one in found)
+    locations = (
+        item for item in cib.objects if isinstance(item, Location) and item.resource == device and not item.lifetime
+    )
+    return any(_bans(location, node) for location in locations)
 
 
 def _bans(location: Location, node: NodeId) -> bool:

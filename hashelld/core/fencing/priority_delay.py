@@ -1,4 +1,8 @@
-"""Which of two nodes that lost each other fences first: `priority-fencing-delay`, without a DC."""
+"""Which of two nodes that lost each other fences first: `priority-fencing-delay`, without a DC.
+
+The node whose peer ran the more important resources waits, so that the peer wins if it is alive. Each node decides from
+what it last knew, and the two may disagree: the delay only favours one side, and never replaces fencing.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""One fencing request and its progress, and the list of finished ones."""
+"""One fencing request, its progress, and its result.
+
+A request and its result name one incarnation of the target. By the time a device answers, the node may have started
+again, and a result without the incarnation would let others take over what it runs then (hashelld-safety(7), A
+confirmation holds for one incarnation).
+"""
 
 from __future__ import annotations
 
@@ -34,24 +39,28 @@ VERIFY_TIMEOUT_MS: Final = 5_000
 
 
 class FencingDone(msgspec.Struct, frozen=True, kw_only=True):
-    """The end of a request; a confirmation holds only for this incarnation of the target."""
+    """The result of a request."""
 
     target: NodeId
     incarnation: Incarnation
+    """The incarnation that the request was for, not the newest one known. A success says nothing about a later one."""
     operation: str
     ok: bool
     device: str = ""
     """The devices that confirmed it, or the last one that failed."""
     reason: str = ""
     path: ResourceId | None = None
-    """Only this device's control of the access was meant: `off` cut off the node, which keeps running; `on` gave
-    access.
+    """Only this device was to cut off the target's access (`off`), or to give it back (`on`). Such a success must never
+    count as the node being off: it keeps running.
     """
     began_ms: Millis = 0
+    """When it was requested. A DC ignores a cut of access that was requested before its election: another DC may have
+    given the access back since.
+    """
     ends_daemon: bool = True
-    """Does nothing run any more on a node that these devices fenced?"""
+    """Nothing runs any more on a node that these devices fenced. If it is heard afterwards, they were wrong."""
     is_survived: bool = False
-    """The devices had reported success, but the target was alive."""
+    """The devices had reported success, but the target was alive. `History` holds this against them."""
 
 
 class Stage(Enum):
@@ -88,13 +97,20 @@ class Request:
     """The end of the device's delay."""
     run: int | None = None
     is_called: bool = False
+    """A device was told to act, so the target may go down at any moment. From then on, `Fencer.cancel` does not drop
+    the request, and the DC gives the target no access back until there is a result.
+    """
     is_withdrawn: bool = False
-    """The target is heard again: no further device is called."""
+    """It was cancelled after a device had been called. No further device or attempt acts against the target, unless the
+    same fencing is requested again.
+    """
     is_void: bool = False
-    """A later incarnation is heard: what is still under way would hit that one."""
+    """A later incarnation is heard. An agent that is acting against the target would hit that one, and is killed."""
     is_killed: bool = False
     is_told: bool = False
-    """The result was reported; what is left restores the power."""
+    """The result was reported, and the remaining calls restore the power. No new request may join this one: it would
+    never get a result.
+    """
     failure: str = ""
 
     @property
@@ -114,16 +130,20 @@ class Request:
 
     @property
     def is_harmless(self) -> bool:
-        """Does the next agent only ask, or restore power, so that it does not matter whether the node may be fenced?"""
+        """Does the next agent only verify, or restore power? Then it runs even if the node must not be fenced now."""
         return self.stage is Stage.VERIFYING or self.current.is_afterwards
 
     @property
     def key(self) -> Key:
-        """For each of these, only one request at a time is carried out."""
+        """The target and the path. Only one request with this key is carried out at a time."""
         return self.target, self.path
 
     def is_same(self, other: Request) -> bool:
-        """Would the result of this request answer that one, too? (To cut off access is not enough to end a node.)"""
+        """Would the result of this request answer the other one, too?
+
+        Not if only one of them is sure to end the target's daemon: a claim must not join a request that may merely cut
+        off access.
+        """
         return self.is_alike(other) and self.can_end == other.can_end and not self.is_told
 
     def is_alike(self, other: Request) -> bool:
@@ -179,11 +199,11 @@ class Request:
 
     def note(self, event: str, fields: dict[str, object]) -> Note:
         """A log event about it."""
-        told: dict[str, object] = {"node": self.target, "operation": self.doing, "device": self.device.id}
-        return Note(event, told | fields, MESSAGES[event][0])
+        common: dict[str, object] = {"node": self.target, "operation": self.doing, "device": self.device.id}
+        return Note(event, common | fields, MESSAGES[event][0])
 
     def result(self, *, ok: bool, device: str = "", reason: str = "") -> FencingDone:
-        """Its end."""
+        """The result of this request, with the current level."""
         return FencingDone(
             target=self.target,
             incarnation=self.incarnation,
@@ -193,7 +213,7 @@ class Request:
             reason=reason,
             path=self.path,
             began_ms=self.began_ms,
-            ends_daemon=bool(self.levels) and any(one.ends_daemon for one in self.levels[self.level]),
+            ends_daemon=bool(self.levels) and any(member.ends_daemon for member in self.levels[self.level]),
         )
 
 

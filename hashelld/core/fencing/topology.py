@@ -1,4 +1,8 @@
-"""Which levels of the fencing topology apply to a node."""
+"""Which levels of the fencing topology apply to a node.
+
+Only the levels of the most specific match apply; they are never mixed with those of another. A node that has levels is
+fenced by these alone: other devices, and its watchdog, count only if `chosen_levels` returns None.
+"""
 
 from __future__ import annotations
 

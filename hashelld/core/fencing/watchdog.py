@@ -1,7 +1,14 @@
-"""Fencing without a device: a node counts as off once its own watchdog must have reset it.
+"""Fencing without a device: a lost node counts as off once it must have stopped everything, or have been reset.
 
-Rule: only what a node has reported about itself is relied on. A node that is still heard is told to reset itself, and
-waited for.
+Nothing confirms this. It rests on the node's own promise, which `core.shutdown.self_fence` keeps (hashelld-safety(7),
+Count on a watchdog only from the last contact).
+
+- A request is refused if the node's last heartbeat said that it would keep running without quorum. A node that was
+  never heard is assumed to have the same watchdog as this one.
+- The time counts only while the node is not heard, and never from before the request. A node that is still heard has no
+  reason to stop: it is told to reset itself, and is waited for.
+- It never counts with `two_node`: both nodes keep their resources while they claim, and each would take the other for
+  reset.
 """
 
 from __future__ import annotations
@@ -26,7 +33,7 @@ NO_DEVICE: Final = "no watchdog counts as fencing"
 
 
 def counts_on_watchdogs(cib: Cib, settings: Settings, electorate: Electorate) -> bool:
-    """Is a lost node fenced by its watchdog? When two nodes lose each other, neither knows whose watchdog fires."""
+    """Does this cluster count a lost node as fenced by its watchdog?"""
     return self_fence_ms(cib, settings) is not None and not electorate.two_node
 
 
@@ -43,19 +50,22 @@ class Wait:
         self.operation = operation
         self.began_ms = began_ms
         self.span_ms = span_ms
+        """How long after its loss the node counts as off. It must not be below `Settings.ended_ms`, or resources would
+        start elsewhere while the node is still stopping them.
+        """
         self.told_ms: Millis | None = None
-        """When it was last told to reset itself."""
+        """When it was last told to reset itself. That cannot be taken back, so hearing it does not end the wait."""
 
 
 class WatchdogFencing:
-    """The nodes whose reset is waited for, if no device can fence them. The caller may fence them."""
+    """The nodes whose reset is waited for, because no device can fence them."""
 
     def __init__(self, state: NodeState) -> None:
         self._state = state
         self._waits: dict[NodeId, Wait] = {}
 
     def request(self, now: Millis, cib: Cib, target: NodeId, incarnation: Incarnation, operation: str) -> str:
-        """Wait until this incarnation of a node is reset; returns why that cannot be relied on, or nothing."""
+        """Begin to wait until this incarnation of a node is reset. Returns why that cannot be relied on, or nothing."""
         span_ms = self_fence_ms(cib, self._state.settings)
         objection = self._objection(target) if span_ms is not None else NO_DEVICE
         if span_ms is None or objection:
@@ -66,7 +76,7 @@ class WatchdogFencing:
         return ""
 
     def on_time(self, now: Millis, objection: Objection) -> list[tuple[FencingDone, Millis]]:
-        """The nodes whose time is over, and when their fencing was requested."""
+        """End the waits that are over or objected to: their results, each with the time of its request."""
         done = []
         for wait in list(self._waits.values()):
             due_ms, why = self._due_ms(wait), objection(wait.target)
@@ -82,7 +92,7 @@ class WatchdogFencing:
         return min((self._due_ms(wait) or self._tell_ms(wait) for wait in self._waits.values()), default=None)
 
     def cancel(self, target: NodeId, heard: Incarnation) -> list[FencingDone]:
-        """The target is heard. If it was told to reset itself, it does, unless a later incarnation is there."""
+        """The target is heard: end the wait, unless this very incarnation was told to reset itself."""
         wait = self._waits.get(target)
         if wait is None or (wait.told_ms is not None and heard == wait.incarnation):
             return []
@@ -107,7 +117,6 @@ class WatchdogFencing:
             return "of two nodes neither may count on the other's watchdog"
         content = state.membership.content(target)
         is_known = target == state.node or content is None
-        # Nothing is known of a node that was never heard, except that all nodes have equal files.
         if not is_known and content is not None and not content.ends_itself:
             return (
                 f"{target} last reported that it would not reset itself without quorum (policy, "

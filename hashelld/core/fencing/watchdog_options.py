@@ -1,4 +1,9 @@
-"""What a configuration expects of watchdogs, and whether it can rely on it."""
+"""What a configuration expects of watchdogs, and whether it can rely on it.
+
+An administrator who sets `stonith-watchdog-timeout` expects lost nodes to be fenced. So a commit that sets it to a
+positive time is refused if that is below twice the watchdog's timeout, or, unless forced, if hashelld.toml has no
+watchdog. Commits that leave the value alone pass; if it has no effect, `remarks` says why.
+"""
 
 from __future__ import annotations
 
@@ -15,14 +20,17 @@ from hashelld.wire.client import Refused
 
 
 AT_ONCE: Final = frozenset({"suicide", "fence"})
+"""With these policies, a watchdog and fencing, a node that is cut off resets itself, and does not wait for stops."""
 STOPPING: Final = frozenset({"stop", *AT_ONCE})
-"""With these policies, nothing keeps running on a node without quorum."""
+"""With these policies, nothing keeps running on a node without quorum. Only then does a node tell others that they may
+count on its watchdog; with any other policy, they would take over what it still runs.
+"""
 _NAMED_MAX: Final = 3
 
 
 def watchdog_flaw(before: Cib, after: Cib, settings: Settings, *, is_forced: bool) -> Refused | None:
     """Why a commit is refused that relies on watchdogs for fencing."""
-    name = next((one for one in SELF_FENCE_PROPERTIES if after.property_value(one)), None)
+    name = next((spelling for spelling in SELF_FENCE_PROPERTIES if after.property_value(spelling)), None)
     value = None if name is None else after.property_value(name)
     wanted_ms = parse_duration(value or "")
     if name is None or not wanted_ms or value == before.property_value(name):
@@ -45,7 +53,7 @@ def remarks(cib: Cib, settings: Settings, *, is_pair: bool) -> Iterator[str]:
             yield f"no-quorum-policy={policy} only stops resources: hashelld.toml has no [watchdog]"
     elif policy in STOPPING:
         yield from _slow_stops(cib, watchdog.stop_budget_ms)
-    name = next((one for one in SELF_FENCE_PROPERTIES if cib.property_value(one)), "")
+    name = next((spelling for spelling in SELF_FENCE_PROPERTIES if cib.property_value(spelling)), "")
     wanted_ms = parse_duration((cib.property_value(name) or "").lstrip("-")) if name else 0
     if not wanted_ms:
         return
@@ -66,10 +74,10 @@ def remarks(cib: Cib, settings: Settings, *, is_pair: bool) -> Iterator[str]:
 
 def _slow_stops(cib: Cib, budget_ms: Millis) -> Iterator[str]:
     slow = []
-    for found in cib.resources:
-        stops = [op for op in found.operations if op.name == "stop"] if isinstance(found, Primitive) else []
+    for resource in cib.resources:
+        stops = [op for op in resource.operations if op.name == "stop"] if isinstance(resource, Primitive) else []
         if any((parse_duration(op.option("timeout") or "") or 0) > budget_ms for op in stops):
-            slow.append(found.id)
+            slow.append(resource.id)
     if slow:
         named = ", ".join(slow[:_NAMED_MAX]) + (" and others" if len(slow) > _NAMED_MAX else "")
         budget = f"stop_budget of [watchdog] ({format_duration(budget_ms)})"
