@@ -117,14 +117,6 @@ def without_timed(sets: tuple[AttributeSet, ...], name: str) -> tuple[AttributeS
     return tuple(one for one in sets if not (_is_timed(one) and [pair.name for pair in one.pairs] == [name]))
 
 
-def timed_value(sets: tuple[AttributeSet, ...], name: str) -> str | None:
-    """The end time of a temporary value; None if there is none."""
-    for one in sets:
-        if _is_timed(one) and [pair.name for pair in one.pairs] == [name]:
-            return _end(one.rules)
-    return None
-
-
 def until(location: Location, end: str) -> Location:
     """A constraint for one node that ends at a given time."""
     tests = (

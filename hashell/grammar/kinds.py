@@ -210,12 +210,8 @@ ResourceRef = Annotated[
 GroupRef = Annotated[ResourceId, Kind(name="group", help="a group's id", offer=group_candidates, is_known_only=True)]
 NodeRef = Annotated[NodeId, Kind(name="node", help="a node's name", offer=node_candidates, is_known_only=True)]
 ObjectRef = Annotated[str, Kind(name="id", help="an object's id", offer=object_candidates, is_known_only=True)]
-ConstraintRef = Annotated[
-    str, Kind(name="constraint", help="a constraint's id", offer=constraint_candidates, is_known_only=True)
-]
 AgentName = Annotated[str, Kind(name="agent", help="class:provider:type, or a type alone", offer=agent_candidates)]
 Score = Annotated[int, Kind(name="score", help="a number, inf or -inf", parse=_score, offer=lambda _s, _b: SCORES)]
-DurationMs = Annotated[int, span("such as 10s")]
 Integer = Annotated[int, number("")]
 OnOff = Annotated[bool, Kind(name="on|off", parse=_on_off, offer=lambda _s, _b: _ON_OFF, words=_ON_OFF)]
 Word = Annotated[str, word("")]

@@ -72,10 +72,6 @@ def _vm(has: Mapping[str, str]) -> Params:
     return {"config": config, "hypervisor": "qemu:///system", "migration_transport": "ssh"}
 
 
-def _drbd(has: Mapping[str, str]) -> Params:
-    return {"drbd_resource": has.get("resource", "")}
-
-
 KNOWN: Final[dict[str, tuple[Agent, Callable[[Mapping[str, str]], Params]]]] = {
     "ip": (_ocf("IPaddr2"), _ip),
     "fs": (_ocf("Filesystem"), _fs),

@@ -8,7 +8,7 @@ import msgspec
 
 from hashell.migration.findings import Findings
 from hashell.migration.heartbeat.primitives import Names, attributes
-from hashelld.cib.document import DEFAULT_SETS, PROPERTY, RSC_DEFAULTS, Properties
+from hashelld.cib.document import DEFAULT_SETS, PROPERTY, Properties
 from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
 from hashelld.model.resource import Agent, AttributeSet, Clone, NvPair, Operation, Primitive
@@ -78,17 +78,8 @@ def depends(resource: str, attribute: str, value: str, score: str, names: Names)
 
 def properties(**values: str) -> Properties:
     """Cluster properties."""
-    return _settings(PROPERTY, values)
-
-
-def resource_defaults(**values: str) -> Properties:
-    """Defaults for all resources."""
-    return _settings(RSC_DEFAULTS, values)
-
-
-def _settings(kind: str, values: Mapping[str, str]) -> Properties:
     pairs = tuple(NvPair(key.replace("_", "-"), value) for key, value in values.items())
-    return Properties(id=DEFAULT_SETS[kind], kind=kind, set=AttributeSet(pairs))
+    return Properties(id=DEFAULT_SETS[PROPERTY], kind=PROPERTY, set=AttributeSet(pairs))
 
 
 def without_fencing(where: str, findings: Findings) -> Properties:

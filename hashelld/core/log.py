@@ -205,11 +205,6 @@ class Log:
         state = self._state_at(version)
         return state.entry if state is not None else None
 
-    def entry_at(self, serial: int) -> Entry | None:
-        """The entry with this serial, if it is after the base."""
-        at = serial - self.base_serial - 1
-        return self.entries[at] if 0 <= at < len(self.entries) else None
-
     def cib_at(self, serial: int) -> Cib | None:
         """The document after the entry with this serial; None if it is not here."""
         if self.base is not None and serial == self.base_serial:

@@ -32,7 +32,6 @@ _ENCODER: Final = msgspec.msgpack.Encoder()
 _ENVELOPES: Final = msgspec.msgpack.Decoder(Envelope)
 _BEATS: Final = msgspec.msgpack.Decoder(Beat)
 _ASKS: Final = msgspec.msgpack.Decoder(Ask)
-_TELLS: Final = msgspec.msgpack.Decoder(Tell)
 
 
 def encode_envelope(envelope: Envelope) -> bytes:
@@ -55,11 +54,6 @@ def decode_beat(data: bytes) -> Beat:
     return _decode(_BEATS, data, BEAT_BYTES_MAX)
 
 
-def encode_ask(ask: Ask) -> bytes:
-    """Encode a shell's request; raises `ProtocolError` if it is longer than a daemon accepts."""
-    return _bounded(_ENCODER.encode(ask), ASK_BYTES_MAX)
-
-
 def decode_ask(data: bytes) -> Ask:
     """Decode a shell's request."""
     ask = _decode(_ASKS, data, ASK_BYTES_MAX)
@@ -71,14 +65,6 @@ def decode_ask(data: bytes) -> Ask:
 def encode_tell(tell: Tell) -> bytes:
     """Encode a daemon's answer."""
     return _bounded(_ENCODER.encode(tell), TELL_BYTES_MAX)
-
-
-def decode_tell(data: bytes) -> Tell:
-    """Decode a daemon's answer."""
-    tell = _decode(_TELLS, data, TELL_BYTES_MAX)
-    if tell.protocol != PROTOCOL:
-        raise ProtocolError(f"the daemon uses protocol {tell.protocol}, this shell {PROTOCOL}")
-    return tell
 
 
 def _bounded(data: bytes, bytes_max: int) -> bytes:

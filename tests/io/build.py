@@ -8,11 +8,14 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
+import msgspec
+
 from hashelld.config.file import parse
 from hashelld.config.values import DaemonConfig
 from hashelld.io.clock import Clock
 from hashelld.io.keys import ClusterKey, derive
 from hashelld.model.ids import NO_EPOCH, NO_VERSION, Incarnation, NodeId
+from hashelld.wire.client import Ask, Tell
 from hashelld.wire.peer import BeatContent, Body, Envelope, Handover
 
 
@@ -99,3 +102,13 @@ def script(directory: Path, text: str) -> str:
 
 
 KEYS: tuple[ClusterKey, ...] = (KEY,)
+
+
+def encode_ask(ask: Ask) -> bytes:
+    """A request as a shell sends it."""
+    return msgspec.msgpack.encode(ask)
+
+
+def decode_tell(frame: bytes) -> Tell:
+    """An answer as a shell reads it."""
+    return msgspec.msgpack.decode(frame, type=Tell)

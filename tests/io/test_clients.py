@@ -21,8 +21,7 @@ from hashelld.io.sockets import Context
 from hashelld.model.ids import NodeId
 from hashelld.wire.access_tokens import AccessToken, TokenIs, UseToken
 from hashelld.wire.client import PROTOCOL, Answer, Ask, Done, GetStatus, Refused, Request
-from hashelld.wire.codec import decode_tell, encode_ask
-from tests.io.build import until
+from tests.io.build import decode_tell, encode_ask, until
 
 
 class Server:

@@ -19,18 +19,16 @@ from hashelld.wire.codec import (
     decode_ask,
     decode_beat,
     decode_envelope,
-    decode_tell,
-    encode_ask,
     encode_beat,
     encode_envelope,
     encode_tell,
 )
 from hashelld.wire.log import Barrier, Checkpoint, Electorate, Entry
 from hashelld.wire.peer import Append, Beat, BeatContent, Envelope, Install
-from tests.io.build import content, envelope
+from tests.io.build import content, decode_tell, encode_ask, envelope
 
 
-DECODERS: tuple[Callable[[bytes], object], ...] = (decode_envelope, decode_beat, decode_ask, decode_tell)
+DECODERS: tuple[Callable[[bytes], object], ...] = (decode_envelope, decode_beat, decode_ask)
 ONE = Incarnation(1, "x")
 VERSION = Version(NO_EPOCH, 4)
 ENTRY = Entry(version=VERSION, change=Barrier(), previous="a", document="b", at_ms=1)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from importlib.resources import files
-from typing import Any, Final
+from typing import Final
 
 from msgspec.structs import replace
 from tornado.iostream import StreamClosedError
@@ -24,7 +24,6 @@ from hashell.web.values import Page, Question, Result, Viewer
 COMMAND_LENGTH_MAX: Final = 10_000
 AGAIN_S: Final = "2"
 """After this time, a browser loads a page again for which the cluster did not answer."""
-Route = tuple[str, type[Any]]
 
 
 class Pages(Guarded):

@@ -21,9 +21,9 @@ from hashelld.io.datagrams import FORMAT
 from hashelld.io.keys import ClusterKey, derive
 from hashelld.model.ids import Incarnation, NodeId
 from hashelld.wire.client import PROTOCOL, Ask, GetStatus
-from hashelld.wire.codec import FRAME_BYTES_MAX, encode_ask, encode_envelope
+from hashelld.wire.codec import FRAME_BYTES_MAX, encode_envelope
 from tests.e2e.harness import LoopbackCluster
-from tests.io.build import content, envelope
+from tests.io.build import content, encode_ask, envelope
 
 
 GREETING: Final = b"\xff" + bytes(8) + b"\x7f\x03\x00" + b"CURVE".ljust(20, b"\0") + bytes(32)

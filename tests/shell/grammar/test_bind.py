@@ -1,14 +1,19 @@
 from __future__ import annotations
 
+from typing import Annotated
+
 import pytest
 
 from hashell.grammar.bind import Call, Target, bind, call_of, resolve
-from hashell.grammar.kinds import DurationMs, Flag, Integer, OnOff, ResourceRef, Rest, Score, Word
+from hashell.grammar.kinds import Flag, Integer, OnOff, ResourceRef, Rest, Score, Word, span
 from hashell.grammar.mistake import BadLine
 from hashell.grammar.registry import Command
 from hashell.grammar.words import split
 from hashell.session import Session
 from tests.shell.grammar.scene import session_of
+
+
+DurationMs = Annotated[int, span("such as 10s")]
 
 
 def stop(session: Session, resource: ResourceRef, *more: ResourceRef, wait: Flag = False, limit: Integer = 3) -> None:
