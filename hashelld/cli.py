@@ -22,6 +22,7 @@ from hashelld.io.store import StoreUnusable
 from hashelld.io.systemd import unit_text
 from hashelld.io.world import StartFailed
 from hashelld.model.duration import format_duration
+from hashelld.model.wording import counted
 
 
 _DONE, _FAILED = 0, 1
@@ -69,7 +70,7 @@ def _check(options: argparse.Namespace) -> int:
     config = load(options.path)
     accepted = keys.load(config.keys)
     names = ", ".join(f"{entry.name}{' (arbiter)' * entry.is_arbiter}" for entry in config.nodes)
-    key_count = f"{len(accepted)} keys (the first one is active)" if len(accepted) > 1 else "1 key"
+    key_count = counted(len(accepted), "key", "keys (the first one is active)")
     sys.stdout.write(f"{options.path}: valid; cluster {config.cluster_name}, nodes {names}, ")
     sys.stdout.write(f"this node {config.node}, {key_count}\n")
     sys.stdout.write(f"{_watchdog_summary(config)}\n")

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from typing import Annotated
 
 from msgspec.structs import replace
@@ -20,6 +19,7 @@ from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Planned, Table
 from hashell.reading import read_file
 from hashell.session import Session
+from hashell.views.times import local_time
 from hashelld.cib.diff import difference, rebase, unified
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
@@ -74,10 +74,10 @@ def cib_list(session: Session) -> Outcome:
         if kept is None:
             continue
         count = len(difference(live.cib, kept.cib))
-        differs = f"{count} change{'s' * (count != 1)}" if count else "same as the cluster"
+        differs = counted(count, "change") if count else "same as the cluster"
         stale = "" if kept.original == live.cib else "the cluster was changed since"
         mark = "worked on" if name == session.shadow else ""
-        rows.append((name, mark, _moment(kept.at_ms), differs, stale))
+        rows.append((name, mark, local_time(kept.at_ms), differs, stale))
     note = "" if rows else "There are no shadows. Create one with: cib new NAME"
     return Table(columns=("shadow", "use", "changed", "difference", "remark"), rows=tuple(rows), note=note)
 
@@ -236,8 +236,3 @@ def _foreseen(session: Session, name: str, kept: SavedDraft) -> Planned:
     live = session.live.cib
     diff = unified(*shown_pair(session, live, kept.cib), "cluster", name)
     return foresee(replace(session.view(), cib=kept.cib), diff)
-
-
-def _moment(at_ms: int) -> str:
-    """Local wall-clock time."""
-    return time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(at_ms / 1000)) if at_ms else ""

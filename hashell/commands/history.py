@@ -34,8 +34,8 @@ from hashell.status.events import (
     moment_of,
     operations_between,
     told,
-    written,
 )
+from hashell.views.times import local_time
 from hashelld.cib.diff import unified
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.format import format_cib
@@ -80,7 +80,7 @@ def history_log(session: Session, *ids: PastResource, limit: Limit = 30, since: 
     wanted = frozenset(ids)
     shown = [e for e in _entries(session) if is_shown(logged(e), window) and (not wanted or ids_of(e) & wanted)]
     rows, words = (
-        tuple((str(e.version), written(e.at_ms), *author_of(e), text(e)) for e in shown[-limit:])
+        tuple((str(e.version), local_time(e.at_ms), *author_of(e), text(e)) for e in shown[-limit:])
         for text in (told, in_words)
     )
     return Table(
@@ -172,7 +172,7 @@ def history_transitions(session: Session, *, limit: Limit = 20, since: Moment | 
         found = operations_between(session.status(), entry.at_ms, until_ms)
         failed = sum(result.is_failed for _node, result in found)
         outcome = "" if not found else f"{failed} failed" if failed else "all done"
-        rows.append((str(entry.version), written(entry.at_ms), str(len(found)), outcome, told(entry)))
+        rows.append((str(entry.version), local_time(entry.at_ms), str(len(found)), outcome, told(entry)))
     note = "" if rows else "No entries."
     return Table(columns=("version", "when", "operations", "outcome", "cause"), rows=tuple(rows[-limit:]), note=note)
 
@@ -187,7 +187,7 @@ def history_transition(session: Session, version: VersionRef | None = None) -> O
     until_ms = entries[at + 1].at_ms if at + 1 < len(entries) else 0
     found = operations_between(status, entries[at].at_ms, until_ms)
     rows, words = (
-        tuple((written(r.started_ms), node, r.operation, r.resource, answer(r)) for node, r in found)
+        tuple((local_time(r.started_ms), node, r.operation, r.resource, answer(r)) for node, r in found)
         for answer in (answer_of, answer_told)
     )
     return Table(
@@ -217,13 +217,13 @@ def history_info(session: Session) -> Outcome:
     rows = [
         ("source", f"the log of {session.client.software} on {status.node}" if status.node else session.client.name),
         ("entries", str(len(entries))),
-        ("first", written(entries[0].at_ms) if entries else ""),
-        ("last", written(entries[-1].at_ms) if entries else ""),
+        ("first", local_time(entries[0].at_ms) if entries else ""),
+        ("last", local_time(entries[-1].at_ms) if entries else ""),
         ("operations known", str(operations)),
         ("nodes", " ".join(session.node_names())),
         ("resources", " ".join(r.id for r in session.live.cib.resources)),
-        ("shown since", written(window.since_ms)),
-        ("shown until", written(window.until_ms)),
+        ("shown since", local_time(window.since_ms)),
+        ("shown until", local_time(window.until_ms)),
         ("hidden", " ".join(window.hidden)),
     ]
     return Table(columns=("what", "is"), rows=tuple((name, value) for name, value in rows if value))
@@ -240,8 +240,8 @@ def history_limit(session: Session, since: Moment | None = None, until: Moment |
     if until_ms and until_ms < since_ms:
         raise Usage(f"{until} is before {since}")
     session.window = replace(session.window, since_ms=since_ms, until_ms=until_ms)
-    bounds = [f"since {written(since_ms)}"] if since_ms else []
-    bounds += [f"until {written(until_ms)}"] if until_ms else []
+    bounds = [f"since {local_time(since_ms)}"] if since_ms else []
+    bounds += [f"until {local_time(until_ms)}"] if until_ms else []
     text = f"Shown is what happened {' '.join(bounds) or 'at any time'}."
     return Message(text=text, data={"since_ms": since_ms, "until_ms": until_ms})
 
@@ -287,8 +287,8 @@ def _told(session: Session, is_meant: Callable[[Event], bool], limit: int, since
     shown = found[-limit:]
     return Table(
         columns=("when", "what", "about", "event"),
-        rows=tuple((written(e.at_ms), e.what, e.about, e.text) for e in shown),
-        told=tuple((written(e.at_ms), e.kind, e.about, e.told) for e in shown),
+        rows=tuple((local_time(e.at_ms), e.what, e.about, e.text) for e in shown),
+        told=tuple((local_time(e.at_ms), e.kind, e.about, e.told) for e in shown),
         note="" if shown else "Nothing is known.",
     )
 
@@ -305,7 +305,7 @@ def concerning(names: set[str]) -> Callable[[Event], bool]:
 def _headline(entry: HistoryEntry) -> str:
     """`3.node1:17, 2026-07-01 12:00:00, root on node1: configure load update web.crm`."""
     who = " on ".join(part for part in author_of(entry) if part)
-    return f"{entry.version}, {written(entry.at_ms)}{f', {who}' if who else ''}: {told(entry)}"
+    return f"{entry.version}, {local_time(entry.at_ms)}{f', {who}' if who else ''}: {told(entry)}"
 
 
 def _newest_with_operations(session: Session, entries: tuple[HistoryEntry, ...]) -> int:

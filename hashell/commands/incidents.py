@@ -12,7 +12,8 @@ from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Incidents, Outcome, Table
 from hashell.session import Session
-from hashell.status.events import happened, is_shown, written
+from hashell.status.events import happened, is_shown
+from hashell.views.times import local_time
 from hashelld.model.incident import DOUBLE, FAILED, FAILURE, FENCING, LOST, OUTAGE, WRONG_KEY, Incident
 from hashelld.policy.incident_text import cause_of, lasted, outcome_of, told
 
@@ -93,18 +94,18 @@ def _shown(
 
 
 def _failure(one: Incident) -> tuple[str, ...]:
-    return written(one.at_ms), one.resource, one.node, cause_of(one), str(one.times), outcome_of(one)
+    return local_time(one.at_ms), one.resource, one.node, cause_of(one), str(one.times), outcome_of(one)
 
 
 def _outage(one: Incident) -> tuple[str, ...]:
-    return written(one.at_ms), lasted(one) or "lasts", one.resource, one.reason, outcome_of(one)
+    return local_time(one.at_ms), lasted(one) or "lasts", one.resource, one.reason, outcome_of(one)
 
 
 def _fencing(one: Incident) -> tuple[str, ...]:
     failed = f"FAILED: {one.error}" + (f" ({one.times} times)" if one.times > 1 else "")
     result = failed if one.outcome == FAILED else one.outcome
-    return written(one.at_ms), one.node, one.operation, result, one.device, one.by, lasted(one), one.reason
+    return local_time(one.at_ms), one.node, one.operation, result, one.device, one.by, lasted(one), one.reason
 
 
 def _split(one: Incident) -> tuple[str, ...]:
-    return written(one.at_ms), lasted(one) or "lasts", one.kind, told(one)
+    return local_time(one.at_ms), lasted(one) or "lasts", one.kind, told(one)

@@ -7,7 +7,7 @@ from typing import Annotated
 from hashell.commands.configure.agents import PrimitiveRef
 from hashell.configuration.agents import made_of, meaning_of, perform
 from hashell.configuration.changes import carry_out_or_preview
-from hashell.configuration.objects import listed, with_meta
+from hashell.configuration.objects import with_meta
 from hashell.errors import Refused
 from hashell.grammar.kinds import DryRun, ResourceRef, Wait, choice
 from hashell.grammar.registry import command
@@ -17,6 +17,7 @@ from hashelld.cib.change import set_property, unset_property
 from hashelld.cib.edit import Edit
 from hashelld.model.ids import ResourceId
 from hashelld.model.option import parse_boolean
+from hashelld.model.wording import stated
 
 
 MODE = "maintenance-mode"
@@ -89,7 +90,5 @@ def _containers(session: Session, name: str) -> tuple[str, ...]:
 def _done(
     session: Session, edits: tuple[Edit, ...], names: tuple[ResourceId, ...], state: str, *, wait: bool, dry_run: bool
 ) -> Outcome:
-    what = listed(names) if names else "The cluster"
-    return carry_out_or_preview(
-        session, edits, f"{what} {'are' if len(names) > 1 else 'is'} {state}.", wait=wait, dry_run=dry_run
-    )
+    text = stated(names or ("The cluster",), f"is {state}.")
+    return carry_out_or_preview(session, edits, text, wait=wait, dry_run=dry_run)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import sys
-import time
 from typing import Annotated
 
 from hashell.errors import Usage
@@ -13,6 +12,7 @@ from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome, Table
 from hashell.session import Session
 from hashell.settings import read
+from hashell.views.times import local_time
 from hashelld.wire.client import GetHistory, HistoryIs
 
 
@@ -58,10 +58,5 @@ def events(session: Session, *, follow: Follow = False, limit: Limit = 20) -> Ou
     if limit < 1:
         raise Usage("--limit needs a number of at least 1")
     found = from_log(session.expect(GetHistory(limit), HistoryIs).entries)
-    rows = tuple((_moment(one.at_ms), one.what, one.about, one.text) for one in found)
+    rows = tuple((local_time(one.at_ms), one.what, one.about, one.text) for one in found)
     return Table(columns=("when", "what", "about", "event"), rows=rows, note="" if rows else "No entries.")
-
-
-def _moment(at_ms: int) -> str:
-    """Local wall-clock time."""
-    return time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(at_ms / 1000)) if at_ms else ""

@@ -6,7 +6,7 @@ import os
 from typing import Annotated
 
 from hashell.configuration.checks import Origin, check_change, refuse, resolver
-from hashell.configuration.objects import carry_out, listed
+from hashell.configuration.objects import carry_out
 from hashell.configuration.recipes import BUILT_IN, Recipe, read_recipe
 from hashell.errors import NoSuch, Usage
 from hashell.grammar.kinds import Kind, Wait
@@ -20,6 +20,7 @@ from hashell.settings import settings_path
 from hashelld.cib.edit import Edit, apply
 from hashelld.cib.lang.lower import Mode, lower
 from hashelld.cib.lang.parse import parse_text
+from hashelld.model.wording import stated
 
 
 LEVEL = "script"
@@ -75,7 +76,7 @@ def script_run(session: Session, script: ScriptName, *values: Value, wait: Wait 
     """Run a script: its resources are added to the configuration in one commit."""
     _text, edits, warnings = _made(session, script, values)
     names = tuple(edit.object.id for edit in edits if hasattr(edit, "object"))
-    said = carry_out(session, edits, f"{listed(names)} {'is' if len(names) == 1 else 'are'} configured.", wait=wait)
+    said = carry_out(session, edits, stated(names, "is configured."), wait=wait)
     return Message(text=said.text, data={**said.data, "objects": list(names)}, warnings=(*warnings, *said.warnings))
 
 

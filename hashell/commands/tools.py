@@ -17,6 +17,7 @@ from hashell.outcomes import Message, Outcome, Table
 from hashell.session import Session
 from hashell.settings import SOCKET_DEFAULT, read
 from hashelld.agents.shims.scripts import Installed
+from hashelld.model.wording import counted
 
 
 Folder = Annotated[str, path("a folder")]
@@ -47,9 +48,9 @@ def tools_install(session: Session, folder: Folder, *programs: Name, dry_run: On
     installed = tuple(name for name in scripts if name not in kept)
     if new and not dry_run:
         write(where, {name: scripts[name] for name in new})
-    lines = [_counted("Would write" if dry_run else "Wrote", new, f"into {where}")]
+    lines = [_summary("Would write" if dry_run else "Wrote", new, f"into {where}")]
     if not new and installed:
-        lines = [f"{where} is up to date: {len(installed)} program{'s' if len(installed) != 1 else ''}."]
+        lines = [f"{where} is up to date: {counted(len(installed), 'program')}."]
     if kept:
         lines.append(f"Kept what hashell did not write: {', '.join(kept)}.")
     if not programs and (left_out := [one.name for one in PROGRAMS if one.name not in scripts]):
@@ -83,7 +84,7 @@ def tools_remove(session: Session, folder: Folder, *programs: Name, dry_run: Onl
     ours = tuple(name for name in wanted if place_of(where / name, "") is Place.OLD)
     if not dry_run:
         remove(where, ours)
-    text = _counted("Would remove" if dry_run else "Removed", ours, f"from {where}")
+    text = _summary("Would remove" if dry_run else "Removed", ours, f"from {where}")
     return Message(text=text, data={"folder": str(where), "removed": list(ours), "dry_run": dry_run})
 
 
@@ -108,6 +109,6 @@ def _scripts(programs: tuple[Program, ...]) -> dict[str, str]:
     return {one.name: script_of(one, installed, socket, SOCKET_DEFAULT) for one in programs}
 
 
-def _counted(done: str, names: tuple[str, ...], where: str) -> str:
-    what = f"{len(names)} program{'s' if len(names) != 1 else ''}" if names else "nothing"
+def _summary(done: str, names: tuple[str, ...], where: str) -> str:
+    what = counted(len(names), "program") if names else "nothing"
     return f"{done} {what} {where}{': ' if names else ''}{', '.join(names)}."

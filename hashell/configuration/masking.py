@@ -11,6 +11,7 @@ from hashell.errors import Refused
 from hashell.grammar.secrecy import OTHER_STARS, STARS, masked, repeated, secrets_of
 from hashell.session import Session
 from hashelld.cib.document import Cib
+from hashelld.model.wording import stated
 
 
 def shown(session: Session, cib: Cib, *, is_asked_for: bool = False) -> Cib:
@@ -40,4 +41,5 @@ def refuse_stars(cib: Cib) -> None:
         if value in (STARS, OTHER_STARS)
     ]
     if hidden:
-        raise Refused(f"{', '.join(hidden)} is masked with stars instead of the secret. To see secrets: --show-secrets")
+        masked_ones = stated(hidden, "is masked with stars instead of the secret")
+        raise Refused(f"{masked_ones}. To see secrets: --show-secrets")

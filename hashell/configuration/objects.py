@@ -122,11 +122,6 @@ def settle(session: Session, version: Version | None = None) -> None:
     settle(session, version)
 
 
-def listed(words: tuple[str, ...]) -> str:
-    """Join words: `a`, `a and b`, `a, b and c`."""
-    return " and ".join((", ".join(words[:-1]), words[-1])) if len(words) > 1 else "".join(words)
-
-
 def is_fencing_on(cib: Cib) -> bool:
     """Is fencing enabled? By default it is."""
     given = cib.property_value("stonith-enabled") or cib.property_value("fencing-enabled") or "true"

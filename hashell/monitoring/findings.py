@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Final
 
-from hashell.configuration.objects import listed
 from hashell.outcomes import UNKNOWN, CheckState, Finding, Instance, NodeLine, StatusReport
 from hashelld.cib.document import Cib
 from hashelld.model.resource import Clone, value_of
+from hashelld.model.wording import listed
 from hashelld.wire.client import NODE_LEVEL
 
 

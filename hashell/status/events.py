@@ -229,11 +229,6 @@ def moment_of(text: str, now_ms: int) -> int:
     raise Usage(f"'{text}' is not a time. Use 2h (ago), 12:30, 2026-07-01 or '2026-07-01 12:30'")
 
 
-def written(at_ms: int) -> str:
-    """Local wall-clock time."""
-    return time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(at_ms / 1000)) if at_ms else ""
-
-
 def _done(node: NodeId, result: ActionResult) -> Event:
     what = f"{result.operation} of {result.resource} on {node}"
     return Event(

@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import product
 
-from hashell.configuration.objects import CLI_BAN, leftovers_of, listed, members_of, node_of
+from hashell.configuration.objects import CLI_BAN, leftovers_of, members_of, node_of
 from hashell.errors import Failed
 from hashell.outcomes import UNKNOWN, Instance
 from hashell.planning.failures import base_of, failures_of
 from hashell.session import Session
 from hashell.status.overview import TO_BE_STOPPED, active_nodes, instances, node_lines
 from hashelld.model.ids import NodeId
+from hashelld.model.wording import listed
 from hashelld.policy.history.report import failure_text
 from hashelld.wire.client import StatusIs
 

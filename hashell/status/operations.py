@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from hashell.outcomes import OperationLine, TicketLine
 from hashell.session import Session
-from hashell.status.events import answer_of, answer_told, written
+from hashell.status.events import answer_of, answer_told
+from hashell.views.times import local_time
 from hashelld.cib.view import TicketState
 from hashelld.model.constraint import TicketConstraint
 from hashelld.model.duration import format_duration
@@ -28,7 +29,7 @@ def _operation(node: NodeId, result: ActionResult) -> OperationLine:
         outcome=answer_of(result),
         answer=answer_told(result),
         is_failed=result.is_failed,
-        when=written(result.started_ms),
+        when=local_time(result.started_ms),
         duration_ms=result.duration_ms,
     )
 

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from hashell.configuration.objects import CLI_BAN, leftovers_of, listed, members_of, node_of
+from hashell.configuration.objects import CLI_BAN, leftovers_of, members_of, node_of
 from hashell.outcomes import UNKNOWN, Instance, Leftover, NodeLine, StatusReport
 from hashell.session import Session
 from hashell.status.unknown import unknown_nodes
@@ -19,6 +19,7 @@ from hashelld.model.ids import NodeId
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Bundle, Clone, Group, Primitive, Template, value_of
 from hashelld.model.score import INFINITY
+from hashelld.model.wording import listed
 
 
 if TYPE_CHECKING:

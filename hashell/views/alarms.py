@@ -11,8 +11,9 @@ import msgspec
 from hashell.outcomes import StatusReport
 from hashell.views.layout import one_line, paragraph, width_of
 from hashell.views.theme import Style, Theme
-from hashell.views.unknown import moment, since
+from hashell.views.times import WITHOUT_YEAR, local_time, since
 from hashelld.model.incident import ASSUMED_OFF, DOUBLE, FAILURE, FENCING, LOST, OUTAGE, Incident
+from hashelld.model.wording import counted, listed
 from hashelld.policy.incident_text import cause_of, failure_on, lasted
 
 
@@ -95,8 +96,9 @@ def _doubles(report: StatusReport) -> Iterator[Alarm]:
     for one in report.status.incidents:
         if one.kind == DOUBLE:
             verb = "was" if one.is_over else "is"
-            span = f"for {lasted(one)}, from {moment(one.at_ms)}" if one.is_over else since(one.at_ms)
-            where = " and ".join(one.nodes)
+            began = local_time(one.at_ms, WITHOUT_YEAR)
+            span = f"for {lasted(one)}, from {began}" if one.is_over else since(one.at_ms)
+            where = listed(one.nodes)
             text = f"{one.resource} {verb} running on {where} at the same time {span}: compare its data there"
             yield Alarm("DOUBLE", text, hint="history splits", about=one.resource)
 
@@ -155,7 +157,7 @@ def _past(report: StatusReport) -> Iterator[Alarm]:
     """How much was repaired in the last day."""
     counts = Counter(_PAST[one.kind] for one in report.status.incidents if one.is_over and one.kind in _PAST)
     if counts:
-        text = ", ".join(f"{count} {word}{'s' if count > 1 else ''}" for word, count in counts.items())
+        text = ", ".join(counted(count, word) for word, count in counts.items())
         yield Alarm("EARLIER", f"over, in the last 24 hours: {text}", Style.DIM, hint="history events --since 24h")
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterable, Iterator
 from typing import Final
 
@@ -11,6 +10,7 @@ import msgspec
 from hashell.outcomes import StatusReport
 from hashell.views.layout import one_line
 from hashell.views.theme import Style, Theme
+from hashell.views.times import TIME_OF_DAY, local_time
 from hashelld.cib.edit import Delete, Put
 from hashelld.policy.incident_text import kind_text
 from hashelld.wire.client import HistoryEntry
@@ -55,7 +55,7 @@ def from_log(entries: Iterable[HistoryEntry]) -> list[Event]:
 
 def line_of(event: Event, theme: Theme) -> str:
     """`12:31:07  node      node2 is offline`."""
-    moment = time.strftime("%H:%M:%S", time.localtime(event.at_ms / 1000)) if event.at_ms else "--:--:--"
+    moment = local_time(event.at_ms, TIME_OF_DAY) or "--:--:--"
     style = Style.BAD if event.is_bad else Style.PLAIN
     return f"{theme.paint(moment, Style.DIM)}  {kind_text(event.what):<9} {theme.paint(one_line(event.text), style)}"
 

@@ -9,6 +9,7 @@ from hashell.views.layout import Cell, columns, one_line, paragraph
 from hashell.views.listing import render_diff
 from hashell.views.theme import Style, Theme
 from hashelld.model.action import ActionKind
+from hashelld.model.wording import counted, times
 
 
 _STYLES: Final = {
@@ -73,21 +74,13 @@ def beside(planned: Planned) -> str:
         ended += action.kind is ActionKind.CANCEL
         forgotten += action.kind in (ActionKind.CLEAR_FAILURES, ActionKind.FORGET)
     counts = [
-        f"probe {_times(probes)}" if probes else "",
-        f"start {_counted(begun, 'monitor')}" if begun else "",
-        f"stop {_counted(ended, 'monitor')}" if ended else "",
-        f"clear {_counted(forgotten, 'record')}" if forgotten else "",
+        f"probe {times(probes)}" if probes else "",
+        f"start {counted(begun, 'monitor')}" if begun else "",
+        f"stop {counted(ended, 'monitor')}" if ended else "",
+        f"clear {counted(forgotten, 'record')}" if forgotten else "",
     ]
     words = ", ".join(word for word in counts if word)
     return f" but {words}" if words else ""
-
-
-def _times(count: int) -> str:
-    return f"{count} times" if count > 1 else "once"
-
-
-def _counted(count: int, what: str) -> str:
-    return f"{count} {what}s" if count != 1 else f"1 {what}"
 
 
 def _unchanged(planned: Planned, theme: Theme) -> list[str]:
@@ -95,8 +88,8 @@ def _unchanged(planned: Planned, theme: Theme) -> list[str]:
     if not names:
         return []
     listed = f": {', '.join(names)}" if len(names) <= NAMES_MAX else ""
-    stay = "resource stays as it is" if len(names) == 1 else "resources stay as they are"
-    return paragraph(theme, one_line(f"{len(names)} {stay}{listed}"), indent="    ", first="  ")
+    stay = counted(len(names), "resource stays as it is", "resources stay as they are")
+    return paragraph(theme, one_line(f"{stay}{listed}"), indent="    ", first="  ")
 
 
 def render_blocked(planned: Planned, theme: Theme) -> list[str]:

@@ -10,9 +10,11 @@ from hashell.outcomes import UNKNOWN, Instance, NodeLine, OperationLine, StatusR
 from hashell.views.alarms import render_alarms
 from hashell.views.layout import Cell, blocks, clean, columns, one_line, table_width, width_of
 from hashell.views.theme import Style, Theme
-from hashell.views.unknown import doubt_of, since
+from hashell.views.times import since
+from hashell.views.unknown import doubt_of
 from hashelld.model.ids import NO_EPOCH, NO_VERSION, NodeId
 from hashelld.model.score import format_score
+from hashelld.model.wording import counted
 
 
 _GOOD_ROLES: Final = frozenset({"Started", "Promoted", "Unpromoted"})
@@ -111,8 +113,7 @@ def _activity(report: StatusReport) -> str:
 def _node(node: NodeLine, theme: Theme) -> list[Cell]:
     style = _NODE_STYLES.get(node.state, Style.PLAIN)
     mark = {Style.GOOD: "on", Style.BAD: "bad"}.get(style, "off")
-    plural = "" if node.resources == 1 else "s"
-    load = f"{node.resources} resource{plural}" if node.resources else ""
+    load = counted(node.resources, "resource") if node.resources else ""
     return [
         Cell(theme.mark(mark), style),
         Cell(node.node, Style.NAME),

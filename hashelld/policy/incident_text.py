@@ -23,6 +23,7 @@ from hashelld.model.incident import (
     WRONG_KEY,
     Incident,
 )
+from hashelld.model.wording import listed
 from hashelld.policy.state.findings import failure_text
 
 
@@ -130,7 +131,7 @@ def told(incident: Incident) -> str:
             became = f"; {outcome_of(incident)}" if incident.outcome else ""
             return f"{incident.node} was lost{f' for {took}' if took else ''}{became}"
         case kind if kind == DOUBLE:
-            where = " and ".join(incident.nodes)
+            where = listed(incident.nodes)
             verb = "was running" if took else "is running"
             return f"{incident.resource} {verb} on {where} at the same time{f' for {took}' if took else ''}"
         case kind if kind == WRONG_KEY:

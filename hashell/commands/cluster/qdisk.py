@@ -14,6 +14,7 @@ from hashell.grammar.kinds import choice, number, path, span, word
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.session import Session
+from hashell.views.times import TO_THE_MINUTE, local_time
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import NO_EPOCH, NO_VERSION
 from hashelld.wire.codec import ProtocolError
@@ -126,7 +127,8 @@ def _called(found: bytes) -> str:
     """What it looks like that would be lost."""
     with suppress(ProtocolError):
         header = decode_header(found[:BLOCK_BYTES])
-        return f"a quorum disk, made {_day(header)}{f' for {header.cluster}' if header.cluster else ''}"
+        made = local_time(header.created_ms, TO_THE_MINUTE)
+        return f"a quorum disk, made {made}{f' for {header.cluster}' if header.cluster else ''}"
     return "it is not a quorum disk"
 
 
@@ -164,7 +166,7 @@ def _text(found: Image) -> str:
     lines = [
         f"uuid     {header.uuid}",
         f"cluster  {header.cluster or 'any'}",
-        f"made     {_day(header)}, for {header.places} nodes, {every}",
+        f"made     {local_time(header.created_ms, TO_THE_MINUTE)}, for {header.places} nodes, {every}",
     ]
     for place, sector in enumerate(found.sectors, 1):
         if sector is None:
@@ -216,7 +218,3 @@ def _header_data(header: DiskHeader) -> dict[str, object]:
         "tko": header.tko,
         "created_ms": header.created_ms,
     }
-
-
-def _day(header: DiskHeader) -> str:
-    return time.strftime("%Y-%m-%d %H:%M", time.localtime(header.created_ms / 1000))

@@ -22,6 +22,7 @@ from hashelld.cib.lang.tree import Statement
 from hashelld.cib.setting import unset_property
 from hashelld.cib.spelling import respelled
 from hashelld.cib.upgrade import accepted, is_refused
+from hashelld.model.wording import stated
 
 
 def add(session: Session, keyword: str, rest: str, mode: Mode = Mode.CREATE) -> Outcome:
@@ -69,7 +70,7 @@ def _taken_out(session: Session, kind: str, names: tuple[str, ...]) -> Outcome:
     after = session.draft.cib
     for name in names:
         after = apply(after, attempt(partial(unset_property, after, name, kind)))
-    text = f"{kind}: {', '.join(names)} {'are' if len(names) > 1 else 'is'} not set any more."
+    text = f"{kind}: {stated(names, 'is not set any more')}."
     return change_draft(session, difference(session.draft.cib, after), text)
 
 

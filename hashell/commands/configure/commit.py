@@ -30,7 +30,7 @@ def configure_verify(session: Session) -> Outcome:
     refuse((*checked.errors, *checked.objections), origin)
     warnings = checked.settle(is_forced=True, origin=origin)
     count = len(cib.objects)
-    found = f"{len(warnings)} warnings" if len(warnings) != 1 else "1 warning"
+    found = counted(len(warnings), "warning")
     return Message(
         text=f"{counted(count, 'object')}, no errors, {found if warnings else 'no warnings'}.",
         data={"objects": count, "warnings": list(warnings)},

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from typing import Annotated
 
 from hashell.configuration.changes import CONFIGURE
@@ -11,6 +10,7 @@ from hashell.grammar.kinds import flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.session import Session
+from hashell.views.times import TO_THE_MINUTE, local_time
 
 
 @command(CONFIGURE, "undo", examples=("undo",))
@@ -74,7 +74,7 @@ def configure_resume(session: Session) -> Outcome:
     if kept is None:
         raise Refused("There is no draft to resume.")
     session.resume(kept)
-    when = time.strftime("%Y-%m-%d %H:%M", time.localtime(kept.at_ms / 1000))
+    when = local_time(kept.at_ms, TO_THE_MINUTE)
     return Message(text=f"The draft of {when} is back: diff shows what it changes.", data={"at_ms": kept.at_ms})
 
 

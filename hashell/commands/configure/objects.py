@@ -19,6 +19,7 @@ from hashelld.cib.document import Cib, Properties, key_of
 from hashelld.cib.edit import Delete, Put
 from hashelld.model.node import Node
 from hashelld.model.resource import Primitive, Template, pairs_of
+from hashelld.model.wording import counted, stated
 
 
 def _paths(scope: Scope, _before: tuple[str, ...]) -> Iterator[Candidate]:
@@ -89,7 +90,7 @@ def configure_modgroup(session: Session, group: GroupRef, action: Membership, me
 def configure_ungroup(session: Session, group: GroupRef, *more: GroupRef, cascade: Cascade = False) -> Outcome:
     """Dissolve groups but keep their members. Refused while other objects refer to the group."""
     edits = attempt(lambda: change.delete(session.draft.cib, (group, *more), cascade=cascade))
-    return change_draft(session, edits, f"{' '.join((group, *more))} is dissolved.")
+    return change_draft(session, edits, stated((group, *more), "is dissolved."))
 
 
 @command(
@@ -129,5 +130,6 @@ def configure_erase(session: Session, *, nodes: WithNodes = False) -> Outcome:
     gone = sum(stays.get(key_of(o)) != o for o in cib.objects)
     if not gone:
         return Message(text="There is nothing to erase.", data={"changed": False})
-    session.confirm(f"Delete {gone} objects? {len(cib.resources)} of them are resources, which are then stopped.")
-    return replace_draft(session, kept, f"Deleted {gone} objects.")
+    stopping = counted(len(cib.resources), "of them is a resource, which is", "of them are resources, which are")
+    session.confirm(f"Delete {counted(gone, 'object')}? {stopping} then stopped.")
+    return replace_draft(session, kept, f"Deleted {counted(gone, 'object')}.")

@@ -14,6 +14,7 @@ from hashell.status.events import at_version, find
 from hashelld.cib.diff import Conflict, difference, rebase, unified
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Put, apply, touched
+from hashelld.model.wording import stated
 from hashelld.wire.client import CibIs, GetCib, GetHistory, HistoryIs
 
 
@@ -32,8 +33,8 @@ def configure_rollback(session: Session, version: VersionRef, *, dry_run: DryRun
     at = find(entries, version)
     then, unknown = at_version(entries, at, session.live.cib)
     if unknown and not session.options.force:
-        names = ", ".join(unknown)
-        raise Refused(f"The log is too short to tell what {names} was then. With --force, that stays as it is now.")
+        what = stated(unknown, "was then")
+        raise Refused(f"The log is too short to tell what {what}. With --force, that stays as it is now.")
     left = tuple(o for o in session.live.cib.objects if o.id in unknown)
     after = with_members(session, session.draft.cib, apply(then, tuple(map(Put, left))))
     if dry_run:
@@ -64,7 +65,7 @@ def configure_revert(session: Session, version: VersionRef, *, dry_run: DryRun =
         before, untold = at_version(entries, at - 1, now) if at else (Cib(), tuple(changed))
         after, _later = at_version(entries, at, now)
         if unknown := sorted(changed & set(untold)):
-            raise Refused(f"The log is too short to tell what {', '.join(unknown)} was before version {found}.")
+            raise Refused(f"The log is too short to tell what {stated(unknown, 'was')} before version {found}.")
     back = tuple(edit for edit in difference(after, before) if touched((edit,)) <= changed)
     edits, conflicts = rebase(after, session.draft.cib, back)
     if conflicts:

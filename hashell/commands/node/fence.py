@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from typing import Annotated
 
 from hashell.grammar.kinds import NodeRef, flag
@@ -10,6 +9,7 @@ from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome, Table
 from hashell.planning.fencing import await_off
 from hashell.session import Session
+from hashell.views.times import local_time
 from hashelld.wire.client import Done, FenceNode
 
 
@@ -57,7 +57,7 @@ def node_fence_history(session: Session, *nodes: NodeRef) -> Outcome:
     found = [one for one in session.status().fenced if not nodes or one.target in nodes]
     rows = tuple(
         (
-            time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(one.ended_ms / 1000)),
+            local_time(one.ended_ms),
             one.target,
             one.operation,
             one.level,

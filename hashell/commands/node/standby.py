@@ -8,7 +8,6 @@ from msgspec.structs import replace
 
 from hashell.configuration.changes import carry_out_or_preview
 from hashell.configuration.lifetimes import NodesFor, Wish, end_of, read_wish, with_timed, without_timed
-from hashell.configuration.objects import listed
 from hashell.errors import Usage
 from hashell.grammar.kinds import DryRun, NodeRef, Wait, flag
 from hashell.grammar.registry import command
@@ -19,6 +18,7 @@ from hashelld.cib.edit import Edit, Put
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
 from hashelld.model.resource import value_of, with_value
+from hashelld.model.wording import stated
 from hashelld.wire.client import Done, SetAttribute, StatusIs
 
 
@@ -110,7 +110,7 @@ def _wish(session: Session, words: tuple[str, ...], *, is_all: bool) -> Wish:
 
 
 def _switch(session: Session, wish: Wish, name: str, value: str, told: str, *, wait: bool, dry_run: bool) -> Outcome:
-    text = f"{listed(wish.nodes)} {'is' if len(wish.nodes) == 1 else 'are'} {told}{wish.told}."
+    text = stated(wish.nodes, f"is {told}{wish.told}.")
     passing = _passing(session, wish, name)
     session.touched |= set(wish.nodes)
     if wish.until_reboot and not dry_run:

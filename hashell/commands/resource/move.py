@@ -8,16 +8,7 @@ from msgspec.structs import replace
 
 from hashell.configuration.changes import carry_out_or_preview
 from hashell.configuration.lifetimes import NodeFor, Wish, end_of, read_wish, until
-from hashell.configuration.objects import (
-    CLI_BAN,
-    CLI_PREFER,
-    carry_out,
-    leftovers_of,
-    listed,
-    node_of,
-    resource_of,
-    settle,
-)
+from hashell.configuration.objects import CLI_BAN, CLI_PREFER, carry_out, leftovers_of, node_of, resource_of, settle
 from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import DryRun, NodeRef, ResourceRef, Wait, flag
 from hashell.grammar.registry import command
@@ -29,6 +20,7 @@ from hashelld.cib.edit import Delete, Edit, Put
 from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
 from hashelld.model.score import INFINITY, format_score
+from hashelld.model.wording import listed
 
 
 Keep = Annotated[bool, flag("do not wait; the constraint stays until: resource clear")]

@@ -3,15 +3,7 @@
 from __future__ import annotations
 
 from hashell.configuration.changes import carry_out_or_preview
-from hashell.configuration.objects import (
-    carry_out,
-    containers_of,
-    listed,
-    members_of,
-    resource_of,
-    settle,
-    with_meta,
-)
+from hashell.configuration.objects import carry_out, containers_of, members_of, resource_of, settle, with_meta
 from hashell.errors import Failed, Refused
 from hashell.grammar.kinds import DryRun, OnOff, ResourceRef, Wait
 from hashell.grammar.registry import command
@@ -23,6 +15,7 @@ from hashelld.cib.edit import Edit
 from hashelld.model.ids import ResourceId
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Bundle, Clone, value_of
+from hashelld.model.wording import by_count, listed, stated
 
 
 TARGET_ROLE = "target-role"
@@ -41,10 +34,12 @@ def resource_start(
         wanted += [(m, None) for m in members_of(cib, name) if _meta(cib, m, TARGET_ROLE) == "Stopped"]
         for each, value in wanted:
             edits.update((each, edit) for edit in with_meta(cib, each, TARGET_ROLE, value))
-    above = {c for n in (resource, *more) for c in containers_of(cib, n) if _meta(cib, c, TARGET_ROLE) == "Stopped"}
     told = f"Starting {listed((resource, *more))}."
-    if above:
-        told += f" It is part of {listed(tuple(sorted(above)))}, which is stopped: resource start {min(above)}"
+    for name in (resource, *more):
+        if stopped := [outer for outer in containers_of(cib, name) if _meta(cib, outer, TARGET_ROLE) == "Stopped"]:
+            which = f"{listed(sorted(stopped))}, which {by_count(len(stopped), 'is', 'are')} stopped"
+            told += f" {name if more else 'It'} is part of {which}: resource start {min(stopped)}"
+            break
     return carry_out_or_preview(session, tuple(edits.values()), told, wait=wait, dry_run=dry_run)
 
 
@@ -162,4 +157,4 @@ def _set_meta(
 ) -> Outcome:
     cib = session.applied().cib
     edits = tuple(edit for name in names for edit in with_meta(cib, name, option, value))
-    return carry_out_or_preview(session, edits, f"{listed(names)} {told}.", wait=wait, dry_run=dry_run)
+    return carry_out_or_preview(session, edits, stated(names, f"{told}."), wait=wait, dry_run=dry_run)

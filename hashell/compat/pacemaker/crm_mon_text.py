@@ -9,6 +9,7 @@ import msgspec
 from hashell.compat.pacemaker.answers import LastChange, moment
 from hashell.compat.pacemaker.crm_mon_history import count_text, failed_on, failure_line, operation_lines, records_on
 from hashell.compat.pacemaker.crm_mon_xml import DC_VERSION, disabled_and_blocked, format_agent, shown_attributes
+from hashelld.model.wording import counted
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
 from hashelld.policy.state.situation import Situation
@@ -77,7 +78,7 @@ def _summary(situation: Situation, change: LastChange) -> Iterator[str]:
 
 
 def _counted(count: int, what: str) -> str:
-    return f"* {count} {what}{'' if count == 1 else 's'} configured"
+    return f"* {counted(count, what)} configured"
 
 
 def _node_lines(situation: Situation, nodes: list[Node], *, is_by_node: bool) -> Iterator[str]:
@@ -150,7 +151,7 @@ def _item_lines(situation: Situation, item: Item, nodes: set[int], display: Disp
 def _title(item: Item, *, counts_idle: bool) -> str:
     if item.kind is Kind.GROUP:
         idle = sum(not part.active for part in item.children) if counts_idle else 0
-        note = [f"{idle} member{'s' if idle != 1 else ''} inactive"] if idle else []
+        note = [f"{counted(idle, 'member')} inactive"] if idle else []
         return f"Resource Group: {item.id}{_in_brackets(note)}{_flags(item)}"
     if item.kind is Kind.BUNDLE:
         return f"Container bundle set: {item.id}{_flags(item)}"

@@ -17,6 +17,7 @@ from hashelld.cib.document import OP_DEFAULTS, RSC_DEFAULTS, Cib, Properties
 from hashelld.cib.edit import Delete, Put, apply
 from hashelld.model.resource import AttributeSet, NvPair
 from hashelld.model.rule import AttributeTest, Condition, OperationTest, Rule
+from hashelld.model.wording import by_count
 
 
 _NAMES: Final = {RSC_DEFAULTS: "rsc_defaults-meta_attributes", OP_DEFAULTS: "op_defaults-meta_attributes"}
@@ -99,7 +100,7 @@ def _set_remove(job: Job, kind: str) -> Changed:
 
 def _absent(names: list[str]) -> str:
     listed = ", ".join(f"'{name}'" for name in sorted(names))
-    return f"Specified options set{'s' if len(names) > 1 else ''} {listed} do{'' if len(names) > 1 else 'es'} not exist"
+    return f"Specified options {by_count(len(names), 'set')} {listed} {by_count(len(names), 'does', 'do')} not exist"
 
 
 def _shown(job: Job, kind: str) -> Shown:

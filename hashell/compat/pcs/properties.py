@@ -12,6 +12,7 @@ from hashelld.cib.edit import apply
 from hashelld.cib.setting import set_property, unset_property
 from hashelld.model.option import Option
 from hashelld.model.options import CLUSTER_PROPERTIES
+from hashelld.model.wording import by_count
 
 
 _OWN_OF_CLUSTER: Final = frozenset(
@@ -61,7 +62,7 @@ def unset(job: Job) -> Changed:
         raise PcsUsage
     absent = [f"'{name}'" for name in job.words if job.cib.property_value(name) is None]
     if absent and not job.is_forced:
-        names = f"propert{'ies' if len(absent) > 1 else 'y'} {', '.join(absent)}"
+        names = f"{by_count(len(absent), 'property', 'properties')} {', '.join(absent)}"
         raise PcsRefused(f"Cannot remove {names}, not present in property set 'cib-bootstrap-options', use --force to "
                          "override")  # fmt: skip
     return Changed(_with(job.cib, dict.fromkeys(job.words, "")))

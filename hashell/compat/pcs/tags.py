@@ -9,6 +9,7 @@ from hashell.compat.pcs.line import joined, parts
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashell.compat.pcs.resources.values import put, without
 from hashelld.model.resource import Tag
+from hashelld.model.wording import by_count
 
 
 def _check_members(job: Job, members: tuple[str, ...]) -> None:
@@ -52,9 +53,7 @@ def update(job: Job) -> Changed:
     strangers = [f"'{one}'" for one in gone if one not in found.members]
     known = [f"'{one}'" for one in added if one in found.members]
     if strangers:
-        raise PcsRefused(
-            f"Tag '{found.id}' does not contain id{'s' if len(strangers) > 1 else ''}: {', '.join(strangers)}"
-        )
+        raise PcsRefused(f"Tag '{found.id}' does not contain {by_count(len(strangers), 'id')}: {', '.join(strangers)}")
     if known and beside is None:
         raise PcsRefused(f"Cannot add reference ids already in the tag '{found.id}': {', '.join(known)}")
     if beside is not None and beside not in found.members:

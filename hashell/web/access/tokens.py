@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import pwd
-import time
 from pathlib import Path
 
 from hashell.errors import NoSuch, Refused, Usage
 from hashell.outcomes import Message, Outcome, Table
 from hashell.session import Session
+from hashell.views.times import TO_THE_MINUTE, local_time
 from hashell.web.access.values import ADDRESS
 from hashelld.model.duration import format_duration
 from hashelld.wire.access_tokens import SESSION_MS, AccessToken, ListTokens, MakeToken, RevokeToken, TokenIs, TokensAre
@@ -51,9 +51,10 @@ def token(session: Session, name: str, user: str, for_ms: int) -> Outcome:
     if not for_ms:
         raise Usage("Say how long the token is to be valid, such as --for 90d.")
     made = session.expect(MakeToken(user=user, for_ms=for_ms, purpose=name or "script"), TokenIs)
+    end = local_time(made.about.ends_ms, TO_THE_MINUTE)
     text = (
         f"{made.token}\n"
-        f"It has the rights of {made.about.user} until {_moment(made.about.ends_ms)}, and is shown only now.\n"
+        f"It has the rights of {made.about.user} until {end}, and is shown only now.\n"
         f"To use it: curl -H 'Authorization: Bearer TOKEN'. To end it: hashell web revoke {made.about.id}"
     )
     return Message(text=text, data={"token": made.token, **_data(made.about)})
@@ -62,7 +63,7 @@ def token(session: Session, name: str, user: str, for_ms: int) -> Outcome:
 def listed(session: Session) -> Outcome:
     """The access tokens that are valid."""
     found = session.expect(ListTokens(), TokensAre).tokens
-    rows = tuple((one.id, one.user, _purpose(one), _moment(one.ends_ms)) for one in found)
+    rows = tuple((one.id, one.user, _purpose(one), local_time(one.ends_ms, TO_THE_MINUTE)) for one in found)
     return Table(
         columns=("id", "user", "purpose", "ends"), rows=rows, note="" if rows else "There are no access tokens."
     )
@@ -81,10 +82,6 @@ def _is_known(user: str) -> bool:
         return bool(pwd.getpwnam(user))
     except KeyError:
         return False
-
-
-def _moment(moment_ms: int) -> str:
-    return time.strftime("%Y-%m-%d %H:%M", time.localtime(moment_ms / 1000))
 
 
 def _purpose(one: AccessToken) -> str:

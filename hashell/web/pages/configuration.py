@@ -13,6 +13,7 @@ from hashell.web.pages.parts import Query, anchor, view_of
 from hashell.web.values import Page, Viewer
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.format import statements
+from hashelld.model.wording import counted
 
 
 _BREAK = "\\\n\t"
@@ -86,7 +87,7 @@ def _search(wanted: str) -> Html:
 
 
 def _count(shown: int, total: int, wanted: str) -> str:
-    objects = "1 object" if total == 1 else f"{total} objects"
+    objects = counted(total, "object")
     return f"{shown} of {objects} with “{wanted}”" if wanted else objects
 
 

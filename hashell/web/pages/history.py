@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterable, Iterator
 from itertools import groupby
 from typing import Final
 
 from hashell.session import Session
 from hashell.status.events import Event
+from hashell.views.times import TIME_OF_DAY, local_time
 from hashell.web.pages.markup import Html, Inside, path, tag
 from hashell.web.pages.outages import chart, weeks
 from hashell.web.pages.parts import Query, event_item, moment, section, view_of
@@ -67,7 +67,7 @@ def _days(found: Iterable[Event], answer: HistoryIs) -> Html:
     newest = tuple(found)[::-1]
     if not newest:
         return tag("p", "Nothing happened.", class_="dim")
-    days = groupby(newest, key=lambda one: time.strftime("%A, %B %d", time.localtime(one.at_ms / 1000)))
+    days = groupby(newest, key=lambda one: local_time(one.at_ms, "%A, %B %d"))
     return tag(
         "div",
         [(tag("h3", day), tag("ol", [_event(one, versions) for one in ones], class_="events")) for day, ones in days],
@@ -79,4 +79,4 @@ def _event(one: Event, versions: set[str]) -> Html:
     about: Inside = None
     if one.about in versions:
         about = tag("a", one.about, href=path("history", one.about))
-    return event_item(one, moment(one.at_ms, "%H:%M:%S"), one.told, " ", about)
+    return event_item(one, moment(one.at_ms, TIME_OF_DAY), one.told, " ", about)

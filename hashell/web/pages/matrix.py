@@ -8,7 +8,8 @@ from typing import Final
 
 from hashell.outcomes import UNKNOWN, Instance, NodeLine, StatusReport
 from hashell.views.theme import Style
-from hashell.views.unknown import doubt_of, since
+from hashell.views.times import since
+from hashell.views.unknown import doubt_of
 from hashell.web.pages.markup import Html, Inside, tag
 from hashell.web.pages.parts import node_link, resource_link, state, style_of
 

@@ -19,6 +19,7 @@ from hashell.web.pages.parts import Query, event_list, section, state, view_of
 from hashell.web.pages.problems import past, problems
 from hashell.web.pages.quorum import quorum_sentence
 from hashell.web.values import Page, Viewer
+from hashelld.model.wording import counted
 from hashelld.wire.client import GetHistory, HistoryIs
 
 
@@ -46,9 +47,10 @@ def _problems(report: StatusReport, found: tuple[Alarm, ...], viewer: Viewer) ->
         values = figures(report)
         online, total = values["nodes_online"]
         running, _wanted = values["resources_running"]
-        what = f"{online:g} of {total:g} nodes online, {running:g} resources running"
+        nodes, resources = counted(int(total or 0), "node"), counted(int(running), "resource")
+        what = f"{online:g} of {nodes} online, {resources} running"
         return joined(tag("p", state("Nothing is wrong", Style.GOOD), f": {what}", class_="well"), earlier)
-    title = "1 problem" if len(found) == 1 else f"{len(found)} problems"
+    title = counted(len(found), "problem")
     return joined(
         tag("h2", title, data_title=title),
         tag("ul", [problem(one, viewer) for one in found], class_="problems"),

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterable, Mapping
 from typing import Final
 
 from hashell.outcomes import UNKNOWN, Instance, Table
 from hashell.status.events import Event
 from hashell.views.theme import Style
+from hashell.views.times import TIME_OF_DAY, TO_THE_SECOND, WITHOUT_YEAR, local_time
 from hashell.web.pages.markup import Html, Inside, path, tag
 from hashelld.model.incident import DOUBLE, FAILURE, FENCING, LOST, OUTAGE, WRONG_KEY
 from hashelld.wire.client import StatusIs
@@ -55,12 +55,11 @@ def anchor(name: str) -> str:
     return "object-" + "".join(sign if sign.isalnum() or sign in "-._" else "-" for sign in name)
 
 
-def moment(at_ms: int, form: str = "%Y-%m-%d %H:%M:%S") -> Html | None:
+def moment(at_ms: int, form: str = TO_THE_SECOND) -> Html | None:
     """A time on the clock of the machine that serves the page, as the shell writes it."""
     if not at_ms:
         return None
-    at = time.localtime(at_ms / 1000)
-    return tag("time", time.strftime(form, at), datetime=time.strftime("%Y-%m-%dT%H:%M:%S%z", at))
+    return tag("time", local_time(at_ms, form), datetime=local_time(at_ms, "%Y-%m-%dT%H:%M:%S%z"))
 
 
 def section(title: str, *inside: Inside, id_: str | None = None) -> Html:
@@ -86,7 +85,7 @@ def table_of(table: Table, label: str) -> Html:
 def view_of(status: StatusIs) -> Html:
     """Whose view the page shows, and when it was taken: nodes that lost each other tell different things."""
     lead = f"DC {status.dc}" if status.dc else "no DC"
-    at = tag("span", " · ", moment(status.wall_ms, "%H:%M:%S"), class_="at")
+    at = tag("span", " · ", moment(status.wall_ms, TIME_OF_DAY), class_="at")
     seen = tag("p", f"as {status.node or 'this file'} sees it · {lead} · version {status.version}", at, class_="view")
     if status.quorum.has_quorum:
         return seen
@@ -100,7 +99,7 @@ def event_list(found: Iterable[Event]) -> Html:
 
 
 def _event(one: Event) -> Html:
-    return event_item(one, moment(one.at_ms, "%b %d %H:%M:%S"), one.told)
+    return event_item(one, moment(one.at_ms, WITHOUT_YEAR), one.told)
 
 
 def event_item(one: Event, at: Html | None, *told: Inside) -> Html:

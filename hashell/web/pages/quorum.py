@@ -7,6 +7,7 @@ from hashell.web.pages.buttons import buttons
 from hashell.web.pages.markup import Html, joined, tag
 from hashell.web.pages.parts import state
 from hashell.web.values import Viewer
+from hashelld.model.wording import counted
 from hashelld.wire.client import StatusIs
 
 
@@ -32,7 +33,7 @@ def _margin(status: StatusIs) -> str:
     spare = spare_nodes(status)
     if not spare:
         return "No further node may fail: the others would stop all resources."
-    return f"{spare} more node{'s' if spare > 1 else ''} may fail."
+    return f"{counted(spare, 'more node')} may fail."
 
 
 def spare_nodes(status: StatusIs) -> int:

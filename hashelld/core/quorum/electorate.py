@@ -13,6 +13,7 @@ from hashelld.core.log import members_of
 from hashelld.core.quorum.votes import is_joint_quorum, is_shrinking, votes_of
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import NodeId
+from hashelld.model.wording import counted
 from hashelld.wire.client import ChangeQuorum
 from hashelld.wire.log import HIGHEST, LOWEST, Checkpoint, Electorate
 
@@ -135,9 +136,7 @@ def is_pair_without_mode(electorate: Electorate) -> bool:
 def told_change(before: Electorate, after: Electorate) -> str:
     """What is different, in the words of hashelld.toml."""
     found = [
-        f"{name} has {votes} vote{'s' * (votes != 1)}"
-        for name, votes in after.votes.items()
-        if before.votes.get(name) != votes
+        f"{name} has {counted(votes, 'vote')}" for name, votes in after.votes.items() if before.votes.get(name) != votes
     ]
     found += [f"{name} has no vote any more" for name in before.votes if name not in after.votes]
     found += [f"{name} {_said(new)}" for name, old, new in _modes(before, after) if old != new]
@@ -184,7 +183,8 @@ def disagreements(file: Electorate, state: Checkpoint) -> Iterator[str]:
                 f"configure node {name})"
             )
         elif members.get(name, votes) != votes and name != state.electorate.network_arbiter:
-            yield f"hashelld.toml on this node gives {name} {votes} votes, but in the cluster it has {members[name]}"
+            given = counted(votes, "vote")
+            yield f"hashelld.toml on this node gives {name} {given}, but in the cluster it has {members[name]}"
     for mode, said, counts in _modes(file, state.electorate):
         if said != counts:
             yield f"hashelld.toml on this node says {mode} {_said(said)}, but in the cluster it is {_said(counts)}"

@@ -11,6 +11,7 @@ from typing import Final
 
 from hashelld.model.action import ActionKind
 from hashelld.model.score import INFINITY
+from hashelld.model.wording import counted
 from hashelld.policy.actions.migration import add_migration, can_migrate
 from hashelld.policy.actions.monitors import Recurring
 from hashelld.policy.actions.probes import Prober
@@ -299,4 +300,4 @@ class _Planner:
 def _many(tally: Tally) -> str:
     if tally.count >= INFINITY:
         return "lasting failure"
-    return f"{tally.count} failure{'' if tally.count == 1 else 's'}"
+    return counted(tally.count, "failure")

@@ -7,6 +7,7 @@ import re
 from hashelld.model.constraint import Location
 from hashelld.model.rule import Rule
 from hashelld.model.score import INFINITY, Score, add, format_score
+from hashelld.model.wording import counted
 from hashelld.policy.settings import score_of
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
@@ -292,7 +293,7 @@ def _health(situation: Situation, node: Node) -> Score:
 
 def threshold_text(item: Item, count: int, node: str = "") -> str:
     """`3 failures on n1 (migration-threshold 3)`, or `reached its failure limit on n1`."""
-    text = "reached its failure limit" if count >= INFINITY else f"{count} failure{'' if count == 1 else 's'}"
+    text = "reached its failure limit" if count >= INFINITY else counted(count, "failure")
     text += f" on {node}" if node else ""
     return text if item.threshold >= INFINITY else f"{text} (migration-threshold {format_score(item.threshold)})"
 

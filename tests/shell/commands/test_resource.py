@@ -29,10 +29,25 @@ def test_stop_and_start() -> None:
     shell = Shell()
     said = shell.run("resource stop web cache")
     assert isinstance(said, Message)
-    assert said.text == "web and cache is to stop."
+    assert said.text == "web and cache are to stop."
     assert places(shell) == {"web": "nowhere", "cache": "nowhere", "queue": "nowhere"}
     shell.run("resource start web cache")
     assert places(shell)["web"] == "node1"
+
+
+@pytest.mark.parametrize(
+    ("line", "text"),
+    [
+        ("resource stop web", "web is to stop."),
+        ("resource unmanage web cache queue", "web, cache and queue are not managed."),
+        ("maintenance on web cache", "web and cache are in maintenance."),
+        ("node standby node1 node2", "node1 and node2 are in standby."),
+    ],
+)
+def test_the_verb_of_a_message_fits_the_number_of_names(line: str, text: str) -> None:
+    message = Shell().run(line)
+    assert isinstance(message, Message)
+    assert message.text == text
 
 
 def test_starting_a_group_starts_members_that_were_stopped_separately() -> None:

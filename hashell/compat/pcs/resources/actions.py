@@ -12,6 +12,7 @@ from hashelld.cib.document import Cib
 from hashelld.model.duration import parse_duration
 from hashelld.model.metadata import AdvisedAction, Metadata
 from hashelld.model.resource import AttributeSet, NvPair, Operation, Primitive, Template
+from hashelld.model.wording import by_count
 
 
 NOT_CONFIGURED: Final = frozenset({"meta-data", "status", "validate-all"})
@@ -96,7 +97,7 @@ def unknown_options(kind: str, unknown: Sequence[str], known: Iterable[str]) -> 
     listed = ", ".join(f"'{name}'" for name in sorted(known))
     names = ", ".join(f"'{name}'" for name in unknown)
     allowed = f"allowed option{'s are' if ',' in listed else ' is'}: {listed}" if listed else "there are no options"
-    return f"invalid {kind} option{'s' if len(unknown) > 1 else ''}{':' if len(unknown) > 1 else ''} {names}, {allowed}"
+    return f"invalid {kind} {by_count(len(unknown), 'option', 'options:')} {names}, {allowed}"
 
 
 def complete(given: list[Options], advised: Iterable[AdvisedAction], *, only_monitor: bool) -> list[Options]:

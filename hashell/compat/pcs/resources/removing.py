@@ -11,6 +11,7 @@ from hashelld.cib.references import children_of
 from hashelld.model.administration import AclRole, AclTarget, Topology
 from hashelld.model.constraint import Colocation, Constraint, Location, Order, ResourceSet, TicketConstraint
 from hashelld.model.resource import Bundle, Clone, Group, Tag
+from hashelld.model.wording import by_count
 
 
 Gone = frozenset[str]
@@ -101,6 +102,6 @@ def delete(job: Job) -> Changed:
     tags = [one.id for one in job.cib.objects if isinstance(one, Tag) and gone & set(one.members)]
     if tags:
         listed = ", ".join(f"'{tag}'" for tag in tags)
-        many = "s" if len(tags) > 1 else ""
-        raise PcsRefused(f"Unable to remove resource '{name}' because it is referenced in the tag{many}: {listed}")
+        which = by_count(len(tags), "tag")
+        raise PcsRefused(f"Unable to remove resource '{name}' because it is referenced in the {which}: {listed}")
     return Changed(without(job.cib, gone))

@@ -1,0 +1,22 @@
+"""Times as people read them: on the clock of this machine."""
+
+from __future__ import annotations
+
+import time
+from typing import Final
+
+
+TO_THE_SECOND: Final = "%Y-%m-%d %H:%M:%S"
+TO_THE_MINUTE: Final = "%Y-%m-%d %H:%M"
+WITHOUT_YEAR: Final = "%b %d %H:%M:%S"
+TIME_OF_DAY: Final = "%H:%M:%S"
+
+
+def local_time(at_ms: int | None, form: str = TO_THE_SECOND) -> str:
+    """A time in one of the forms above, or another one of `strftime`; empty if it is not known (0 or None)."""
+    return time.strftime(form, time.localtime(at_ms / 1000)) if at_ms else ""
+
+
+def since(at_ms: int | None) -> str:
+    """`since Jan 15 08:00:00`; empty if the time is not known."""
+    return f"since {local_time(at_ms, WITHOUT_YEAR)}" if at_ms else ""
