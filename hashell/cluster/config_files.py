@@ -1,4 +1,8 @@
-"""The files that every node needs, hashelld.toml and the cluster key, and the join token that contains them."""
+"""The files that every node needs, hashelld.toml and the cluster key, and the join token that contains them.
+
+All text of hashelld.toml is made here. tomlkit writes and edits it, and keeps the user's comments. It is slow to load,
+so commands that only read the file use tomllib.
+"""
 
 from __future__ import annotations
 
@@ -8,11 +12,18 @@ from base64 import b64decode, b64encode, urlsafe_b64decode, urlsafe_b64encode
 from binascii import Error as NotBase64
 from collections.abc import Mapping
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import msgspec
 
 from hashell.errors import Refused
 from hashell.settings import SOCKET_DEFAULT
+from hashell.views.layout import one_line
+
+
+if TYPE_CHECKING:
+    from tomlkit import TOMLDocument
+    from tomlkit.items import AoT
 
 
 CONFIG_NAME = "hashelld.toml"
@@ -27,6 +38,9 @@ DEFAULT_PORT = 5409
 TOKEN_PREFIX = "hashell1-"  # noqa: S105 - it says what the token is, and of which form
 TOKEN_LENGTH_MAX = 200_000
 
+Tables = Mapping[str, Mapping[str, object]]
+"""Tables of hashelld.toml by name. A key whose value is None is left out, and so is a table without keys."""
+
 
 class Member(msgspec.Struct, frozen=True):
     """A node and its addresses, one for each network."""
@@ -35,6 +49,9 @@ class Member(msgspec.Struct, frozen=True):
     addresses: tuple[str, ...]
     is_arbiter: bool = False
     """An arbiter votes, but runs no resources."""
+    votes: int = 1
+    port: int | None = None
+    """The port of its daemon, if that is not the port of the cluster."""
 
 
 class Token(msgspec.Struct, frozen=True, kw_only=True):
@@ -44,32 +61,63 @@ class Token(msgspec.Struct, frozen=True, kw_only=True):
     key: str
 
 
-def config_text(*, cluster: str, members: tuple[Member, ...], port: int, folder: Path, own: str) -> str:
-    """The text of hashelld.toml for one node; a cluster of two nodes without an arbiter gets `two_node`."""
-    nodes = "\n".join(
-        f"[[nodes]]\nname = {_quoted(m.name)}\naddresses = [{', '.join(map(_quoted, m.addresses))}]\n"
-        + "arbiter = true\n" * m.is_arbiter
-        for m in members
+def config_text(
+    *,
+    cluster: str,
+    members: tuple[Member, ...],
+    port: int,
+    folder: Path,
+    own: str,
+    settings: Tables | None = None,
+    imported_from: str = "",
+) -> str:
+    """The text of hashelld.toml for one node; a cluster of two nodes without an arbiter gets `two_node`.
+
+    `settings` adds tables and keys, and replaces those that follow from the other arguments.
+    """
+    from tomlkit.items import Table
+
+    is_pair = len(members) == 2 and not any(member.is_arbiter for member in members)
+    more = dict(settings or {})
+    document = _new_document(
+        {
+            "node": {**_node_table(own, folder), **more.pop("node", {})},
+            "cluster": {"name": cluster, "key": str(folder / KEY_NAME), "port": port, **more.pop("cluster", {})},
+            "nodes": [_member_table(member) for member in members],
+            "quorum": {"two_node": is_pair or None, **more.pop("quorum", {})},
+            **more,
+        }
     )
-    quorum = "\n[quorum]\ntwo_node = true\n" if len(members) == 2 and not any(m.is_arbiter for m in members) else ""
-    return (
-        f"{node_part(own, folder)}\n"
-        f"[cluster]\nname = {_quoted(cluster)}\nkey = {_quoted(str(folder / KEY_NAME))}\nport = {port}\n\n"
-        f"{nodes}{quorum}"
-    )
+    if not imported_from:
+        return _text(document)
+    node = document["node"]
+    assert isinstance(node, Table)
+    name = node["name"].comment("on the other nodes: their own name")
+    name.trivia.comment_ws = "  "
+    return f"# Imported from {one_line(imported_from)}.\n{_text(document)}"
+
+
+def tables_text(tables: Tables) -> str:
+    """Some tables of hashelld.toml, for the user to add."""
+    return _text(_new_document(tables))
 
 
 def with_member(toml: str, member: Member) -> str:
     """Add a node to the text of hashelld.toml; `two_node` is removed, as it is only for two. `Refused` if it exists."""
+    from tomlkit.items import AoT
+
     known = names_in(toml)
     if member.name.casefold() in (name.casefold() for name in known):
         raise Refused(f"{CONFIG_NAME} already names {member.name}.")
-    if "[[nodes]]" not in toml:
+    document = _parsed(toml if toml.endswith("\n") else f"{toml}\n")
+    nodes = document.get("nodes")
+    if not isinstance(nodes, AoT):
         raise Refused(f"{CONFIG_NAME} does not use [[nodes]] tables: add the node by hand.")
-    kept = [line for line in toml.splitlines() if len(known) < 2 or line.partition("=")[0].strip() != "two_node"]
-    addresses = ", ".join(map(_quoted, member.addresses))
-    entry = f"\n[[nodes]]\nname = {_quoted(member.name)}\naddresses = [{addresses}]\n"
-    after = "\n".join(kept).rstrip("\n") + "\n" + entry
+    quorum = document.get("quorum")
+    if len(known) >= 2 and isinstance(quorum, dict) and "two_node" in quorum:
+        del quorum["two_node"]
+    _append_node(nodes, member)
+    after = _text(document)
     assert names_in(after) == (*known, member.name)
     return after
 
@@ -83,13 +131,13 @@ def replace_config(path: Path, toml: str) -> None:
 
 
 def node_part(own: str, folder: Path) -> str:
-    """The table [node], which differs between nodes. In a folder of its own, a daemon also has its state and socket."""
-    lines = ["[node]", f"name = {_quoted(own)}"]
-    if folder != Path(DEFAULT_DIR):
-        lines.append(f"state = {_quoted(str(folder / STATE_NAME))}")
-    if socket_of(folder) != SOCKET_DEFAULT:
-        lines.append(f"socket = {_quoted(socket_of(folder))}")
-    return "\n".join([*lines, ""])
+    """The text of the table [node], which differs between nodes."""
+    return tables_text({"node": _node_table(own, folder)})
+
+
+def joined_config(token: Token, own: str, folder: Path) -> str:
+    """The text of hashelld.toml for a node that joins with a token, and has its files in this folder."""
+    return f"{node_part(own, folder)}\n{moved_key(token.toml, folder)}"
 
 
 def socket_of(folder: Path) -> str:
@@ -101,14 +149,9 @@ def socket_of(folder: Path) -> str:
 
 def without_node_part(toml: str) -> str:
     """The text of hashelld.toml without the table [node]."""
-    kept: list[str] = []
-    is_inside = False
-    for line in toml.splitlines(keepends=True):
-        if line.lstrip().startswith("["):
-            is_inside = line.strip().partition("#")[0].replace(" ", "").startswith("[node]")
-        if not is_inside:
-            kept.append(line)
-    return "".join(kept).lstrip("\n")
+    document = _parsed(toml)
+    document.pop("node", None)
+    return _text(document).lstrip("\n")
 
 
 def new_key() -> str:
@@ -184,11 +227,11 @@ def own_name_in(toml: str) -> str:
 
 def moved_key(toml: str, folder: Path) -> str:
     """The text of hashelld.toml with the key file in another folder."""
-    lines = [
-        f"key = {_quoted(str(folder / KEY_NAME))}\n" if line.replace(" ", "").startswith("key=") else line
-        for line in toml.splitlines(keepends=True)
-    ]
-    return "".join(lines)
+    document = _parsed(toml)
+    cluster = document.get("cluster")
+    if isinstance(cluster, dict) and "key" in cluster:
+        cluster["key"] = str(folder / KEY_NAME)
+    return _text(document)
 
 
 def write_files(folder: Path, toml: str, key: str, *, replaces: bool) -> None:
@@ -225,6 +268,83 @@ def _write(path: Path, content: bytes, mode: int) -> None:
     part.replace(path)
 
 
-def _quoted(text: str) -> str:
-    """A quoted TOML string. JSON has the same escapes."""
-    return msgspec.json.encode(text).decode()
+def _node_table(own: str, folder: Path) -> dict[str, object]:
+    """In a folder of its own, a daemon also has its state and socket."""
+    return {
+        "name": own,
+        "state": None if folder == Path(DEFAULT_DIR) else str(folder / STATE_NAME),
+        "socket": None if socket_of(folder) == SOCKET_DEFAULT else socket_of(folder),
+    }
+
+
+def _member_table(member: Member) -> dict[str, object]:
+    return {
+        "name": member.name,
+        "addresses": member.addresses,
+        "port": member.port,
+        "votes": None if member.votes == 1 else member.votes,
+        "arbiter": member.is_arbiter or None,
+    }
+
+
+def _append_node(nodes: AoT, member: Member) -> None:
+    """Add a table after the last [[nodes]].
+
+    To tomlkit, a comment above the next table is the end of the last node. So it moves to the end of the new node.
+    """
+    import tomlkit
+    from tomlkit.items import Comment, Whitespace
+
+    body = nodes[-1].value.body
+    end = max((at + 1 for at, (key, _item) in enumerate(body) if key is not None), default=0)
+    blank = next((at for at in range(end, len(body)) if isinstance(body[at][1], Whitespace)), len(body))
+    table = tomlkit.table()
+    table.update(_pruned(_member_table(member)))
+    for _key, item in body[blank:]:
+        assert isinstance(item, Comment | Whitespace), "only these have no key"
+        table.add(item)
+    del body[blank:]
+    nodes.append(table)
+    table.trivia.indent = "\n"
+
+
+def _new_document(tables: Mapping[str, object]) -> TOMLDocument:
+    import tomlkit
+
+    document = tomlkit.document()
+    document.update(_pruned(tables))
+    return document
+
+
+def _pruned(table: Mapping[str, object]) -> dict[str, object]:
+    """The table without None and without empty tables, at every depth, and with lists for tuples."""
+    kept: dict[str, object] = {}
+    for key, value in table.items():
+        if isinstance(value, Mapping):
+            if inner := _pruned(value):
+                kept[key] = inner
+        elif isinstance(value, list | tuple):
+            kept[key] = [_pruned(item) if isinstance(item, Mapping) else item for item in value]
+        elif value is not None:
+            kept[key] = value
+    return kept
+
+
+def _parsed(toml: str) -> TOMLDocument:
+    import tomlkit
+    from tomlkit.exceptions import TOMLKitError
+
+    try:
+        return tomlkit.parse(toml)
+    except TOMLKitError as error:
+        raise Refused(f"{CONFIG_NAME} is not TOML: {error}") from None
+
+
+def _text(document: TOMLDocument) -> str:
+    """The text, if the daemon's parser can read it. A path with bytes that are not UTF-8 has no form in TOML."""
+    text = document.as_string()
+    try:
+        tomllib.loads(text.encode().decode())
+    except (UnicodeError, tomllib.TOMLDecodeError) as error:
+        raise Refused(f"{CONFIG_NAME} cannot be written as TOML: {error}") from None
+    return text

@@ -8,13 +8,13 @@ import socket
 import subprocess  # noqa: TID251 - the demo is the supervisor of its daemons, as systemd is elsewhere
 import sys
 import time
-from base64 import b64encode
 from collections.abc import Iterable
 from pathlib import Path
 from shutil import rmtree
 from tempfile import gettempdir, mkdtemp
 from typing import Final
 
+from hashell.cluster.config_files import CONFIG_NAME, KEY_NAME, STATE_NAME, Member, config_text, new_key
 from hashell.errors import Refused
 from hashelld.model.ids import NodeId
 
@@ -103,19 +103,19 @@ class DemoCluster:
 
     def start(self) -> None:
         """Write the configuration files, and start the daemons."""
-        key = self.folder / "cluster.key"
+        key = self.folder / KEY_NAME
         key.touch(mode=0o600)
-        key.write_bytes(b64encode(os.urandom(32)) + b"\n")
+        key.write_text(new_key(), encoding="utf-8")
         for node in self.nodes:
             node.folder.mkdir()
-            (node.folder / "hashelld.toml").write_text(self._toml(node), encoding="utf-8")
+            (node.folder / CONFIG_NAME).write_text(self._toml(node), encoding="utf-8")
             self.boot(node)
 
     def boot(self, node: DemoNode) -> None:
         """Start the daemon of a node, also after `kill`."""
         with node.log.open("ab") as log:
             node.process = subprocess.Popen(  # noqa: S603 - our own interpreter and our own file
-                program("hashelld", "run", "--config", str(node.folder / "hashelld.toml")),
+                program("hashelld", "run", "--config", str(node.folder / CONFIG_NAME)),
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
@@ -157,19 +157,20 @@ class DemoCluster:
             self.kill(node)
 
     def _toml(self, own: DemoNode) -> str:
-        nodes = "".join(
-            f'[[nodes]]\nname = "{n.name}"\naddresses = ["{ADDRESS}"]\nport = {n.port}\n' for n in self.nodes
-        )
-        return (
-            f'[node]\nname = "{own.name}"\nstate = "{own.folder}/state"\nsocket = "{own.socket}"\nrealtime = false\n'
-            f'[cluster]\nname = "demo"\nkey = "{self.folder}/cluster.key"\nport = {own.port}\n'
-            # No supervisor restarts a killed daemon here, so the others need not wait for it.
-            'restart_grace = "600ms"\n'
-            f"{nodes}"
-            # All processes of a node are killed together, so the others need not wait until they stop.
-            '[quorum]\ntakeover_delay = "0s"\n'
-            f"{'two_node = true' if len(self.nodes) == 2 else ''}\n"
-            f'[agents.environment]\n{MARK} = "{own.folder}"\n'
+        return config_text(
+            cluster="demo",
+            members=tuple(Member(node.name, (ADDRESS,), port=node.port) for node in self.nodes),
+            port=own.port,
+            folder=self.folder,
+            own=own.name,
+            settings={
+                "node": {"state": str(own.folder / STATE_NAME), "socket": own.socket, "realtime": False},
+                # No supervisor restarts a killed daemon here, so the others need not wait for it.
+                "cluster": {"restart_grace": "600ms"},
+                # All processes of a node are killed together, so the others need not wait until they stop.
+                "quorum": {"takeover_delay": "0s"},
+                "agents": {"environment": {MARK: str(own.folder)}},
+            },
         )
 
 

@@ -65,6 +65,7 @@ THIRD_PARTIES: dict[str, tuple[str, ...]] = {
     "prompt_toolkit": ("hashell.terminal",),
     "pygments": ("hashell.terminal", "hashell.views"),
     "rich": ("hashell.terminal", "hashell.views"),
+    "tomlkit": ("hashell.cluster.config_files",),
     "tornado": ("hashell.web.server",),
 }
 """Each library, and the parts that may import it."""

@@ -131,11 +131,11 @@ def cluster_join(
     """
     if (token is None) == (file is None):
         raise Usage("cluster join TOKEN, or cluster join --file PATH")
-    found = config_files.read_token(token if token is not None else read_file(file or "", LINES))
+    decoded = config_files.read_token(token if token is not None else read_file(file or "", LINES))
     folder = FilePath(dir_).absolute()
-    here = _own_name(own, config_files.names_in(found.toml), "--own NAME")
-    toml = f"{config_files.node_part(here, folder)}\n{config_files.moved_key(found.toml, folder)}"
-    config_files.write_files(folder, toml, found.key, replaces=session.options.force)
+    here = _own_name(own, config_files.names_in(decoded.toml), "--own NAME")
+    toml = config_files.joined_config(decoded, here, folder)
+    config_files.write_files(folder, toml, decoded.key, replaces=session.options.force)
     config = folder / config_files.CONFIG_NAME
     start = _start(folder, config_files.command_of(toml, here))
     text = f"Wrote {config} and {folder / config_files.KEY_NAME} for {here}. Start it:\n\n{start}"

@@ -9,6 +9,7 @@ from contextlib import suppress
 from pathlib import Path as FilePath
 from typing import Annotated, Final
 
+from hashell.cluster.config_files import tables_text
 from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import choice, number, path, span, word
 from hashell.grammar.registry import command
@@ -98,12 +99,12 @@ def _create(session: Session, path: FilePath, header: DiskHeader) -> Outcome:
     except OSError as failure:
         raise Refused(f"{path}: {failure.strerror or failure}") from failure
     where = path.absolute()
-    interval = format_duration(header.interval_ms)
+    disk = {"path": str(where), "interval": format_duration(header.interval_ms), "tko": header.tko}
+    lines = tables_text({"quorum": {"disk": disk}}).splitlines()
     text = (
         f"Created a quorum disk on {where}: uuid {header.uuid}, {header.places} nodes. "
         "Add to hashelld.toml on every node:\n\n"
-        f'  [quorum.disk]\n  path = "{where}"\n  interval = "{interval}"\n  tko = {header.tko}'
-    )
+    ) + "\n".join(f"  {line}" for line in lines)
     return Message(text=text, data={"path": str(where), **_header_data(header)})
 
 

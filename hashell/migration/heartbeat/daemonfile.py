@@ -1,19 +1,15 @@
-"""Creates hashelld.toml for an imported cluster."""
+"""The nodes and settings of hashelld.toml that follow from ha.cf."""
 
 from __future__ import annotations
 
-import json
-from collections.abc import Iterable, Mapping
-from typing import Final
+from collections.abc import Mapping
+from pathlib import Path
 
+from hashell.cluster.config_files import DEFAULT_DIR, DEFAULT_PORT, Member, config_text
 from hashell.migration.findings import Findings
 from hashell.migration.heartbeat.hacf import HaCf
 from hashell.migration.heartbeat.lexer import HA_CF
 from hashelld.model.duration import format_duration
-
-
-KEY_PATH: Final = "/etc/hashell/cluster.key"
-PORT_DEFAULT: Final = 5409
 
 
 def addresses_of(ha: HaCf, known: Mapping[str, str], findings: Findings) -> dict[str, str]:
@@ -39,31 +35,25 @@ def addresses_of(ha: HaCf, known: Mapping[str, str], findings: Findings) -> dict
 
 def daemon_file_of(ha: HaCf, host: str, addresses: Mapping[str, str], findings: Findings) -> str:
     """The content of hashelld.toml for `host`. On other nodes, only the name in [node] differs."""
-    timers = ha.timers
-    lines = [
-        "# Imported from heartbeat's ha.cf.",
-        "[node]",
-        f"name = {toml_text(host)}  # on the other nodes: their own name",
-        "",
-        "[cluster]",
-        f"name = {toml_text(ha.cluster)}",
-        f"key = {toml_text(KEY_PATH)}",
-        f"port = {ha.port or PORT_DEFAULT}",
-        f"keepalive = {toml_text(format_duration(timers.keepalive_ms))}",
-        f"warntime = {toml_text(format_duration(timers.warntime_ms))}",
-        f"deadtime = {toml_text(format_duration(timers.deadtime_ms))}",
-        f"initdead = {toml_text(format_duration(timers.initdead_ms))}",
-    ]
-    for node, address in addresses.items():
-        lines += ["", "[[nodes]]", f"name = {toml_text(node)}", f"addresses = [{toml_text(address)}]"]
-    if len(addresses) == 2:
-        lines += ["", "[quorum]", "two_node = true"]
-    lines += _pings(ha, addresses, findings)
-    return "".join(f"{line}\n" for line in lines)
+    timers = {
+        "keepalive": format_duration(ha.timers.keepalive_ms),
+        "warntime": format_duration(ha.timers.warntime_ms),
+        "deadtime": format_duration(ha.timers.deadtime_ms),
+        "initdead": format_duration(ha.timers.initdead_ms),
+    }
+    return config_text(
+        cluster=ha.cluster,
+        members=tuple(Member(node, (address,)) for node, address in addresses.items()),
+        port=ha.port or DEFAULT_PORT,
+        folder=Path(DEFAULT_DIR),
+        own=host,
+        settings={"cluster": timers, "quorum": {"ping": _pings(ha, addresses, findings)}},
+        imported_from="heartbeat's ha.cf",
+    )
 
 
-def _pings(ha: HaCf, members: Mapping[str, str], findings: Findings) -> list[str]:
-    """The section [quorum.ping]. Cluster nodes are left out, as a node would otherwise ping itself."""
+def _pings(ha: HaCf, members: Mapping[str, str], findings: Findings) -> dict[str, object]:
+    """The table [quorum.ping]. Cluster nodes are left out, as a node would otherwise ping itself."""
     own = set(members.values())
     for address in sorted(own.intersection({*ha.pings, *(a for group in ha.ping_groups.values() for a in group)})):
         findings.notice(HA_CF, f"{address} is a cluster node, so it is not used as a ping node")
@@ -71,23 +61,6 @@ def _pings(ha: HaCf, members: Mapping[str, str], findings: Findings) -> list[str
     groups = {name: [a for a in addresses if a not in own] for name, addresses in ha.ping_groups.items()}
     groups = {name: addresses for name, addresses in groups.items() if addresses}
     if not single and not groups:
-        return []
-    lines = ["", "[quorum.ping]", f"addresses = {_list(single)}"]
-    if ha.deadping_ms:
-        lines.append(f"timeout = {toml_text(format_duration(ha.deadping_ms))}")
-    if groups:
-        lines += [
-            "",
-            "[quorum.ping.groups]",
-            *(f"{toml_text(name)} = {_list(group)}" for name, group in groups.items()),
-        ]
-    return lines
-
-
-def _list(values: Iterable[str]) -> str:
-    return f"[{', '.join(map(toml_text, values))}]"
-
-
-def toml_text(value: str) -> str:
-    """A TOML basic string. It has the same escape sequences as JSON."""
-    return json.dumps(value, ensure_ascii=False)
+        return {}
+    timeout = format_duration(ha.deadping_ms) if ha.deadping_ms else None
+    return {"addresses": single, "timeout": timeout, "groups": groups}
