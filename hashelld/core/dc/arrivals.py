@@ -1,8 +1,13 @@
-"""Copies that a live migration may have left on a node, when the node that they came from no longer tells of it.
+"""Finds the copies that live migrations may have left on their targets without the DC's knowledge.
 
-Only the history of the source tells of such a copy until the target has taken it over. That history ends when the
-source is off, when its daemon restarts, and with a cleanup. If the target reported the resource as stopped, that is out
-of date then, and the resource is probed there again (hashelld-safety(7), Look for what a node has sent).
+Until the target has taken a resource over, only the history of the source tells of the copy. That history ends when the
+source is off, when its daemon restarts, and with a cleanup. A copy that nobody knows of would be started a second time
+(hashelld-safety(7), Look for what a node has sent). So:
+
+- When the record of an unfinished migration disappears, the target's report that the resource is stopped is outdated.
+  The view says so, and the plan probes the resource there again.
+- After an election, a join or a confirmation that a node is off, the DC may have missed a migration altogether. Each
+  resource that may migrate, and that no online node reports as active, is then probed on all online nodes.
 """
 
 from __future__ import annotations
@@ -20,18 +25,26 @@ from hashelld.model.ids import NodeId, ResourceId
 
 
 class Arrivals:
-    """What targets reported before a copy may have arrived."""
+    """Marks the reports of stopped resources that a migration may have made untrue."""
 
     def __init__(self, orders: Orders) -> None:
         self._orders = orders
         self._last: dict[NodeId, NodeStatus] = {}
+        """The last known status of each node: it shows which migrations the node's next status has forgotten."""
         self._has_gap = True
-        """A migration may have begun that this DC has never heard of."""
+        """A migration may have begun that this DC has never heard of.
+
+        It must be set whenever a source's history may have been lost unseen, so also for a new DC. Otherwise the
+        target's old report would be believed, and the resource started elsewhere.
+        """
         self._doubts: dict[NodeId, dict[ResourceId, ActionResult | None]] = {}
-        """By target: what may have arrived, and the result that is out of date; None until the target has reported."""
+        """By target: the resources that may have arrived, each with the outdated result; None until that is known.
+
+        A doubt lasts while the target's newest result is that one, and says that the resource is stopped.
+        """
 
     def remember(self, picture: Iterable[NodeView]) -> None:
-        """What the last DC knew. A node that is lost, or whose daemon restarts, does not report that to the new one."""
+        """Keep the statuses that the last DC reported: a lost or restarted source cannot report its migrations."""
         self._last = {view.node: view.status for view in picture}
 
     def on_join(self) -> None:
@@ -52,7 +65,8 @@ class Arrivals:
         online = [view for view in views if view.online]
         for view in online:
             self._follow(view.node, view.status)
-        if self._has_gap and not any(view.pending for view in views):  # Nothing starts while a node is joining.
+        # Waiting for all reports saves probes, and is safe: nothing starts while a node is pending.
+        if self._has_gap and not any(view.pending for view in views):
             self._has_gap = False
             self._look_everywhere(online, migratable(cib))
         return [self._marked(view) for view in views]
@@ -61,7 +75,7 @@ class Arrivals:
         self._doubts.setdefault(target, {})[resource] = None
 
     def _follow(self, source: NodeId, status: NodeStatus) -> None:
-        """Notice the migrations that a node has forgotten."""
+        """Doubt the target of each unfinished migration that has disappeared from the status of its source."""
         last, self._last[source] = self._last.get(source, status), status
         if last is status:
             return
@@ -70,12 +84,12 @@ class Arrivals:
                 self._doubt(target, resource)
 
     def _look_everywhere(self, online: list[NodeView], resources: set[ResourceId]) -> None:
-        """Those of the resources that no node reports as active may have arrived on any node."""
+        """Doubt on all online nodes each of these resources that none of them reports as active."""
         if not resources:
             return
-        found = {name for view in online for name, result in _newest(view.status).items() if _says_active(result)}
+        active = {name for view in online for name, result in _newest(view.status).items() if _says_active(result)}
         for view in online:
-            for resource in resources - found:
+            for resource in resources - active:
                 self._doubt(view.node, resource)
 
     def _marked(self, view: NodeView) -> NodeView:

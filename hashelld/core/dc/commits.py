@@ -1,4 +1,13 @@
-"""Commits at the DC: each is checked against its base version, ordered, and answered when a quorum has stored it."""
+"""Commits at the DC: each is checked, ordered, and answered when a quorum has stored it.
+
+- A shell is told of success only when the entry is acknowledged. If the DC's epoch ends before, the shell is told that
+  the outcome is unknown: the next DC may still acknowledge the entry.
+- A commit that is sent again is not made twice, as long as the log remembers its id (hashelld-safety(7), A commit has
+  an id).
+- A commit is refused if another one has changed one of its objects since its base version.
+- The configuration that would result is checked, not only the edits (hashelld-safety(7), Check the result of a commit).
+- Checks use the tail of the log, not the applied state: the commit will follow all entries that are ordered already.
+"""
 
 from __future__ import annotations
 
@@ -30,13 +39,25 @@ class Commits:
         self._state = state
         self._replication = dc_replication
         self._waiting: dict[int, list[Origin]] = {}
+        """The shells that wait for an entry, by its serial."""
         self._ids: dict[str, int] = {}
+        """The serials of commits that are ordered but not acknowledged, by id.
+
+        The applied state knows an id only after the acknowledgement. Until then, only this keeps a repeated commit from
+        being treated as a new one.
+        """
         self._early: list[tuple[int, Author, MakeCommit, Origin]] = []
-        """Commits that came before the barrier was acknowledged."""
+        """Commits that came before the barrier was acknowledged.
+
+        They have to wait: one may repeat a commit that the last DC ordered, and that id is applied only with the
+        barrier.
+        """
 
     def on_commit(self, wall_ms: int, author: Author, request: MakeCommit, origin: Origin) -> Answer | None:
-        """An answer at once (refused, conflict, done before), or None: the answer comes when a quorum has stored the
-        commit.
+        """Check a commit, and order it.
+
+        Returns the answer if it is known at once: a refusal, a conflict, or that the commit was made before. Otherwise
+        the answer comes from `on_acknowledged` or `end`.
         """
         state = self._state
         tail, applied = state.log.tail, state.log.applied
@@ -45,6 +66,7 @@ class Commits:
                 return Refused("busy", f"{WAITING_MAX} commits are waiting already; nothing was changed, try again")
             self._early.append((wall_ms, author, request, origin))
             return None
+        # Before the check for conflicts: a repeated commit would conflict with its own first copy.
         if request.id in applied.commits:
             return self._committed(applied.commits[request.id])
         if request.id in self._ids:
@@ -76,7 +98,7 @@ class Commits:
         return self._admit_early() + [(origin, answer) for origin in self._waiting.pop(entry.version.serial, [])]
 
     def _admit_early(self) -> list[tuple[Origin, Answer]]:
-        """The barrier is acknowledged: handle the commits that came before this DC was ready."""
+        """Once the barrier is acknowledged, handle the commits that came before it."""
         early, self._early = (self._early, []) if self._replication.has_barrier else ([], self._early)
         answers = ((commit[3], self.on_commit(*commit)) for commit in early)
         return [(origin, answer) for origin, answer in answers if answer is not None]
@@ -103,6 +125,7 @@ class Commits:
         return Committed(version, warning)
 
     def _conflict(self, request: MakeCommit) -> Answer | None:
+        """Refuse a commit whose objects were changed since its base version, or whose base is not in the log."""
         state = self._state
         log = state.log
         tail = log.tail
@@ -134,7 +157,11 @@ class Commits:
         return flaw or self._misplaced(tail.cib, after) or _unsound(tail.cib, after, author, is_forced=request.force)
 
     def _misplaced(self, before: Cib, after: Cib) -> Refused | None:
-        """A node can be deleted after it left cleanly or is off. The arbiter is never added."""
+        """Refuse to add the arbiter as a node, or to delete a node that may still run something.
+
+        No DC plans for a deleted node or fences it. So it must have left cleanly or be confirmed off; that it is
+        assumed to be off is not enough.
+        """
         state, tail = self._state, self._state.log.tail
         assert tail is not None
         deleted = {node.id for node in before.nodes}.difference(node.id for node in after.nodes)
@@ -158,11 +185,11 @@ class Commits:
 
 
 def _unsound(before: Cib, after: Cib, author: Author, *, is_forced: bool) -> Refused | None:
-    """Errors that the commit causes. Errors that were there before do not block other changes."""
-    serious = [one for one in verify(after) if not one.is_warning]
-    known = {(one.code, one.message) for one in verify(before)} if serious else set()
-    new = [one for one in serious if (one.code, one.message) not in known]
-    errors = [one for one in new if one.is_error]
+    """Refuse a commit for the errors that it causes. Errors that were there before do not block other changes."""
+    serious = [finding for finding in verify(after) if not finding.is_warning]
+    known = {(finding.code, finding.message) for finding in verify(before)} if serious else set()
+    new = [finding for finding in serious if (finding.code, finding.message) not in known]
+    errors = [finding for finding in new if finding.is_error]
     refusing = errors or ([] if is_forced else new)
     if not refusing:
         return None

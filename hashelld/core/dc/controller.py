@@ -1,4 +1,16 @@
-"""Carries out transitions on the DC: plans, orders, fences, lets nodes leave, and plans again after changes."""
+"""Carries out transitions on the DC: plans, orders, fences, lets nodes leave, and plans again after changes.
+
+- No plan is made before this DC's barrier is acknowledged, or while a confirmation that a node is off or cut off waits
+  for its acknowledgement.
+- When the input of a plan changes or one of its actions fails, its transition is abandoned. Of its remaining actions,
+  only the notifications of what was done are still ordered.
+- Orders outlive their transition. The next plan sees them as pending, and does not order them a second time
+  (hashelld-safety(7), A new plan keeps the promises of actions under way).
+- An order never times out here. It stays open until the node answers, joins again without having begun it, restarts, or
+  is off (hashelld-safety(7), No answer means pending).
+- The fencing or the departure of another node is done when its entry is acknowledged, so that the next DC knows of it,
+  too.
+"""
 
 from __future__ import annotations
 
@@ -31,12 +43,12 @@ from hashelld.wire.peer import Join, LeaveGranted, Order
 
 
 _SWITCH: Final = -2
-"""Stands for a transition and an index: an order of `DcFencing`, for which nothing planned waits."""
+"""The transition number and the index of an order of `DcFencing`: no planned action waits for its result."""
 _LRM_KINDS: Final = frozenset({ActionKind.RESOURCE, ActionKind.CANCEL, ActionKind.CLEAR_FAILURES, ActionKind.FORGET})
 
 
 class Controller:
-    """Carries out transitions. It knows about nodes only through `ClusterNodes`."""
+    """Makes the plans of one DC, and carries them out."""
 
     def __init__(self, state: NodeState, cluster_nodes: ClusterNodes, voters: Voters, lrm: Lrm, fencer: Fencer) -> None:
         self._state = state
@@ -45,24 +57,37 @@ class Controller:
         self._lrm = lrm
         self._fencer = fencer
         self._execution: TransitionRun | None = None
+        """The transition under way; None between two transitions."""
         self._transition = Transition()
         self._planner = Planner()
         self.transition_number = 0
+        """The number of the newest plan.
+
+        Each order and each awaited entry carries the number of its plan. An index means something else in every plan,
+        so without the number a late result would complete the wrong action, and release those that wait for it.
+        """
         self.plan_reasons: tuple[str, ...] = ()
         """Why the newest plan was made, for people: what had changed since the plan before it."""
         self._has_news = False
-        """An order of an earlier transition was carried out since the plan was made."""
+        """An order of an earlier transition ended since the newest plan was made: plan again when this one is done."""
         self._given_up: dict[int, TransitionRun] = {}
-        """By number: transitions that ended early, but still have to notify of what they did."""
+        """Abandoned transitions, by number, that still have to notify agents of what they did."""
         self.orders = cluster_nodes.orders
         self._entries: dict[int, tuple[int, int]] = {}
         """Serial of an ordered entry -> (transition number, index) of the action that waits for it."""
         self._plan_after_ms: Millis = 0
         """No new plan before this time, whatever changes."""
         self._wake_wall_ms: int | None = None
+        """When the newest plan becomes outdated by time alone, for example by a rule or a failure-timeout."""
         self.dc_fencing = DcFencing(self, state, cluster_nodes, fencer)
-        self.may_exit = self.may_leave_running = False
-        """The SHUTDOWN action of this DC was reached: everything here is stopped."""
+        self.may_exit = False
+        """The plan has reached the SHUTDOWN action of this DC's own node, so the daemon may end.
+
+        It must not be set before the stops that this action waits for: the resources would run on with no daemon to
+        watch them.
+        """
+        self.may_leave_running = False
+        """The daemon may end although resources run here. This is allowed in maintenance only."""
 
     # -- state
 
@@ -96,6 +121,11 @@ class Controller:
 
     @property
     def _has_to_plan(self) -> bool:
+        """Is a new plan needed, and can it be made?
+
+        Before the barrier is acknowledged, the applied configuration may lack commits that an earlier DC has
+        acknowledged.
+        """
         return self.nodes.needs_plan and self.nodes.replication.has_barrier and not self.nodes.is_confirming
 
     def deadline(self, now: Millis) -> Millis | None:
@@ -110,7 +140,7 @@ class Controller:
     # -- events
 
     def on_result(self, peer: NodeId, call: int, result: ActionResult) -> None:
-        """An order was carried out."""
+        """A node answered an order. A repeated answer, or one to an order that was dropped, is ignored."""
         order = self.orders.answered(peer, call)
         if order is None:
             return
@@ -118,6 +148,7 @@ class Controller:
             self.nodes.replan("the last probe ended")
         is_recorded = order.action.operation not in UNRECORDED
         if order.action.kind is ActionKind.RESOURCE and is_recorded:
+            # The node's status may come later. Without the result, a plan would see neither the order nor its effect.
             self.nodes.merge_result(peer, result)
         is_ok = order.is_expected(result)
         if not is_ok and not is_finding(result):
@@ -130,7 +161,7 @@ class Controller:
         self.finished(order.transition, order.index, is_ok=is_ok, is_news=is_recorded)
 
     def on_status(self, peer: NodeId, status: NodeStatus) -> None:
-        """The status of a node: results of this transition are expected, everything else leads to a new plan."""
+        """A node reported its status. Results of open orders are expected; other results lead to a new plan."""
         expected = self.orders.expected_on(peer)
         for result in self.nodes.on_status(peer, status):
             is_ours = (result.resource, result.operation, result.interval_ms) in expected
@@ -138,12 +169,13 @@ class Controller:
                 self.nodes.replan(f"{peer} reported an unexpected result")
 
     def on_own(self, now: Millis, outcomes: list[Effect | OrderDone | StatusChanged]) -> None:
-        """The answer of this DC's own lrm."""
+        """Take what the local resource manager of this DC's own node returned."""
         state = self._state
         if any(isinstance(outcome, StatusChanged) for outcome in outcomes):
-            self._own_status_changed()  # First, while the order that led to it is still known.
+            self._own_status_changed()  # Before the results: once its order is closed, a result looks unexpected.
         for outcome in outcomes:
             if isinstance(outcome, OrderDone):
+                # Every DC numbers its orders from 1: the result of an earlier epoch would answer the wrong one.
                 if outcome.key.epoch == self.nodes.replication.epoch:
                     self.on_result(state.node, outcome.key.call, outcome.result)
             elif not isinstance(outcome, StatusChanged):
@@ -163,7 +195,7 @@ class Controller:
                 self.nodes.replan(f"{node} reported an unexpected result")
 
     def on_acknowledged(self, entry: Entry) -> None:
-        """An entry that an action waited for is acknowledged."""
+        """An entry is acknowledged: close the orders of a node that is off, and end the action that waited for it."""
         waiting = self._entries.pop(entry.version.serial, None)
         is_expected = waiting is not None and self._execution is not None and waiting[0] == self.transition_number
         self.nodes.on_acknowledged(entry, is_expected=is_expected)
@@ -180,7 +212,10 @@ class Controller:
             self.finished(*waiting, is_ok=True)
 
     def on_new_incarnation(self, node: NodeId) -> None:
-        """Orders to an earlier incarnation are settled by the report of the later one; to the plan, they failed."""
+        """A node's daemon restarted: its open orders count as failed.
+
+        They may have been carried out. That is safe, because the node has to join again, and reports what runs there.
+        """
         self._settle_orders(node)
         self.dc_fencing.on_restarted(node)
         self._fencer.cancel(node, self._state.incarnation_of(node))
@@ -191,11 +226,11 @@ class Controller:
         self._fencer.cancel(node, self._state.incarnation_of(node))
 
     def fencing_index(self, target: NodeId, device: ResourceId | None) -> int | None:
-        """The action under way that fences a node, or cuts off its storage with this device."""
+        """The index of the action under way that fences a node, or cuts off its storage with this device."""
         if self._execution is None:
             return None
         actions = self._transition.actions
-        found = [
+        indexes = [
             i
             for i in self._execution.in_flight
             if actions[i].kind is ActionKind.FENCE
@@ -203,7 +238,7 @@ class Controller:
             and actions[i].operation != "on"
             and actions[i].meta.get(FENCING_DEVICE) == device
         ]
-        return found[0] if found else None
+        return indexes[0] if indexes else None
 
     def wait_for(self, serial: int, index: int) -> None:
         """An action of this transition is done when the entry with this serial is acknowledged."""
@@ -219,9 +254,13 @@ class Controller:
         return self.orders.newest
 
     def takes_join(self, node: NodeId, message: Join) -> bool:
-        """Does a join answer the newest request? Then orders that the node has not begun are void."""
+        """Accept a join if it covers all open orders of the node, and drop those that the node has not begun.
+
+        The node promises not to begin orders up to `message.void`. It could still begin a later one after its report,
+        so that order must not be dropped.
+        """
         if any(call > message.void for call in self.orders.calls_on(node)):
-            return False  # An answer to an earlier request: the node was told, or will be, that more is void.
+            return False  # It answers an earlier request. A node that has not joined is asked again.
         for order in self.orders.drop(node, begun=message.begun):
             self.finished(order.transition, order.index, is_ok=False)
         return True
@@ -232,12 +271,15 @@ class Controller:
             self.finished(order.transition, order.index, is_ok=False)
 
     def finished(self, transition: int, index: int, *, is_ok: bool, is_news: bool = True) -> None:
-        """An action ended, perhaps one of an earlier transition."""
+        """An action ended, perhaps one of an earlier transition.
+
+        `is_news` is false if the action leaves nothing in its node's history, so that its success needs no new plan.
+        """
         given_up = self._given_up.get(transition)
         if given_up is not None:
             given_up.on_done(index, is_ok)
         if self._execution is None or transition != self.transition_number:
-            # At its end, a transition leads to a new plan in any case; only a failure justifies aborting it.
+            # A success does not abort the transition under way: `_has_news` brings a new plan at its end.
             self._has_news = self._has_news or is_news
             if not is_ok:
                 self.nodes.replan("an action of an earlier plan failed")
@@ -257,14 +299,14 @@ class Controller:
         if self._wake_wall_ms is not None and wall_ms >= self._wake_wall_ms:
             self._wake_wall_ms = None
             self.nodes.replan("a time that the last plan depends on has come")
-        self.dc_fencing.on_time(now, wall_ms)  # It may change the input of the plan.
+        self.dc_fencing.on_time(now, wall_ms)  # Before planning: it may change the input of the plan.
         if self.nodes.needs_plan and self._execution is not None:
             self._give_up("its input changed")
         if self.is_planning_due(now):
             self._plan(now, wall_ms, is_leaving=is_leaving)
         self._walk(now, wall_ms)
         self._notify_late(now, wall_ms)
-        self.dc_fencing.on_time(now, wall_ms)
+        self.dc_fencing.on_time(now, wall_ms)  # Again: an unfencing that has just begun may have nothing to wait for.
         self._repeat(now)
 
     def _plan(self, now: Millis, wall_ms: int, *, is_leaving: bool) -> None:
@@ -294,12 +336,13 @@ class Controller:
         self._state.note("plan.aborted", number=self.transition_number, reason=reason)
 
     def _walk(self, now: Millis, wall_ms: int) -> None:
+        """Begin the actions that are ready, and those that become ready because others end at once."""
         while (execution := self._execution) is not None:
             ending = unsettled(self.orders, self.transition_number, self._transition)
             ready = execution.ready(ending, self.orders.looked_at)
             for index, action in ready:
                 if self._execution is not execution:
-                    return
+                    return  # An action before this one failed at once, which ended the transition.
                 self._begin(now, wall_ms, index, action)
             if execution.is_finished and self._execution is execution:
                 self._state.note("plan.done", number=self.transition_number)
@@ -311,7 +354,7 @@ class Controller:
                 return
 
     def _notify_late(self, now: Millis, wall_ms: int) -> None:
-        """Agents are notified even of what an aborted transition did or still does."""
+        """Order the notifications that abandoned transitions owe: no later plan would send them."""
         for number, execution in list(self._given_up.items()):
             for index, action in execution.ready():
                 self.order(now, wall_ms, number, index, action)
@@ -331,7 +374,7 @@ class Controller:
             self.finished(self.transition_number, index, is_ok=True)
 
     def _is_ours_to_do(self, action: Action) -> bool:
-        """No daemon carries out actions on remote and guest nodes."""
+        """Is it a pseudo action, or one on a cluster node? No daemon carries out actions on remote and guest nodes."""
         is_member = action.host is None and action.node in self.nodes.places
         return action.kind is ActionKind.PSEUDO or is_member
 
@@ -340,7 +383,7 @@ class Controller:
         state = self._state
         assert action.node is not None
         for order in self.orders:
-            if order.is_same(action):  # An earlier transition ordered it: that answer will do.
+            if order.is_same(action):  # An earlier transition ordered it: take that order over, or it would run twice.
                 given_up = self._given_up.get(order.transition)
                 if given_up is not None:
                     given_up.on_done(order.index, ok=False)  # What depends on it belongs to this transition now.
@@ -359,6 +402,11 @@ class Controller:
         self.order(now, wall_ms, _SWITCH, _SWITCH, action)
 
     def _grant_leave(self, now: Millis, wall_ms: int, index: int, action: Action) -> None:
+        """Let a node go whose SHUTDOWN action is reached.
+
+        A departure says that nothing runs on the node, so none is ordered while the plan leaves something running
+        there. None is ordered for this DC's own node either: it only sets `may_exit`.
+        """
         state = self._state
         assert action.node is not None
         running = action.meta.get(LEFT_RUNNING, "")
@@ -377,7 +425,7 @@ class Controller:
         self._entries[version.serial] = (self.transition_number, index)
 
     def _repeat(self, now: Millis) -> None:
-        """An order may have been lost. If it is repeated, the node still carries it out only once."""
+        """Send unanswered orders again, because they may have been lost. A node carries out each order only once."""
         for call, order in self.orders.sent(self._state.node):
             node = order.action.node
             assert node is not None

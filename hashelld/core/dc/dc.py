@@ -1,4 +1,11 @@
-"""The DC: what it knows of the nodes, the controller and the commits, for one epoch."""
+"""The DC of one epoch: it holds the parts of the DC's work, passes events to them, and runs them in order.
+
+- Every election makes a new `Dc`. Joins, statuses and orders of an earlier epoch are not carried over, even if the same
+  node was DC: another DC may have given orders in between.
+- The DC's first entry is its barrier. Nothing is planned, and no commit is ordered, until that is acknowledged
+  (hashelld-safety(7), A new DC begins with a barrier).
+- All parts learn of an acknowledged entry before the next plan is made.
+"""
 
 from __future__ import annotations
 
@@ -34,7 +41,7 @@ PICTURE_REFRESH_MS: Final = 2_000
 
 
 class Dc:
-    """Made at every election, and dropped when the node is no longer DC."""
+    """The parts of the DC's work. It is made at every election, and dropped when the node stops being DC."""
 
     def __init__(self, state: NodeState, disk: QuorumDiskVote, lrm: Lrm, fencer: Fencer, now: Millis) -> None:
         self._state = state
@@ -46,14 +53,16 @@ class Dc:
         self.controller = Controller(state, self.nodes, self.voters, lrm, fencer)
         self.recorder = Recorder(state, fencer.history, self.controller.orders, self.controller.dc_fencing)
         self.views: tuple[NodeView, ...] = ()
+        """The state of the nodes, as `tell` last computed it."""
         self.summary = b""
         self._answers: list[tuple[Origin, Answer]] = []
         self._told: tuple[Version, Version] = (NO_VERSION, NO_VERSION)
+        """The newest stored and the newest acknowledged version at the last round of replication."""
         self._told_ms: Millis = now - PICTURE_INTERVAL_MS
         self._picture_ms: Millis = -PICTURE_REFRESH_MS
         self._picture: tuple[bytes, bytes] | None = None
         self._is_owed = False
-        """Members got news a moment ago, and will get what came since then."""
+        """`tell` was called too soon after the last time: there may be news that the members have not been sent."""
 
     def begin(
         self,
@@ -63,18 +72,18 @@ class Dc:
         alone: ElectorateChange | None,
         confirmed: tuple[Confirmed, ...],
     ) -> None:
-        """Order the first entries of this epoch."""
+        """Order the first entries of this epoch. `confirmed` names the nodes without which this one was elected."""
         self.nodes.statuses[self._state.node] = self._lrm.status()
         self.nodes.replication.begin(wall_ms, founding=founding, alone=alone)
-        for one in confirmed:
-            if one.by != LEFT:
-                self.nodes.confirm(one.peer, one.incarnation, one.by, wall_ms)
+        for absent in confirmed:
+            if absent.by != LEFT:  # Otherwise the log says already that the node is off.
+                self.nodes.confirm(absent.peer, absent.incarnation, absent.by, wall_ms)
 
     # -- events
 
     def on_presence(self, now: Millis, change: PresenceChanged) -> None:
-        """A peer appeared, or was lost."""
-        self.recorder.has_moved = True
+        """The presence of a peer changed, or its daemon restarted."""
+        self.recorder.has_presence_changed = True
         news = "has a new daemon" if change.is_new_incarnation else f"is {change.after.value}"
         self.nodes.replan(f"{change.peer} {news}")
         if change.is_new_incarnation:
@@ -94,7 +103,7 @@ class Dc:
         if self.nodes.is_joined(peer):
             self.recorder.on_status(peer, message.status)
         if message.incidents is not None:
-            self.recorder.book.on_copy(message.incidents)
+            self.recorder.incident_log.on_copy(message.incidents)
 
     def on_leave_request(self, now: Millis, peer: NodeId) -> None:
         """A node wants to leave: its resources move away first. A node that was never added runs nothing."""
@@ -128,6 +137,7 @@ class Dc:
         self.nodes.replication.ask_disk()
         entries = self.nodes.replication.acknowledge()
         if entries:
+            # The log has applied them, but the parts have not seen them: a plan made now would mix both states.
             return entries
         self.nodes.rejoins.note(wall_ms)
         self.nodes.ask_joins(now, self.controller.newest_call)
@@ -136,13 +146,13 @@ class Dc:
         self.voters.on_time(now, wall_ms)
         self.quorum_changes.follow_policy(wall_ms)
         self.controller.on_time(now, is_leaving=is_leaving)
-        self._replicate(now)
+        self._replicate(now)  # After the steps above, so that the entries that they ordered are sent in this round.
         self.recorder.on_status(state.node, self._lrm.status())
         self.recorder.work(now, has_all=self.nodes.has_all(now))
         return ()
 
     def is_busy(self, now: Millis) -> bool:
-        """Is there something to do at once?"""
+        """Is a plan due now, so that another round of work has to follow?"""
         return self.controller.is_planning_due(now)
 
     def take_answers(self) -> list[tuple[Origin, Answer]]:
@@ -168,7 +178,7 @@ class Dc:
                 self.nodes.replication.send(now, peer)
 
     def tell(self, now: Millis) -> None:
-        """Send the members the state of the cluster, if it changed."""
+        """Send the members the state of the cluster, if it changed or was last sent `PICTURE_REFRESH_MS` ago."""
         self._is_owed = now - self._told_ms < PICTURE_INTERVAL_MS
         if self._is_owed:
             return
@@ -179,11 +189,11 @@ class Dc:
         self.views = view.nodes
         self.summary = msgspec.msgpack.encode(self.controller.summary())
         picture = (msgspec.msgpack.encode(view.nodes), self.summary)
-        book = self.recorder.book
-        if picture == self._picture and not book.has_news and now - self._picture_ms < PICTURE_REFRESH_MS:
+        incident_log = self.recorder.incident_log
+        if picture == self._picture and not incident_log.has_news and now - self._picture_ms < PICTURE_REFRESH_MS:
             return
         self._picture_ms, self._picture = now, picture
-        told = Picture(*picture, book.take_news(), state.incidents.digest)
+        message = Picture(*picture, incident_log.take_news(), state.incidents.digest)
         for peer in self.nodes.configured:
             if self.nodes.is_joined(peer):
-                state.send(peer, told)
+                state.send(peer, message)

@@ -1,8 +1,11 @@
 """What the DC knows about the nodes' access through fabric devices: what is cut off, and what may be.
 
-All of it is in the log, because the next DC has to know it: that a device was to cut a node off, that it confirmed
-this, and that a node is about to get its access back. Only failures of devices to cut off a node are remembered by this
-DC alone.
+- The state of each access is read from acknowledged entries, because the next DC has to know it, too: that a device was
+  to cut a node off, that it confirmed this, and that the node is getting its access back.
+- A confirmed cut counts only for the incarnation that it names, and only while the node is lost.
+- A device is not offered for a cut while the node may be restoring its access with it: the node's call could come
+  later, and undo the cut.
+- Only this DC remembers that a device failed to cut a node off. The next one tries the device again.
 """
 
 from __future__ import annotations
@@ -27,10 +30,15 @@ class FabricPaths:
         self._state = state
         self._agents = agents
         self.settling: set[int] = set()
-        """Serials of entries that will confirm a node as cut off: no plan is made before."""
+        """The serials of entries that confirm a cut, and are not acknowledged yet.
+
+        No plan is made meanwhile: it would not see the cut, and ask for it again.
+        """
         self._failed: dict[NodeId, set[ResourceId]] = {}
+        """The devices that failed to cut off each node. Plans do not get them again, and fence the node instead."""
         self._cib: Cib | None = None
         self._known = 0
+        """The serial of the agents' metadata from which, with `_cib`, `_devices` was computed."""
         self._devices: dict[NodeId, tuple[Device, ...]] = {}
         self._protecting: frozenset[ResourceId] = frozenset()
 
@@ -51,6 +59,7 @@ class FabricPaths:
         return self._devices[node]
 
     def _look(self) -> None:
+        """Forget the cached devices if the configuration or the metadata of the agents has changed."""
         cib = self._state.log.cib
         if cib is not self._cib or self._known != self._agents.serial:
             self._cib, self._protecting, self._known = cib, protecting(cib), self._agents.serial
@@ -61,14 +70,11 @@ class FabricPaths:
         self._failed.setdefault(node, set()).add(device)
 
     def settled(self, node: NodeId) -> None:
-        """The node is back, or fencing was tried as well: devices that failed may be tried again."""
+        """The node has joined, or its fencing has failed as well: the devices that failed may be tried again."""
         self._failed.pop(node, None)
 
     def shown(self, view: NodeView) -> NodeView:
-        """Add the state of its access to the view of a node. A confirmation counts until a later incarnation is heard.
-
-        While the node itself may be using a device, the device proves nothing: a late registration would undo the cut.
-        """
+        """The view of a node, with the state of its access and, if it is lost, the devices that can cut it off."""
         self._look()
         known = self.of(view.node)
         if not known and not (view.unclean and self._protecting):

@@ -1,8 +1,20 @@
-"""Fencing as the DC's plans use it: fence a node or cut off its storage, and give it its access back.
+"""Fencing as the DC's plans use it: fence a node or cut off its storage, and give it its access back (unfencing).
 
-A node restores its access with its own devices, because some work only from there; the DC orders this one after the
-other. Before the first device is called, the log says so: from then on nobody relies on the node being cut off. After
-the last one, the log says that the access is open, and the node learns it.
+Fencing:
+
+- No device is called against a lost node while that node and those that hear it are a quorum: the DC hands over instead
+  (hashelld-safety(7), Do not fence what others hear).
+- A success counts only if `Survivors` believes it, and only for the newest known incarnation of the node
+  (hashelld-safety(7), A confirmation holds for one incarnation).
+- The planned action is done when the entry about the success is acknowledged, not when the device answers.
+
+Unfencing:
+
+- It does not begin while a device may still be acting against the node.
+- The first device is called only when the log says that the access is being restored. From then on, no DC relies on the
+  node being cut off (hashelld-safety(7), Log access before it is given back).
+- The node calls its devices itself, because some work only from there. The DC orders one after the other.
+- After the last device, the log says that the access is open, and then the node is told.
 """
 
 from __future__ import annotations
@@ -34,7 +46,7 @@ if TYPE_CHECKING:
 
 
 FENCE_RETRY_MS: Final = 5_000
-"""After fencing a node, or giving it access, has failed, the next plan comes so much later."""
+"""After the fencing or the unfencing of a node has failed, the next plan waits this long."""
 _NOBODY: Final = ResourceId("")
 
 
@@ -72,19 +84,27 @@ class NodeUnfencing:
         self.action = action
         self.transition = transition
         self.index = index
-        """The action that waits for it, in the newest transition that wants it."""
+        """The action that waits for the unfencing, in the newest transition that asked for it."""
         self.incarnation = incarnation
         self.devices = list(devices)
         """Devices that were not called yet, or did not succeed yet."""
         self.names: tuple[ResourceId, ...] = ()
         """All devices that are to give access in the end."""
         self.closed: frozenset[ResourceId] = frozenset()
-        """Devices whose access was not known to be open before."""
+        """The devices that had cut the node off, or may have, when the unfencing began.
+
+        After a failure, these are logged as uncertain, so that the node has to be unfenced again; the others are logged
+        as open.
+        """
         self.stage = Stage.ANNOUNCED
         self.serial = 0
-        """The entry that is waited for."""
+        """The serial of the entry that has to be acknowledged before the next step."""
         self.is_waiting = True
-        """Is an entry, or a device, under way?"""
+        """An entry, a device or the node's answer is awaited.
+
+        No step is taken meanwhile. Otherwise a device could give access while the next DC would still find the node cut
+        off in its log.
+        """
         self.tries = 0
         self.reason = ""
         """Why the last device failed."""
@@ -92,14 +112,14 @@ class NodeUnfencing:
 
 
 class Steps(Protocol):
-    """The transition under way, of which fencing is a step: the controller provides this."""
+    """What fencing needs of the controller, which carries out the transition."""
 
     @property
     def transition_number(self) -> int:
         """The number of the newest transition."""
 
     def fencing_index(self, target: NodeId, device: ResourceId | None) -> int | None:
-        """The action under way that fences a node, or cuts off its storage with this device."""
+        """The index of the action under way that fences a node, or cuts off its storage with this device."""
 
     def wait_for(self, serial: int, index: int) -> None:
         """An action is done when the entry with this serial is acknowledged."""
@@ -144,22 +164,23 @@ class DcFencing:
         elif FENCING_DEVICE in action.meta and device is None:
             self._rest(now, index)  # The device is no longer configured like this.
         elif self.survivors.is_in_doubt(action.node):
-            pass  # Its fencing is about to be settled, and this action with it.
+            pass  # A device has reported success already. This action ends when `Survivors` has judged that.
         elif self.survivors.has_given_up(action.node):
             self._nodes.fence_requests.discard(action.node)  # This action waits until the cluster changes.
         elif self._may_touch(now, index, action.node):
             self._fence(now, wall_ms, action, action.node, device)
 
     def _rest(self, now: Millis, index: int) -> None:
-        """It cannot be done now: plan again in a moment."""
+        """The action cannot be carried out now: let it fail, and plan again after a keepalive."""
         steps = self._steps
         steps.rest_until(now + self._state.settings.keepalive_ms)
         steps.finished(steps.transition_number, index, is_ok=False)
 
     def _may_touch(self, now: Millis, index: int, node: NodeId) -> bool:
-        """Is it the node itself that is lost, as far as others can tell? If not, this DC hands over, or waits.
+        """May this DC fence the node now? If not, the action fails, and the DC hands over or tries again.
 
-        A DC that is to be fenced itself hands over, too, if it can: the next DC sees whether it is off.
+        It may not if the node is lost, and peers that hear it may be a quorum with it. A DC that is to be fenced itself
+        hands over if any voter can succeed it: only another node can see that it is off.
         """
         if node == self._state.node:
             heirs = successors(self._state, self._nodes)
@@ -174,7 +195,7 @@ class DcFencing:
         return False
 
     def objection(self, now: Millis, node: NodeId) -> str:
-        """Why the fencing of a node may not continue: votes and access can change while a device fails."""
+        """Why no further device may be called against a node, or empty: who hears it can change while devices fail."""
         return "" if self._successor(now, node) is None else "other nodes hear it"
 
     def _successor(self, now: Millis, node: NodeId) -> NodeId | Wait | None:
@@ -197,12 +218,16 @@ class DcFencing:
                 state.emit(outcome)
 
     def _device(self, node: NodeId, action: Action) -> Device | None:
-        """The only device that is meant, if there is just one."""
+        """The fabric device that the action names; None if it names none, or one that the node does not have."""
         name = action.meta.get(FENCING_DEVICE)
         return next((device for device in self._nodes.fabric_paths.devices(node) if device.id == name), None)
 
     def _doubt(self, node: NodeId, wall_ms: int, path: Device | None) -> None:
-        """Whatever the result, the devices that are called have to give the node its access back later."""
+        """Log that the fabric devices that may be called now may have cut the node off.
+
+        A device can act although it reports a failure, or never answers. So the node has to be unfenced whatever the
+        result is.
+        """
         levels = levels_for(self._state.log.cib, node, self._fencer.agents.caller) if path is None else ((path,),)
         known = self._nodes.fabric_paths.of(node)
         called = dict.fromkeys(device.id for level in levels for device in level if device.is_fabric)
@@ -211,7 +236,7 @@ class DcFencing:
         self._say(node, tuple(confirming), PathState.RESTORING, wall_ms)
 
     def _say(self, node: NodeId, names: tuple[ResourceId, ...], state: PathState | None, wall_ms: int) -> int:
-        """Order the entry, if it is about any device; returns its serial."""
+        """Order an entry about the node's access through these devices; returns its serial, or 0 without devices."""
         if not names:
             return 0
         incarnation = self._state.incarnation_of(node)
@@ -221,13 +246,13 @@ class DcFencing:
         return self._nodes.replication.order(change, wall_ms).serial
 
     def on_fenced(self, now: Millis, wall_ms: int, result: FencingDone) -> None:
-        """Fencing ended, of the node or of its access."""
+        """A request to fence a node, or to cut off its access, has ended."""
         done = self.survivors.judge(now, result)
         if done is not None:
             self._conclude(now, wall_ms, done)
 
     def on_restarted(self, node: NodeId) -> None:
-        """A node is heard in a later incarnation. If a device was called, what was asked for has happened."""
+        """A node's daemon restarted. If a device was called, an administrator's request to fence it is fulfilled."""
         if self._fencer.is_called(node) or self.survivors.is_in_doubt(node):
             self._nodes.fence_requests.discard(node)
 
@@ -245,6 +270,7 @@ class DcFencing:
         self._nodes.on_not_joined(node)
 
     def _conclude(self, now: Millis, wall_ms: int, done: FencingDone) -> None:
+        """Log a success that counts. Treat everything else as a failure, and plan again."""
         state, steps, cluster_nodes = self._state, self._steps, self._nodes
         waiting = steps.fencing_index(done.target, done.path)
         # If the DC changed after the cut was requested, another DC may have given access since: ignore the answer.
@@ -273,6 +299,7 @@ class DcFencing:
     # -- for a node
 
     def _restore(self, now: Millis, wall_ms: int, index: int, action: Action, node: NodeId) -> None:
+        """Begin to unfence a node. If that is under way for this incarnation, the new action waits for it instead."""
         incarnation = self._state.incarnation_of(node)
         number = self._steps.transition_number
         known = self._restorations.get(node)
@@ -282,71 +309,74 @@ class DcFencing:
                 self._tell(now, wall_ms, node, known)
             return
         devices = self._nodes.fabric_paths.devices(node)
-        found = NodeUnfencing(action, number, index, incarnation, devices)
-        found.began_ms = now
-        found.closed = frozenset(self._nodes.fabric_paths.closed(node))
-        found.names = tuple(dict.fromkeys((*(device.id for device in devices), *sorted(found.closed))))
-        self._restorations[node] = found
+        unfencing = NodeUnfencing(action, number, index, incarnation, devices)
+        unfencing.began_ms = now
+        unfencing.closed = frozenset(self._nodes.fabric_paths.closed(node))
+        unfencing.names = tuple(dict.fromkeys((*(device.id for device in devices), *sorted(unfencing.closed))))
+        self._restorations[node] = unfencing
         self._state.note("unfence.begun", target=node, reason=action.reason)
-        if found.names:
+        if unfencing.names:
             serials = [
                 self._say(
-                    node, tuple(name for name in found.names if (name in found.closed) is is_closed), state, wall_ms
+                    node,
+                    tuple(name for name in unfencing.names if (name in unfencing.closed) is is_closed),
+                    state,
+                    wall_ms,
                 )
                 for is_closed, state in ((False, PathState.CONFIRMING), (True, PathState.RESTORING))
             ]
-            found.serial = max(serials)
+            unfencing.serial = max(serials)
         else:
-            found.stage, found.is_waiting = Stage.OPEN, False
+            unfencing.stage, unfencing.is_waiting = Stage.OPEN, False
 
     def on_acknowledged(self, entry: Entry) -> None:
-        """An entry that giving access waited for is acknowledged."""
+        """An entry is acknowledged: the plan or the unfencing that waited for it may continue."""
         self._nodes.fabric_paths.settling.discard(entry.version.serial)
-        found = self._restorations.get(entry.change.node) if isinstance(entry.change, PathChange) else None
-        if found is not None and found.serial == entry.version.serial:
-            found.is_waiting = False
-            found.stage = Stage.SWITCHING if found.stage is Stage.ANNOUNCED else found.stage
+        unfencing = self._restorations.get(entry.change.node) if isinstance(entry.change, PathChange) else None
+        if unfencing is not None and unfencing.serial == entry.version.serial:
+            unfencing.is_waiting = False
+            unfencing.stage = Stage.SWITCHING if unfencing.stage is Stage.ANNOUNCED else unfencing.stage
 
     def on_switched(self, node: NodeId, result: ActionResult) -> None:
         """A node called one of its devices."""
-        found = self._restorations.get(node)
-        if found is None or not found.devices or found.devices[0].id != result.resource:
+        unfencing = self._restorations.get(node)
+        if unfencing is None or not unfencing.devices or unfencing.devices[0].id != result.resource:
             return
-        found.is_waiting = False
-        found.reason = (result.reason or f"said {result.rc}") if result.is_failed else ""
+        unfencing.is_waiting = False
+        unfencing.reason = (result.reason or f"said {result.rc}") if result.is_failed else ""
         if not result.is_failed:
-            del found.devices[0]
-            found.tries = 0
+            del unfencing.devices[0]
+            unfencing.tries = 0
 
     def drop(self, node: NodeId) -> None:
-        """The node has noted it, or has restarted or gone: its orders are settled."""
+        """Forget the unfencing of a node: it has answered the last order, has restarted, or is off."""
         self._restorations.pop(node, None)
 
     def on_time(self, now: Millis, wall_ms: int) -> None:
-        """Take the next steps."""
+        """Conclude the fencings that `Survivors` has judged by now, and continue each unfencing that is not waiting."""
         for done in self.survivors.settled(now):
             self._conclude(now, wall_ms, done)
-        for node, found in list(self._restorations.items()):
-            while not found.is_waiting and self._restorations.get(node) is found:
-                found.is_waiting = True
-                if found.stage is Stage.SWITCHING:
-                    self._switch(now, wall_ms, node, found)
+        for node, unfencing in list(self._restorations.items()):
+            while not unfencing.is_waiting and self._restorations.get(node) is unfencing:
+                unfencing.is_waiting = True
+                if unfencing.stage is Stage.SWITCHING:
+                    self._switch(now, wall_ms, node, unfencing)
                 else:
-                    self._tell(now, wall_ms, node, found)
+                    self._tell(now, wall_ms, node, unfencing)
 
-    def _switch(self, now: Millis, wall_ms: int, node: NodeId, found: NodeUnfencing) -> None:
+    def _switch(self, now: Millis, wall_ms: int, node: NodeId, unfencing: NodeUnfencing) -> None:
         """Call the next device, or the same one again; when all have succeeded, the access is open."""
-        if not found.devices:
-            found.stage = Stage.OPEN
-            found.serial = self._say(node, found.names, None, wall_ms)
+        if not unfencing.devices:
+            unfencing.stage = Stage.OPEN
+            unfencing.serial = self._say(node, unfencing.names, None, wall_ms)
             return
-        device = found.devices[0]
+        device = unfencing.devices[0]
         if not device.can("on"):
-            found.reason = f"{device.agent.type} cannot give access: it has no action 'on'"
-        if found.tries >= device.tries("on") or not device.can("on"):
-            self._fail(now, wall_ms, node, found)
+            unfencing.reason = f"{device.agent.type} cannot give access: it has no action 'on'"
+        if unfencing.tries >= device.tries("on") or not device.can("on"):
+            self._fail(now, wall_ms, node, unfencing)
             return
-        found.tries += 1
+        unfencing.tries += 1
         order = Action(
             kind=ActionKind.RESOURCE,
             node=node,
@@ -356,42 +386,42 @@ class DcFencing:
             agent=device.agent,
             parameters=device.parameters,
             meta={PLUG: device.plug},
-            reason=found.action.reason,
+            reason=unfencing.action.reason,
         )
         self._steps.order_switch(now, wall_ms, order)
 
-    def _tell(self, now: Millis, wall_ms: int, node: NodeId, found: NodeUnfencing) -> None:
-        """The node notes that it has access; with its answer, the planned action is done."""
-        if found.stage is Stage.OPEN:
-            found.stage = Stage.TOLD
-            self._end(now, node, found, ok=True)
-        told = replace(found.action, resource=_NOBODY)
-        self._steps.order(now, wall_ms, found.transition, found.index, told)
+    def _tell(self, now: Millis, wall_ms: int, node: NodeId, unfencing: NodeUnfencing) -> None:
+        """Order the node to record that it has access. With its answer, the planned action is done."""
+        if unfencing.stage is Stage.OPEN:
+            unfencing.stage = Stage.TOLD
+            self._end(now, node, unfencing, ok=True)
+        order = replace(unfencing.action, resource=_NOBODY)
+        self._steps.order(now, wall_ms, unfencing.transition, unfencing.index, order)
 
-    def _fail(self, now: Millis, wall_ms: int, node: NodeId, found: NodeUnfencing) -> None:
+    def _fail(self, now: Millis, wall_ms: int, node: NodeId, unfencing: NodeUnfencing) -> None:
         steps = self._steps
         del self._restorations[node]
-        self._state.note("unfence.failed", target=node, reason=f"{found.devices[0].id}: {found.reason}")
-        self._end(now, node, found, ok=False)
+        self._state.note("unfence.failed", target=node, reason=f"{unfencing.devices[0].id}: {unfencing.reason}")
+        self._end(now, node, unfencing, ok=False)
         for state in (PathState.UNCERTAIN, None):
-            names = tuple(name for name in found.names if (name in found.closed) is (state is not None))
+            names = tuple(name for name in unfencing.names if (name in unfencing.closed) is (state is not None))
             self._say(node, names, state, wall_ms)
         steps.rest_until(now + FENCE_RETRY_MS)
-        steps.finished(found.transition, found.index, is_ok=False)
+        steps.finished(unfencing.transition, unfencing.index, is_ok=False)
         self._nodes.replan(f"unfencing of {node} failed")
 
-    def _end(self, now: Millis, node: NodeId, found: NodeUnfencing, *, ok: bool) -> None:
-        """A text for the history."""
-        if not found.names:
+    def _end(self, now: Millis, node: NodeId, unfencing: NodeUnfencing, *, ok: bool) -> None:
+        """Add the outcome of an unfencing to the fencing history."""
+        if not unfencing.names:
             return
-        device = found.names[0] if ok else found.devices[0].id
+        device = unfencing.names[0] if ok else unfencing.devices[0].id
         done = FencingDone(
             target=node,
-            incarnation=found.incarnation,
+            incarnation=unfencing.incarnation,
             operation="on",
             ok=ok,
-            device=",".join(found.names) if ok else device,
-            reason="" if ok else f"{device}: {found.reason}",
+            device=",".join(unfencing.names) if ok else device,
+            reason="" if ok else f"{device}: {unfencing.reason}",
             path=device,
         )
-        self._fencer.history.add(now, done, found.began_ms)
+        self._fencer.history.add(now, done, unfencing.began_ms)

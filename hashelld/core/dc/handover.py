@@ -1,4 +1,12 @@
-"""Which node becomes DC next when the DC hands over: because it leaves, or because it is the arbiter."""
+"""Chooses the next DC when the DC hands over because it leaves, is to be fenced, or is the arbiter.
+
+- The successor is a connected voter that has stored the DC's whole log. Nodes do not vote for an older log than their
+  own, so another one might not be elected.
+- It has lost no stored data, because such a node may not vote, and it is not leaving itself.
+- The arbiter runs nothing, and is chosen last.
+- The arbiter hands over only to a node that hears all nodes that the arbiter hears. Another one would lose a healthy
+  node.
+"""
 
 from __future__ import annotations
 
@@ -15,10 +23,12 @@ if TYPE_CHECKING:
 
 
 def successor(state: NodeState, cluster_nodes: ClusterNodes) -> NodeId | None:
-    """The voter to which a leaving DC hands over: it stays, and has the whole log. None: there is none."""
+    """The best voter that stays and has the whole log; None if there is none."""
     version = state.log.version.serial
-    found = (peer for peer in successors(state, cluster_nodes) if cluster_nodes.replication.matched(peer) == version)
-    return next(found, None)
+    candidates = (
+        peer for peer in successors(state, cluster_nodes) if cluster_nodes.replication.matched(peer) == version
+    )
+    return next(candidates, None)
 
 
 def successors(state: NodeState, cluster_nodes: ClusterNodes) -> list[NodeId]:
@@ -39,10 +49,10 @@ def heir(now: Millis, arbiter: Arbiter, state: NodeState, cluster_nodes: Cluster
     """
     if not arbiter.may_offer(now) or not cluster_nodes.replication.has_barrier:
         return None
-    found = next((peer for peer in sorted(state.membership.heard) if _is_able(state, cluster_nodes, peer)), None)
-    if found is not None:
+    chosen = next((peer for peer in sorted(state.membership.heard) if _is_able(state, cluster_nodes, peer)), None)
+    if chosen is not None:
         arbiter.offered(now)
-    return found
+    return chosen
 
 
 def _is_able(state: NodeState, cluster_nodes: ClusterNodes, peer: NodeId) -> bool:

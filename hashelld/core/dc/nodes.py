@@ -1,8 +1,14 @@
-"""What the DC knows of the nodes: which joined, are off or want to leave; and the view for plans.
+"""What the DC knows of the nodes: which have joined, are lost, are off or want to leave; and the view for plans.
 
-A new DC knows only what nodes reported when they joined. Until every other configured node has joined, has left, or is
-confirmed off, the view says that nothing may be started (hashelld-safety(7), Account for every node before starting
-anything).
+- Plans use only the statuses that nodes have reported to this DC, beginning with their joins.
+- A join holds for one incarnation, and counts only while the node is heard.
+- A member that has not joined and is not off may run anything. If it is lost and fencing is enabled, the view shows it
+  as unclean, so that the plan fences it. Otherwise it is pending, and the view forbids all starts (hashelld-safety(7),
+  Account for every node before starting anything).
+- Without fencing, a lost node counts as off after `takeover_delay`, measured by this DC alone.
+- If a lost node and those that still hear it are a quorum, the DC hands over instead of acting against it
+  (hashelld-safety(7), Do not fence what others hear).
+- Whatever changes the input of plans calls `replan`.
 """
 
 from __future__ import annotations
@@ -43,12 +49,12 @@ from hashelld.wire.peer import Join, JoinRequest, LeaveGranted
 
 
 RECHECK_FACTOR = 3
-"""So many keepalives after a loss, all healthy nodes have reported it."""
+"""This many keepalives after the DC has lost a node, the beats of healthy peers tell whether they have lost it, too."""
 CANNOT_LEAVE = "cannot leave"
 
 
 class Wait(Enum):
-    """Not yet known."""
+    """An answer that is not known yet: ask again later."""
 
     WAIT = "wait"
 
@@ -64,25 +70,47 @@ class ClusterNodes:
         self._agents = agents
         self._disk = disk
         self.took_ms = now
-        self._awaits_ms = state.met_ms(now)  # For nodes that were never heard.
+        """When this node became DC."""
+        self._awaits_ms = state.met_ms(now)
+        """A node that was never heard counts as lost `initdead` after this time."""
         self.replication = DcReplication(state, disk, now)
         self.fabric_paths = FabricPaths(state, agents)
         self.orders = Orders()
         self.arrivals = Arrivals(self.orders)
         self.rejoins = Rejoins(state, self.replication, self.is_joined)
         self.statuses: dict[NodeId, NodeStatus] = {}
+        """What each node has last reported to this DC, with the results of orders that came since.
+
+        An older status must never replace a newer one: a plan would take a running resource for stopped, and start it
+        elsewhere. The status of a lost node is kept until the node is off, so that plans know what may run there.
+        """
         self.fence_requests: set[NodeId] = set()
+        """Nodes whose fencing an administrator has asked for."""
         self.survivors: dict[NodeId, str] = {}
-        """Nodes that are alive although these devices said that they are off, until they know it."""
+        """Nodes that are alive although these devices said that they are off. The next request to join tells them."""
         self.leaving: dict[NodeId, Incarnation] = {}
+        """The nodes that want to leave, with the incarnation that asked.
+
+        The request ends with that incarnation. Otherwise a daemon that was started again would be sent away.
+        """
         self.kept: dict[NodeId, str] = {}
         """The nodes that cannot leave, with the reason."""
         self._joined: dict[NodeId, str] = {}
+        """The token of the incarnation in which each node joined.
+
+        A restarted daemon has another token, so it has to join again. Otherwise plans would rely on the last report of
+        the daemon before it, which may have started more since.
+        """
         self._asked_ms: dict[NodeId, Millis] = {}
         self._confirming: set[NodeId] = set()
+        """Nodes whose confirmation is ordered but not acknowledged.
+
+        They do not count as off yet, so a plan made now would fence them again.
+        """
         self._missing: frozenset[NodeId] = frozenset()
         """Nodes that were never heard, and count as lost by now."""
         self._planned_for: frozenset[NodeId] = frozenset()
+        """The members when the last view was made. An electorate that names another node needs a new plan."""
         self.hand_over_to: NodeId | None = None
         """Other nodes hear a node that this DC has lost: the DC role is to go to one of them."""
         self._replan_reasons: dict[str, None] = {"a new DC was elected": None}
@@ -117,19 +145,17 @@ class ClusterNodes:
 
     @property
     def places(self) -> tuple[NodeId, ...]:
-        """The same without the arbiter: the nodes that may run something, and so are waited for, planned with and
-        fenced.
-        """
+        """The configured nodes except the arbiter: those that may run resources, and so are awaited and fenced."""
         arbiter = self._state.electorate.network_arbiter
         return tuple(node for node in self.configured if node != arbiter) if arbiter is not None else self.configured
 
     def is_joined(self, node: NodeId) -> bool:
-        """Has the node, since its last restart, promised this epoch and reported its state?"""
+        """Is the peer heard, and has it promised this epoch and reported its state since its last restart?"""
         token = self._state.membership.incarnation(node).token
         return self._joined.get(node) == token and self._state.membership.is_heard(node)
 
     def has_all(self, now: Millis) -> bool:
-        """Have all connected nodes reported, or had enough time for it?"""
+        """Have all connected nodes joined, or had enough time for it? Only the record of incidents waits for this."""
         joining = (node for node in self.places if node != self._state.node and self._state.membership.is_heard(node))
         is_late = now - self.took_ms >= self._state.settings.initdead_ms
         return is_late or all(map(self.is_joined, joining))
@@ -153,12 +179,12 @@ class ClusterNodes:
         self.kept.pop(node, None)
 
     def on_not_joined(self, node: NodeId) -> None:
-        """The node dropped its join: it is asked again, and has to report anew."""
+        """The node's join does not count any more: it is asked again, and has to report anew."""
         if self._joined.pop(node, None) is not None:
             self.replan(f"{node} has to join again")
 
     def on_status(self, node: NodeId, status: NodeStatus) -> tuple[ActionResult, ...]:
-        """The status of a node changed; returns the new results."""
+        """Take the status of a joined node, unless a newer one is known; returns the results that are new."""
         before = self.statuses.get(node)
         if not self.is_joined(node) or (before is not None and status.serial < before.serial):
             return ()
@@ -180,9 +206,10 @@ class ClusterNodes:
             self.replan(f"{node} removed operations from its history")
 
     def merge_result(self, node: NodeId, result: ActionResult) -> None:
-        """The result of an order, in case the node's status is still under way.
+        """Add the result of an order to the node's status, because the status that contains it may come later.
 
-        A result may be repeated when the resource did something else since, and the node has deleted it.
+        The result is ignored if the status has a later operation of the resource. It is a repeated answer then, and
+        would bring back what the node has removed from its history.
         """
         status = self.statuses.get(node)
         if status is None or any(r.resource == result.resource and r.call > result.call for r in status.operations):
@@ -207,6 +234,7 @@ class ClusterNodes:
                 state.send(node, JoinRequest(void, self.survivors.get(node, "")))
 
     def _has_our_timings(self, node: NodeId) -> bool:
+        """Does the node's hashelld.toml have the same timings as this one's? If not, a notice says so."""
         state = self._state
         content = state.membership.content(node)
         is_equal = content is None or content.timings == state.settings.timings_digest
@@ -226,7 +254,7 @@ class ClusterNodes:
     # -- lost nodes
 
     def is_lost(self, now: Millis, node: NodeId) -> bool:
-        """Silent for deadtime, or never heard for long enough. A node that was never added is not missed."""
+        """Is this member lost, or was it not heard within `initdead`? A node that was never added is never lost."""
         state = self._state
         if node == state.node or node not in state.members:
             return False
@@ -236,7 +264,7 @@ class ClusterNodes:
         return presence is Presence.LOST
 
     def look_for_missing(self, now: Millis) -> None:
-        """A node that was never heard becomes lost just because time passes: no event tells of it."""
+        """Plan again when a node that was never heard becomes lost: only time passes, and no event tells of it."""
         never = (node for node in self.places if self._state.membership.presence(node) is Presence.NEVER)
         missing = frozenset(node for node in never if self.is_lost(now, node))
         for node in sorted(missing ^ self._missing):
@@ -244,10 +272,10 @@ class ClusterNodes:
         self._missing = missing
 
     def successor_for(self, now: Millis, target: NodeId) -> NodeId | Wait | None:
-        """The node to which this DC hands over, because it has lost a node that others still hear: the fault is its
-        own.
+        """The peer to which this DC has to hand over instead of acting against a lost node.
 
-        `Wait` while their reports may be older than the loss; None if nobody hears the node.
+        If the lost node and the peers that hear it are a quorum, the fault is probably this DC's own. `WAIT`: the
+        peers' beats, or the vote of the quorum disk, may be older than the loss. None: the DC may act.
         """
         state = self._state
         if self._waits_for_disk(target):
@@ -261,15 +289,18 @@ class ClusterNodes:
             return None
         settings = state.settings
         if now - state.membership.since_ms(target) < RECHECK_FACTOR * settings.keepalive_ms:
-            # However few they are: if the network was cut, the nodes on the other side are lost one by one.
+            # Even if they are no quorum: after a cut, the nodes on the other side are lost one by one.
             return WAIT
         side, tail = frozenset({target, *hearing}), state.log.tail
-        was_many = tail is not None and not state.log.is_settled and is_quorum(tail.previous_electorate, side)
-        is_many = was_many or is_quorum(state.electorate, side)
-        return min(hearing, key=lambda peer: rank(state, peer)) if is_many else None
+        was_quorum = tail is not None and not state.log.is_settled and is_quorum(tail.previous_electorate, side)
+        has_quorum = was_quorum or is_quorum(state.electorate, side)
+        return min(hearing, key=lambda peer: rank(state, peer)) if has_quorum else None
 
     def _waits_for_disk(self, target: NodeId) -> bool:
-        """Does the quorum depend on the quorum disk, as read before the loss? Another node may have its vote now."""
+        """Does this DC need the quorum disk's vote, and has the disk not confirmed it since the loss?
+
+        The other side of a cut may have won that vote meanwhile, and then it is this DC that has no quorum.
+        """
         state = self._state
         if state.has_quorum(frozenset({state.node, *state.membership.heard})):
             return False
@@ -291,9 +322,7 @@ class ClusterNodes:
 
     @property
     def is_confirming(self) -> bool:
-        """Is a confirmation ordered but not acknowledged yet? Planning waits for it, so that the node is not fenced
-        twice.
-        """
+        """Is an entry ordered, but not acknowledged, that says that a node is off or cut off? Plans wait for it."""
         return bool(self._confirming or self.fabric_paths.settling)
 
     def confirm(self, node: NodeId, incarnation: Incarnation, by: str, wall_ms: int) -> Version:
@@ -308,11 +337,15 @@ class ClusterNodes:
         return successor is None
 
     def _takeover_ms(self, node: NodeId) -> Millis:
-        """An earlier DC may have heard the node for longer, or had an arbiter's vote: only this DC's time counts."""
+        """When a lost node counts as off without fencing.
+
+        The delay begins no earlier than this DC's election: under the DC before, the node may have been part of a
+        quorum, with no reason to stop its resources.
+        """
         return max(self.took_ms, self.lost_since_ms(node)) + self._state.settings.takeover_ms
 
     def lost_since_ms(self, node: NodeId) -> Millis:
-        """When the node was heard last, or when this DC was elected if it never was."""
+        """When a lost node became lost; for a node that is no known peer, when this node became DC."""
         membership = self._state.membership
         return membership.since_ms(node) if node in membership.peers else self.took_ms
 
@@ -350,8 +383,8 @@ class ClusterNodes:
             self.fence_requests.discard(change.node)
             self._end_leave(change.node)
         self.rejoins.on_acknowledged(change)
-        # Votes do not matter for what runs where, except for new nodes. Access by fabric devices matters while nobody
-        # is changing it.
+        # Votes do not decide what runs where, unless they add a node. Entries about access, other than a confirmed cut,
+        # are steps of a fencing or an unfencing, and must not abort the transition that waits for it.
         is_moot = (isinstance(change, ElectorateChange) and self._planned_for.issuperset(change.electorate.votes)) or (
             isinstance(change, PathChange) and change.state is not PathState.CUT
         )
@@ -372,12 +405,12 @@ class ClusterNodes:
         self.replan(f"{node} wants to leave")
 
     def told_kept(self) -> tuple[str, ...]:
-        """Which nodes cannot leave, and why: one line a node."""
+        """A line for people about each node that cannot leave, with the reason."""
         stuck = {node: why for node in self.leaving if (why := self._why_stuck(node))}
         return tuple(f"{node}: {why}" for node, why in {**stuck, **self.kept}.items())
 
     def _why_stuck(self, node: NodeId) -> str:
-        """A node that wants to leave waits for resources whose stop failed, unless it is fenced for them."""
+        """Why a node cannot leave, if the stop of a resource failed there; otherwise empty."""
         status = self.statuses.get(node)
         operations = status.operations if status is not None else ()
         names = ", ".join(sorted({done.resource for done in operations if done.operation == "stop" and done.is_failed}))
@@ -385,10 +418,11 @@ class ClusterNodes:
         return f"{CANNOT_LEAVE}: {names} could not be stopped there; {advice}" if names else ""
 
     def leave_running(self, node: NodeId, running: str) -> None:
-        """A node wants to leave, but runs something that is not managed. In maintenance it may.
+        """A node wants to leave, but runs something that is not managed. It may do so in maintenance only.
 
-        A departure says that nothing runs on the node: all that it left running would be started elsewhere, too, as
-        soon as the maintenance ends. Without maintenance, the node would be fenced for having left, so it has to wait.
+        No departure is ordered, because that says that nothing runs on the node: what it left running would be started
+        elsewhere, too, when the maintenance ends. Outside maintenance, a node that ends without a departure is fenced,
+        so it has to wait.
         """
         if self._state.log.cib.is_in_maintenance:
             self.kept.pop(node, None)
@@ -401,7 +435,7 @@ class ClusterNodes:
     # -- the view
 
     def view(self, now: Millis, wall_ms: int, own: NodeStatus, *, is_leaving: bool) -> ClusterView:
-        """What plans are made from."""
+        """The input of a plan. `own` is the status of this DC's own node."""
         state = self._state
         self._planned_for = frozenset(state.members)
         views = [self._node_view(now, node, own, is_leaving=is_leaving) for node in self.places]
@@ -434,6 +468,7 @@ class ClusterNodes:
             return NodeView(node=node, online=True, is_leaving=leaving, fence_requested=wanted_off, status=status)
         if self.is_lost(now, node) and has_fencing(state.log.cib):
             return NodeView(node=node, unclean=True, fence_requested=wanted_off, status=status)
+        # Not joined yet, back but still off by the log, or lost without fencing: nothing starts meanwhile.
         return NodeView(node=node, pending=True, fence_requested=wanted_off, status=status)
 
 

@@ -1,4 +1,10 @@
-"""Orders that nodes have not answered yet, and what has to wait for the answers."""
+"""Orders that nodes have not answered yet, and what has to wait for the answers.
+
+- An order may be carried out at any moment until it is answered or dropped. So plans see a start, a stop or another
+  single operation as pending, whatever the node's last status says (hashelld-safety(7), No answer means pending).
+- Only the node that got an order can answer it, and only the first answer counts.
+- The numbers of orders rise, and none is used twice in an epoch.
+"""
 
 from __future__ import annotations
 
@@ -27,19 +33,20 @@ class Ordered:
     def __init__(self, index: int, transition: int, action: Action, incarnation: Incarnation, now: Millis) -> None:
         self.index = index
         self.transition = transition
+        """The number of the transition whose action `index` waits for the answer. A later one may take it over."""
         self.action = action
         self.incarnation = incarnation
         self.sent_ms = now
 
     def is_same(self, action: Action) -> bool:
-        """Does it ask for the same, whatever it waits for in its transition?"""
+        """Does the order ask for this action, apart from its reason and from what it waits for in its transition?"""
         return (
             self.action.label == action.label
             and msgspec.structs.replace(self.action, after=action.after, reason=action.reason) == action
         )
 
     def is_expected(self, result: ActionResult) -> bool:
-        """Did it end as planned? A probe did if it found what the plan assumed."""
+        """Did the action end as planned? A probe did if it found what the plan assumed."""
         if is_finding(result):
             return result.rc == self.action.expected_rc
         return not result.is_failed
@@ -50,8 +57,17 @@ class Orders:
 
     def __init__(self) -> None:
         self.newest = 0
-        """The number of the newest order."""
+        """The number of the newest order; it only rises.
+
+        A node recognizes a repeated order by its number, and a request to join voids all orders up to a number. An
+        order with a number that was used before would be taken for the old one.
+        """
         self._orders: dict[int, Ordered] = {}
+        """The open orders.
+
+        One may be removed only when the node has answered it, or can no longer begin it. Otherwise the DC could start a
+        resource elsewhere while a late start is still on its way.
+        """
         self.reasons: dict[tuple[NodeId | None, ResourceId | None], str] = {}
         """Why resources were last ordered to stop or to be demoted."""
 
@@ -84,8 +100,9 @@ class Orders:
         return under_first_look(order.action for order in self)
 
     def is_news(self, answered: Ordered, number: int) -> bool:
-        """Did the last probe end that was missing when the transition with this number was planned? One new plan is
-        enough.
+        """Was this the last open probe, and did an earlier transition than the one with this number order it?
+
+        The newest plan was made without the results of such probes. One new plan after the last of them is enough.
         """
         return answered.transition != number and bool(under_first_look([answered.action])) and not self.looked_at
 
@@ -106,35 +123,39 @@ class Orders:
         }
 
     def starting(self) -> tuple[tuple[NodeId, ResourceId], ...]:
-        """What may be active on which node, whatever the node's last status says."""
+        """The nodes and resources of open starts and migrations: they may be active there, whatever a status says."""
         orders = (order.action for order in self._orders.values() if order.action.operation in _STARTING)
-        return tuple((one.node, one.resource) for one in orders if one.node is not None and one.resource is not None)
+        return tuple(
+            (action.node, action.resource)
+            for action in orders
+            if action.node is not None and action.resource is not None
+        )
 
-    def shown(self, found: NodeView) -> NodeView:
-        """An order without an answer is pending, whatever the node's last status says."""
+    def shown(self, view: NodeView) -> NodeView:
+        """The view of an online node, with its open orders as pending operations in place of their older results."""
         pending = {
             (order.action.resource, order.action.operation): msgspec.structs.replace(
                 local_result(order.action, 0), call=call, status=OpStatus.PENDING
             )
             for call, order in self._orders.items()
-            if order.action.node == found.node
+            if order.action.node == view.node
             and order.action.kind is ActionKind.RESOURCE
             and order.action.operation not in UNRECORDED
             and order.action.resource is not None
             and not order.action.interval_ms
         }
-        if not pending or not found.online:
-            return found
-        kept = (r for r in found.status.operations if r.interval_ms or (r.resource, r.operation) not in pending)
-        status = msgspec.structs.replace(found.status, operations=(*kept, *pending.values()))
-        return msgspec.structs.replace(found, status=status)
+        if not pending or not view.online:
+            return view
+        kept = (r for r in view.status.operations if r.interval_ms or (r.resource, r.operation) not in pending)
+        status = msgspec.structs.replace(view.status, operations=(*kept, *pending.values()))
+        return msgspec.structs.replace(view, status=status)
 
 
 def unsettled(orders: Iterable[Ordered], number: int, transition: Transition) -> frozenset[NodeId]:
-    """The nodes on which nothing may be stopped now, except by the transition with this number.
+    """The nodes on which the transition with this number must not begin a stop, a demote or a migration yet.
 
-    There, an earlier transition is still stopping something that this one knows nothing of, so this one cannot put it
-    in order.
+    There, such an order of an earlier transition is still open, and is no action of this one. So this transition cannot
+    make its own actions wait for it, and resources could stop in the wrong order.
     """
     orders = tuple(orders)
     earlier = [order for order in orders if order.transition != number and order.action.operation in ENDING]

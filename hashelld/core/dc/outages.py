@@ -1,4 +1,14 @@
-"""Follows where services work: outages, and services that work on two nodes at once. Times are by the DC's clock."""
+"""Follows where services work, and records outages and services that work on two nodes at once.
+
+- An outage begins when a service that is wanted works on no node any more. Fencing devices have none.
+- After a failure it counts from when the service last worked; after the loss of a node, from when that was last heard.
+- A planned stop is recorded only when the service is back, or fails to come back. It is not recorded if the service is
+  not wanted any more by then.
+- A node that is only assumed to be off may still run its services. They are remembered until it reports, so that a time
+  on two nodes is recorded afterwards.
+- Times are by the DC's clock. `told_ms` only makes the id of an outage: for a result, it is by the clock of the node
+  that reported it, so that every DC makes the same id.
+"""
 
 from __future__ import annotations
 
@@ -21,18 +31,18 @@ WITHOUT_DC: Final = "it was stopped while there was no DC"
 class Outages:
     """All services of the cluster, as far as the DC knows."""
 
-    def __init__(self, book: IncidentLog) -> None:
-        self._book = book
+    def __init__(self, incident_log: IncidentLog) -> None:
+        self._incident_log = incident_log
         self._services: defaultdict[str, Service] = defaultdict(Service)
         self._suspects: set[str] = set()
         """Services that may work on two nodes at once."""
 
     def is_up(self, name: str, node: NodeId) -> bool:
-        """Is it known to work there?"""
+        """Is the service known to work on this node?"""
         return node in self._services[name].up
 
     def on_up(self, name: str, nature: Nature, node: NodeId, at_ms: int, *, is_migrated: bool, is_found: bool) -> None:
-        """It was started on a node, or found working there."""
+        """A service was started on a node, or found working there."""
         service = self._services[name]
         since_ms = service.assumed_off.pop(node, at_ms) if is_found else at_ms
         if is_migrated:
@@ -50,7 +60,7 @@ class Outages:
             self._suspects.add(name)
 
     def on_down(self, name: str, nature: Nature, node: NodeId, at_ms: int, told_ms: int, reason: str) -> None:
-        """It was stopped on a node, or found not working there."""
+        """A service was stopped on a node, or found not working there."""
         service = self._services[name]
         assumed_ms = service.assumed_off.pop(node, None)
         if assumed_ms is not None and nature.is_single and not nature.is_device and service.up:
@@ -61,7 +71,7 @@ class Outages:
             service.gap = Gap(max(at_ms, since_ms), node, told_ms, reason or WITHOUT_DC)
 
     def on_failed(self, name: str, nature: Nature, node: NodeId, good_ms: int, told_ms: int, reason: str) -> None:
-        """It failed on a node; `good_ms` is when it is known to have worked last."""
+        """A service failed on a node; `good_ms` is when it is last known to have worked."""
         service = self._services[name]
         since_ms = service.up.pop(node, None)
         gap, service.gap = service.gap, None
@@ -85,9 +95,10 @@ class Outages:
             self._end_double(name, service, at_ms)
 
     def compare(self) -> None:
-        """Does anything work on two nodes at once? Ask this when all results that came together were told.
+        """Record the services that work on two nodes at once. Call this after all results that came together.
 
-        The order of two nodes' results is not certain, because their clocks differ.
+        The order of two nodes' results is not certain, because their clocks differ: a start may be read before the stop
+        that preceded it.
         """
         suspects, self._suspects = self._suspects, set()
         for name in suspects:
@@ -95,16 +106,18 @@ class Outages:
                 self._begin_double(name, self._services[name])
 
     def end_past(self, heard: AbstractSet[NodeId], at_ms: int) -> None:
-        """End what is over: another DC, perhaps on the other side of a split, did not see it end."""
-        for one in self._book.lasting(DOUBLE):
-            if heard >= {*one.nodes}:
-                self._end_double(one.resource, self._services[one.resource], at_ms)
-        for one in self._book.lasting(OUTAGE):
-            up = self._services[one.resource].up
+        """End the incidents that are over, but whose end another DC, perhaps across a split, did not see."""
+        for incident in self._incident_log.lasting(DOUBLE):
+            if heard >= {*incident.nodes}:
+                self._end_double(incident.resource, self._services[incident.resource], at_ms)
+        for incident in self._incident_log.lasting(OUTAGE):
+            up = self._services[incident.resource].up
             if up:
                 node = max(up, key=up.__getitem__)
-                outcome = RECOVERED if one.node == node else MOVED
-                self._book.write(replace(one, ended_ms=max(up[node], one.at_ms), outcome=outcome, to=node))
+                outcome = RECOVERED if incident.node == node else MOVED
+                self._incident_log.write(
+                    replace(incident, ended_ms=max(up[node], incident.at_ms), outcome=outcome, to=node)
+                )
 
     def on_returned(self, node: NodeId, at_ms: int, cib: Cib) -> None:
         """A node that was assumed to be off has reported: what it did not stop has worked there all the time."""
@@ -115,9 +128,9 @@ class Outages:
 
     def on_configured(self, cib: Cib, at_ms: int) -> None:
         """The configuration changed: what is stopped on purpose, or deleted, has no outage any more."""
-        for one in self._book.lasting(OUTAGE):
-            if not nature_of(cib, one.resource).is_wanted:
-                self._book.write(replace(one, ended_ms=max(at_ms, one.at_ms), outcome=STOPPED))
+        for incident in self._incident_log.lasting(OUTAGE):
+            if not nature_of(cib, incident.resource).is_wanted:
+                self._incident_log.write(replace(incident, ended_ms=max(at_ms, incident.at_ms), outcome=STOPPED))
         for name, service in self._services.items():
             if service.gap is not None and not nature_of(cib, name).is_wanted:
                 service.gap = None
@@ -125,52 +138,54 @@ class Outages:
     # -- records
 
     def _lasting(self, kind: str, name: str) -> list[Incident]:
-        return [one for one in self._book.lasting(kind) if one.resource == name]
+        return [incident for incident in self._incident_log.lasting(kind) if incident.resource == name]
 
     def _begin(self, name: str, gap: Gap) -> None:
         if not self._lasting(OUTAGE, name):
-            self._book.write(_outage(name, gap))
+            self._incident_log.write(_outage(name, gap))
 
     def _end(self, name: str, service: Service, node: NodeId, at_ms: int, *, is_found: bool) -> None:
         gap, service.gap = service.gap, None
-        for one in self._lasting(OUTAGE, name) or ([_outage(name, gap)] if gap is not None else []):
+        for incident in self._lasting(OUTAGE, name) or ([_outage(name, gap)] if gap is not None else []):
             back = RECOVERED if is_found else RESTARTED
-            outcome = back if one.node == node else MOVED
-            self._book.write(replace(one, ended_ms=max(at_ms, one.at_ms), outcome=outcome, to=node))
+            outcome = back if incident.node == node else MOVED
+            self._incident_log.write(replace(incident, ended_ms=max(at_ms, incident.at_ms), outcome=outcome, to=node))
 
     def _begin_double(self, name: str, service: Service) -> None:
         nodes = tuple(sorted(service.up))
         at_ms = max(self._since(name, service, node) for node in nodes)
         lasting = self._lasting(DOUBLE, name)
-        for one in lasting:
-            self._book.write(replace(one, nodes=nodes))
+        for incident in lasting:
+            self._incident_log.write(replace(incident, nodes=nodes))
         if not lasting:
-            self._book.write(
+            self._incident_log.write(
                 Incident(id=f"double.{name}.{at_ms}", kind=DOUBLE, at_ms=at_ms, resource=name, nodes=nodes)
             )
 
     def _since(self, name: str, service: Service, node: NodeId) -> int:
-        """Since when it works on a node. If an earlier DC saw it start, the last outage tells."""
+        """Since when a service works on a node. If this DC only found it there, its last outage may tell more."""
         known_ms = service.up[node]
-        last = self._book.newest(OUTAGE, name) if node in service.found else None
+        last = self._incident_log.newest(OUTAGE, name) if node in service.found else None
         if last is None or not last.is_over:
             return known_ms
         if last.to == node:
             return min(known_ms, last.ended_ms)
-        was_assumed = any(one.node == node and one.outcome == ASSUMED_OFF for one in self._book.about(LOST))
+        was_assumed = any(
+            incident.node == node and incident.outcome == ASSUMED_OFF for incident in self._incident_log.about(LOST)
+        )
         return min(known_ms, last.at_ms) if last.node == node and was_assumed else known_ms
 
     def _end_double(self, name: str, service: Service, at_ms: int) -> None:
         if len(service.up) > 1:
             return
-        for one in self._lasting(DOUBLE, name):
-            self._book.write(replace(one, ended_ms=max(at_ms, one.at_ms)))
+        for incident in self._lasting(DOUBLE, name):
+            self._incident_log.write(replace(incident, ended_ms=max(at_ms, incident.at_ms)))
 
     def _tell_past_double(self, name: str, service: Service, node: NodeId, since_ms: int, until_ms: int) -> None:
-        """A node that was assumed to be off stopped it before it reported, but too late."""
+        """Record a time on two nodes that is over: a node that was assumed to be off stopped the service too late."""
         if until_ms > since_ms:
             nodes = tuple(sorted({node, *service.up}))
-            self._book.write(
+            self._incident_log.write(
                 Incident(
                     id=f"double.{name}.{since_ms}",
                     kind=DOUBLE,

@@ -1,4 +1,12 @@
-"""Changes of votes and modes that an administrator asks for: one entry of the log, answered when it is acknowledged."""
+"""Changes of votes and modes that an administrator asks for. Each is one entry of the log.
+
+- A change is refused while the one before it is not acknowledged (hashelld-safety(7), Both electorates agree to a
+  change).
+- The administrator is told of success only when the entry is acknowledged. If the DC's epoch ends before, the answer is
+  that the outcome is unknown.
+- `no-quorum-policy=ignore` never replaces a quorum. Setting it in a cluster of two without an arbiter switches
+  `two_node` on, by an entry like any other (hashelld-safety(7), No policy replaces a quorum).
+"""
 
 from __future__ import annotations
 
@@ -13,18 +21,24 @@ from hashelld.wire.log import Author, ElectorateChange, Entry
 
 
 class QuorumChanges:
-    """At most one is under way (hashelld-safety(7), Both electorates agree to a change)."""
+    """Orders the changes, and answers those who asked for them."""
 
     def __init__(self, state: NodeState, cluster_nodes: ClusterNodes, voters: Voters) -> None:
         self._state = state
         self._nodes = cluster_nodes
         self._voters = voters
         self._waiting: dict[int, tuple[Origin, str]] = {}
+        """By the serial of an entry: the shell that waits for it, and the text of the answer."""
         self._policy: str | None = None
-        """The last no-quorum-policy that this DC has seen; None: it has seen none yet."""
-        self._is_pair_asked = False
+        """The last no-quorum-policy that this DC has seen; None if it has seen none yet.
 
-    def on_request(self, wall_ms: int, author: Author, wish: ChangeQuorum, origin: Origin) -> Answer | None:
+        The first value is no change. Otherwise every new DC would switch `two_node` on again after an administrator has
+        switched it off.
+        """
+        self._is_pair_asked = False
+        """The policy became `ignore`, and `two_node` waits until all voters are connected with intact stores."""
+
+    def on_request(self, wall_ms: int, author: Author, request: ChangeQuorum, origin: Origin) -> Answer | None:
         """An answer at once, or None: the answer comes when quorums of both electorates have stored the entry."""
         if not self._nodes.replication.has_barrier:
             return Refused("no-dc", "the DC is not ready yet; nothing was changed, try again")
@@ -33,19 +47,24 @@ class QuorumChanges:
             return Refused("busy", text, ("try again; cluster quorum shows which node is missing",))
         before, sound = self._state.electorate, self._voters.sound
         try:
-            after = changed(before, wish, sound, before.votes.keys() & self._state.membership.heard - sound)
+            after = changed(before, request, sound, before.votes.keys() & self._state.membership.heard - sound)
         except NotPossible as refusal:
             return Refused("invalid", f"{refusal}; nothing was changed")
-        told = told_change(before, after)
-        if not told:
+        description = told_change(before, after)
+        if not description:
             return Done("the votes and modes have these values already")
         self._is_pair_asked = False
-        change = ElectorateChange(after, told, author=author.signature())
+        change = ElectorateChange(after, description, author=author.signature())
         self._state.note(
-            "request.done", user=author.user, uid=author.uid, pid=author.pid, at=author.node, what=f"quorum: {told}"
+            "request.done",
+            user=author.user,
+            uid=author.uid,
+            pid=author.pid,
+            at=author.node,
+            what=f"quorum: {description}",
         )
         version = self._voters.order(change, wall_ms)
-        self.expect(version.serial, origin, told)
+        self.expect(version.serial, origin, description)
         return None
 
     def follow_policy(self, wall_ms: int) -> None:
@@ -69,14 +88,14 @@ class QuorumChanges:
         reason = "two_node on, because no-quorum-policy=ignore was set"
         self._voters.order(ElectorateChange(after, reason), wall_ms)
 
-    def expect(self, serial: int, origin: Origin, told: str) -> None:
-        """Somebody waits until the entry with this serial is acknowledged, and is told then."""
-        self._waiting[serial] = (origin, told)
+    def expect(self, serial: int, origin: Origin, text: str) -> None:
+        """Answer a shell with this text when the entry with this serial is acknowledged."""
+        self._waiting[serial] = (origin, text)
 
     def on_acknowledged(self, entry: Entry) -> list[tuple[Origin, Answer]]:
         """The answer that became possible with an acknowledged entry."""
-        found = self._waiting.pop(entry.version.serial, None)
-        return [] if found is None else [(found[0], Done(found[1]))]
+        waiting = self._waiting.pop(entry.version.serial, None)
+        return [] if waiting is None else [(waiting[0], Done(waiting[1]))]
 
     def end(self) -> list[tuple[Origin, Answer]]:
         """This node is no longer DC: the outcome of what is waiting is unknown."""

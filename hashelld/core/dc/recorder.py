@@ -1,7 +1,11 @@
-"""Notices incidents on the DC, from what it hears anyway. Nothing that the cluster does depends on this.
+"""Notices incidents on the DC, from what it hears anyway.
 
-A new DC begins with what the last one reported, so that an outage is measured across the change. The id of an incident
-comes from what its own node reported, so that two DCs that notice the same one write the same record.
+- It only observes. No plan, order or fencing depends on it or waits for it.
+- A new DC begins with what the last one reported, so that an outage is measured across the change.
+- The id of a failure comes from what its node reported, so that two DCs that notice it write the same record.
+- Results are converted to the DC's clock, and read in the order of their times. A new DC holds them back until all
+  connected nodes have joined, `initdead` has passed, or a node is confirmed off: a start that is read before the stop
+  that preceded it looks like a resource on two nodes.
 """
 
 from __future__ import annotations
@@ -44,35 +48,36 @@ from hashelld.wire.log import Commit, Confirmation, Entry
 
 
 BY_ADMIN: Final = "admin "
-"""Begins the author of a confirmation that a user gave."""
+"""The prefix of `Confirmation.by` when a user confirmed that a node is off; the user's name follows."""
 PROBED_MS: Final = 60_000
-"""After this time, a returned node has looked for its resources."""
+"""A node that returns has probed its resources within this time."""
 _STARTS: Final = frozenset({"start", "migrate_from"})
 
 
 class Recorder:
-    """Made with the DC. Tell it what happens; `work` writes the incidents."""
+    """Collects what the DC hears; `work` writes the incidents that follow from it."""
 
     def __init__(self, state: NodeState, history: History, orders: Orders, dc_fencing: DcFencing) -> None:
         self._state = state
         self._history = history
         self._orders = orders
         self._dc_fencing = dc_fencing
-        self.book = IncidentLog(state)
-        self._outages = Outages(self.book)
+        self.incident_log = IncidentLog(state)
+        self._outages = Outages(self.incident_log)
         self._statuses: dict[NodeId, NodeStatus] = {}
         self._waiting: list[tuple[int, NodeId, ActionResult]] = []
+        """Results that are not read yet, each with its end by this node's clock, and its node."""
         self._joined: dict[NodeId, None] = {}
-        self.has_moved = True
-        """A node may have been lost since the last look."""
+        self.has_presence_changed = True
+        """A node may have been lost since `work` last looked at the nodes."""
 
     def remember(self, picture: tuple[NodeView, ...]) -> None:
-        """What the last DC reported: where resources are working."""
+        """Learn from the last DC's report where resources are working, without beginning any incident."""
         for view in picture:
             self.on_status(view.node, view.status)
-        self.book.is_past = True
+        self.incident_log.is_replaying = True
         self._read()
-        self.book.is_past = False
+        self.incident_log.is_replaying = False
 
     def on_status(self, node: NodeId, status: NodeStatus) -> None:
         """The status of a node, which may contain new results."""
@@ -84,7 +89,7 @@ class Recorder:
         self._waiting += [(self._here(node, result.ended_ms), node, result) for result in fresh if is_result(result)]
 
     def on_join(self, node: NodeId, status: NodeStatus) -> None:
-        """A node reports anew."""
+        """A node has joined, and reports its whole status."""
         self.on_status(node, status)
         self._joined[node] = None
 
@@ -93,13 +98,13 @@ class Recorder:
         wall_ms = now + self._state.wall_offset_ms
         match entry.change:
             case Confirmation(node=node, by=by):
-                self._read()
+                self._read()  # First: a start on the node that is read later would count as still working.
                 self._on_off(node, by, wall_ms)
             case Commit():
                 self._outages.on_configured(self._state.log.cib, wall_ms)
-                for one in self.book.lasting(FAILURE):
-                    if nature_of(self._state.log.cib, _primitive(one.resource)).is_stopped:
-                        self.book.write(replace(one, ended_ms=wall_ms, outcome=STOPPED))
+                for incident in self.incident_log.lasting(FAILURE):
+                    if nature_of(self._state.log.cib, _primitive(incident.resource)).is_stopped:
+                        self.incident_log.write(replace(incident, ended_ms=wall_ms, outcome=STOPPED))
             case _:
                 pass
 
@@ -112,13 +117,13 @@ class Recorder:
             for node in joined:
                 self._outages.on_returned(node, wall_ms, self._state.log.cib)
             self._outages.end_past({self._state.node, *self._state.membership.heard}, wall_ms)
-        if self.has_moved or self.book.lasting(LOST):
-            self.has_moved = False
+        if self.has_presence_changed or self.incident_log.lasting(LOST):
+            self.has_presence_changed = False
             for node in self._state.members:
                 self._look_at(node, wall_ms)
-        for one in self.book.lasting(LOST):
-            if one.node not in self._state.members:
-                self.book.write(replace(one, ended_ms=max(wall_ms, one.at_ms), outcome=REMOVED))
+        for incident in self.incident_log.lasting(LOST):
+            if incident.node not in self._state.members:
+                self.incident_log.write(replace(incident, ended_ms=max(wall_ms, incident.at_ms), outcome=REMOVED))
         self._look_at_keys(wall_ms)
         for ended in self._history.take_unrecorded():
             self._on_fenced(ended)
@@ -139,7 +144,7 @@ class Recorder:
         self._outages.compare()
 
     def _on_failure(self, name: str, nature: Nature, node: NodeId, result: ActionResult, at_ms: int) -> None:
-        told = Incident(
+        noticed = Incident(
             id=f"failure.{node}.{result.resource}.{result.operation}.{result.ended_ms}",
             kind=FAILURE,
             at_ms=at_ms,
@@ -152,20 +157,20 @@ class Recorder:
             expected_rc=result.expected_rc,
             reason=result.reason,
         )
-        same = next((one for one in self.book.lasting(FAILURE) if _is_again(told, one)), None)
+        same = next((incident for incident in self.incident_log.lasting(FAILURE) if _is_again(noticed, incident)), None)
         if same is None:
-            self.book.write(told)
-        elif same.id != told.id:
-            self.book.write(replace(same, times=same.times + 1))
+            self.incident_log.write(noticed)
+        elif same.id != noticed.id:
+            self.incident_log.write(replace(same, times=same.times + 1))
         good_ms = self._here(node, result.good_ms or result.started_ms - result.interval_ms)
         reason = failure_text(result, node)
         self._outages.on_failed(name, nature, node, min(good_ms, at_ms), result.ended_ms, reason)
 
     def _on_success(self, name: str, nature: Nature, node: NodeId, result: ActionResult, at_ms: int) -> None:
         change = change_by(result, is_promotable=nature.is_promotable)
-        for one in self.book.lasting(FAILURE):
-            if _primitive(one.resource) == name:
-                self._settle(one, nature, node, result, at_ms, is_up=change is Change.UP)
+        for incident in self.incident_log.lasting(FAILURE):
+            if _primitive(incident.resource) == name:
+                self._settle(incident, nature, node, result, at_ms, is_up=change is Change.UP)
         if change is Change.UP:
             is_found = result.operation == "monitor"
             is_migrated = result.operation == "migrate_from"
@@ -177,52 +182,57 @@ class Recorder:
             self._outages.on_down(name, nature, node, began_ms, result.started_ms, reason)
 
     def _missed_ms(self, name: str, node: NodeId, at_ms: int) -> int:
-        """A probe does not find what was working. If the node was just lost, it ended then."""
+        """When a service ended that a monitor finds stopped: at the loss of its node, if that was lost just before."""
         if not self._outages.is_up(name, node):
             return at_ms
-        lost = next((one for one in reversed(self.book.about(LOST)) if one.node == node), None)
+        lost = next((incident for incident in reversed(self.incident_log.about(LOST)) if incident.node == node), None)
         is_just_back = lost is not None and at_ms - (lost.ended_ms or at_ms) < PROBED_MS
         return lost.at_ms if lost is not None and is_just_back else at_ms
 
     def _settle(
-        self, one: Incident, nature: Nature, node: NodeId, result: ActionResult, at_ms: int, *, is_up: bool
+        self, incident: Incident, nature: Nature, node: NodeId, result: ActionResult, at_ms: int, *, is_up: bool
     ) -> None:
-        """Did this operation repair an earlier failure?"""
+        """End the incident of a failure if this successful operation has repaired it."""
         outcome = ""
-        if node == one.node and result.operation in _STARTS:
+        if node == incident.node and result.operation in _STARTS:
             outcome = RESTARTED
-        elif node == one.node and (result.operation, result.interval_ms) == (one.operation, one.interval_ms):
+        elif node == incident.node and (result.operation, result.interval_ms) == (
+            incident.operation,
+            incident.interval_ms,
+        ):
             outcome = RECOVERED
-        elif node != one.node and nature.is_single and is_up:
+        elif node != incident.node and nature.is_single and is_up:
             outcome = MOVED
         if outcome:
-            ended_ms = max(at_ms, one.at_ms)
-            self.book.write(replace(one, ended_ms=ended_ms, outcome=one.outcome or outcome, to=node))
+            ended_ms = max(at_ms, incident.at_ms)
+            self.incident_log.write(replace(incident, ended_ms=ended_ms, outcome=incident.outcome or outcome, to=node))
 
     # -- nodes
 
     def _look_at(self, node: NodeId, wall_ms: int) -> None:
-        """Was a node lost, or is it back?"""
+        """Begin an incident if the node is lost, or end it if the node is back."""
         state = self._state
-        lasting = [one for one in self.book.lasting(LOST) if one.node == node]
+        lasting = [incident for incident in self.incident_log.lasting(LOST) if incident.node == node]
         if state.membership.presence(node) is Presence.LOST:
             if not lasting and not self._has_left(node):
                 token = state.membership.incarnation(node).token
                 at_ms = self._heard_ms(node, wall_ms)
-                self.book.write(Incident(id=f"lost.{node}.{token}.{at_ms}", kind=LOST, at_ms=at_ms, node=node))
+                self.incident_log.write(Incident(id=f"lost.{node}.{token}.{at_ms}", kind=LOST, at_ms=at_ms, node=node))
         elif lasting and (node == state.node or state.membership.is_heard(node)):
             token = state.incarnation_of(node).token
-            for one in lasting:
-                outcome = RECOVERED if one.id.startswith(f"lost.{node}.{token}.") else RESTARTED
-                self.book.write(replace(one, ended_ms=max(wall_ms, one.at_ms), outcome=one.outcome or outcome))
+            for incident in lasting:
+                outcome = RECOVERED if incident.id.startswith(f"lost.{node}.{token}.") else RESTARTED
+                self.incident_log.write(
+                    replace(incident, ended_ms=max(wall_ms, incident.at_ms), outcome=incident.outcome or outcome)
+                )
 
     def _look_at_keys(self, wall_ms: int) -> None:
-        """Does a node use another cluster key?"""
-        lasting = {one.node: one for one in self.book.lasting(WRONG_KEY)}
+        """Keep an incident open for each node that uses another cluster key."""
+        lasting = {incident.node: incident for incident in self.incident_log.lasting(WRONG_KEY)}
         foreign = self._state.membership.foreign_keys()
         for node, address in foreign.items():
             if node not in lasting:
-                told = Incident(
+                noticed = Incident(
                     id=f"key.{node}.{wall_ms}",
                     kind=WRONG_KEY,
                     at_ms=wall_ms,
@@ -230,10 +240,10 @@ class Recorder:
                     address=address,
                     by=self._state.node,
                 )
-                self.book.write(told)
-        for node, one in lasting.items():
+                self.incident_log.write(noticed)
+        for node, incident in lasting.items():
             if node not in foreign:
-                self.book.write(replace(one, ended_ms=max(wall_ms, one.at_ms)))
+                self.incident_log.write(replace(incident, ended_ms=max(wall_ms, incident.at_ms)))
 
     def _has_left(self, node: NodeId) -> bool:
         applied = self._state.log.applied
@@ -244,7 +254,7 @@ class Recorder:
         is_assumed = by == TAKEOVER_DELAY
         outcome = ASSUMED_OFF if is_assumed else FENCED
         if by.startswith(BY_ADMIN):
-            told = Incident(
+            noticed = Incident(
                 id=f"fencing.{node}.{wall_ms}",
                 kind=FENCING,
                 at_ms=wall_ms,
@@ -255,12 +265,12 @@ class Recorder:
                 reason="a user confirmed that the node is off",
                 outcome=DONE,
             )
-            self.book.write(told)
+            self.incident_log.write(noticed)
         self._statuses.pop(node, None)  # If it was alive after all, all that it reports is news.
         self._look_at(node, wall_ms)
-        for one in (*self.book.lasting(LOST), *self.book.lasting(FAILURE)):
-            if one.node == node and not (is_assumed and one.kind == FAILURE):
-                self.book.write(replace(one, outcome=outcome))
+        for incident in (*self.incident_log.lasting(LOST), *self.incident_log.lasting(FAILURE)):
+            if incident.node == node and not (is_assumed and incident.kind == FAILURE):
+                self.incident_log.write(replace(incident, outcome=outcome))
         self._outages.on_off(self._state.log.cib, node, self._heard_ms(node, wall_ms), is_assumed=is_assumed)
 
     def _on_fenced(self, ended: Ended) -> None:
@@ -269,7 +279,7 @@ class Recorder:
         if done.operation == "on" and done.ok:
             return  # A node got its access back.
         ended_ms = ended.ended_ms + state.wall_offset_ms
-        told = Incident(
+        noticed = Incident(
             id=f"fencing.{done.target}.{state.node}.{ended_ms}",
             kind=FENCING,
             at_ms=ended_ms - ended.duration_ms,
@@ -282,16 +292,16 @@ class Recorder:
             error=done.reason,
             outcome=DONE if done.ok else FAILED,
         )
-        before = [one for one in self.book.about(FENCING) if one.node == done.target][-1:]
-        if ended.times > 1 and before and (before[0].error, before[0].outcome) == (told.error, FAILED):
-            self.book.write(replace(before[0], ended_ms=ended_ms, times=before[0].times + 1))
+        before = [incident for incident in self.incident_log.about(FENCING) if incident.node == done.target][-1:]
+        if ended.times > 1 and before and (before[0].error, before[0].outcome) == (noticed.error, FAILED):
+            self.incident_log.write(replace(before[0], ended_ms=ended_ms, times=before[0].times + 1))
         else:
-            self.book.write(told)
+            self.incident_log.write(noticed)
 
     # -- times
 
     def _here(self, node: NodeId, at_ms: int) -> int:
-        """A time of a node's clock, by this node's."""
+        """Convert a time of a node's clock to this node's; it stays as it is if the offset is not known."""
         state = self._state
         if node == state.node or node not in state.membership.peers:
             return at_ms
@@ -306,13 +316,13 @@ class Recorder:
 
 
 def in_order(results: list[tuple[int, NodeId, ActionResult]]) -> list[tuple[int, NodeId, ActionResult]]:
-    """By time; those of one node in the order in which it reported them, even if its clock was set back meanwhile."""
+    """Sort results by time. Those of one node keep their order, even if its clock was set back meanwhile."""
     next_ms: dict[NodeId, int] = {}
-    found = deque[tuple[int, NodeId, ActionResult]]()
+    adjusted = deque[tuple[int, NodeId, ActionResult]]()
     for at_ms, node, result in reversed(results):
         next_ms[node] = min(at_ms, next_ms.get(node, at_ms))
-        found.appendleft((next_ms[node], node, result))
-    return sorted(found, key=lambda one: one[0])
+        adjusted.appendleft((next_ms[node], node, result))
+    return sorted(adjusted, key=lambda timed: timed[0])
 
 
 def _primitive(resource: str) -> ResourceId:
@@ -320,9 +330,9 @@ def _primitive(resource: str) -> ResourceId:
     return ResourceId(resource.partition(":")[0])
 
 
-def _is_again(told: Incident, known: Incident) -> bool:
+def _is_again(noticed: Incident, known: Incident) -> bool:
     """Is it the same failure as a known one, which nothing has repaired yet?"""
-    return (told.node, told.resource, told.operation, told.interval_ms, told.rc, told.reason) == (
+    return (noticed.node, noticed.resource, noticed.operation, noticed.interval_ms, noticed.rc, noticed.reason) == (
         known.node,
         known.resource,
         known.operation,

@@ -1,8 +1,11 @@
-"""Nodes that were off and are back: this is written to the log before anything is ordered there.
+"""Logs the return of a node that was off.
 
-A node that hears the later incarnation knows that the confirmation for the earlier one no longer counts. But all nodes
-that heard it may lose power at once. The next DC would find the confirmation in its log, consider the node off without
-having heard it, and start elsewhere what may still run there. So the return is an entry, too.
+- A node that is back stays pending, so that plans order nothing there, until the log no longer says that it is off.
+  This holds for the DC's own node, too (hashelld-safety(7), Log that a node is back).
+
+A node that hears the later incarnation knows that the entry about the earlier one is void. But all nodes that heard it
+may lose power at once. The next DC would find the entry in its log, consider the node off without having heard it, and
+start elsewhere what may still run there.
 """
 
 from __future__ import annotations
@@ -16,13 +19,14 @@ from hashelld.wire.log import Change, Return
 
 
 class Rejoins:
-    """What a DC orders for returning nodes."""
+    """Orders a `Return` entry for each node that is back."""
 
     def __init__(self, state: NodeState, dc_replication: DcReplication, is_joined: Callable[[NodeId], bool]) -> None:
         self._state = state
         self._replication = dc_replication
         self._is_joined = is_joined
         self._ordered: dict[NodeId, Incarnation] = {}
+        """The incarnations whose return is ordered but not acknowledged, so that it is not ordered in every round."""
 
     def is_due(self, node: NodeId) -> bool:
         """Is the node here (this one, or one that joined) while the log still says that it is off?"""
@@ -32,7 +36,7 @@ class Rejoins:
         return node == state.node or (self._is_joined(node) and not state.off_nodes.is_off(node))
 
     def note(self, wall_ms: int) -> None:
-        """Order the entries, once for each incarnation."""
+        """Order the return of each node for which it is due, unless that is ordered already."""
         applied = self._state.log.applied
         if applied is None or not applied.off or not self._replication.has_barrier:
             return
@@ -43,6 +47,6 @@ class Rejoins:
                 self._replication.order(Return(node, incarnation), wall_ms)
 
     def on_acknowledged(self, change: Change) -> None:
-        """Without fencing, a node that is cut off again may be declared off once more in the same incarnation."""
+        """Forget an acknowledged return: without fencing, the same incarnation may count as off and return again."""
         if isinstance(change, Return):
             self._ordered.pop(change.node, None)

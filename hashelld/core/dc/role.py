@@ -1,4 +1,15 @@
-"""Which node is DC, as every node sees it: this one, another one that it hears, or none; and what the DC reports."""
+"""Which node is DC, as this node sees it: this one, another one that it hears, or none; and what the DC reports.
+
+A DC gives up its role, and with it all its plans and open orders:
+
+- when it does not hear a quorum, or no quorum stores its barrier within `initdead`;
+- when a change of the electorate has kept it from a quorum for `initdead`, and it can withdraw that change;
+- when it learns of a higher epoch, from a peer or from the quorum disk (hashelld-safety(7), One DC in an epoch);
+- when its daemon did not run for more than `deadtime` (hashelld-safety(7), A pause ends the office);
+- when it hands over, or its disk fails.
+
+In each case another DC may be elected. If this one went on, both would give orders.
+"""
 
 from __future__ import annotations
 
@@ -18,6 +29,7 @@ from hashelld.wire.log import Confirmation, Departure, ElectorateChange, Entry
 
 
 WORK_ROUNDS_MAX: Final = 8
+"""The DC does at most this many rounds of work for one event, so that other events get their turn."""
 
 
 class DcRole:
@@ -38,16 +50,29 @@ class DcRole:
         self._arbiter = arbiter
         self._clients = clients
         self.dc: Dc | None = None
+        """The DC's work; None unless this node is DC.
+
+        Plans, orders and the DC's entries all come from it, so dropping it ends them at once. It must never be kept for
+        another epoch.
+        """
         self.picture: tuple[NodeView, ...] = ()
-        """The nodes, as the DC last reported them."""
+        """The nodes, as the DC last reported them.
+
+        It may be outdated, so a new DC does not take it for the nodes' statuses. It uses it only for incidents, and to
+        find unfinished migrations.
+        """
         self.summary = b""
-        """What the DC last said that it is doing."""
+        """The encoded `Summary` that the DC last reported."""
         self.missed_ms: Millis | None = now
-        """Since when no DC with a quorum is heard; None: one is."""
+        """Since when no DC with a quorum is heard; None while one is.
+
+        The wait before `no-quorum-policy` is applied counts from here. If this were renewed without a reason, a node
+        that is cut off would keep its resources running while others take them over.
+        """
         self.told_by: NodeId | None = None
-        """The DC that reported `picture`; None: it is no longer heard, so the picture may be out of date."""
+        """The DC that reported `picture`; None if it is not heard any more, so that the picture may be outdated."""
         self.untold_ms: Millis = now
-        """Since when no DC has reported anything, if none does."""
+        """When `told_by` became None."""
         self._heard: NodeId | None = None
 
     @property
@@ -58,7 +83,7 @@ class DcRole:
     # -- another node
 
     def listen(self, now: Millis) -> bool:
-        """Which DC is heard? True: a different one than before, or none any more."""
+        """Find out which DC is heard. Returns whether that has changed, also to none."""
         state = self._state
         heard = state.membership.quorate_dc() if self.dc is None else state.node
         is_other = heard != self._heard
@@ -78,7 +103,7 @@ class DcRole:
         return is_other
 
     def _forget_picture(self, now: Millis) -> None:
-        """From now on, the knowledge of the other nodes is getting out of date."""
+        """Mark the picture as possibly outdated from now on. Its content is kept."""
         if self.told_by is not None:
             self.told_by, self.untold_ms = None, now
 
@@ -119,22 +144,24 @@ class DcRole:
             self._election.hand_over(now, successor)
 
     def judge(self, now: Millis) -> None:
-        """A DC gives up its role when it does not hear a quorum, or learns of a higher epoch."""
+        """Give up the DC role if this node has lost its quorum, or a peer or the disk has promised a higher epoch."""
         if self.dc is None:
             return
         state = self._state
         nodes = frozenset({state.node, *state.membership.heard})
+        # A peer whose daemon has just restarted counts for a moment, so that a restart does not cost the quorum.
         is_heard = state.has_quorum(nodes | state.returning(now) | self._disk.held)
         is_deposed = self._disk.is_deposed
         if is_deposed or not is_heard or self.dc.nodes.replication.is_unheeded(now):
-            told = "no quorum stores its entries" if is_heard else "a quorum is not heard"
-            self.end(now, "the quorum disk promised a higher number" if is_deposed else told)
-            # The node that asked the disk is gone, or a change of the electorate is in this DC's way: continue at once.
+            reason = "no quorum stores its entries" if is_heard else "a quorum is not heard"
+            self.end(now, "the quorum disk promised a higher number" if is_deposed else reason)
+            # Stand again at once if the nodes are a quorum without the disk, or by the previous electorate.
             if state.has_quorum(nodes) if is_deposed else state.can_withdraw(state.reliable):
                 self._election.stand_by_handover(now)
             return
         for peer in state.membership.heard:
             content = state.membership.content(peer)
+            # A number far above all known ones is ignored, or one broken peer could use up all numbers.
             is_plausible = content is not None and content.promised.number <= state.highest + NUMBER_AHEAD_MAX
             if content is not None and is_plausible and content.promised > self.dc.nodes.replication.epoch:
                 self.on_higher_epoch(now, content.promised)
@@ -168,10 +195,10 @@ class DcRole:
         if dc is None:
             return
         for _ in range(WORK_ROUNDS_MAX):
-            found = heir(now, self._arbiter, self._state, dc.nodes)
-            if found is not None:
-                self._state.note("arbiter.handed-over", to=found)
-                self.hand_over(now, found)
+            successor = heir(now, self._arbiter, self._state, dc.nodes)
+            if successor is not None:
+                self._state.note("arbiter.handed-over", to=successor)
+                self.hand_over(now, successor)
                 return
             entries = dc.on_time(now, is_leaving=self._state.is_leaving)
             self.on_acknowledged(now, entries)

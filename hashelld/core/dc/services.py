@@ -1,4 +1,10 @@
-"""Resources as the DC follows them between plans: what the configuration says, and what an operation means."""
+"""Resources as the DC follows them between plans: what the configuration says, and what an operation means.
+
+- A service is a primitive with all its instances. A promotable one works only where it is promoted.
+- The rules of the configuration are not evaluated here. For incidents, an approximate answer does no harm.
+- `migratable` decides what is probed when a migration may have been missed, so in doubt it includes a resource. One too
+  many costs a probe; one too few may be started twice.
+"""
 
 from __future__ import annotations
 
@@ -28,18 +34,18 @@ class Change(Enum):
 
 
 class Gap(msgspec.Struct, frozen=True):
-    """A service was stopped on purpose, and is to be started again: by how much was it interrupted?"""
+    """The beginning of an interruption of a service. It becomes an outage, unless the service is not wanted back."""
 
     at_ms: int
-    """When the stop began, by the DC's clock."""
+    """When the service stopped working, by the DC's clock."""
     node: NodeId
     told_ms: int
-    """The same by the clock of its node, from which the incident gets its id."""
+    """The time from which the outage gets its id: by the node's own clock, if the node reported it."""
     reason: str
 
 
 class Service:
-    """A primitive, in whatever instances; of a promotable clone, its promoted role."""
+    """Where a primitive works, with all its instances; for a promotable clone, where it is promoted."""
 
     __slots__ = ("assumed_off", "found", "gap", "up")
 
@@ -47,10 +53,11 @@ class Service:
         self.up: dict[NodeId, int] = {}
         """Where it works, and since when."""
         self.found: set[NodeId] = set()
-        """Where this DC did not see it start, so that it may have worked for longer."""
+        """The nodes on which this DC did not see it start, so that it may have worked there for longer."""
         self.assumed_off: dict[NodeId, int] = {}
-        """The same for lost nodes that nothing has fenced: it may still work there."""
+        """The lost, unfenced nodes on which it was working, and since when: it may still work there."""
         self.gap: Gap | None = None
+        """It was stopped while it is wanted, and has not been started again yet."""
 
 
 class Nature(msgspec.Struct, frozen=True):
@@ -145,7 +152,7 @@ def change_by(result: ActionResult, *, is_promotable: bool) -> Change:
 
 
 def is_result(result: ActionResult) -> bool:
-    """Does it say anything? A probe that finds no agent only says that the resource cannot run there."""
+    """Does the result tell the state of the resource? Not if it is pending or cancelled, or a probe found no agent."""
     is_absent = result.operation == "monitor" and not result.interval_ms and result.rc == OCF_ERR_INSTALLED
     return result.status not in (OpStatus.PENDING, OpStatus.CANCELLED) and not is_absent
 

@@ -1,4 +1,9 @@
-"""What the DC is doing: its phase, and the summary that it sends to the other nodes with the state of the cluster."""
+"""What the DC is doing: its phase, and the summary that it sends to the other nodes with the state of the cluster.
+
+- Daemons of different versions exchange the summary. Its fields and the values of `Phase` keep their names, and a new
+  field needs a default.
+- A node keeps the last summary when the DC is gone, so what it reads there may be of an earlier DC.
+"""
 
 from __future__ import annotations
 
@@ -30,11 +35,18 @@ class Summary(msgspec.Struct, frozen=True):
 
     phase: str
     version: Version
+    """The newest acknowledged version of the log."""
     in_flight: tuple[str, ...]
+    """The labels of the orders that are not answered yet."""
     pending: int
+    """How many actions of the transition are not done, those under way included."""
     blocked: tuple[str, ...]
     fencing: tuple[str, ...]
     fenced: tuple[Fenced, ...] = ()
+    """The newest finished fencing requests.
+
+    The next DC adopts them. Without them it would believe a device that is known to be wrong about a node.
+    """
     starting: tuple[tuple[NodeId, ResourceId], ...] = ()
     """Resources that were ordered to become active, without an answer yet: they may be active."""
 
@@ -42,6 +54,6 @@ class Summary(msgspec.Struct, frozen=True):
 NO_SUMMARY: Final = Summary("", NO_VERSION, (), 0, (), ())
 
 
-def last_summary(told: bytes) -> Summary:
-    """What a DC, perhaps an earlier one, reported about its work."""
-    return msgspec.msgpack.decode(told, type=Summary) if told else NO_SUMMARY
+def last_summary(encoded: bytes) -> Summary:
+    """Decode the summary that a DC, perhaps an earlier one, has sent; `NO_SUMMARY` if none has."""
+    return msgspec.msgpack.decode(encoded, type=Summary) if encoded else NO_SUMMARY

@@ -1,7 +1,16 @@
-"""Nodes that live on although a fencing device said that they are off: the device switched something else.
+"""Notices nodes that live on although a fencing device said that they are off: the device switched something else.
 
-Rule: the word of a device counts for a connected node only if the node falls silent. A device that was wrong about a
-node is not believed when the node is lost later: nobody could tell whether it is right then.
+Believing such a device would start resources elsewhere while they still run (hashelld-safety(7), Believe a device only
+if the node falls silent). So:
+
+- A success for a node that is still heard counts only when the node falls silent. If it is still heard after two
+  deadtimes, the device was wrong.
+- A device that was wrong about an incarnation is not believed when that incarnation is lost: nobody could tell whether
+  it is right then. The fencing history remembers this, as far as it reaches back.
+- After `stonith-max-attempts` wrong answers about an incarnation, no device is called for it until an administrator
+  asks for its fencing, or the devices are changed.
+
+Devices that only cut off a node's access are not judged: the node is meant to live on.
 """
 
 from __future__ import annotations
@@ -22,23 +31,26 @@ from hashelld.model.resource import Primitive, Template
 
 
 PATIENCE_FACTOR: Final = 2
-"""A node that is heard so many deadtimes after its fencing is alive: its last heartbeats have arrived by then."""
+"""A node that is heard this many deadtimes after its fencing is alive: its last heartbeats have arrived by then."""
 
 
 class Survivors:
-    """What a DC makes of the successes that devices report."""
+    """Decides whether the DC believes the successes that devices report."""
 
     def __init__(self, state: NodeState, history: History) -> None:
         self._state = state
         self._history = history
         self._doubts: dict[NodeId, tuple[FencingDone, Millis]] = {}
-        """Successes for nodes that are still heard, and since when."""
+        """Successes for nodes that are still heard, each with the time at which it was reported.
+
+        None of them may be logged as a confirmation while it is here: the node may be running its resources.
+        """
         self._pardoned: dict[NodeId, int] = {}
-        """How often devices had been wrong about a node when the administrator asked for its fencing."""
+        """How often devices had been wrong about a node when the administrator last asked for its fencing."""
         self._cib: Cib | None = None
 
     def judge(self, now: Millis, done: FencingDone) -> FencingDone | None:
-        """What a result is worth; None: that will be known in a moment (`settled`)."""
+        """The result as the DC is to take it: a success may become a failure. None: `settled` will tell later."""
         if not done.ok or not done.ends_daemon:
             return done
         if self._is_heard(done.target):
@@ -53,10 +65,10 @@ class Survivors:
         return node in self._doubts
 
     def settled(self, now: Millis) -> Iterator[FencingDone]:
-        """The results that are certain now."""
+        """The successes that were in doubt and are decided now: unchanged if the node fell silent, else as failures."""
         for node, (done, since_ms) in list(self._doubts.items()):
             if self._state.incarnation_of(node) != done.incarnation:
-                del self._doubts[node]  # It has restarted: its fencing was settled with that.
+                del self._doubts[node]  # The incarnation that was to be fenced is gone: there is nothing to confirm.
             elif not self._is_heard(node):
                 del self._doubts[node]
                 yield done
@@ -65,14 +77,14 @@ class Survivors:
                 yield self._contradict(now, done, is_alive(done.device, node))
 
     def returned(self, now: Millis, node: NodeId, fabric: frozenset[ResourceId]) -> str:
-        """A lost node is heard again, in the same incarnation: which device had said that it is off?
+        """A lost node is heard in the same incarnation: record that the devices that confirmed it off were wrong.
 
-        Empty: none, or one that leaves nodes running.
+        Returns their names. Empty if no device confirmed it, or only fabric devices, which leave a node running.
         """
         state, applied = self._state, self._state.log.applied
         by = applied.off_by.get(node, "") if applied is not None and state.off_nodes.has_left(node) else ""
         devices = frozenset(by.split(","))
-        if not devices <= {found.id for found in state.log.cib.resources} or devices <= fabric:
+        if not devices <= {resource.id for resource in state.log.cib.resources} or devices <= fabric:
             return ""  # It had left, or somebody else vouched for it: an administrator, or its own watchdog.
         done = FencingDone(target=node, incarnation=state.incarnation_of(node), operation="off", ok=False, device=by)
         self._history.add(now, replace(done, reason=is_alive(by, node), is_survived=True), now)
@@ -101,7 +113,7 @@ class Survivors:
         return sum(self._history.wrong(node, self._state.incarnation_of(node)).values())
 
     def _look(self) -> None:
-        """After a change of the devices, their mistakes no longer count."""
+        """Forget the mistakes of devices if the devices, templates or fencing levels have changed."""
         before, self._cib = self._cib, self._state.log.cib
         if before is not None and before is not self._cib and _devices(before) != _devices(self._cib):
             self._history.forgive()
@@ -109,19 +121,19 @@ class Survivors:
 
 
 def is_alive(device: str, node: NodeId) -> str:
-    """The fault, in words."""
+    """The reason, for people, why a success was wrong."""
     return f"{device} says {node} is off, but it is alive"
 
 
 def not_believed(done: FencingDone) -> str:
-    """Why a success does not count, in words."""
+    """The reason, for people, why a success does not count."""
     return f"{done.device} was wrong about {done.target} before, and is not believed"
 
 
 def _devices(cib: Cib) -> list[object]:
     """Everything that says how nodes are fenced."""
-    return [found for found in cib.objects if isinstance(found, Topology | Template) or _is_device(found)]
+    return [item for item in cib.objects if isinstance(item, Topology | Template) or _is_device(item)]
 
 
-def _is_device(found: object) -> bool:
-    return isinstance(found, Primitive) and (found.agent is None or found.agent.standard == "stonith")
+def _is_device(item: object) -> bool:
+    return isinstance(item, Primitive) and (item.agent is None or item.agent.standard == "stonith")

@@ -1,4 +1,14 @@
-"""Which nodes vote: the DC adds nodes that joined and stored the log, and removes those that lost it or are gone."""
+"""Which nodes vote: the DC adds nodes that joined and stored the log, and removes those that lost it or are gone.
+
+- A change is ordered only after this DC's barrier and the change before it are acknowledged (hashelld-safety(7), Both
+  electorates agree to a change).
+- A node is added only when it has joined and stored the whole log.
+- A voter that has lost stored data is removed, and added again by a second entry. Refilling its store is not enough: a
+  vote that it has forgotten may still be on its way (hashelld-safety(7), A store that forgot does not vote).
+- A voter that is deleted or gone loses its vote only when it counts as off. With last_man_standing, a node that leaves
+  loses it just before its departure.
+- A voter is removed only if the connected nodes with intact stores are a quorum before and after the change.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +32,11 @@ class Voters:
 
     @property
     def may_change(self) -> bool:
-        """One change at a time (hashelld-safety(7), Both electorates agree to a change)."""
+        """May a change be ordered now?
+
+        Quorums are counted by the newest electorate and the one before it. With two changes under way, a node that has
+        neither could count a quorum that shares no voter with this DC's.
+        """
         return self._nodes.replication.has_barrier and self._state.log.is_settled
 
     def on_time(self, now: Millis, wall_ms: int) -> None:
@@ -33,7 +47,7 @@ class Voters:
             self._remove_lost(now, wall_ms)
 
     def _remove_deleted(self, wall_ms: int) -> bool:
-        """The configuration does not contain them any more, and they are off: nothing waits for their votes."""
+        """Remove the voters that are deleted from the configuration and are off. Returns whether that was ordered."""
         state = self._state
         kept = {state.electorate.network_arbiter, *(node.id for node in state.log.cib.nodes)}
         gone = {name for name in state.electorate.votes if name not in kept and state.off_nodes.is_off(name)}
@@ -46,6 +60,7 @@ class Voters:
         return True
 
     def _remove_forgetful(self, wall_ms: int) -> bool:
+        """Remove one voter that has lost stored data. Returns whether that was ordered."""
         state = self._state
         for node in sorted(filter(state.is_forgetful, state.electorate.votes)):
             if node != state.node and len(state.electorate.votes) > 1 and self._has_forgotten(node):
@@ -68,6 +83,7 @@ class Voters:
         return is_joint_quorum(electorate.with_votes(votes), electorate, self.sound, is_settled=False)
 
     def _add_joined(self, wall_ms: int) -> bool:
+        """Add one node that has joined and stored the whole log. Returns whether that was ordered."""
         state = self._state
         tail, electorate = state.log.tail, state.electorate
         assert tail is not None
@@ -77,9 +93,8 @@ class Voters:
             if self._nodes.replication.matched(node) == state.log.version.serial and not self._nodes.is_deleted(node):
                 votes = members_of(tail).get(node, state.settings.founding.votes.get(node, 1))
                 after = with_joined(electorate, node, votes)
-                state.readmitted(
-                    node
-                )  # Without this node, the others may be no quorum of the electorate that it is added to.
+                # Its copy has to count already: without it, the others may be no quorum of the new electorate.
+                state.readmitted(node)
                 ended = (
                     "; two_node ends, because it is for two nodes" if electorate.two_node and not after.two_node else ""
                 )
@@ -92,10 +107,9 @@ class Voters:
         return node in self._nodes.leaving or (content is not None and content.is_leaving)
 
     def _remove_lost(self, now: Millis, wall_ms: int) -> None:
-        """last_man_standing: a node that has been gone for the window has no vote (hashelld-arbitration(7)).
+        """last_man_standing: remove the voters that have been gone for the window (hashelld-arbitration(7)).
 
-        This holds only for nodes that left or are confirmed off: the quorum may do without them, but not without
-        others.
+        Only nodes that count as off are removed. One that is merely not heard may still run resources.
         """
         gone = frozenset(node for node in self._losses() if now >= self._loss_ends_ms(node))
         after = without(self._state.electorate, gone, self.sound) if gone else None
@@ -150,7 +164,7 @@ class Voters:
         return self._nodes.replication.order(change, wall_ms)
 
     def let_go(self, node: NodeId, wall_ms: int) -> bool:
-        """May the departure of a node be ordered? With last_man_standing, its vote is removed before.
+        """May the departure of a node be ordered? With last_man_standing, this first removes its vote if it can.
 
         False: another change is not acknowledged yet; ask again.
         """
