@@ -1,4 +1,4 @@
-"""Repeat changes that fail because the cluster has no DC for a short time.
+"""Ask the cluster again: wait for a state, and repeat changes that fail because the cluster has no DC for a short time.
 
 An election takes a moment, and on a busy machine a few seconds; users should not have to repeat a command because of
 it. Only a change that was certainly not made is repeated. If the result is unknown, the shell asks the cluster for it.
@@ -7,14 +7,14 @@ it. Only a change that was certainly not made is repeated. If the result is unkn
 from __future__ import annotations
 
 import time
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, TypeVar
 
 from hashell.errors import TimedOut, Unreachable
 from hashelld.wire import client as wire
 
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterator
 
     from hashell.client.port import Client
     from hashell.views.progress import Progress
@@ -22,28 +22,76 @@ if TYPE_CHECKING:
 
 LIMIT_S: Final = 10.0
 REST_S: Final = 0.2
+EVENT_MS: Final = 200
+"""A wait that follows events also looks this often without any."""
 CHANGES: Final = (wire.MakeCommit, wire.Cleanup, wire.FenceNode, wire.SetAttribute, wire.SetTicket)
 NOT_DONE: Final = frozenset({"no-quorum", "no-dc", "busy"})
 """The codes of refusals that change nothing and are often over soon."""
 _NO_DC: Final = "waiting for a DC with quorum; nothing has been changed yet"
 _NO_RESULT: Final = "waiting for a DC that knows the result of the commit"
 
+T = TypeVar("T")
 
-class Patience:
-    """How long to wait for a DC."""
 
-    __slots__ = ("limit_s",)
+class Clock:
+    """The time of a wait, and its pause between two looks. Tests pass a clock of their own."""
 
-    def __init__(self, limit_s: float = LIMIT_S) -> None:
-        self.limit_s = limit_s
+    __slots__ = ("_rest_s",)
+
+    def __init__(self, rest_s: float = REST_S) -> None:
+        self._rest_s = rest_s
 
     def now(self) -> float:
         """The monotonic time in seconds."""
         return time.monotonic()
 
     def rest(self) -> None:
-        """Pause before the next request."""
-        time.sleep(REST_S)
+        """Pause before the next look."""
+        time.sleep(self._rest_s)
+
+
+class EventClock(Clock):
+    """A clock whose pause ends with the next event of the cluster."""
+
+    __slots__ = ("_events",)
+
+    def __init__(self, client: Client) -> None:
+        super().__init__()
+        self._events: Iterator[wire.Changed | None] = client.events(EVENT_MS)
+
+    def rest(self) -> None:
+        """Pause until an event, or for `EVENT_MS`."""
+        next(self._events)
+
+
+class Patience(Clock):
+    """How long to wait for a DC."""
+
+    __slots__ = ("limit_s",)
+
+    def __init__(self, limit_s: float = LIMIT_S) -> None:
+        super().__init__()
+        self.limit_s = limit_s
+
+
+class NotYet:
+    """What a look returns while the state is not reached, with what is missing."""
+
+    __slots__ = ("reason",)
+
+    def __init__(self, reason: str = "") -> None:
+        self.reason = reason
+
+
+def wait_until(look: Callable[[], T | NotYet], limit_s: float, clock: Clock) -> T | NotYet:
+    """Call `look` until it returns a result, and return that. After `limit_s`, return its last `NotYet`.
+
+    It looks at least once, and again after every pause: a state that is reached in the last pause counts.
+    """
+    ends = clock.now() + limit_s
+    while isinstance(result := look(), NotYet) and clock.now() < ends:
+        clock.rest()
+    return result
 
 
 def ask(

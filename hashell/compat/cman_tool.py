@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-import time
+import math
 from collections.abc import Iterator
 from typing import Final
 
 from hashell.compat.clustat import cluster_number
 from hashell.compat.members import Member, members
 from hashell.compat.pacemaker.answers import ERROR, Answer
+from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
 from hashelld.agents.shims.options import Known, Options, OptionsRefused
 
@@ -33,8 +34,6 @@ INSTEAD: Final = {
     "debug": "history log",
 }
 TIMED_OUT: Final = 2
-LOOK_S: Final = 0.2
-"""How often `wait` looks."""
 
 
 def answer(session: Session, options: Options) -> Answer:
@@ -127,10 +126,10 @@ def _wait(session: Session, options: Options) -> Answer:
     limit = options.value("timeout") or "0"
     if not limit.isdigit():
         raise OptionsRefused(f"argument to t ({limit}) is not an integer")
-    ends = time.monotonic() + int(limit)
-    while "quorate" in options and not session.status().quorum.has_quorum:
-        if int(limit) and time.monotonic() >= ends:
-            return Answer(err="Timed-out waiting for cluster\n", code=TIMED_OUT)
-        time.sleep(LOOK_S)
+
+    def look() -> Answer | NotYet:
         session.forget()
-    return Answer()
+        return NotYet() if "quorate" in options and not session.status().quorum.has_quorum else Answer()
+
+    answer = wait_until(look, int(limit) or math.inf, Clock())
+    return Answer(err="Timed-out waiting for cluster\n", code=TIMED_OUT) if isinstance(answer, NotYet) else answer

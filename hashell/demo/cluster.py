@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable
 from typing import Final
 
@@ -10,6 +9,7 @@ from hashell.client.zmq import ZmqClient
 from hashell.demo.nodes import ADDRESS, DemoCluster, DemoNode
 from hashell.errors import TimedOut, Unreachable
 from hashell.planning.wait import settle
+from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
 from hashell.views.progress import Progress
 from hashelld.cib.edit import Put
@@ -57,15 +57,18 @@ class Watcher:
 
     def wait_until(self, what: str, is_so: Callable[[StatusIs], bool], timeout_s: float) -> StatusIs:
         """Wait until `is_so` is true of the status, and return it; `TimedOut` says what did not happen."""
-        deadline = time.monotonic() + timeout_s
-        while True:
+
+        def look() -> StatusIs | NotYet:
             status = self._status()
             if status is not None and is_so(status):
                 return status
             self._cluster.check_alive([self._node])
-            if time.monotonic() >= deadline:
-                raise TimedOut(f"{what} within {timeout_s:g} s.")
-            time.sleep(POLL_S)
+            return NotYet()
+
+        status = wait_until(look, timeout_s, Clock(POLL_S))
+        if isinstance(status, NotYet):
+            raise TimedOut(f"{what} within {timeout_s:g} s.")
+        return status
 
     def wait_founded(self) -> StatusIs:
         """Wait until the cluster has a quorum and a DC, and all nodes have joined."""

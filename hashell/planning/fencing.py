@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import time
-
 from hashell.errors import Failed, TimedOut
-from hashell.planning.wait import LOOK_MS
+from hashell.retry import EventClock, NotYet, wait_until
 from hashell.session import Session
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import NodeId
@@ -14,29 +12,30 @@ from hashelld.wire.client import Fenced, StatusIs
 
 def await_off(session: Session, node: NodeId, before: StatusIs) -> str:
     """Return when the cluster counts the node as off, with the device that did it; `Failed` tells why it is not."""
-    known = {_key(one) for one in before.fenced}
+    known = {_key(fenced) for fenced in before.fenced}
     old = _incarnation(before, node)
     limit_ms = session.options.wait_ms
-    began = time.monotonic()
-    watch = session.client.events(LOOK_MS)
+
+    def look() -> str | NotYet:
+        session.forget()
+        status = session.status()
+        fresh = [fenced for fenced in status.fenced if fenced.target == node and fenced.operation != "on"]
+        newest = next((fenced for fenced in reversed(fresh) if _key(fenced) not in known), None)
+        if newest is not None and not newest.ok:
+            raise Failed(f"{node} is not fenced: {newest.reason or newest.device}\nThe cluster tries again.")
+        if _is_off(status, node, old):
+            return "" if newest is None else newest.device
+        return NotYet(", ".join(status.fencing) or f"its phase is {status.phase}")
+
     with session.progress.waiting(f"waiting until {node} is fenced"):
-        while True:
-            session.forget()
-            status = session.status()
-            fresh = [one for one in status.fenced if one.target == node and one.operation != "on"]
-            newest = next((one for one in reversed(fresh) if _key(one) not in known), None)
-            if newest is not None and not newest.ok:
-                raise Failed(f"{node} is not fenced: {newest.reason or newest.device}\nThe cluster tries again.")
-            if _is_off(status, node, old):
-                return "" if newest is None else newest.device
-            if time.monotonic() - began >= limit_ms / 1000:
-                doing = ", ".join(status.fencing) or f"its phase is {status.phase}"
-                raise TimedOut(f"{node} is not fenced after {format_duration(limit_ms)}: {doing}.")
-            next(watch)
+        device = wait_until(look, limit_ms / 1000, EventClock(session.client))
+    if isinstance(device, NotYet):
+        raise TimedOut(f"{node} is not fenced after {format_duration(limit_ms)}: {device.reason}.")
+    return device
 
 
-def _key(one: Fenced) -> tuple[str, int, int]:
-    return one.by, one.ended_ms, one.times
+def _key(fenced: Fenced) -> tuple[str, int, int]:
+    return fenced.by, fenced.ended_ms, fenced.times
 
 
 def _incarnation(status: StatusIs, node: NodeId) -> str:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable
 from typing import Final
 
@@ -10,6 +9,7 @@ from msgspec.structs import replace
 
 from hashell.errors import TimedOut
 from hashell.planning.failures import fresh_failures
+from hashell.retry import EventClock, NotYet, wait_until
 from hashell.session import Session
 from hashelld.model.action import ActionKind
 from hashelld.model.duration import format_duration
@@ -18,8 +18,6 @@ from hashelld.policy.plan import plan
 from hashelld.wire.client import StatusIs
 
 
-LOOK_MS: Final = 200
-"""The cluster is looked at after every event, and so often without any."""
 QUIET_S: Final = 3.0
 """A DC that does nothing for so long will not do more, even if we would."""
 
@@ -36,34 +34,38 @@ def settle(
     carried out when nothing would be done any more. `shows_change` recognises a change that has no version.
     """
     limit_ms = session.options.wait_ms if timeout_ms is None else timeout_ms
-    began = busy_at = time.monotonic()
-    session.forget()
-    watch = session.client.events(LOOK_MS)
+    clock = EventClock(session.client)
+    busy_at = clock.now()
+
+    def look() -> StatusIs | NotYet:
+        nonlocal busy_at
+        session.forget()
+        status, now = session.status(), clock.now()
+        awaited = _awaited(session)
+        if not (_is_idle(status, version) and not awaited and shows_change(status)):
+            busy_at = now
+        elif now - busy_at >= QUIET_S or not _left(session):
+            return status
+        session.progress.update(f"waiting: {', '.join(status.in_flight or awaited) or status.phase}")
+        return NotYet()
+
     with session.progress.waiting("waiting until the cluster is idle"):
-        while True:
-            status = session.status()
-            now = time.monotonic()
-            awaited = _awaited(session)
-            is_idle = _is_idle(status, version) and not awaited and shows_change(status)
-            if is_idle and (now - busy_at >= QUIET_S or not _left(session)):
-                session.committed = None  # The command has waited for it.
-                return status
-            busy_at = busy_at if is_idle else now
-            if now - began >= limit_ms / 1000:
-                unclean = (f"{view.node} is not fenced yet" for view in status.nodes if view.unclean)
-                doing = (
-                    *fresh_failures(session),
-                    *status.in_flight,
-                    *awaited,
-                    *unclean,
-                    *status.blocked,
-                    *status.fencing,
-                )
-                rest = ", ".join(doing) or f"its phase is {status.phase}"
-                raise TimedOut(f"The cluster is not idle after {format_duration(limit_ms)}: {rest}.")
-            session.progress.update(f"waiting: {', '.join(status.in_flight or awaited) or status.phase}")
-            next(watch)
-            session.forget()
+        idle = wait_until(look, limit_ms / 1000, clock)
+        if isinstance(idle, NotYet) and clock.now() - busy_at >= QUIET_S:
+            idle = look()  # The quiet time ended during the last look, together with the limit.
+    if isinstance(idle, NotYet):
+        raise TimedOut(f"The cluster is not idle after {format_duration(limit_ms)}: {_unfinished(session)}.")
+    session.committed = None  # The command has waited for it.
+    return idle
+
+
+def _unfinished(session: Session) -> str:
+    """What kept the cluster busy at the last look."""
+    status = session.status()
+    unclean = (f"{view.node} is not fenced yet" for view in status.nodes if view.unclean)
+    failures, awaited = fresh_failures(session), _awaited(session)
+    doing = (*failures, *status.in_flight, *awaited, *unclean, *status.blocked, *status.fencing)
+    return ", ".join(doing) or f"its phase is {status.phase}"
 
 
 def _is_idle(status: StatusIs, version: Version | None) -> bool:

@@ -8,7 +8,7 @@ import pytest
 from msgspec.structs import replace
 
 from hashell.errors import Refused, TimedOut, Unreachable
-from hashell.retry import LIMIT_S
+from hashell.retry import LIMIT_S, NotYet, wait_until
 from hashell.session import Session
 from hashell.views.progress import Progress
 from hashelld.cib.edit import Put
@@ -185,3 +185,17 @@ def test_a_daemon_can_restart_in_the_meantime() -> None:
     client.loses = ["silent"]
     with pytest.raises(TimedOut, match="is unknown"):
         session.commit((Put(Node(id=NodeId("node8"))),))
+
+
+@pytest.mark.parametrize(("limit_s", "pending", "rests"), [(0, 0, 0), (5, 2, 2), (3, 3, 3)])
+def test_a_wait_returns_the_first_result_even_at_its_limit(limit_s: int, pending: int, rests: int) -> None:
+    clock, looks = Hasty(), iter((*[NotYet()] * pending, ""))
+    assert wait_until(lambda: next(looks), limit_s, clock) == ""
+    assert clock.rests == rests
+
+
+def test_a_wait_that_ends_without_a_result_says_what_was_missing_last() -> None:
+    clock = Hasty()
+    result = wait_until(lambda: NotYet(f"after {clock.rests}"), 3, clock)
+    assert isinstance(result, NotYet)
+    assert result.reason == "after 3"

@@ -9,12 +9,13 @@ import msgspec
 
 from hashell.cluster.crash_test.scenarios import Scene, Task, fence, kill_daemon, resource, split
 from hashell.cluster.crash_test.snapshot import Snapshot, keeps_quorum, look, objections
-from hashell.cluster.crash_test.watch import Clock, NotSeen, Watch
+from hashell.cluster.crash_test.watch import NotSeen, Watch
 from hashell.configuration.agents import made_of
 from hashell.configuration.objects import containers_of, fencing_devices, is_fencing_on, resource_of
 from hashell.errors import NoSuch, Refused, TimedOut, Usage
 from hashell.outcomes import Message, Outcome
 from hashell.planning.wait import settle
+from hashell.retry import Clock
 from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.model.duration import format_duration

@@ -2,43 +2,20 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable
-from typing import Final, Protocol
+from typing import Final
 
 import msgspec
 
 from hashell.errors import TimedOut, Unreachable
 from hashell.planning.wait import settle
+from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
 from hashelld.wire.client import StatusIs
 
 
 LOOK_S: Final = 0.05
-
-
-class Clock(Protocol):
-    """The time; tests use their own clock."""
-
-    def now(self) -> float:
-        """The time in seconds."""
-
-    def rest(self) -> None:
-        """Pause before the next look at the cluster."""
-
-
-class RealClock:
-    """The clock of this machine."""
-
-    __slots__ = ()
-
-    def now(self) -> float:
-        """The monotonic time in seconds."""
-        return time.monotonic()
-
-    def rest(self) -> None:
-        """Pause for `LOOK_S`."""
-        time.sleep(LOOK_S)
+"""The pause between two looks, and so the precision of the measured times."""
 
 
 class Step(msgspec.Struct, frozen=True):
@@ -99,16 +76,18 @@ class Watch:
     def wait(self, what: str, is_so: Callable[[StatusIs], bool], limit_ms: int | None = None) -> StatusIs:
         """Wait until `is_so` is true of the status, and return it. Raises `NotSeen` after the time limit."""
         limit_s = (self.within_ms if limit_ms is None else limit_ms) / 1000
-        ends = self._clock.now() + limit_s
+
+        def look() -> StatusIs | NotYet:
+            status = self.status()
+            if status is None:
+                return NotYet(f"{what}; hashelld does not answer")
+            return status if is_so(status) else NotYet(what)
+
         with self._progress.waiting(f"waiting until {what}"):
-            while True:
-                status = self.status()
-                if status is not None and is_so(status):
-                    return status
-                if self._clock.now() >= ends:
-                    silence = "; hashelld does not answer" if status is None else ""
-                    raise NotSeen(f"did not happen within {limit_s:g} s: {what}{silence}")
-                self._clock.rest()
+            status = wait_until(look, limit_s, self._clock)
+        if isinstance(status, NotYet):
+            raise NotSeen(f"did not happen within {limit_s:g} s: {status.reason}")
+        return status
 
     def settle(self) -> None:
         """Wait until the cluster is idle."""

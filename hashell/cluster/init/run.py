@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import sys
-import time
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Final
@@ -15,9 +14,10 @@ from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Member
 from hashell.cluster.init.checks import Finding
 from hashell.cluster.init.facts import Facts
 from hashell.cluster.init.questions import Ask, ask_members, ask_name, first_address, is_agreed
-from hashell.cluster.init.steps import Plan, Steps, pause
+from hashell.cluster.init.steps import Plan, Steps
 from hashell.errors import HashellError, Refused, TimedOut
 from hashell.outcomes import Message, Outcome
+from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
 from hashell.views.progress import Progress
 from hashelld import __version__
@@ -143,27 +143,28 @@ def _tell_by_hand(progress: Progress, by_hand: dict[str, str], token: str) -> No
 
 def _await_cluster(session: Session, plan: Plan, limit_s: float) -> StatusIs:
     """Wait until all nodes are online and there is a DC."""
-    ends = time.monotonic() + limit_s
     wanted = {member.name for member in plan.members if not member.is_arbiter}
+
+    def look() -> StatusIs | NotYet:
+        session.forget()
+        try:
+            status = session.status()
+        except HashellError:
+            return NotYet("hashelld does not answer here")
+        away = wanted - {str(view.node) for view in status.nodes if view.online}
+        if not away and status.dc is not None and status.quorum.has_quorum:
+            return status
+        return NotYet(f"{', '.join(sorted(away)) or 'a DC'} is missing")
+
     with session.progress.waiting("waiting until all nodes are online and there is a DC"):
-        while True:
-            missing = "hashelld does not answer here"
-            try:
-                session.forget()
-                status = session.status()
-                away = wanted - {str(view.node) for view in status.nodes if view.online}
-                if not away and status.dc is not None and status.quorum.has_quorum:
-                    return status
-                missing = f"{', '.join(sorted(away)) or 'a DC'} is missing"
-            except HashellError:
-                pass
-            if time.monotonic() >= ends:
-                port = f"port {plan.port}, TCP and UDP"
-                raise TimedOut(
-                    f"The cluster is not complete after {limit_s:g} s: {missing}. Does a firewall block {port}? "
-                    "See: hashell cluster health. You can run this command again."
-                )
-            pause()
+        complete = wait_until(look, limit_s, Clock())
+    if isinstance(complete, NotYet):
+        raise TimedOut(
+            f"The cluster is not complete after {limit_s:g} s: {complete.reason}. "
+            f"Does a firewall block port {plan.port}, TCP and UDP? "
+            "See: hashell cluster health. You can run this command again."
+        )
+    return complete
 
 
 def _next_steps(status: StatusIs) -> str:

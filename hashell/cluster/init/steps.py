@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from pathlib import Path
 from typing import Final
 
@@ -23,7 +22,6 @@ from hashell.session import Session
 LOGIN_S: Final = 120.0
 """A user may have to type a password."""
 INSTALL_S: Final = 900.0
-LOOK_S: Final = 0.2
 _KNOW_KEY: Final = """\
 ssh-keygen -F {name} >/dev/null ||
     ssh-keygen -F {address} | awk '!/^#/ {{ print "{name}", $2, $3 }}' >>~/.ssh/known_hosts
@@ -171,11 +169,6 @@ class Steps:
         if ended.code != 0:
             raise Refused(f"{member.name}: {_last_line(ended)}\nIts log: journalctl -u hashelld")
         self._progress.event(f"{member.name}: hashelld runs (hashell cluster enable; hashell cluster start)")
-
-
-def pause() -> None:
-    """Wait before the next look at the cluster."""
-    time.sleep(LOOK_S)
 
 
 def _last_line(ended: Ended) -> str:

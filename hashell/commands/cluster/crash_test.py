@@ -8,6 +8,7 @@ from hashell.grammar.kinds import Kind, choice, node_candidates, resource_candid
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Outcome
+from hashell.retry import Clock
 from hashell.session import Session
 
 
@@ -63,6 +64,6 @@ def cluster_crash_test(
     if this shell is gone.
     """
     from hashell.cluster.crash_test.run import crash_test
-    from hashell.cluster.crash_test.watch import RealClock
+    from hashell.cluster.crash_test.watch import LOOK_S
 
-    return crash_test(session, test, target or "", RealClock(), for_ms=for_, within_ms=within)
+    return crash_test(session, test, target or "", Clock(LOOK_S), for_ms=for_, within_ms=within)

@@ -5,7 +5,6 @@ They work without a running daemon: hashelld.toml names the nodes.
 
 from __future__ import annotations
 
-import time
 from typing import Annotated, Final
 
 from hashell.cluster.service import service_line
@@ -15,12 +14,12 @@ from hashell.errors import HashellError, Refused, TimedOut, Usage
 from hashell.grammar.kinds import flag, span
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
+from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
 from hashelld.model.wording import counted
 
 
 STARTUP_MS: Final = 60_000
-LOOK_MS: Final = 200
 TimeLimit = Annotated[int, span("how long to wait (default: 1min)")]
 AllMachines = Annotated[bool, flag("on every node of the cluster")]
 
@@ -62,21 +61,22 @@ def cluster_disable(session: Session, *nodes: Machine, all_: AllMachines = False
 @command("cluster", "wait_for_startup", aliases=("wait",), examples=("cluster wait_for_startup", "cluster wait 30s"))
 def cluster_wait_for_startup(session: Session, limit: TimeLimit = STARTUP_MS) -> Outcome:
     """Wait until this node's daemon answers and the cluster has quorum and a DC; exit code 4 at the time limit."""
-    ends = time.monotonic() + limit / 1000
-    trouble = ""
+
+    def look() -> Message | NotYet:
+        session.forget()
+        try:
+            status = session.status()
+        except HashellError as silence:
+            return NotYet(str(silence))
+        if status.dc and status.quorum.has_quorum:
+            return Message(text=f"{status.cluster} is up: DC is {status.dc}.", data={"dc": status.dc})
+        return NotYet("there is no DC" if status.quorum.has_quorum else f"no quorum: {status.quorum.reason}")
+
     with session.progress.waiting("waiting for hashelld, quorum and a DC"):
-        while True:
-            try:
-                session.forget()
-                status = session.status()
-                if status.dc and status.quorum.has_quorum:
-                    return Message(text=f"{status.cluster} is up: DC is {status.dc}.", data={"dc": status.dc})
-                trouble = "there is no DC" if status.quorum.has_quorum else f"no quorum: {status.quorum.reason}"
-            except HashellError as silence:
-                trouble = str(silence)
-            if time.monotonic() >= ends:
-                raise TimedOut(f"Not up within {limit / 1000:g} s: {trouble}")
-            time.sleep(LOOK_MS / 1000)
+        up = wait_until(look, limit / 1000, Clock())
+    if isinstance(up, NotYet):
+        raise TimedOut(f"Not up within {limit / 1000:g} s: {up.reason}")
+    return up
 
 
 def _unit(session: Session, verb: str, nodes: tuple[str, ...], *, is_all: bool) -> Outcome:

@@ -2,23 +2,26 @@
 
 from __future__ import annotations
 
-import time
 from pathlib import Path as FilePath
+from typing import Final
 
 from hashell.cluster import config_files
 from hashell.commands.cluster.init import Folder, NodeAddress, PrintOnly
-from hashell.commands.cluster.quorum import LOOK_MS, SETTLE_S
 from hashell.configuration.objects import carry_out
 from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import Cascade, NodeRef
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.reading import read_file
+from hashell.retry import EventClock, NotYet, wait_until
 from hashell.session import Session
 from hashelld.model.address import is_address
 from hashelld.model.ids import NodeId, is_id
 from hashelld.model.text import TOML
 from hashelld.wire.client import QuorumStatus
+
+
+SETTLE_S: Final = 10.0
 
 
 @command("cluster", "add", examples=("cluster add node3=10.0.0.3", "cluster add node3=10.0.0.3,10.1.0.3 --dir /etc/ha"))
@@ -84,12 +87,11 @@ def cluster_remove(session: Session, node: NodeRef, *, cascade: Cascade = False)
 
 def _without(session: Session, node: NodeId) -> QuorumStatus:
     """The votes once this node has none any more; or as they are after a while."""
-    end_s = time.monotonic() + SETTLE_S
-    watch = session.client.events(LOOK_MS)
+
+    def look() -> NotYet | None:
+        session.forget()
+        return NotYet() if node in session.status().quorum.voters else None
+
     with session.progress.waiting(f"waiting until {node} has no vote"):
-        while True:
-            session.forget()
-            quorum = session.status().quorum
-            if node not in quorum.voters or time.monotonic() >= end_s:
-                return quorum
-            next(watch)
+        wait_until(look, SETTLE_S, EventClock(session.client))
+    return session.status().quorum

@@ -109,8 +109,6 @@ def unresolved(names: Sequence[str]) -> tuple[str, ...]:
 
 CHANGE_MS: Final = 20_000
 FORCE_MS: Final = 60_000
-SETTLE_S: Final = 10.0
-LOOK_MS: Final = 200
 _ON_OFF: Final = (Candidate("on"), Candidate("off"))
 _OPTIONS: Final[dict[str, tuple[Candidate, ...]]] = {
     "two_node": _ON_OFF,

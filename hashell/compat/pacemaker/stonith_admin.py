@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import time
 from datetime import UTC, datetime
 from typing import Final
 
 from hashell.compat.pacemaker.answers import ERROR, USAGE, Answer, ToolFailed
 from hashell.compat.pacemaker.cluster import Cluster
+from hashell.retry import Clock, NotYet, wait_until
 from hashelld.agents.shims.options import Known, Options
 from hashelld.cib.xml.tree import Element, text_of
 from hashelld.model.duration import parse_duration
@@ -23,7 +23,6 @@ OPTIONS: Final = Known(
     | {"tag": "tag", "tolerance": "tolerance", "y": "delay", "delay": "delay", "output-as": "format"},
 )
 LIMIT_MS: Final = 120_000
-LOOK_S: Final = 0.2
 
 
 def answer(cluster: Cluster, options: Options) -> Answer:
@@ -88,11 +87,15 @@ def _fence(cluster: Cluster, target: NodeId, options: Options, *, is_confirmed: 
     cluster.ask(FenceNode(target, confirm=is_confirmed))
     if is_confirmed:
         return Answer()
-    ends = time.monotonic() + (parse_duration(options.value("timeout") or "") or LIMIT_MS) / 1000
-    while time.monotonic() < ends:
+
+    def look() -> Answer | NotYet:
         cluster.forget()
         new = [f for f in _past(cluster.status()) if f.target == target and f.ended_ms >= since_ms]
         if new and (new[-1].ok or len(_past(cluster.status())) > known):
             return Answer() if new[-1].ok else Answer(err=f"{target} was not fenced: {new[-1].reason}\n", code=ERROR)
-        time.sleep(LOOK_S)
-    raise ToolFailed(ERROR, f"{target} is not known to be off yet")
+        return NotYet()
+
+    answer = wait_until(look, (parse_duration(options.value("timeout") or "") or LIMIT_MS) / 1000, Clock())
+    if isinstance(answer, NotYet):
+        raise ToolFailed(ERROR, f"{target} is not known to be off yet")
+    return answer

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import sys
-import time
 from typing import Final
 
 import msgspec
@@ -14,6 +13,7 @@ from hashell.cluster.ssh import at_address
 from hashell.configuration.files import from_xml
 from hashell.errors import Refused
 from hashell.migration.live.stacks import Side
+from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
 from hashelld.cib.document import Cib
 
@@ -101,19 +101,20 @@ class Machines:
 
     def await_picture(self, side: Side, limit_s: float, places: dict[str, list[str]] | None = None) -> Picture:
         """Wait until all nodes are online, nothing is under way, and the resources run where they should."""
-        ends = time.monotonic() + limit_s
+
+        def look() -> Picture | NotYet:
+            try:
+                seen = self.picture(side)
+            except Refused as refused:
+                return NotYet(str(refused))
+            lacking = missing(seen, self.workers, places)
+            return NotYet(lacking) if lacking else seen
+
         with self._session.progress.waiting(f"waiting until {side.title} is idle, with all nodes online"):
-            while True:
-                try:
-                    seen = self.picture(side)
-                    lacking = missing(seen, self.workers, places)
-                    if not lacking:
-                        return seen
-                except Refused as refused:
-                    lacking = str(refused)
-                if time.monotonic() >= ends:
-                    raise Refused(f"{side.title}: {lacking}")
-                time.sleep(LOOK_S)
+            idle = wait_until(look, limit_s, Clock(LOOK_S))
+        if isinstance(idle, NotYet):
+            raise Refused(f"{side.title}: {idle.reason}")
+        return idle
 
 
 def read_picture(text: str) -> Picture:
