@@ -1,4 +1,4 @@
-"""Shared by all tests: their order, skipped tests with reasons, and the option that rewrites golden files."""
+"""Shared by all tests: their selection and order, reasons for skipping, and the option that rewrites golden files."""
 
 from __future__ import annotations
 
@@ -10,16 +10,20 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, settings
 
+from hashell.start import collect_less_often
 from tests.needs import missing
+from tests.sizes import short_run
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--rewrite", action="store_true", help="write golden files anew instead of comparing with them")
+    parser.addoption("--short", action="store_true", help="run only the short selection (tests/sizes.py)")
 
 
 def pytest_configure() -> None:
     """Restore SIGINT: a background run ignores it, and the programs that tests interrupt would inherit that."""
     signal.signal(signal.SIGINT, signal.default_int_handler)
+    collect_less_often()  # With thousands of tests and syntax trees in memory, each search takes long.
     # How long an example takes says more about the machine's load than about the code.
     settings.register_profile("untimed", deadline=None, suppress_health_check=[HealthCheck.too_slow])
     settings.load_profile("untimed")
@@ -29,8 +33,13 @@ def is_slow(item: pytest.Item) -> bool:
     return item.get_closest_marker("slow") is not None
 
 
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Quick tests first."""
+@pytest.hookimpl(trylast=True)
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    """Select the tests, and put the slow ones last."""
+    if config.getoption("--short"):
+        selected = dict.fromkeys(short_run(items))
+        config.hook.pytest_deselected(items=[item for item in items if item not in selected])
+        items[:] = selected
     items.sort(key=is_slow)
 
 

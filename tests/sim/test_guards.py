@@ -40,7 +40,7 @@ def seeds_for(guard: Guard, first: int) -> Iterator[int]:
     return islice(seeds, SEEDS_MAX)
 
 
-@pytest.mark.slow
+@pytest.mark.seeds
 @pytest.mark.parametrize("guard", FOUND_BY)
 def test_a_missing_guard_is_found(guard: Guard) -> None:
     """A seed fails without the guard, and passes with it."""

@@ -48,7 +48,7 @@ def test_known_seeds(seed: int, nodes: int, mode: Mode) -> None:
     check(seed, nodes, mode)
 
 
-@pytest.mark.slow
+@pytest.mark.seeds
 @pytest.mark.parametrize("seed", range(1011, 1041))
 def test_more_seeds(seed: int) -> None:
     check(seed, 2 + seed % 3)

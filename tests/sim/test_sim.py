@@ -30,12 +30,13 @@ def check(seed: int, nodes: int, mode: Mode = Mode.PLAIN, *, has_reforms: bool |
     assert not verdict.failure, f"{replay}\n{verdict.trace}\n{verdict.failure}"
 
 
-@pytest.mark.parametrize(("seed", "nodes"), [(seed, nodes) for seed in (1, 2, 3) for nodes in (2, 3, 5)])
+@pytest.mark.parametrize("nodes", [2, 3, 5])
+@pytest.mark.parametrize("seed", [pytest.param(1, marks=pytest.mark.short), 2, 3])
 def test_seeds(seed: int, nodes: int) -> None:
     check(seed, nodes)
 
 
-@pytest.mark.slow
+@pytest.mark.seeds
 @pytest.mark.parametrize("nodes", [2, 3, 4, 5])
 @pytest.mark.parametrize("seed", range(1001, 1051))
 def test_more_seeds(seed: int, nodes: int) -> None:
@@ -57,7 +58,7 @@ def test_modes(nodes: int, mode: Mode) -> None:
     check(1, nodes, mode)
 
 
-@pytest.mark.slow
+@pytest.mark.seeds
 @pytest.mark.parametrize("mode", Mode)
 @pytest.mark.parametrize("nodes", SIZES)
 @pytest.mark.parametrize("seed", [2001, 2030])

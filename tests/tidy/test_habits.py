@@ -68,6 +68,7 @@ def test_no_comment_marks_unfinished_work():
     left = [
         module.at(token.start[0], token.string)
         for module in everything()
+        if LEFTOVER.search(module.text)
         for token in tokenize.generate_tokens(io.StringIO(module.text).readline)
         if token.type == tokenize.COMMENT and LEFTOVER.search(token.string)
     ]

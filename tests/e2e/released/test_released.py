@@ -29,6 +29,8 @@ from tests.e2e.released.releases import RELEASES
 from tests.e2e.released.shapes import NEW, Comparison, Shapes
 
 
+pytestmark = pytest.mark.needs("git")
+
 HERE = Path(__file__).parent
 VALUES = {
     "hashelld.wire.peer:Envelope": Envelope,

@@ -14,6 +14,8 @@ from hashelld.agents import shims
 from tests.e2e.harness import PATIENT, ROOT, SHELL_LIMIT_S, LoopbackCluster, Ran, environment, run_program
 
 
+pytestmark = pytest.mark.needs("git")
+
 PACKAGES = ("hashell", "hashelld")
 CONFIGURATION = """\
 configure

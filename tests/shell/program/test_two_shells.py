@@ -35,7 +35,7 @@ DELAYS_MS = (150, 300, 450, 600, 900)
 
 def environment(tmp_path: Path, **more: str) -> dict[str, str]:
     own = {"PYTHONPATH": str(ROOT), "XDG_STATE_HOME": str(tmp_path / "state"), "HOME": str(tmp_path), "TERM": "dumb"}
-    return {**os.environ, **own, "PYTHONDONTWRITEBYTECODE": "1", **more}
+    return {**os.environ, **own, **more}
 
 
 def start(tmp_path: Path, *words: str) -> subprocess.Popen[str]:

@@ -195,7 +195,6 @@ def environment(folder: Path, kind: str, **more: str) -> dict[str, str]:
     return {
         "PATH": os.environ["PATH"],
         "PYTHONPATH": str(ROOT),
-        "PYTHONDONTWRITEBYTECODE": "1",
         "LANG": "C.UTF-8",
         "TERM": kind,
         "HOME": str(folder),

@@ -36,7 +36,7 @@ def test_seeds(seed: int, nodes: int) -> None:
     check(seed, nodes, tuple(Mode)[seed // len(SIZES) % len(Mode)])
 
 
-@pytest.mark.slow
+@pytest.mark.seeds
 @pytest.mark.parametrize("nodes", SIZES)
 @pytest.mark.parametrize("seed", range(4001, 4006))
 def test_more_seeds(seed: int, nodes: int) -> None:

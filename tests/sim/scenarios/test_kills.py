@@ -73,7 +73,7 @@ def until_one_more(world: SimWorld, clients: list[Client]) -> None:
     world.until(lambda: sum(len(c.acknowledged) for c in clients) > before, 60_000, "commits go on")
 
 
-@pytest.mark.parametrize("kills", [20, pytest.param(200, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("kills", [20, pytest.param(200, marks=pytest.mark.seeds)])
 def test_every_acknowledged_commit_survives_the_dc(kills: int) -> None:
     """Writes are slow, so that every kill finds some that are not on disk yet."""
     world = settled(3, faults=Faults(disk_latency_max_ms=40, loss=0.01, latency_max_ms=10))
