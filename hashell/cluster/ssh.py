@@ -1,4 +1,4 @@
-"""Run commands on the nodes of the cluster, by ssh."""
+"""Run commands on the nodes of the cluster: by ssh, and on this node without it."""
 
 from __future__ import annotations
 
@@ -18,7 +18,8 @@ from hashell.session import Session
 from hashelld.model.text import TOML
 
 
-SSH: Final = ("ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=5")
+_OPTIONS: Final = ("-o", "BatchMode=yes", "-o", "ConnectTimeout=5")
+"""ssh and scp fail rather than ask for a password: a spinner may be on the terminal, or nobody may be there."""
 COMMAND_S: Final = 600.0
 
 
@@ -40,17 +41,36 @@ class Answered(msgspec.Struct, frozen=True, kw_only=True):
     err: str
 
 
+def run_at(session: Session, address: str | None, line: str, text: str = "") -> Ended:
+    """Run a command line, with `text` as its standard input: by ssh at this address or name, or here if it is None."""
+    words = ("sh", "-c", line) if address is None else (*ssh_to(address), line)
+    return session.programs.run(words, text=text, timeout_s=COMMAND_S)
+
+
 def on_node(session: Session, node: str, line: str) -> Answered:
-    """Run a command line on a node; on this node, without ssh."""
-    here = node == own_node(session)
-    words = ("sh", "-c", line) if here else (*SSH, login(node), line)
-    ended = session.programs.run(words, timeout_s=COMMAND_S)
+    """Run a command line on a node of the running cluster, which ssh knows by its name."""
+    ended = run_at(session, None if node == own_node(session) else node, line)
     return Answered(node=node, code=ended.code, out=ended.out, err=ended.err)
 
 
-def at_address(session: Session, address: str, line: str, text: str = "") -> Ended:
-    """Run a command line on the machine with this address, with `text` as its standard input."""
-    return session.programs.run((*SSH, login(address), line), text=text, timeout_s=COMMAND_S)
+def on_member(session: Session, member: config_files.Member, line: str, text: str = "", *, own: str) -> Ended:
+    """Run a command line on a node by its first address: it may have no daemon yet, and its name may not resolve."""
+    return run_at(session, None if member.name == own else member.addresses[0], line, text)
+
+
+def copy_to(session: Session, node: str, path: str) -> Ended:
+    """Copy a file of this machine, with its mode, to the same absolute path on a node."""
+    return session.programs.run(("scp", *_OPTIONS, "-p", path, f"{login(node)}:{path}"), timeout_s=COMMAND_S)
+
+
+def ssh_to(address: str) -> tuple[str, ...]:
+    """The words before a command line that is to run at this address."""
+    return ("ssh", *_OPTIONS, login(address))
+
+
+def error_of(ended: Ended) -> str:
+    """What a failed command said, or else its exit code."""
+    return ended.err.strip() or ended.out.strip() or f"exit code {ended.code}"
 
 
 def login(node: str) -> str:

@@ -14,7 +14,7 @@ from hashell.cluster.init.checks import Finding, Wanted, findings, is_same_clust
 from hashell.cluster.init.facts import Facts, probe, read_facts
 from hashell.cluster.init.packages import install_line
 from hashell.cluster.service import service_line
-from hashell.cluster.ssh import SSH, at_address, login
+from hashell.cluster.ssh import error_of, login, on_member, run_at, ssh_to
 from hashell.errors import Refused
 from hashell.session import Session
 
@@ -80,13 +80,13 @@ class Steps:
         if tried.code != 0:
             return _last_line(tried)
         # Later commands, such as `cluster start --all`, log in by name: ssh knows the same key under it from now on.
-        self._session.programs.run(("sh", "-c", _KNOW_KEY.format(name=member.name, address=address)))
+        run_at(self._session, None, _KNOW_KEY.format(name=member.name, address=address))
         self._progress.event(f"{member.name}: ssh {login(address)} works")
         return ""
 
     def _log_in(self, member: Member) -> Ended:
         with self._progress.waiting(f"{member.name}: logging in by ssh"):
-            return at_address(self._session, member.addresses[0], "true")
+            return run_at(self._session, member.addresses[0], "true")
 
     def _copy_key(self, address: str) -> None:
         key = Path("~/.ssh/id_ed25519").expanduser()
@@ -107,14 +107,12 @@ class Steps:
         return facts, tuple(findings(member.name, facts, self._wanted, (before_ms, self._now_ms())))
 
     def _now_ms(self) -> int:
-        told = self._session.programs.run(("date", "+%s%3N")).out.strip()
-        return int(told) if told.isdecimal() else 0
+        printed = self._session.programs.run(("date", "+%s%3N")).out.strip()
+        return int(printed) if printed.isdecimal() else 0
 
     def _run(self, member: Member, doing: str, line: str, text: str = "") -> Ended:
         with self._progress.waiting(f"{member.name}: {doing}"):
-            if member.name == self._plan.own:
-                return self._session.programs.run(("sh", "-c", line), text=text, timeout_s=INSTALL_S)
-            return at_address(self._session, member.addresses[0], line, text)
+            return on_member(self._session, member, line, text, own=self._plan.own)
 
     def add_names(self, member: Member, facts: Facts) -> None:
         """Add the names of nodes that a machine does not know to its /etc/hosts."""
@@ -131,16 +129,16 @@ class Steps:
         if facts.version == version:
             self._progress.event(f"{member.name}: {version} is installed")
             return
-        line = install_line((*SSH, login(member.addresses[0])))
+        line = install_line(ssh_to(member.addresses[0]))
         advice = f"Install {version} there as you did here, and run this command again."
         if not line:
             raise Refused(f"{member.name} has {facts.version or 'no hashell'}. {advice}")
         self._progress.event(f"{member.name}: installing {version} from here")
         with self._progress.waiting(f"{member.name}: installing {version}"):
             ended = self._session.programs.run(("sh", "-c", line), timeout_s=INSTALL_S)
-        found = self._run(member, "checking the version", 'PATH="$PATH":/usr/local/bin hashell --version')
-        if found.out.strip() != version:
-            raise Refused(f"{member.name}: {_last_line(ended if ended.code else found)}\n{advice}")
+        installed = self._run(member, "checking the version", 'PATH="$PATH":/usr/local/bin hashell --version')
+        if installed.out.strip() != version:
+            raise Refused(f"{member.name}: {_last_line(ended if ended.code else installed)}\n{advice}")
         self._progress.event(f"{member.name}: {version} is installed")
 
     def write_own(self, facts: Facts) -> str:
@@ -172,6 +170,5 @@ class Steps:
 
 
 def _last_line(ended: Ended) -> str:
-    """The error of a command."""
-    lines = (ended.err.strip() or ended.out.strip()).splitlines()
-    return lines[-1] if lines else f"exit code {ended.code}"
+    """The end of a command's error: installers and systemctl say much before it."""
+    return error_of(ended).splitlines()[-1]

@@ -9,13 +9,11 @@ from difflib import unified_diff
 from typing import Annotated
 
 from hashell.cluster.ssh import (
-    COMMAND_S,
-    SSH,
     Answered,
     Machine,
     all_nodes,
+    copy_to,
     exit_code,
-    login,
     on_node,
     own_node,
     refuse_failures,
@@ -48,7 +46,7 @@ def cluster_copy(session: Session, path: Path, *nodes: Machine) -> Outcome:
     answers = []
     for node in nodes or [name for name in all_nodes(session) if name != own_node(session)]:
         with session.progress.waiting(f"copying {path} to {node}"):
-            ended = session.programs.run(("scp", *SSH[1:], "-p", full, f"{login(node)}:{full}"), timeout_s=COMMAND_S)
+            ended = copy_to(session, node, full)
         answers.append(Answered(node=node, code=ended.code, out="copied", err=ended.err))
     if not answers:
         raise Refused("There is no other node to copy to.")

@@ -7,7 +7,7 @@ from typing import Annotated
 
 from msgspec.structs import replace
 
-from hashell.cluster.ssh import SSH, login
+from hashell.cluster.ssh import copy_to, run_at
 from hashell.commands.configure.agents import PrimitiveRef
 from hashell.configuration.changes import set_at_once
 from hashell.configuration.objects import resource_of
@@ -90,8 +90,9 @@ def _stash(session: Session, cib: Cib, primitive: str, name: str, value: str) ->
 def _copied(session: Session, path: str, node: str) -> str:
     """Copy the file to another node; why that was not possible, or nothing."""
     folder = path.rpartition("/")[0]
-    made = session.programs.run((*SSH, login(node), f"umask 077; mkdir -p -- {quote(folder)}"))
-    copied = session.programs.run(("scp", *SSH[1:], "-p", path, f"{login(node)}:{path}")) if made.code == 0 else made
+    with session.progress.waiting(f"copying the secret to {node}"):
+        made = run_at(session, node, f"umask 077; mkdir -p -- {quote(folder)}")
+        copied = copy_to(session, node, path) if made.code == 0 else made
     return "" if copied.code == 0 else f"{node}: {copied.err.strip() or f'exit {copied.code}'}"
 
 

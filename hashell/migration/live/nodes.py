@@ -8,8 +8,9 @@ from typing import Final
 
 import msgspec
 
+from hashell.client.port import Ended
 from hashell.cluster.config_files import Member
-from hashell.cluster.ssh import at_address
+from hashell.cluster.ssh import error_of, on_member
 from hashell.configuration.files import from_xml
 from hashell.errors import Refused
 from hashell.migration.live.stacks import Side
@@ -56,22 +57,18 @@ class Machines:
         """The nodes on which this software runs."""
         return tuple(member.name for member in self.members if side.has_arbiter or not member.is_arbiter)
 
-    def on(self, name: str, line: str, text: str = "") -> tuple[int | None, str]:
-        """Run a line on a node. Returns its exit code, and what it said."""
+    def on(self, name: str, line: str, text: str = "") -> Ended:
+        """Run a line on a node."""
         member = next(member for member in self.members if member.name == name)
-        if name == self.own:
-            ended = self._session.programs.run(("sh", "-c", line), text=text, timeout_s=COMMAND_S)
-        else:
-            ended = at_address(self._session, member.addresses[0], line, text)
-        return ended.code, (ended.err.strip() or ended.out.strip())
+        return on_member(self._session, member, line, text, own=self.own)
 
     def everywhere(self, side: Side, line: str, text: str = "") -> None:
         """Run a line on every node of this software; `Refused` names those where it failed."""
         wrong = []
         for name in self.of(side):
-            code, said = self.on(name, line, text)
-            if code != 0:
-                wrong.append(f"{name}: {said or f'exit code {code}'}")
+            ended = self.on(name, line, text)
+            if ended.code != 0:
+                wrong.append(f"{name}: {error_of(ended)}")
         if wrong:
             raise Refused("\n".join(wrong))
 
@@ -80,8 +77,7 @@ class Machines:
         command = (sys.executable, "-m", "hashell", "--cluster", side.name, *words)
         ended = self._session.programs.run(command, text=text, timeout_s=COMMAND_S)
         if ended.code != 0:
-            said = (ended.err.strip() or ended.out.strip()).removeprefix("error: ")
-            raise Refused(f"{side.title}: {said or f'exit code {ended.code}'}")
+            raise Refused(f"{side.title}: {error_of(ended).removeprefix('error: ')}")
         return ended.out
 
     def saved(self, side: Side) -> str:

@@ -13,6 +13,7 @@ from typing import Final
 
 import msgspec
 
+from hashell.cluster.ssh import error_of
 from hashell.configuration.files import from_xml
 from hashell.errors import Refused
 from hashell.migration.live import record as records
@@ -126,9 +127,9 @@ class Move:
 
     def _on(self, name: str, doing: str, line: str, text: str = "") -> None:
         with self._progress.waiting(f"{name}: {doing}"):
-            code, said = self._machines.on(name, line, text)
-        if code != 0:
-            raise Refused(f"{name}: {said or f'exit code {code}'}")
+            ended = self._machines.on(name, line, text)
+        if ended.code != 0:
+            raise Refused(f"{name}: {error_of(ended)}")
 
     def _compare(self) -> None:
         """Load the configuration without the right to act, and wait until the resources are found where they run."""

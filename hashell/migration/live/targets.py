@@ -165,8 +165,7 @@ class ToPacemaker:
         for name in own_agents(cib):
             yield f"ocf:hashell:{name} is not installed for Pacemaker: cluster export corosync DIR writes {AGENTS}"
         for name in machines.workers:
-            code, _ = machines.on(name, "command -v corosync pacemakerd cibadmin")
-            if code != 0:
+            if machines.on(name, "command -v corosync pacemakerd cibadmin").code != 0:
                 yield f"{name}: Pacemaker is missing: apt-get install pacemaker, or dnf install pacemaker"
 
     def prepare(self, machines: Machines) -> None:
