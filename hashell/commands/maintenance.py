@@ -15,12 +15,12 @@ from hashell.outcomes import Message, Outcome
 from hashell.session import Session
 from hashelld.cib.change import set_property, unset_property
 from hashelld.cib.edit import Edit
+from hashelld.cib.properties import MAINTENANCE, is_set, properties
 from hashelld.model.ids import ResourceId
 from hashelld.model.option import parse_boolean
 from hashelld.model.wording import stated
 
 
-MODE = "maintenance-mode"
 Action = Annotated[
     str,
     choice(
@@ -43,7 +43,7 @@ def maintenance_on(session: Session, *resources: ResourceRef, wait: Wait = False
     if resources:
         edits = tuple(edit for name in resources for edit in with_meta(cib, name, "maintenance", "true"))
     else:
-        edits = () if cib.property_value(MODE) == "true" else set_property(cib, MODE, "true")
+        edits = () if properties(cib).values.given(MAINTENANCE) == "true" else set_property(cib, MAINTENANCE, "true")
     return _done(session, edits, resources, "in maintenance", wait=wait, dry_run=dry_run)
 
 
@@ -54,7 +54,7 @@ def maintenance_off(session: Session, *resources: ResourceRef, wait: Wait = Fals
     if resources:
         edits = tuple(edit for name in resources for edit in with_meta(cib, name, "maintenance", None))
     else:
-        edits = () if cib.property_value(MODE) is None else unset_property(cib, MODE)
+        edits = unset_property(cib, MAINTENANCE) if is_set(cib, MAINTENANCE) else ()
     return _done(session, edits, resources, "out of maintenance", wait=wait, dry_run=dry_run)
 
 
@@ -64,7 +64,7 @@ def maintenance_action(session: Session, primitive: PrimitiveRef, action: Action
     cib = session.applied().cib
     is_harmless = action in ("monitor", "validate-all")
     containers = (primitive, *_containers(session, primitive))
-    is_quiet = cib.is_in_maintenance or any(
+    is_quiet = properties(cib).is_in_maintenance or any(
         pair.name == "maintenance" and parse_boolean(pair.value or "")
         for found in cib.resources
         if found.id in containers

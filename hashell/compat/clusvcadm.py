@@ -13,6 +13,7 @@ from hashell.errors import HashellError
 from hashell.run import run_line
 from hashell.session import Session
 from hashelld.agents.shims.options import Known, Options
+from hashelld.cib.properties import properties
 from hashelld.model.ids import NodeId
 
 
@@ -56,7 +57,7 @@ def answer(session: Session, options: Options) -> Answer:
             run_line(session, line)
             return _quiet(Answer(f"Resource groups {told}\n"), options)
     if "S" in options:
-        is_locked = session.applied().cib.is_in_maintenance
+        is_locked = properties(session.applied().cib).is_in_maintenance
         return _quiet(Answer(f"Resource groups {'locked' if is_locked else 'unlocked'}\n"), options)
     letter = next((one for one in _ACTIONS if one in options), "")
     if not letter or "help" in options:

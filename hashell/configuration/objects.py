@@ -12,7 +12,6 @@ from hashelld.cib.edit import Edit, Put
 from hashelld.model.constraint import Location
 from hashelld.model.ids import NodeId, Version
 from hashelld.model.node import Node
-from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Bundle, Clone, Group, Primitive, Resource, Template, value_of, with_value
 from hashelld.model.rule import AttributeTest
 
@@ -120,12 +119,6 @@ def settle(session: Session, version: Version | None = None) -> None:
     from hashell.planning.wait import settle
 
     settle(session, version)
-
-
-def is_fencing_on(cib: Cib) -> bool:
-    """Is fencing enabled? By default it is."""
-    given = cib.property_value("stonith-enabled") or cib.property_value("fencing-enabled") or "true"
-    return parse_boolean(given) is not False
 
 
 def fencing_devices(cib: Cib) -> tuple[str, ...]:

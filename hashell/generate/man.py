@@ -93,6 +93,16 @@ prompt, in `configure show` and `configure edit`, and in files for `configure lo
 """
 
 
+_PROPERTIES: Final = """
+Some properties have several names. Setting one changes the others that are written in the same set, and removing one
+removes all. If the names have different values, the name in the first column wins. A value that is not valid counts as
+the default.
+
+Of several sets, `cib-bootstrap-options` wins, then the set with the highest score, then the last one. Rules in a set
+are evaluated only when the DC plans. Everything else, such as a node that has lost its peer or quorum, takes a value
+from the sets without rules; if only a set with rules has it, that value counts at all times. So do not put
+`maintenance-mode`, `no-quorum-policy` or the properties for fencing into a set with rules.
+"""
 _OLD: Final = """
 What current versions of Pacemaker refuse is changed when you load or type it, and you are told: properties such as
 `expected-quorum-votes` are left out, and `default-resource-stickiness` becomes `rsc_defaults resource-stickiness`.
@@ -213,6 +223,7 @@ def configure_page() -> str:
         _OLD.strip(),
         "## CLUSTER PROPERTIES",
         "Set them with `configure property NAME=VALUE`, and remove them with `configure property -NAME`.",
+        _PROPERTIES.strip(),
         _attributes(CLUSTER_PROPERTIES),
         "## META ATTRIBUTES",
         "They tell the cluster how to treat a resource. Write them behind `meta` in its statement, or set a default "
@@ -233,11 +244,15 @@ def configure_page() -> str:
 
 def _attributes(options: tuple[Option, ...]) -> str:
     rows = (
-        (code(one.name), sentence(one.help), _values(one), code(one.default or ""))
+        (code(one.name), sentence(one.help) + _other_names(one), _values(one), code(one.default or ""))
         for one in options
         if not one.deprecated
     )
     return table(("Name", "Meaning", "Value", "Default"), rows)
+
+
+def _other_names(option: Option) -> str:
+    return f" Also called {' or '.join(map(code, option.aliases))}." if option.aliases else ""
 
 
 def _values(option: Option) -> str:

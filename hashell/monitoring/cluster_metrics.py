@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from hashell.configuration.objects import is_fencing_on
 from hashell.monitoring.exposition import Metric, Sample
 from hashell.outcomes import Instance, StatusReport
 from hashelld.cib.document import Cib
 from hashelld.cib.numbers import node_numbers
+from hashelld.cib.properties import properties
 from hashelld.model.constraint import Location
 from hashelld.model.resource import Primitive
 from hashelld.model.score import INFINITY, parse_score
@@ -49,8 +49,8 @@ def cluster_metrics(report: StatusReport, cib: Cib, changed_ms: int) -> Iterator
     yield Metric(
         f"{_PREFIX}_pacemaker_location_constraints", "The scores of location constraints", tuple(_locations(cib))
     )
-    yield Metric(f"{_PREFIX}_pacemaker_stonith_enabled", "Are lost nodes fenced?", (({}, is_fencing_on(cib)),))
-    is_maintained = cib.is_in_maintenance
+    yield Metric(f"{_PREFIX}_pacemaker_stonith_enabled", "Are lost nodes fenced?", (({}, properties(cib).has_fencing),))
+    is_maintained = properties(cib).is_in_maintenance
     yield Metric(
         f"{_PREFIX}_pacemaker_maintenance_mode_enabled", "Is the cluster in maintenance?", (({}, is_maintained),)
     )

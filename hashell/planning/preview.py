@@ -7,6 +7,7 @@ from msgspec.structs import replace
 from hashell.outcomes import Outcome, Planned, Why
 from hashell.planning.changes import Placement, changes_of, steps_of, untouched
 from hashell.session import Session
+from hashelld.cib.properties import properties
 from hashelld.cib.view import ClusterView
 from hashelld.model.action import LEFT_RUNNING, Action, ActionKind
 from hashelld.model.ids import NodeId, ResourceId
@@ -67,7 +68,7 @@ def left_running(view: ClusterView, node: str) -> str:
 
     Pacemaker lets a node leave even if it leaves something running.
     """
-    if view.feature_set or view.cib.is_in_maintenance:
+    if view.feature_set or properties(view.cib).is_in_maintenance:
         return ""
     nodes = tuple(replace(one, is_leaving=True) if one.node == node else one for one in view.nodes)
     actions = plan(replace(view, nodes=nodes)).actions

@@ -11,6 +11,7 @@ from hashell.errors import TimedOut
 from hashell.planning.failures import fresh_failures
 from hashell.retry import EventClock, NotYet, wait_until
 from hashell.session import Session
+from hashelld.cib.properties import properties
 from hashelld.model.action import ActionKind
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import Version
@@ -79,7 +80,7 @@ def _awaited(session: Session) -> tuple[str, ...]:
     names = [view.node for view in status.nodes if view.pending]
     if not names or session.view().feature_set:
         return ()
-    return () if session.applied().cib.is_in_maintenance else (f"the DC waits for {', '.join(names)}",)
+    return () if properties(session.applied().cib).is_in_maintenance else (f"the DC waits for {', '.join(names)}",)
 
 
 def _left(session: Session) -> bool:

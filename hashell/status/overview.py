@@ -13,6 +13,7 @@ from hashell.session import Session
 from hashell.status.unknown import unknown_nodes
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.quoting import format_agent
+from hashelld.cib.properties import properties
 from hashelld.cib.view import NodeView
 from hashelld.model.history import Role
 from hashelld.model.ids import NodeId
@@ -46,7 +47,7 @@ def report(session: Session, words: tuple[str, ...] = ()) -> StatusReport:
             )
             for c in leftovers_of(session.applied().cib)
         ),
-        is_in_maintenance=session.applied().cib.is_in_maintenance,
+        is_in_maintenance=properties(session.applied().cib).is_in_maintenance,
         words=words,
     )
     if "ops" in words or "timing" in words:

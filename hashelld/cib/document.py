@@ -1,7 +1,8 @@
 """`Cib`, the complete configuration as one immutable value."""
 
+from collections.abc import Callable
 from functools import cached_property
-from typing import Final
+from typing import Final, TypeVar, cast
 
 import msgspec
 
@@ -9,7 +10,6 @@ from hashelld.model.administration import AclRole, AclTarget, Alert, Topology, U
 from hashelld.model.constraint import Colocation, Constraint, Location, Order, TicketConstraint
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
-from hashelld.model.option import parse_boolean
 from hashelld.model.resource import AttributeSet, Bundle, Clone, Group, Primitive, Resource, Tag, Template, Unknown
 from hashelld.model.written import Written
 
@@ -48,6 +48,7 @@ Object = (
 )
 """Everything in a configuration that has its own id and can be edited by itself."""
 
+_Value = TypeVar("_Value")
 _KEY_PREFIXES: Final = ("node:", "acl_target:")
 
 
@@ -119,13 +120,21 @@ class Cib(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
         return tuple(o for o in self.objects if isinstance(o, Location | Colocation | Order | TicketConstraint))
 
     def property_value(self, name: str, kind: str = PROPERTY) -> str | None:
-        """The configured value of a cluster property (or of a default, with `kind`); None if it is not set."""
+        """The first value that is written under exactly this name; None if there is none.
+
+        For the cluster properties that count, see `cib/properties.py`.
+        """
         return self._properties.get((kind, name))
 
-    @property
-    def is_in_maintenance(self) -> bool:
-        """The property `maintenance-mode`, by default false."""
-        return parse_boolean(self.property_value("maintenance-mode") or "") is True
+    def derived(self, compute: Callable[["Cib"], _Value]) -> _Value:
+        """What a pure function makes of this configuration. It is called only once."""
+        if compute not in self._derived:
+            self._derived[compute] = compute(self)
+        return cast("_Value", self._derived[compute])
+
+    @cached_property
+    def _derived(self) -> dict[object, object]:
+        return {}
 
     @cached_property
     def _properties(self) -> dict[tuple[str, str], str | None]:

@@ -9,6 +9,7 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.document import Cib
+from hashelld.cib.properties import FENCING, is_set
 from hashelld.cib.xml.tree import Element, read_tree, text_of
 from hashelld.model.administration import Unmodelled
 from hashelld.model.resource import Unknown
@@ -49,7 +50,7 @@ def opened(text: str, read: Callable[[Element], Cib], into: Cib | None = None) -
     if any(mark in text for mark in _MARKS):
         from hashelld.cib.xml.oldest.upgrade import upgrade
 
-        has_fencing = into is not None and into.property_value("stonith-enabled") is not None
+        has_fencing = into is not None and is_set(into, FENCING)
         is_first, changes = upgrade(root, has_fencing=has_fencing)
     cib = read(root)
     if is_first:

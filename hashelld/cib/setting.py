@@ -7,6 +7,7 @@ import msgspec
 from hashelld.cib.document import DEFAULT_SETS, PROPERTY, Cib, Object, Properties
 from hashelld.cib.edit import Delete, Edit, EditRefused, Put
 from hashelld.cib.lang.diagnostic import suggest
+from hashelld.cib.properties import names_in, with_property
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
 from hashelld.model.resource import (
@@ -70,28 +71,18 @@ def unset_node_attribute(cib: Cib, node: str, name: str, *, utilization: bool = 
 
 
 def set_property(cib: Cib, name: str, value: str, kind: str = PROPERTY) -> Edits:
-    """Set a cluster property (or a default, with `kind`), in the set that already has it or else in the usual set."""
-    found = _properties_with(cib, name, kind) or cib.find(DEFAULT_SETS[kind])
-    if found is None:
-        return (Put(Properties(id=DEFAULT_SETS[kind], kind=kind, set=AttributeSet((NvPair(name, value),)))),)
-    if not isinstance(found, Properties):
-        raise EditRefused(
-            f"the id '{found.id}' is needed for a set of properties, but another object has it: rename that object"
-        )
-    if _is_conditional(found.set):
-        raise EditRefused(f"'{found.id}' has rules, so its values do not always apply: edit it, or give it another id")
-    return put(found, msgspec.structs.replace(found, set=with_value((found.set,), name, value)[0]))
+    """Set a cluster property (or a default, with `kind`), in the sets that already have it or else in the usual set."""
+    holders: list[Object | None] = [*_properties_with(cib, name, kind)] or [cib.find(DEFAULT_SETS[kind])]
+    return tuple(edit for holder in holders for edit in _set_in(holder, name, value, kind))
 
 
 def unset_property(cib: Cib, name: str, kind: str = PROPERTY) -> Edits:
-    """Remove a cluster property (or a default, with `kind`). A set that becomes empty is deleted."""
-    found = _properties_with(cib, name, kind)
-    if found is None:
+    """Remove a cluster property under all its names (or a default, with `kind`). A set left empty is deleted."""
+    holders = _properties_with(cib, name, kind)
+    if not holders:
         raise EditRefused(f"the {_what(kind)} '{name}' is not set")
-    pairs = tuple(p for p in found.set.pairs if p.name != name)
-    if not pairs and not found.set.rules:
-        return (Delete(found.id),)
-    return (Put(msgspec.structs.replace(found, set=msgspec.structs.replace(found.set, pairs=pairs))),)
+    left = (with_property(holder, name, None) for holder in holders)
+    return tuple(Put(each) if each.set.pairs or each.set.rules else Delete(each.id) for each in left)
 
 
 def put(old: Object, new: Object) -> Edits:
@@ -131,11 +122,23 @@ def _demand(sets: tuple[AttributeSet, ...], name: str, what: str) -> None:
         raise EditRefused(f"{what} is not set" + (f": {hint}" if hint else ""))
 
 
-def _properties_with(cib: Cib, name: str, kind: str) -> Properties | None:
-    """The set that contains a value; preferably one that always applies."""
+def _set_in(holder: Object | None, name: str, value: str, kind: str) -> Edits:
+    if holder is None:
+        return (Put(Properties(id=DEFAULT_SETS[kind], kind=kind, set=AttributeSet((NvPair(name, value),)))),)
+    if not isinstance(holder, Properties):
+        raise EditRefused(
+            f"the id '{holder.id}' is needed for a set of properties, but another object has it: rename that object"
+        )
+    if _is_conditional(holder.set):
+        raise EditRefused(f"'{holder.id}' has rules, so its values do not always apply: edit it, or give it another id")
+    return put(holder, with_property(holder, name, value))
+
+
+def _properties_with(cib: Cib, name: str, kind: str) -> list[Properties]:
+    """The sets that contain a value and always apply; if there is none, the first other set that contains it."""
     sets = (o for o in cib.objects if isinstance(o, Properties) and o.kind == kind)
-    having = [one for one in sets if any(p.name == name for p in one.set.pairs)]
-    return next((one for one in having if not _is_conditional(one.set)), having[0] if having else None)
+    having = [each for each in sets if any(pair.name in names_in(each, name) for pair in each.set.pairs)]
+    return [each for each in having if not _is_conditional(each.set)] or having[:1]
 
 
 def _is_conditional(found: AttributeSet) -> bool:

@@ -352,6 +352,12 @@ def cluster_property(name: str) -> Option | None:
     return _CLUSTER.get(name)
 
 
+def property_names(name: str) -> tuple[str, ...]:
+    """All names of the cluster property with this name or alias, the usual one first; only `name` if it is unknown."""
+    option = _CLUSTER.get(name)
+    return (name,) if option is None else (option.name, *option.aliases)
+
+
 def meta_attribute(name: str) -> Option | None:
     """The resource meta attribute with this name or alias."""
     return _META.get(name)

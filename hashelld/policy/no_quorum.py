@@ -7,6 +7,7 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.document import DEFAULT_SETS, PROPERTY, Cib, Properties
+from hashelld.cib.properties import NoQuorum
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import ActionResult, NodeStatus, Role
@@ -15,6 +16,7 @@ from hashelld.model.resource import AttributeSet, NvPair
 from hashelld.policy.graph import Transition
 from hashelld.policy.history.report import active
 from hashelld.policy.plan import plan
+from hashelld.policy.settings import settings_of
 
 
 _ALONE: Final = (("stonith-enabled", "false"), ("stop-orphan-resources", "true"))
@@ -67,8 +69,7 @@ def as_without_dc(view: ClusterView) -> ClusterView:
 
     (In Pacemaker, there is a DC without quorum, which would start them.)
     """
-    policy = (view.cib.property_value("no-quorum-policy") or "").lower()
-    if view.has_quorum or view.feature_set or policy != "ignore":
+    if view.has_quorum or view.feature_set or settings_of(view).no_quorum is not NoQuorum.IGNORE:
         return view
     return msgspec.structs.replace(view, cib=_with_properties(view.cib, (("no-quorum-policy", "freeze"),)))
 

@@ -16,9 +16,9 @@ from hashelld.model.action import Action, ActionKind
 from hashelld.model.device import FENCING_DEVICE, UNFENCED
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import NodeId, ResourceId
-from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Group
 from hashelld.policy.graph import Transition
+from hashelld.policy.settings import settings_of
 from hashelld.policy.simulated_node import Notebook
 
 
@@ -76,7 +76,7 @@ class _Nodes:
         self._before = {node.node: node for node in view.nodes}
         self._after = dict(self._before)
         self._books: dict[NodeId, Notebook] = {}
-        self._locks = parse_boolean(view.cib.property_value("shutdown-lock") or "") is True
+        self._locks = settings_of(view).locks_on_shutdown
 
     def do(self, action: Action, rc: int | None) -> bool:
         """Carry out one action, with this return code if one is given. Did it succeed?"""

@@ -10,6 +10,7 @@ import msgspec
 from hashelld.cib.view import ClusterView, NodeView, TicketState
 from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, ActionResult, NodeStatus
 from hashelld.model.ids import NodeId, ResourceId
+from hashelld.policy.settings import settings_of
 from hashelld.policy.simulated_node import Notebook
 
 
@@ -84,7 +85,7 @@ def ended(view: ClusterView, what: Ended) -> ClusterView:
         ended_ms=view.now_ms,
     )
     book = Notebook(before.status, view.now_ms)
-    book.record(result, is_start_fatal=view.cib.property_value("start-failure-is-fatal") != "false")
+    book.record(result, is_start_fatal=settings_of(view).start_failure_is_fatal)
     return _with_node(view, msgspec.structs.replace(before, status=book.status()))
 
 

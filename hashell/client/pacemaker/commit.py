@@ -18,6 +18,7 @@ from hashell.client.pacemaker.snapshot import Reader, Snapshot, author_of
 from hashell.errors import HashellError, TimedOut, Unreachable
 from hashelld.cib.document import PROPERTY, Cib, Object, Properties, key_of
 from hashelld.cib.edit import Edit, Put
+from hashelld.cib.properties import WRITTEN_BY_CLUSTER
 from hashelld.cib.xml.write import XmlImpossible, configuration
 from hashelld.model.ids import Version
 from hashelld.model.resource import Primitive, Template, pairs_of
@@ -28,10 +29,6 @@ from hashelld.wire import client as wire
 PATCH: Final = ("cibadmin", "--patch", "--xml-pipe")
 ATTEMPTS_MAX: Final = 12
 SENT_MAX: Final = 16
-OWN_PROPERTIES: Final = frozenset(
-    ("dc-version", "have-watchdog", "cluster-infrastructure", "cluster-name", "last-lrm-refresh")
-)
-"""Pacemaker writes these itself, so a commit never deletes them."""
 BASE_S: Final = 1.0
 """A patch may be based on a text of this age. If it is out of date, Pacemaker refuses the patch."""
 SETTLED_S: Final = 15.0
@@ -171,7 +168,7 @@ def with_own_properties(before: Cib, after: Cib) -> Cib:
         now = kept.get(found.id)
         pairs = now.set.pairs if isinstance(now, Properties) else ()
         names = {pair.name for pair in pairs}
-        missing = tuple(pair for pair in found.set.pairs if pair.name in OWN_PROPERTIES and pair.name not in names)
+        missing = tuple(pair for pair in found.set.pairs if pair.name in WRITTEN_BY_CLUSTER and pair.name not in names)
         if missing:
             beside = now if isinstance(now, Properties) else found
             changed[found.id] = msgspec.structs.replace(

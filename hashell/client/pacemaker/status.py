@@ -13,11 +13,11 @@ from hashell.client.pacemaker.corosync import Votes, votes_here
 from hashell.client.pacemaker.snapshot import Snapshot
 from hashell.client.pacemaker.spawn import Reading
 from hashelld.cib.document import Cib
+from hashelld.cib.properties import properties
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.cib.xml.status import view_of
 from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED, ActionResult, OpStatus
 from hashelld.model.ids import NodeId, ResourceId
-from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Bundle, Clone, Group, Primitive, value_of
 from hashelld.wire import client as wire
 from hashelld.wire.unknown import Unknown
@@ -52,7 +52,7 @@ class Sight:
         )
         members = tuple(node for node in view.nodes if not node.is_remote)
         return wire.StatusIs(
-            cluster=snapshot.cib.property_value("cluster-name") or votes.cluster or "pacemaker",
+            cluster=properties(snapshot.cib).cluster_name or votes.cluster or "pacemaker",
             node=here,
             dc=view.dc,
             epoch=snapshot.version.epoch,
@@ -72,7 +72,7 @@ class Sight:
             fencing=begun,
             fenced=fenced,
             wall_ms=now_ms,
-            daemon_version=snapshot.cib.property_value("dc-version") or "",
+            daemon_version=properties(snapshot.cib).dc_version or "",
             view=msgspec.structs.replace(view, cib=Cib(), nodes=()),
         )
 
@@ -122,8 +122,7 @@ def _quorum(view: ClusterView, members: tuple[NodeView, ...], votes: Votes) -> w
 
 def _unsafe(cib: Cib) -> tuple[str, ...]:
     """Why two copies of a resource can be active at the same time."""
-    given = cib.property_value("stonith-enabled") or cib.property_value("fencing-enabled") or "true"
-    if parse_boolean(given) is not False:
+    if properties(cib).has_fencing:
         return ()
     return ("stonith-enabled=false: the resources of a lost node start elsewhere although it is not fenced",)
 

@@ -11,13 +11,14 @@ from hashell.cluster.crash_test.scenarios import Scene, Task, fence, kill_daemon
 from hashell.cluster.crash_test.snapshot import Snapshot, keeps_quorum, look, objections
 from hashell.cluster.crash_test.watch import NotSeen, Watch
 from hashell.configuration.agents import made_of
-from hashell.configuration.objects import containers_of, fencing_devices, is_fencing_on, resource_of
+from hashell.configuration.objects import containers_of, fencing_devices, resource_of
 from hashell.errors import NoSuch, Refused, TimedOut, Usage
 from hashell.outcomes import Message, Outcome
 from hashell.planning.wait import settle
 from hashell.retry import Clock
 from hashell.session import Session
 from hashelld.cib.document import Cib
+from hashelld.cib.properties import properties
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import NodeId
 from hashelld.model.option import parse_boolean
@@ -88,7 +89,7 @@ def _objections_to(test: str, task: Task, status: StatusIs, cib: Cib, before: Sn
             return () if keeps_quorum(status.quorum, task.node) else (_no_quorum_without(task.node),)
         case "fence":
             node = NodeId(task.target)
-            found = [] if is_fencing_on(cib) else ["fencing is disabled (stonith-enabled)"]
+            found = [] if properties(cib).has_fencing else ["fencing is disabled (stonith-enabled)"]
             if not fencing_devices(cib):
                 found.append("there is no active fencing device")
             if not keeps_quorum(status.quorum, node):
@@ -164,7 +165,7 @@ def _question(test: str, task: Task, status: StatusIs, cib: Cib, before: Snapsho
 
 
 def _split_expected(node: NodeId, status: StatusIs, cib: Cib) -> str:
-    if is_fencing_on(cib) and fencing_devices(cib):
+    if properties(cib).has_fencing and fencing_devices(cib):
         return (
             f"Expected: the other nodes FENCE {node}, which also ends this shell"
             + (f", or {node} fences the other node" if status.quorum.two_node else "")

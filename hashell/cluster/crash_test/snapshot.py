@@ -11,6 +11,7 @@ import msgspec
 from hashell.planning.preview import active
 from hashell.session import Session
 from hashelld.cib.document import Cib
+from hashelld.cib.properties import properties
 from hashelld.cib.view import ClusterView
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import NodeId, ResourceId
@@ -101,7 +102,7 @@ def objections(status: StatusIs, cib: Cib) -> Iterator[str]:
     if status.in_flight or status.pending:
         yield f"the cluster is not idle: {', '.join(status.in_flight) or status.phase}"
     yield from (*status.blocked, *status.fencing)
-    if cib.is_in_maintenance:
+    if properties(cib).is_in_maintenance:
         yield "the cluster is in maintenance mode, so it does not recover anything"
 
 

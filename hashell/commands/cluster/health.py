@@ -7,12 +7,12 @@ from collections.abc import Iterator
 import msgspec
 
 from hashell.commands.cluster.quorum import unresolved
-from hashell.configuration.objects import is_fencing_on
 from hashell.configuration.secret_references import flaws
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome, Table
 from hashell.session import Session
 from hashelld.cib.document import Cib
+from hashelld.cib.properties import properties
 from hashelld.model.duration import format_duration
 from hashelld.model.resource import Primitive
 from hashelld.model.score import INFINITY
@@ -158,7 +158,7 @@ def _contact(status: StatusIs) -> Iterator[Finding]:
 
 
 def _fencing(status: StatusIs, cib: Cib) -> Iterator[Finding]:
-    is_on = is_fencing_on(cib)
+    is_on = properties(cib).has_fencing
     has_device = any(
         isinstance(r, Primitive) and r.agent is not None and r.agent.standard == "stonith" for r in cib.resources
     )

@@ -17,8 +17,8 @@ from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
 from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.format import format_cib
-from hashelld.model.option import Option
-from hashelld.model.options import CLUSTER_PROPERTIES
+from hashelld.cib.properties import properties
+from hashelld.model.options import CLUSTER_PROPERTIES, cluster_property
 
 
 AllIds = Annotated[bool, flag("also print ids that nothing refers to")]
@@ -87,16 +87,11 @@ def configure_get_property(session: Session, *names: OptionName) -> Outcome:
 
     Without names, print all that are set.
     """
-    cib = session.cib()
-    known = {name: option for option in CLUSTER_PROPERTIES for name in (option.name, *option.aliases)}
+    values = properties(session.cib()).values
     rows = []
-    for name in names or [o.name for o in CLUSTER_PROPERTIES if cib.property_value(o.name) is not None]:
-        option: Option | None = known.get(name)
-        value = cib.property_value(name)
-        if option is None and value is None:
+    for name in names or [o.name for o in CLUSTER_PROPERTIES if values.given(o.name) is not None]:
+        value = values.given_or_default(name)
+        if value is None and cluster_property(name) is None:
             raise NoSuch(f"There is no cluster property '{name}'.")
-        if value is None and option is not None:
-            spelled = (cib.property_value(one) for one in (option.name, *option.aliases))
-            value = next((one for one in spelled if one is not None), option.default)
         rows.append((name, value or ""))
     return Table(columns=("name", "value"), rows=tuple(rows))

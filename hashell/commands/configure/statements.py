@@ -8,6 +8,7 @@ from hashell.grammar.registry import command
 from hashell.outcomes import Outcome, Table
 from hashell.session import Session
 from hashelld.cib.document import OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Properties
+from hashelld.cib.properties import properties
 from hashelld.model.option import Option
 from hashelld.model.options import CLUSTER_PROPERTIES, META_ATTRIBUTES, OPERATION_ATTRIBUTES
 from hashelld.model.resource import pairs_of
@@ -333,7 +334,10 @@ def _options(cib: Cib, kind: str, known: tuple[Option, ...]) -> Outcome:
     """Every option of a kind with the value that holds; set ones first."""
     sets = [o.set for o in cib.objects if isinstance(o, Properties) and o.kind == kind]
     given = {pair.name: pair.value or "" for pair in pairs_of(tuple(reversed(sets)))}
-    described = {option.name: option for option in known}
+    if kind == PROPERTY:
+        given = {name: properties(cib).values.given(name) or value for name, value in given.items()}
+    described = {name: option for option in known for name in (option.name, *option.aliases)}
+    unset = [o for o in known if given.keys().isdisjoint((o.name, *o.aliases)) and not o.deprecated]
     rows = [(name, value, "set", described[name].help if name in described else "") for name, value in given.items()]
-    rows += [(o.name, o.default or "", "default", o.help) for o in known if o.name not in given and not o.deprecated]
+    rows += [(o.name, o.default or "", "default", o.help) for o in unset]
     return Table(columns=("name", "value", "from", "what"), rows=tuple(rows))

@@ -186,14 +186,13 @@ def _property(session: Session, words: Words) -> Answer | None:
     names = [word for word in words if word not in ("-t", "--true")]
     if not names:
         return None
-    from hashelld.model.options import CLUSTER_PROPERTIES
+    from hashelld.cib.properties import properties
 
-    known = {option.name: option.default for option in CLUSTER_PROPERTIES}
-    found = [session.cib().property_value(name) or known.get(name) for name in names]
-    missing = [name for name, value in zip(names, found, strict=True) if value is None]
+    values = [properties(session.cib()).values.given_or_default(name) for name in names]
+    missing = [name for name, value in zip(names, values, strict=True) if value is None]
     if missing and len(names) == len(words):
         raise Refused(f"configure.get_property: {missing[0]}: Property not set")
-    return Answer("".join(f"{value or 'false'}\n" for value in found))
+    return Answer("".join(f"{value or 'false'}\n" for value in values))
 
 
 def _configuration(session: Session, words: Words) -> Answer | None:

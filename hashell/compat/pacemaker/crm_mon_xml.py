@@ -11,7 +11,6 @@ from hashelld.agents.shims.parse import RELEASE
 from hashelld.cib.numbers import node_numbers
 from hashelld.cib.xml.tree import Element
 from hashelld.model.ids import NodeId
-from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Agent
 from hashelld.policy.placing.location_scores import apply_locations
 from hashelld.policy.state.items import Item
@@ -79,9 +78,9 @@ def _summary(situation: Situation, numbers: dict[NodeId, str], change: LastChang
     options: dict[str, object] = {
         "stonith-enabled": settings.has_fencing,
         "symmetric-cluster": settings.is_symmetric,
-        "no-quorum-policy": situation.cib.property_value("no-quorum-policy") or "stop",
-        "maintenance-mode": situation.cib.is_in_maintenance,
-        "stop-all-resources": parse_boolean(situation.cib.property_value("stop-all-resources") or "") is True,
+        "no-quorum-policy": settings.no_quorum_policy,
+        "maintenance-mode": settings.is_in_maintenance,
+        "stop-all-resources": settings.stops_everything,
     }
     return _element(
         "summary",

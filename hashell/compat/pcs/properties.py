@@ -2,23 +2,16 @@
 
 from __future__ import annotations
 
-from typing import Final
-
 from hashell.compat.pcs.job import Changed, Job, Shown
 from hashell.compat.pcs.line import pairs
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashelld.cib.document import PROPERTY, Cib, Properties
 from hashelld.cib.edit import apply
+from hashelld.cib.properties import WRITTEN_BY_CLUSTER, is_set, properties
 from hashelld.cib.setting import set_property, unset_property
 from hashelld.model.option import Option
 from hashelld.model.options import CLUSTER_PROPERTIES
 from hashelld.model.wording import by_count
-
-
-_OWN_OF_CLUSTER: Final = frozenset(
-    {"cluster-infrastructure", "cluster-name", "dc-version", "have-watchdog", "last-lrm-refresh"}
-)
-"""The cluster writes them itself: pcs never changes them."""
 
 
 def _known() -> dict[str, Option]:
@@ -34,15 +27,15 @@ def set_(job: Job) -> Changed:
     known = _known()
     wrong: list[str] = []
     for name, value in values.items():
-        if name not in known or name in _OWN_OF_CLUSTER:
-            if value or job.cib.property_value(name) is None:
-                names = sorted({option.name for option in known.values()} - _OWN_OF_CLUSTER)
+        if name not in known or name in WRITTEN_BY_CLUSTER:
+            if value or not is_set(job.cib, name):
+                names = sorted({option.name for option in known.values()} - WRITTEN_BY_CLUSTER)
                 settable = ", ".join(f"'{one}'" for one in names)
-                forced = "" if name in _OWN_OF_CLUSTER else ", use --force to override"
+                forced = "" if name in WRITTEN_BY_CLUSTER else ", use --force to override"
                 wrong.append(f"invalid cluster property option '{name}', allowed options are: {settable}{forced}")
         elif value and (objection := known[name].objection(value)):
             wrong.append(f"'{value}' is not a valid {name} value: it {objection}, use --force to override")
-    if wrong and not (job.is_forced and _OWN_OF_CLUSTER.isdisjoint(values)):
+    if wrong and not (job.is_forced and WRITTEN_BY_CLUSTER.isdisjoint(values)):
         raise PcsRefused(*wrong)
     return Changed(_with(job.cib, values))
 
@@ -51,7 +44,7 @@ def _with(cib: Cib, values: dict[str, str]) -> Cib:
     for name, value in values.items():
         if value:
             cib = apply(cib, set_property(cib, name, value))
-        elif cib.property_value(name) is not None:
+        elif is_set(cib, name):
             cib = apply(cib, unset_property(cib, name))
     return cib
 
@@ -60,7 +53,7 @@ def unset(job: Job) -> Changed:
     """`property unset NAME…`."""
     if not job.words:
         raise PcsUsage
-    absent = [f"'{name}'" for name in job.words if job.cib.property_value(name) is None]
+    absent = [f"'{name}'" for name in job.words if not is_set(job.cib, name)]
     if absent and not job.is_forced:
         names = f"{by_count(len(absent), 'property', 'properties')} {', '.join(absent)}"
         raise PcsRefused(f"Cannot remove {names}, not present in property set 'cib-bootstrap-options', use --force to "
@@ -73,17 +66,18 @@ def shown(job: Job) -> Shown:
     defaults = {option.name: option.default or "" for option in CLUSTER_PROPERTIES if not option.deprecated}
     if job.has("--defaults"):
         return _listed(defaults)
+    given = properties(job.cib).values
     values = {
-        pair.name: pair.value or ""
-        for one in reversed(job.cib.objects)
-        if isinstance(one, Properties) and one.kind == PROPERTY
-        for pair in one.set.pairs
+        pair.name: given.given(pair.name) or pair.value or ""
+        for holder in reversed(job.cib.objects)
+        if isinstance(holder, Properties) and holder.kind == PROPERTY
+        for pair in holder.set.pairs
     }
     if job.words:
-        chosen = {name: (defaults | values).get(name) for name in job.words}
-        return _listed({name: value for name, value in chosen.items() if value is not None})
+        known = [name for name in job.words if name in values or name in _known()]
+        return _listed({name: values.get(name) or given.given_or_default(name) or "" for name in known})
     if job.has("--all"):
-        return _listed(defaults | values)
+        return _listed({name: given.given_or_default(name) or "" for name in defaults} | values)
     return _listed(values)
 
 

@@ -12,10 +12,10 @@ from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashell.compat.pcs.resources.values import put
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, apply
+from hashelld.cib.properties import ACLS, enforces_acls
 from hashelld.cib.references import generated_id
 from hashelld.cib.setting import set_property
 from hashelld.model.administration import AclRole, AclTarget, Permission
-from hashelld.model.option import parse_boolean
 
 
 _RIGHTS: Final = ("read", "write", "deny")
@@ -24,12 +24,12 @@ _SCOPES: Final = ("xpath", "id")
 
 def enable(job: Job) -> Changed:
     """`acl enable`."""
-    return Changed(apply(job.cib, set_property(job.cib, "enable-acl", "true")))
+    return Changed(apply(job.cib, set_property(job.cib, ACLS, "true")))
 
 
 def disable(job: Job) -> Changed:
     """`acl disable`."""
-    return Changed(apply(job.cib, set_property(job.cib, "enable-acl", "false")))
+    return Changed(apply(job.cib, set_property(job.cib, ACLS, "false")))
 
 
 def _role(cib: Cib, name: str) -> AclRole:
@@ -202,7 +202,7 @@ def named_permissions(role: AclRole) -> list[tuple[str, Permission]]:
 
 def shown(job: Job) -> Shown:
     """`acl [config]`."""
-    is_on = parse_boolean(job.cib.property_value("enable-acl") or "false")
+    is_on = enforces_acls(job.cib)
     found = [
         f"ACLs are {'enabled' if is_on else 'disabled, run ' + chr(39) + 'pcs acl enable' + chr(39) + ' to enable'}",
         "",

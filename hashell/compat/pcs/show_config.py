@@ -13,6 +13,7 @@ from hashell.compat.pcs.job import AnyResource, Job, Shown, is_device, resource_
 from hashell.compat.pcs.levels import lines as level_lines
 from hashell.compat.pcs.refusal import PcsRefused
 from hashell.compat.pcs.resources.actions import id_of
+from hashelld.cib.properties import properties as cluster_properties
 from hashelld.cib.references import children_of, generated_id
 from hashelld.model.resource import AttributeSet, Bundle, Clone, Group, Primitive
 
@@ -94,7 +95,7 @@ def _operations(found: Primitive) -> list[str]:
 
 def everything(job: Job) -> Shown:
     """`config`: all of it."""
-    name = job.cib.property_value("cluster-name") or ""
+    name = cluster_properties(job.cib).cluster_name or ""
     parts = (
         ("Resources:", config(job)),
         ("Stonith Devices:", _chosen(job, is_device)),

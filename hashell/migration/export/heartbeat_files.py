@@ -12,6 +12,7 @@ from hashell.migration.findings import Findings
 from hashell.migration.heartbeat.hacf import CLUSTER_DEFAULT
 from hashell.migration.heartbeat.parameters import STONITH_PARAMETERS
 from hashelld.cib.document import Cib
+from hashelld.cib.properties import FENCING, properties
 from hashelld.config.limits import DEFAULT_PORT
 from hashelld.model.constraint import Colocation, Location, Order
 from hashelld.model.duration import format_duration
@@ -70,7 +71,7 @@ def heartbeat_files(origin: Origin, findings: Findings) -> tuple[File, ...]:
         if words:
             lines.append(" ".join((node, *words)))
     fencing = list(_fencing(origin.cib, ledger, findings))
-    ledger.take_properties("stonith-enabled", "resource-stickiness")
+    ledger.take_properties(FENCING, "resource-stickiness")
     ledger.name_others(_REASONS, {})
     if services:
         findings.notice("haresources", "heartbeat does not monitor resources: all operations are left out")
@@ -131,7 +132,7 @@ def _pings(origin: Origin, findings: Findings) -> Iterator[str]:
 
 def _fencing(cib: Cib, ledger: Ledger, findings: Findings) -> Iterator[str]:
     """`stonith_host HOST TYPE PARAMETERS`: a device that is banned from nodes is for the others."""
-    if cib.property_value("stonith-enabled") == "false":
+    if not properties(cib).has_fencing:
         return
     for found in cib.resources:
         if not isinstance(found, Primitive) or ledger.member(found).agent.standard != "stonith":

@@ -12,6 +12,7 @@ from hashell.migration.export.keepalived_checks import Checks, Track
 from hashell.migration.export.origin import HASHELLD_ALONE, File, Origin
 from hashell.migration.export.services import Ledger, Member, Service, name_details, told_scores
 from hashell.migration.findings import Findings
+from hashelld.cib.properties import FENCING, properties
 from hashelld.config.values import NodeEntry
 from hashelld.model.constraint import Colocation, Location, Order
 from hashelld.model.ids import NodeId
@@ -44,7 +45,7 @@ _REASONS: Final[dict[type, str]] = {
     Location: "only preferences for nodes, and rules on a check, can be carried over",
 }
 _PROPERTIES: Final = {
-    "stonith-enabled": "keepalived does not fence: when the nodes lose contact, each of them takes the addresses",
+    FENCING: "keepalived does not fence: when the nodes lose contact, each of them takes the addresses",
 }
 
 
@@ -76,8 +77,8 @@ def keepalived_files(origin: Origin, findings: Findings) -> tuple[File, ...]:
         if made is not None:
             instances.append(made)
     ledger.take_properties("resource-stickiness")
-    if origin.cib.property_value("stonith-enabled") == "false":
-        ledger.take_properties("stonith-enabled")
+    if not properties(origin.cib).has_fencing:
+        ledger.take_properties(FENCING)
     ledger.name_others(_REASONS, _PROPERTIES)
     findings.notice("keepalived.conf", "operations are left out: keepalived itself watches its addresses")
     if not instances:

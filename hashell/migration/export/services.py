@@ -9,6 +9,7 @@ import msgspec
 
 from hashell.migration.findings import Findings
 from hashelld.cib.document import OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Object, Properties, key_of
+from hashelld.cib.properties import WRITTEN_BY_CLUSTER, names_in, properties
 from hashelld.model.constraint import Location
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
@@ -19,10 +20,6 @@ from hashelld.policy.attributes import META_SUFFIX, Attributes
 
 STICKINESS: Final = "resource-stickiness"
 STONITH: Final = "stonith"
-_WRITTEN_BY_THE_CLUSTER: Final = frozenset(
-    {"dc-version", "have-watchdog", "cluster-infrastructure", "cluster-name", "last-lrm-refresh"}
-)
-"""Properties that say nothing of what the user wants."""
 
 
 class Member(msgspec.Struct, frozen=True, kw_only=True):
@@ -63,7 +60,7 @@ class Ledger:
         self._findings = findings
         self._attributes = Attributes(cib)
         self._taken: set[str] = set()
-        self._properties = set(_WRITTEN_BY_THE_CLUSTER)
+        self._properties = set(WRITTEN_BY_CLUSTER)
 
     def take(self, *found: Object) -> None:
         """These objects are carried over."""
@@ -103,7 +100,7 @@ class Ledger:
             )
 
     def _scores(self, places: Iterable[Location], nodes: tuple[NodeId, ...]) -> dict[NodeId, Score]:
-        is_open = (self._cib.property_value("symmetric-cluster") or "true").lower() != "false"
+        is_open = properties(self._cib).is_symmetric
         scores = dict.fromkeys(nodes, 0 if is_open else -INFINITY)
         for one in places:
             if one.node in scores:
@@ -124,13 +121,13 @@ class Ledger:
             self._findings.notice(found.id, f"{STICKINESS}={each} becomes a rule: it always {what}")
         return stickiness > 0 and stickiness >= gap
 
-    def name_others(self, reasons: Mapping[type, str], properties: Mapping[str, str]) -> None:
+    def name_others(self, reasons: Mapping[type, str], remarks: Mapping[str, str]) -> None:
         """Name everything that is not carried over."""
         for found in self._cib.objects:
             if key_of(found) in self._taken:
                 continue
             if isinstance(found, Properties):
-                self._name_properties(found, properties)
+                self._name_properties(found, remarks)
             elif isinstance(found, Node):
                 for each in found.attributes:
                     for pair in each.pairs:
@@ -148,10 +145,11 @@ class Ledger:
 
     def _name_properties(self, found: Properties, known: Mapping[str, str]) -> None:
         for pair in found.set.pairs:
-            if pair.name in self._properties and found.kind != OP_DEFAULTS:
+            name = names_in(found, pair.name)[0]
+            if name in self._properties and found.kind != OP_DEFAULTS:
                 continue
             kind = "" if found.kind == PROPERTY else f"{found.kind} "
-            text = known.get(pair.name, "there is no counterpart")
+            text = known.get(name, "there is no counterpart")
             if text:
                 self._findings.notice(found.id, f"{kind}{pair.name}={pair.value}: {text}")
 

@@ -22,9 +22,10 @@ from hashell.migration.live.record import Record
 from hashell.migration.live.stacks import Side
 from hashell.migration.live.targets import Target
 from hashell.session import Session
-from hashelld.cib.document import PROPERTY, Cib
+from hashelld.cib.document import Cib
 from hashelld.model.wording import counted
 from hashelld.policy.attributes import Attributes
+from hashelld.policy.settings import read_settings
 
 
 FROZEN: Final = {"maintenance-mode": "true", "stonith-enabled": "false"}
@@ -172,8 +173,8 @@ class Move:
 
 def is_frozen(cib: Cib) -> bool:
     """May nobody act on anything?"""
-    given = Attributes(cib).cluster(PROPERTY)
-    return all(given.get(name) == value for name, value in FROZEN.items())
+    settings = read_settings(Attributes(cib))
+    return settings.is_in_maintenance and not settings.has_fencing
 
 
 def unwanted(changes: tuple[dict[str, object], ...], places: dict[str, list[str]]) -> list[str]:

@@ -26,6 +26,7 @@ from hashell.reading import read_file
 from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import errors
+from hashelld.cib.properties import properties
 from hashelld.cib.verify.configuration import verify
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import Primitive, Template
@@ -62,7 +63,7 @@ def bound_resources(cib: Cib) -> Iterator[str]:
         agent = found.agent if isinstance(found, Primitive | Template) else None
         if agent is not None and agent.type in _BOUND and agent.standard == "ocf":
             yield f"{found.id}: {agent} ends with the cluster software that started it, and takes others along"
-    if cib.property_value("have-watchdog") == "true":
+    if properties(cib).has_watchdog:
         yield "sbd or a watchdog is in use: it would reset the nodes; switch it off first"
 
 

@@ -6,13 +6,13 @@ from typing import Final
 
 from hashell.commands.cluster.health import DOUBT, NOTE, PROBLEM, Finding, examine
 from hashell.commands.cluster.quorum import quorum_rows
-from hashell.configuration.objects import is_fencing_on
 from hashell.session import Session
 from hashell.views.theme import Style
 from hashell.web.pages.markup import Html, joined, tag
 from hashell.web.pages.parts import Query, grid, moment, node_link, section, state, view_of
 from hashell.web.pages.record import fencings
 from hashell.web.values import Page, Viewer
+from hashelld.cib.properties import properties
 from hashelld.model.incident import FAILED, Incident
 from hashelld.policy.incident_text import lasted, span_text
 
@@ -29,7 +29,9 @@ def health_page(session: Session, _viewer: Viewer, _query: Query) -> Page:
     pieces = {
         "view": view_of(session.status()),
         "findings": _findings(examine(status, cib)),
-        "fencing": section("Fencing", _age(fenced, status.wall_ms, is_on=is_fencing_on(cib)), _fencings(fenced)),
+        "fencing": section(
+            "Fencing", _age(fenced, status.wall_ms, is_on=properties(cib).has_fencing), _fencings(fenced)
+        ),
         "quorum": section("Quorum", grid(("what", "is"), quorum_rows(status), label="Quorum")),
     }
     return Page(title="Health", pieces={key: str(piece) for key, piece in pieces.items()})

@@ -5,15 +5,27 @@ from __future__ import annotations
 import msgspec
 
 from hashelld.cib.document import Properties
+from hashelld.cib.properties import names_in
 from hashelld.model.node import Node
 from hashelld.model.resource import AttributeSet, with_value
 
 
 def merge_properties(old: Properties, new: Properties) -> Properties:
-    """The old set with the values and rules of the new one added; values of the same name are replaced."""
+    """The old set with the values and rules of the new one added; values of the same name are replaced.
+
+    So are those under another name of the same property, unless the new set has that name as well.
+    """
     if old.set.id_ref is not None or new.set.id_ref is not None:
         return new
-    merged = (old.set,)
+    named = {pair.name for pair in new.set.pairs}
+    implied = {
+        name: pair.value
+        for pair in new.set.pairs
+        for name in names_in(new, pair.name)
+        if name not in named and pair.value is not None
+    }
+    pairs = (msgspec.structs.replace(p, value=implied.get(p.name, p.value)) for p in old.set.pairs)
+    merged = (msgspec.structs.replace(old.set, pairs=tuple(pairs)),)
     for pair in new.set.pairs:
         if pair.value is None or pair.id or pair.id_ref:
             kept = tuple(p for p in merged[0].pairs if p.name != pair.name or not p.name)

@@ -8,13 +8,11 @@ from typing import Final
 
 import msgspec
 
-from hashelld.cib.document import PROPERTY, Cib, Properties
+from hashelld.cib.document import Cib
 from hashelld.cib.rights.xpath import Has, Is, Path, Selectable, Step, XPathRefused, parse_xpath, selects
 from hashelld.model.administration import AclRole, AclTarget, Permission
-from hashelld.model.option import parse_boolean
 
 
-ENABLE: Final = "enable-acl"
 READ, WRITE, DENY = "read", "write", "deny"
 
 
@@ -77,16 +75,6 @@ class _Root(msgspec.Struct, frozen=True):
 _ROOT: Final = _Root()
 NO_RIGHTS: Final = Rights()
 UNLIMITED: Final = Rights(is_unlimited=True)
-
-
-def is_enforced(cib: Cib) -> bool:
-    """Is `enable-acl` set in this configuration (in any of its sets of properties)?"""
-    return any(
-        pair.name == ENABLE and parse_boolean(pair.value or "") is True
-        for found in cib.objects
-        if isinstance(found, Properties) and found.kind == PROPERTY
-        for pair in found.set.pairs
-    )
 
 
 def rights_of(cib: Cib, account: Account) -> Rights:

@@ -6,10 +6,11 @@ import re
 from collections.abc import Callable, Iterable
 from typing import Final
 
-from hashelld.cib.document import Cib, Object, Properties
+from hashelld.cib.document import PROPERTY, Cib, Object, Properties
 from hashelld.cib.lang.attributes import OPERATION_OPTIONS
 from hashelld.cib.lang.diagnostic import Diagnostic, suggest
 from hashelld.cib.lang.mistakes import KNOWN, is_closed
+from hashelld.cib.properties import properties
 from hashelld.cib.references import children_of, references_in, sections_of
 from hashelld.cib.verify.administration import (
     check_acl_target,
@@ -289,3 +290,14 @@ class _Checks:
             return
         lookup, known = KNOWN[found.kind]
         self._check_options(found, found.set.pairs, lookup, known if is_closed(found) else ())
+        if found.kind == PROPERTY and not found.set.rules:
+            self._check_other_names(found)
+
+    def _check_other_names(self, holder: Properties) -> None:
+        """Warn if a property has another value under a name that wins."""
+        values = properties(self.findings.cib).values
+        for pair in holder.set.pairs:
+            winner, value = values.name_in_use(pair.name), values.given(pair.name)
+            if winner not in (None, pair.name) and pair.value not in (None, value):
+                message = f"{pair.name}={pair.value} has no effect: {winner}={value} is the same property, and wins"
+                self.findings.warning(holder, "two-names", message, pair.name, "remove one of the two")

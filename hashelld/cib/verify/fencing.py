@@ -4,26 +4,32 @@ from __future__ import annotations
 
 from typing import Final
 
-from hashelld.cib.document import PROPERTY, Properties
+from hashelld.cib.attribute_sets import ranked
+from hashelld.cib.document import PROPERTY, Cib, Properties
 from hashelld.cib.lang.diagnostic import suggest
+from hashelld.cib.properties import (
+    FENCING,
+    NO_QUORUM_POLICY,
+    WATCHDOG_TIMEOUT,
+    NoQuorum,
+    occurrences,
+    properties,
+    read_properties,
+)
 from hashelld.cib.verify.findings import Findings
 from hashelld.model.constraint import TicketConstraint
 from hashelld.model.device import FABRIC, FENCING_DEVICE, PROVIDES, is_unfencing
-from hashelld.model.duration import parse_duration
 from hashelld.model.option import parse_boolean
-from hashelld.model.resource import Primitive, Template, pairs_of
+from hashelld.model.resource import NvPair, Primitive, Template, pairs_of
 
 
-_SWITCHES: Final = ("stonith-enabled", "fencing-enabled")
-_WATCHDOGS: Final = ("stonith-watchdog-timeout", "fencing-watchdog-timeout")
 _ON: Final = "set stonith-enabled=true and configure a fencing device"
 
 
 def check_fencing(findings: Findings) -> None:
     """Check that there is a fencing device if fencing is on, because otherwise no resource starts."""
     cib = findings.cib
-    given = next((value for name in _SWITCHES if (value := cib.property_value(name)) is not None), None)
-    if parse_boolean(given or "true") is False:
+    if not properties(cib).has_fencing:
         _check_without(findings)
         return
     primitives = [o for o in cib.objects if isinstance(o, Primitive)]
@@ -31,29 +37,26 @@ def check_fencing(findings: Findings) -> None:
     _check_pair(findings, primitives)
     if any(findings.is_device(one.id) for one in primitives):
         return
-    asker, timeout = _watchdogs(findings)
-    if asker is not None:
+    if properties(cib).watchdog_timeout_ms:
+        asker, pair = _origin(cib, WATCHDOG_TIMEOUT)
+        timeout = f"{pair.name}={pair.value}"
         text = f"there is no fencing device, so the cluster relies on the watchdog of a lost node ({timeout})"
         hint = "each node's hashelld.toml needs a [watchdog] section; check it with cluster health"
         findings.warning(asker, "watchdog-fencing", text, timeout, hint)
         return
     message = "fencing is enabled, but there is no fencing device: resources will not start"
     hint = "configure a stonith: primitive, or set stonith-enabled=false and accept the risk"
-    asked = next((o for o in cib.objects if isinstance(o, Properties) and _switches_on(o)), None)
-    if asked is not None:
-        findings.objection(asked, "no-fencing-device", message, given or "", hint)
+    if parse_boolean(given := properties(cib).values.given(FENCING) or ""):
+        findings.objection(_origin(cib, FENCING)[0], "no-fencing-device", message, given, hint)
     elif primitives:
         findings.warning(None, "no-fencing-device", message, hint=hint)
 
 
-def _watchdogs(findings: Findings) -> tuple[Properties | None, str]:
-    """The set that contains stonith-watchdog-timeout, and the setting as text."""
-    for found in findings.cib.objects:
-        if isinstance(found, Properties) and found.kind == PROPERTY:
-            for pair in found.set.pairs:
-                if pair.name in _WATCHDOGS and parse_duration((pair.value or "").lstrip("-")):
-                    return found, f"{pair.name}={pair.value}"
-    return None, ""
+def _origin(cib: Cib, name: str) -> tuple[Properties, NvPair]:
+    """Where a property that has a value is written. If only a reference gives it, the first set stands for it."""
+    values = properties(cib).values
+    counting = NvPair(values.name_in_use(name) or name, values.given(name))
+    return next((each for each, _ in occurrences(cib, name)), ranked(cib, PROPERTY)[0]), counting
 
 
 def _check_protection(findings: Findings) -> None:
@@ -88,12 +91,6 @@ def _leaves_running(findings: Findings, device: Primitive, named: set[str | None
     return device.id in named or provides or (agent is not None and agent.type in FABRIC)
 
 
-def _switches_on(found: Properties) -> bool:
-    return found.kind == PROPERTY and any(
-        pair.name in _SWITCHES and parse_boolean(pair.value or "") is True for pair in found.set.pairs
-    )
-
-
 def _check_without(findings: Findings) -> None:
     """Object to settings that need fencing although it is off."""
     for found in findings.cib.objects:
@@ -106,16 +103,16 @@ def _check_without(findings: Findings) -> None:
             case TicketConstraint(loss_policy="fence"):
                 message = f"{found.id}: loss-policy=fence, but fencing is disabled"
                 findings.objection(found, "fencing-disabled", message, "loss-policy=fence", _ON)
-            case Properties(kind="property"):
-                for pair in found.set.pairs:
-                    if pair.name == "no-quorum-policy" and pair.value in ("suicide", "fence"):
-                        message = f"no-quorum-policy={pair.value}, but fencing is disabled"
-                        findings.objection(found, "fencing-disabled", message, pair.value, _ON)
-                    elif pair.name == "no-quorum-policy" and pair.value == "ignore":
-                        message = (
-                            "no-quorum-policy=ignore, but fencing is disabled: when nodes only lose contact, each side "
-                            "may run the same resources and damage their data"
-                        )
-                        findings.warning(found, "ignored-quorum", message, pair.value, _ON)
             case _:
                 pass
+    for holder, pair in occurrences(findings.cib, NO_QUORUM_POLICY):
+        policy = read_properties({pair.name: pair.value or ""}).no_quorum
+        if policy is NoQuorum.SUICIDE:
+            message = f"{pair.name}={pair.value}, but fencing is disabled"
+            findings.objection(holder, "fencing-disabled", message, pair.value or "", _ON)
+        elif policy is NoQuorum.IGNORE:
+            message = (
+                f"{pair.name}=ignore, but fencing is disabled: when nodes only lose contact, each side "
+                "may run the same resources and damage their data"
+            )
+            findings.warning(holder, "ignored-quorum", message, pair.value or "", _ON)

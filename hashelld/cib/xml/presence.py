@@ -10,24 +10,12 @@ from typing import Final
 
 import msgspec
 
-from hashelld.cib.document import PROPERTY, Cib, Properties
+from hashelld.cib.properties import ClusterProperties
 from hashelld.cib.xml.tree import Element
-from hashelld.model.duration import parse_duration
 from hashelld.model.option import parse_boolean
-from hashelld.model.options import cluster_property
-from hashelld.model.score import parse_score
 
 
 _NOT_YET: Final = ("pending", "down")
-
-
-class Watch(msgspec.Struct, frozen=True, kw_only=True):
-    """The cluster properties that affect the result."""
-
-    has_fencing: bool
-    fences_unseen: bool
-    pending_timeout_ms: int
-    """How long a node may be a member without joining; 0 means any time."""
 
 
 class Report(msgspec.Struct, frozen=True, kw_only=True):
@@ -50,31 +38,6 @@ class Presence(msgspec.Struct, frozen=True, kw_only=True):
     unclean: bool = False
     pending: bool = False
     reason: str = ""
-
-
-def watch_of(cib: Cib) -> Watch:
-    """Read the cluster properties that are needed here."""
-    timeout = parse_duration(_setting(cib, "node-pending-timeout"))
-    return Watch(
-        has_fencing=parse_boolean(_setting(cib, "stonith-enabled")) is not False,
-        fences_unseen=parse_boolean(_setting(cib, "startup-fencing")) is not False,
-        pending_timeout_ms=timeout or 0,
-    )
-
-
-def _setting(cib: Cib, name: str) -> str:
-    option = cluster_property(name)
-    names = (name,) if option is None else (option.name, *option.aliases)
-    sets = [found for found in cib.objects if isinstance(found, Properties) and found.kind == PROPERTY]
-    sets.sort(key=lambda found: (found.id != "cib-bootstrap-options", -(parse_score(found.set.score or "0") or 0)))
-    values: dict[str, str | None] = {}
-    for found in sets:
-        if not found.set.rules:
-            for pair in found.set.pairs:
-                values.setdefault(pair.name, pair.value)
-    given = next((value for spelling in names if (value := values.get(spelling)) is not None), None)
-    default = None if option is None else option.default
-    return given if given is not None else default or ""
 
 
 def read_report(state: Element, transient: dict[str, str]) -> Report:
@@ -100,22 +63,22 @@ def _since(text: str | None) -> int | None:
     return 1 if text.lower() in ("online", "active") or parse_boolean(text) else 0
 
 
-def unseen(watch: Watch) -> Presence:
+def unseen(properties: ClusterProperties) -> Presence:
     """The state of a configured node that has no status. It may be running resources."""
-    is_unclean = watch.has_fencing and watch.fences_unseen
+    is_unclean = properties.has_fencing and properties.startup_fencing
     return Presence(unclean=True, reason="it was never seen") if is_unclean else Presence()
 
 
-def judge(report: Report, watch: Watch, now_s: int) -> Presence:
+def judge(report: Report, properties: ClusterProperties, now_s: int) -> Presence:
     """The state of a cluster node."""
-    if not watch.has_fencing:
+    if not properties.has_fencing:
         return _judge_without_fencing(report)
     is_up = report.process_s > 0
     if report.is_leaving:
         return Presence(online=is_up)
     if report.member_s is None:
         return _unclean(report, "it was never a member of the cluster")
-    return _first(report, watch, now_s)
+    return _first(report, properties, now_s)
 
 
 def _judge_without_fencing(report: Report) -> Presence:
@@ -128,7 +91,7 @@ def _judge_without_fencing(report: Report) -> Presence:
     return Presence()
 
 
-def _first(report: Report, watch: Watch, now_s: int) -> Presence:
+def _first(report: Report, properties: ClusterProperties, now_s: int) -> Presence:
     is_member, is_up = bool(report.member_s), report.process_s > 0
     if report.join == "banned":
         return _unclean(report, "it is not allowed to join")
@@ -137,7 +100,7 @@ def _first(report: Report, watch: Watch, now_s: int) -> Presence:
             return Presence()
         return _unclean(report, "its fencing was requested")
     if report.expected in (None, "down"):
-        if _is_pending_too_long(report, watch, now_s):
+        if _is_pending_too_long(report, properties, now_s):
             return _unclean(report, "it did not join in time")
         return Presence(pending=is_member or is_up)
     if not is_member:
@@ -155,8 +118,8 @@ def _unclean(report: Report, reason: str) -> Presence:
     return Presence(online=bool(report.member_s), unclean=True, reason=reason)
 
 
-def _is_pending_too_long(report: Report, watch: Watch, now_s: int) -> bool:
-    if watch.pending_timeout_ms <= 0 or not report.member_s or report.process_s > 0:
+def _is_pending_too_long(report: Report, properties: ClusterProperties, now_s: int) -> bool:
+    if properties.pending_timeout_ms <= 0 or not report.member_s or report.process_s > 0:
         return False
     since_s = now_s if report.member_s == 1 else report.member_s
-    return now_s >= since_s + watch.pending_timeout_ms // 1000
+    return now_s >= since_s + properties.pending_timeout_ms // 1000

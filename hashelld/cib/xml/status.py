@@ -7,10 +7,11 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.document import Cib
+from hashelld.cib.properties import ClusterProperties, unconditional_properties
 from hashelld.cib.view import ClusterView, NodeView, TicketState
 from hashelld.cib.xml.history import read_status
 from hashelld.cib.xml.naming import ID
-from hashelld.cib.xml.presence import Presence, Watch, judge, read_report, unseen, watch_of
+from hashelld.cib.xml.presence import Presence, judge, read_report, unseen
 from hashelld.cib.xml.read import read_configuration
 from hashelld.cib.xml.tree import Element, read_tree
 from hashelld.model.history import NodeStatus
@@ -91,13 +92,13 @@ def _nodes(cib: Cib, states: dict[NodeId, Element], now_ms: int) -> tuple[NodeVi
     connected = _connected(cib, statuses)
     remote = {*(node.id for node in cib.nodes if node.kind == "remote"), *made, *connected}
     idle = {node.id for node in cib.nodes if node.kind == "ping"}
-    watch = watch_of(cib)
+    properties = unconditional_properties(cib)
     views: list[NodeView] = []
     for name in dict.fromkeys([*configured, *made, *connected]):
         status_of = statuses.get(name) or NodeStatus(node=name)
         view = NodeView(node=name, is_remote=name in remote, status=status_of)
         is_judged = name not in remote and name not in idle
-        views.append(_judged(view, states.get(name), watch if is_judged else None, now_ms // 1000))
+        views.append(_judged(view, states.get(name), properties if is_judged else None, now_ms // 1000))
     return tuple(views)
 
 
@@ -139,12 +140,12 @@ def _connected(cib: Cib, statuses: dict[NodeId, NodeStatus]) -> list[NodeId]:
     return found
 
 
-def _judged(view: NodeView, state: Element | None, watch: Watch | None, now_s: int) -> NodeView:
-    """Add a node's state to its view. For remote and ping nodes, `watch` is None and `online` is left out."""
+def _judged(view: NodeView, state: Element | None, properties: ClusterProperties | None, now_s: int) -> NodeView:
+    """Add a node's state to its view. For remote and ping nodes, `properties` is None and `online` is left out."""
     if state is None:
-        return view if watch is None else _present(view, unseen(watch))
+        return view if properties is None else _present(view, unseen(properties))
     report = read_report(state, view.status.attributes)
-    presence = Presence() if watch is None else judge(report, watch, now_s)
+    presence = Presence() if properties is None else judge(report, properties, now_s)
     return msgspec.structs.replace(
         _present(view, presence),
         is_leaving=report.is_leaving,

@@ -14,8 +14,9 @@ import msgspec
 
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.lang.diagnostic import Diagnostic
+from hashelld.cib.properties import enforces_acls
 from hashelld.cib.rights.reading import visible
-from hashelld.cib.rights.rules import UNLIMITED, Account, Rights, is_enforced, rights_of
+from hashelld.cib.rights.rules import UNLIMITED, Account, Rights, rights_of
 from hashelld.cib.rights.state import may_clean_up, may_fence, may_set_attribute
 from hashelld.cib.rights.writing import permitted
 from hashelld.core.clients.acl_filter import AclFilter
@@ -91,7 +92,7 @@ _VIEWS_MAX: Final = 8
 
 def rights_for(cib: Cib, author: Author) -> Rights:
     """What a user may do with this configuration, by the roles that it defines."""
-    if author.uid == 0 or author.is_trusted or not is_enforced(cib):
+    if author.uid == 0 or author.is_trusted or not enforces_acls(cib):
         return UNLIMITED
     return rights_of(cib, Account(author.user, author.groups))
 

@@ -22,12 +22,12 @@ from typing import Final
 
 import msgspec
 
+from hashelld.cib.properties import properties
 from hashelld.core.effects import Effect
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.fencing.requests import FencingDone
 from hashelld.core.log import TAKEOVER_DELAY
 from hashelld.core.membership.presence import Presence
-from hashelld.core.properties import fencing_operation, has_fencing
 from hashelld.core.quorum.ping_nodes import Reach
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Incarnation, Millis, NodeId
@@ -139,10 +139,10 @@ class TwoNodeClaim:
             self._confirm(peer, incarnation, "empty store")
         elif not self._is_qualified(now, peer) or now < self._heard_by_ms:
             return
-        elif not has_fencing(state.log.cib):
+        elif not properties(state.log.cib).has_fencing:
             if now >= self._takeover_ms(peer):
                 self._confirm(peer, incarnation, TAKEOVER_DELAY)
-        elif not state.log.cib.is_in_maintenance:
+        elif not properties(state.log.cib).is_in_maintenance:
             self._fence(now, peer, incarnation)
 
     def _is_qualified(self, now: Millis, peer: NodeId) -> bool:
@@ -166,7 +166,7 @@ class TwoNodeClaim:
         peer = self.peer
         if peer is None or not self._is_begun or self.confirmed is not None:
             return None
-        is_fencing = has_fencing(self._state.log.cib)
+        is_fencing = properties(self._state.log.cib).has_fencing
         moments = (self._retry_ms, self._heard_by_ms) if is_fencing else (self._takeover_ms(peer),)
         return min((moment for moment in moments if moment is not None and moment > now), default=None)
 
@@ -205,7 +205,7 @@ class TwoNodeClaim:
             return
         self._is_fencing, self._retry_ms = True, None
         cib = self._state.log.cib
-        operation, delay_ms = fencing_operation(cib), self._delay_ms(now, peer)
+        operation, delay_ms = properties(cib).fence_operation, self._delay_ms(now, peer)
         outcomes = self._fencer.request(now, cib, peer, incarnation, operation, delay_ms, has_to_end=True)
         self.carry_out(now, outcomes)
 

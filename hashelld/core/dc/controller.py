@@ -18,6 +18,7 @@ from typing import Final
 
 import msgspec
 
+from hashelld.cib.properties import properties
 from hashelld.core.dc.fencing import DcFencing
 from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.dc.orders import Ordered, unsettled
@@ -29,7 +30,6 @@ from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.member import CLEANUP
 from hashelld.core.lrm.queues import OrderDone, OrderKey, StatusChanged
 from hashelld.core.lrm.results import UNRECORDED, is_finding
-from hashelld.core.properties import actions_at_once
 from hashelld.core.state import NodeState
 from hashelld.core.transition import TransitionRun
 from hashelld.model.action import LEFT_RUNNING, Action, ActionKind
@@ -319,7 +319,9 @@ class Controller:
         self.transition_number += 1
         self._wake_wall_ms = transition.wake_ms
         if transition.actions:
-            self._execution = TransitionRun(transition, *actions_at_once(view.cib, self._state.settings.plan_batch_max))
+            limits = properties(view.cib)
+            batch_max = limits.batch_limit or self._state.settings.plan_batch_max
+            self._execution = TransitionRun(transition, batch_max, limits.node_action_limit)
             self._state.note(
                 "plan.made",
                 number=self.transition_number,
@@ -410,7 +412,7 @@ class Controller:
         state = self._state
         assert action.node is not None
         running = action.meta.get(LEFT_RUNNING, "")
-        if action.node == state.node and (not running or state.log.cib.is_in_maintenance):
+        if action.node == state.node and (not running or properties(state.log.cib).is_in_maintenance):
             self.may_exit, self.may_leave_running = True, bool(running)
             self.finished(self.transition_number, index, is_ok=True)
             return

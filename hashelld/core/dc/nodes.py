@@ -17,6 +17,7 @@ from enum import Enum
 
 import msgspec
 
+from hashelld.cib.properties import properties
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.core.consensus.arbiter import rank
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
@@ -29,7 +30,6 @@ from hashelld.core.fencing.agents import FenceAgents
 from hashelld.core.fencing.watchdog import counts_on_watchdogs
 from hashelld.core.log import TAKEOVER_DELAY
 from hashelld.core.membership.presence import Presence
-from hashelld.core.properties import has_fencing
 from hashelld.core.quorum.votes import is_quorum
 from hashelld.core.state import NodeState
 from hashelld.model.history import ActionResult, NodeStatus
@@ -309,7 +309,7 @@ class ClusterNodes:
     def confirm_without_fencing(self, now: Millis, wall_ms: int) -> None:
         """Without fencing, a lost node counts as off after takeover_delay (UNSAFE)."""
         state = self._state
-        if has_fencing(state.log.cib) or not self.replication.has_barrier:
+        if properties(state.log.cib).has_fencing or not self.replication.has_barrier:
             return
         for node in self.places:
             if not self.is_lost(now, node) or state.off_nodes.is_off(node) or node in self._confirming:
@@ -424,7 +424,7 @@ class ClusterNodes:
         elsewhere, too, when the maintenance ends. Outside maintenance, a node that ends without a departure is fenced,
         so it has to wait.
         """
-        if self._state.log.cib.is_in_maintenance:
+        if properties(self._state.log.cib).is_in_maintenance:
             self.kept.pop(node, None)
             self._state.send(node, LeaveGranted(is_running=True))
         else:
@@ -466,7 +466,7 @@ class ClusterNodes:
         if self.is_joined(node) and not self.rejoins.is_due(node):
             leaving = node in self.leaving
             return NodeView(node=node, online=True, is_leaving=leaving, fence_requested=wanted_off, status=status)
-        if self.is_lost(now, node) and has_fencing(state.log.cib):
+        if self.is_lost(now, node) and properties(state.log.cib).has_fencing:
             return NodeView(node=node, unclean=True, fence_requested=wanted_off, status=status)
         # Not joined yet, back but still off by the log, or lost without fencing: nothing starts meanwhile.
         return NodeView(node=node, pending=True, fence_requested=wanted_off, status=status)

@@ -10,10 +10,10 @@
 
 from __future__ import annotations
 
+from hashelld.cib.properties import properties
 from hashelld.core.clients.connections import Origin
 from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.dc.voters import Voters
-from hashelld.core.properties import no_quorum_policy
 from hashelld.core.quorum.electorate import NotPossible, changed, is_pair_without_mode, told_change
 from hashelld.core.state import NodeState
 from hashelld.wire.client import Answer, ChangeQuorum, Done, Refused
@@ -76,7 +76,7 @@ class QuorumChanges:
         state, electorate = self._state, self._state.electorate
         if not self._voters.may_change:
             return
-        before, self._policy = self._policy, no_quorum_policy(state.log.cib)
+        before, self._policy = self._policy, properties(state.log.cib).no_quorum_policy
         if self._policy != before:
             self._is_pair_asked = before is not None and self._policy == "ignore"
         if not self._is_pair_asked or not self._voters.sound >= electorate.votes.keys():

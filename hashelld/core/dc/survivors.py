@@ -21,9 +21,9 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashelld.cib.document import Cib
+from hashelld.cib.properties import properties
 from hashelld.core.fencing.history import History
 from hashelld.core.fencing.requests import FencingDone
-from hashelld.core.properties import fencing_attempts
 from hashelld.core.state import NodeState
 from hashelld.model.administration import Topology
 from hashelld.model.ids import Millis, NodeId, ResourceId
@@ -103,7 +103,7 @@ class Survivors:
     def has_given_up(self, node: NodeId) -> bool:
         """Were devices wrong about this node so often that no device is called any more (`stonith-max-attempts`)?"""
         self._look()
-        return self._times(node) - self._pardoned.get(node, 0) >= fencing_attempts(self._state.log.cib)
+        return self._times(node) - self._pardoned.get(node, 0) >= properties(self._state.log.cib).fencing_attempts
 
     def pardon(self, node: NodeId) -> None:
         """The administrator asks for the fencing of a node: the devices get as many attempts again."""

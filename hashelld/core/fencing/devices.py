@@ -21,6 +21,7 @@ import msgspec
 from hashelld.agents.fence import can_do, does_fence, tells_status
 from hashelld.agents.outlet import host_map
 from hashelld.cib.document import RSC_DEFAULTS, Cib, Object, Properties
+from hashelld.cib.properties import properties
 from hashelld.core.fencing.hosts import Caller, Check, Reach, is_banned, reach_of
 from hashelld.core.fencing.topology import chosen_levels
 from hashelld.model.abilities import Abilities
@@ -33,7 +34,6 @@ from hashelld.model.score import parse_score
 
 TRIES_DEFAULT: Final = 2
 TRIES_MAX: Final = 100
-TIMEOUT_DEFAULT_MS: Final = 60_000
 AT_ONCE_DEFAULT: Final = 1
 MAP_PATH: Final = "corosync_cmap_path"
 _ANY: Final = Caller()
@@ -247,7 +247,7 @@ def _device(
         abilities=abilities,
         delay_base_ms=base,
         delay_max_ms=max(base, _delay(parameters.get("pcmk_delay_max", "0"), target)),
-        timeout_default_ms=parse_duration(cib.property_value("stonith-timeout") or "") or TIMEOUT_DEFAULT_MS,
+        timeout_default_ms=properties(cib).fencing_timeout_ms,
         ends_daemon=does_fence(agent) and not is_fabric,
         is_fabric=is_fabric,
         at_once=_at_once(parameters.get("pcmk_action_limit", "")),

@@ -7,20 +7,17 @@ what it last knew, and the two may disagree: the delay only favours one side, an
 from __future__ import annotations
 
 from hashelld.cib.document import Cib
+from hashelld.cib.properties import properties
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.action import Action, ActionKind
-from hashelld.model.duration import parse_duration
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import Millis, NodeId
 from hashelld.policy.plan import Planner
 
 
-PROPERTY = "priority-fencing-delay"
-
-
 def delay_of(action: Action) -> Millis:
     """How long a planned fencing waits, because its target runs more important resources than the others."""
-    return 1000 * int(action.meta.get(PROPERTY, "0"))
+    return 1000 * int(action.meta.get("priority-fencing-delay", "0"))
 
 
 def claim_delay_ms(cib: Cib, wall_ms: int, own: NodeStatus, peer: NodeId, picture: tuple[NodeView, ...]) -> Millis:
@@ -28,7 +25,7 @@ def claim_delay_ms(cib: Cib, wall_ms: int, own: NodeStatus, peer: NodeId, pictur
 
     The policy engine decides this from what both were last known to run.
     """
-    if not parse_duration(cib.property_value(PROPERTY) or ""):
+    if not properties(cib).priority_fencing_delay_ms:
         return 0
     known = {view.node: view.status for view in picture}
     here = NodeView(node=own.node, online=True, status=own)

@@ -11,7 +11,8 @@ from collections.abc import Iterator
 from typing import Final
 
 from hashelld.cib.document import Cib
-from hashelld.core.properties import SELF_FENCE_PROPERTIES, no_quorum_policy, self_fence_ms
+from hashelld.cib.properties import WATCHDOG_TIMEOUT, properties
+from hashelld.core.properties import self_fence_ms
 from hashelld.core.settings import Settings
 from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.ids import Millis
@@ -30,10 +31,9 @@ _NAMED_MAX: Final = 3
 
 def watchdog_flaw(before: Cib, after: Cib, settings: Settings, *, is_forced: bool) -> Refused | None:
     """Why a commit is refused that relies on watchdogs for fencing."""
-    name = next((spelling for spelling in SELF_FENCE_PROPERTIES if after.property_value(spelling)), None)
-    value = None if name is None else after.property_value(name)
-    wanted_ms = parse_duration(value or "")
-    if name is None or not wanted_ms or value == before.property_value(name):
+    values, wanted_ms = properties(after).values, properties(after).watchdog_timeout_ms
+    name, value = values.name_in_use(WATCHDOG_TIMEOUT), values.given(WATCHDOG_TIMEOUT)
+    if wanted_ms <= 0 or value == properties(before).values.given(WATCHDOG_TIMEOUT):
         return None
     if settings.watchdog is None:
         text = f"{name}={value}, but hashelld.toml has no [watchdog]: nothing would reset a lost node"
@@ -47,14 +47,13 @@ def watchdog_flaw(before: Cib, after: Cib, settings: Settings, *, is_forced: boo
 
 def remarks(cib: Cib, settings: Settings, *, is_pair: bool) -> Iterator[str]:
     """What the configuration expects of watchdogs but does not get, for people."""
-    policy, watchdog = no_quorum_policy(cib), settings.watchdog
+    policy, watchdog = properties(cib).no_quorum_policy, settings.watchdog
     if watchdog is None:
         if policy in AT_ONCE:
             yield f"no-quorum-policy={policy} only stops resources: hashelld.toml has no [watchdog]"
     elif policy in STOPPING:
         yield from _slow_stops(cib, watchdog.stop_budget_ms)
-    name = next((spelling for spelling in SELF_FENCE_PROPERTIES if cib.property_value(spelling)), "")
-    wanted_ms = parse_duration((cib.property_value(name) or "").lstrip("-")) if name else 0
+    name, wanted_ms = properties(cib).values.name_in_use(WATCHDOG_TIMEOUT), properties(cib).watchdog_timeout_ms
     if not wanted_ms:
         return
     span_ms = self_fence_ms(cib, settings)
@@ -67,7 +66,7 @@ def remarks(cib: Cib, settings: Settings, *, is_pair: bool) -> Iterator[str]:
         yield f"{name} has no effect: when two nodes lose each other, neither knows whose watchdog fires"
     elif policy not in STOPPING:
         yield f"{name} has no effect: with no-quorum-policy={policy} a node that is cut off runs on"
-    elif span_ms > wanted_ms and not (cib.property_value(name) or "").startswith("-"):
+    elif span_ms > wanted_ms > 0:
         needed = f"{span_ms / 1000:g}s, which it may need to stop or be ended"
         yield f"a lost node counts as fenced after {needed}: {name} is shorter"
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from hashelld.cib.properties import properties
 from hashelld.policy.no_quorum import all_probes
 
 
@@ -27,7 +28,7 @@ class OwnProbes:
         """The probes that have not begun. In maintenance there are none, because nothing would be stopped."""
         state, lrm = self._state, self._lrm
         cib = state.log.cib
-        if not cib.resources or state.is_arbiter(state.node) or cib.is_in_maintenance:
+        if not cib.resources or state.is_arbiter(state.node) or properties(cib).is_in_maintenance:
             return []
         if self._planned is None or self._planned[0] is not cib:
             self._planned = (cib, all_probes(cib, state.node, wall_ms))

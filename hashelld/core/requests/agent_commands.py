@@ -25,6 +25,7 @@ from hashelld.agents.shims.requests import (
 from hashelld.cib.document import DEFAULT_SETS, OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Properties
 from hashelld.cib.edit import Edit, Put
 from hashelld.cib.numbers import node_numbers
+from hashelld.cib.properties import properties, with_property
 from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
 from hashelld.model.node import Node as ConfiguredNode
@@ -121,7 +122,10 @@ class AgentCommands:
 
     def _property(self, slot: Slot) -> str | None:
         if not slot.owner:
-            return self._cib.property_value(slot.name, _KINDS[slot.place])
+            kind = _KINDS[slot.place]
+            if kind == PROPERTY:
+                return properties(self._cib).values.given(slot.name)
+            return self._cib.property_value(slot.name, kind)
         found = self._cib.find(slot.owner)
         return value_of((found.set,), slot.name) if isinstance(found, Properties) else None
 
@@ -180,8 +184,7 @@ class AgentCommands:
         name = slot.owner or DEFAULT_SETS[kind]
         found = self._cib.find(name)
         known = found if isinstance(found, Properties) else Properties(id=name, kind=kind)
-        (changed,) = with_value((known.set,), slot.name, value) or (AttributeSet(),)
-        return Put(msgspec.structs.replace(known, set=changed))
+        return Put(with_property(known, slot.name, value))
 
     def _ban(self, ask: AgentAsk, resource: str, node: str) -> AgentTold | MakeCommit:
         found = _resource(self._cib, resource)

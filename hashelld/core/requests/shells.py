@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from hashelld.cib.properties import properties
 from hashelld.core.clients.acl import primitives_of
 from hashelld.core.clients.connections import Origin
 from hashelld.core.effects import CutOff, TellLog
 from hashelld.core.events import ClientAsked
-from hashelld.core.properties import has_fencing
 from hashelld.core.requests.agent_commands import AgentCommands
 from hashelld.core.requests.status import status_of
 from hashelld.model.history import read_fail_count_name
@@ -254,7 +254,7 @@ class Requests:
         if not request.confirm:
             if request.node == state.node and len(dc.nodes.configured) == 1:
                 return Refused("invalid", "the only node of a cluster cannot be fenced")
-            if not has_fencing(state.log.cib):  # Its resources would run twice.
+            if not properties(state.log.cib).has_fencing:  # Its resources would run twice.
                 return Refused(
                     "invalid",
                     "fencing is disabled (stonith-enabled=false): configure a device and enable fencing, or "

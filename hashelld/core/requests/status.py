@@ -10,13 +10,14 @@ import msgspec
 
 from hashelld import __version__
 from hashelld.cib.document import Cib
+from hashelld.cib.properties import properties
 from hashelld.cib.view import NodeView
 from hashelld.core.consensus.quorum_disk import NOTICE as DISK_NOTICE
 from hashelld.core.dc.summary import NO_SUMMARY, Phase, Summary, last_summary
 from hashelld.core.fencing.watchdog import counts_on_watchdogs
 from hashelld.core.fencing.watchdog_options import remarks
 from hashelld.core.membership.presence import Presence
-from hashelld.core.properties import no_quorum_policy, self_fence_ms, unsafe_reasons
+from hashelld.core.properties import self_fence_ms, unsafe_reasons
 from hashelld.core.quorum.electorate import awaited, disagreements, is_pair_without_mode
 from hashelld.core.quorum.votes import NOBODY, Verdict, judge, quorum_status
 from hashelld.core.requests.unknown import nodes_of, unknown_of
@@ -159,7 +160,7 @@ def _told_of_nodes(machines: Machines) -> Iterator[str]:
     if applied is not None:
         yield from awaited(applied)
         yield from disagreements(machines.state.settings.founding, applied)
-        if no_quorum_policy(applied.cib) == "ignore" and is_pair_without_mode(applied.electorate):
+        if properties(applied.cib).no_quorum_policy == "ignore" and is_pair_without_mode(applied.electorate):
             yield (
                 "no-quorum-policy=ignore keeps running what runs, but does not take over from a lost node;"
                 " for that, run: cluster quorum set two_node on"

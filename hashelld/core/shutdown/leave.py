@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from hashelld.cib.properties import properties
 from hashelld.core.dc.handover import successor
 from hashelld.core.dc.nodes import CANNOT_LEAVE
 from hashelld.core.dc.summary import last_summary
 from hashelld.core.effects import Exit
 from hashelld.core.lrm.member import Goodbye
-from hashelld.core.properties import panics_when_fenced
 
 
 if TYPE_CHECKING:
@@ -48,7 +48,7 @@ class Leave:
         if not by or state.is_leaving or state.ended:
             return
         state.note("fence.reaction", devices=by)
-        if panics_when_fenced(state.log.cib) and state.settings.watchdog is not None:
+        if properties(state.log.cib).panics_when_fenced and state.settings.watchdog is not None:
             state.end(f"{by} said that this node is off, but it is alive")
         else:
             self.on_terminate(now)
@@ -105,7 +105,7 @@ class Leave:
     def _has_to_stop(self, now: Millis) -> bool:
         """Is anything left to stop? In maintenance, only an operation that is under way has to end."""
         stop_all = self._machines.stop_all
-        if self._machines.state.log.cib.is_in_maintenance:
+        if properties(self._machines.state.log.cib).is_in_maintenance:
             return stop_all.is_owing(only_demote=False)
         return stop_all.is_needed() or stop_all.is_unsure(now)
 

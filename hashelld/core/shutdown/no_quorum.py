@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from hashelld.core.properties import no_quorum_policy
+from hashelld.cib.properties import properties
 
 
 if TYPE_CHECKING:
@@ -52,7 +52,7 @@ class NoQuorum:
     def on_time(self, now: Millis) -> None:
         """No DC is heard: apply the policy when it is time."""
         machines, state = self._machines, self._machines.state
-        policy, due_ms = no_quorum_policy(state.log.cib), self._due_ms()
+        policy, due_ms = properties(state.log.cib).no_quorum_policy, self._due_ms()
         if due_ms is not None and now >= due_ms and not machines.claim.freezes:
             self.is_applied = True
             if not state.log.is_empty:

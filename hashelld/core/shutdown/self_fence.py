@@ -9,9 +9,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from hashelld.cib.properties import properties
 from hashelld.core.effects import Arm
 from hashelld.core.fencing.watchdog_options import AT_ONCE, STOPPING
-from hashelld.core.properties import has_fencing, no_quorum_policy
 from hashelld.model.ids import Millis
 
 
@@ -41,7 +41,7 @@ class SelfFencing:
         if not self._state.is_armed:
             return False  # Without a watchdog, the configuration need not be searched at every turn.
         cib = self._state.log.cib
-        is_stopping = no_quorum_policy(cib) in STOPPING and not cib.is_in_maintenance
+        is_stopping = properties(cib).no_quorum_policy in STOPPING and not properties(cib).is_in_maintenance
         return is_stopping and not self._machines.claim.is_possible
 
     def on_time(self, now: Millis) -> None:
@@ -82,12 +82,12 @@ class SelfFencing:
 
     def _overdue(self, now: Millis) -> str:
         machines, cib = self._machines, self._state.log.cib
-        policy = no_quorum_policy(cib)
+        policy = properties(cib).no_quorum_policy
         is_late = now >= self._end_ms()
-        if policy in KEEPING or cib.is_in_maintenance or not (self._no_quorum.is_applied or is_late):
+        if policy in KEEPING or properties(cib).is_in_maintenance or not (self._no_quorum.is_applied or is_late):
             return ""
         if self._is_cut_off():
-            if policy in AT_ONCE and has_fencing(cib):
+            if policy in AT_ONCE and properties(cib).has_fencing:
                 return f"no quorum, and no-quorum-policy={policy}"
             if machines.stop_all.has_failed_stop:
                 return "without quorum, and a resource could not be stopped"

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from hashelld.cib.properties import NoQuorum
 from hashelld.model.action import ActionKind
 from hashelld.model.score import INFINITY
 from hashelld.model.wording import counted
@@ -20,7 +21,6 @@ from hashelld.policy.actions.unfencing import Unfencing
 from hashelld.policy.ordering.make_steps import Maker, under_way
 from hashelld.policy.ordering.steps import OPTIONAL, PSEUDO, RUNNABLE, SHOWN, Edge, Graph, Step
 from hashelld.policy.ordering.under_way import keep_busy, require_under_way
-from hashelld.policy.settings import NoQuorum
 from hashelld.policy.state.findings import Tally
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.situation import Situation

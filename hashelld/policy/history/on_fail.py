@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from hashelld.policy.settings import NoQuorum
+from hashelld.cib.properties import NoQuorum
 from hashelld.policy.state.findings import SEVERITY
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node

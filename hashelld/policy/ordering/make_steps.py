@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Final
 
+from hashelld.cib.properties import NoQuorum
 from hashelld.model.action import ActionKind
 from hashelld.model.history import OpStatus
 from hashelld.policy.history.on_fail import can_fence
 from hashelld.policy.ordering.steps import BUSY, OPTIONAL, PSEUDO, RUNNABLE, Graph, Step
-from hashelld.policy.settings import NoQuorum
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.operation import Op
 from hashelld.policy.state.situation import Situation

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from functools import cmp_to_key
 
+from hashelld.cib.properties import NoQuorum
 from hashelld.model.score import INFINITY, Score
 from hashelld.policy.placing.apply_colocation import apply_tie
 from hashelld.policy.placing.bundles import assign_bundle
@@ -16,7 +17,6 @@ from hashelld.policy.placing.colocation_scores import Colocations
 from hashelld.policy.placing.location_scores import ban
 from hashelld.policy.placing.placement import Placement
 from hashelld.policy.placing.utilization import ban_where_too_small, compare_capacity, sort_by_scores
-from hashelld.policy.settings import NoQuorum
 from hashelld.policy.state.items import ColocationPair, Item
 from hashelld.policy.state.node import Node
 from hashelld.policy.state.situation import Situation

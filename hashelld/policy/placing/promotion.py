@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from hashelld.cib.properties import NoQuorum
 from hashelld.model.score import INFINITY, Score, add
 from hashelld.policy.placing.apply_colocation import apply_tie
 from hashelld.policy.placing.clone_order import instance_order
@@ -9,7 +10,7 @@ from hashelld.policy.placing.clone_pairs import home_of
 from hashelld.policy.placing.colocation_scores import has_influence
 from hashelld.policy.placing.placement import Placement
 from hashelld.policy.placing.tickets import ban_promotion_without_ticket
-from hashelld.policy.settings import NoQuorum, score_of
+from hashelld.policy.settings import score_of
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
 from hashelld.policy.state.stages import Kind, Stage

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from hashelld.cib.properties import NoQuorum
 from hashelld.model.action import ActionKind
 from hashelld.model.device import FENCING_DEVICE
 from hashelld.model.history import OpStatus
@@ -13,7 +14,6 @@ from hashelld.policy.history.on_fail import can_fence
 from hashelld.policy.ordering.steps import BUSY, OPTIONAL, RUNNABLE, Graph, Step
 from hashelld.policy.reasons.cannot_run import Objections
 from hashelld.policy.reasons.causes import blockers_of, shortage
-from hashelld.policy.settings import NoQuorum
 from hashelld.policy.state.items import Item, Replica
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Needs, Stage
@@ -143,7 +143,7 @@ class Obstacles:
             return "something that needs it cannot stop"
         if item.is_removed:
             return "not configured any more, and stop-orphan-resources is false"
-        if settings.is_maintenance:
+        if settings.is_in_maintenance:
             return "maintenance-mode is set"
         for at in item.active:
             if self._situation.nodes[at].is_maintenance:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
+from hashelld.cib.properties import NoQuorum
 from hashelld.model.score import INFINITY, format_score
-from hashelld.policy.settings import NoQuorum
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind, Stage

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from hashelld.cib.document import PROPERTY
 from hashelld.cib.view import ClusterView
 from hashelld.model.resource import Bundle, Clone, Group, Primitive, Tag
 from hashelld.policy.attributes import Attributes
@@ -18,7 +17,7 @@ def expand(view: ClusterView, ledger: Ledger | None = None) -> Situation:
     """The nodes and items of a view. Later phases report all contributions to scores to the ledger."""
     attributes = Attributes(view.cib, view.now_ms)
     situation = Situation(view, attributes, read_settings(attributes, has_watchdog=view.has_watchdog), ledger)
-    add_nodes(situation, attributes.cluster(PROPERTY))
+    add_nodes(situation)
     _read_names(situation)
     builder = Builder(situation)
     inside = _inside(situation)

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from typing import Final
 
+from hashelld.cib.properties import ClusterProperties, NoQuorum
 from hashelld.model.resource import Agent
 from hashelld.model.score import INFINITY
-from hashelld.policy.settings import NoQuorum, Settings, score_of, span_ms, truth
+from hashelld.policy.settings import score_of, span_ms, truth
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.stages import STAGES, Needs, Stage
 
@@ -27,7 +28,7 @@ _NEEDS: Final = {
 }
 
 
-def settle(item: Item, settings: Settings, *, has_unfencing: bool, is_promotable: bool) -> None:
+def settle(item: Item, settings: ClusterProperties, *, has_unfencing: bool, is_promotable: bool) -> None:
     """Parse the meta attributes of all kinds of items. `is_promotable`: it is, or is part of, a promotable clone."""
     meta = item.meta
     item.priority = score_of(meta.get("priority"), 0)
@@ -38,7 +39,7 @@ def settle(item: Item, settings: Settings, *, has_unfencing: bool, is_promotable
     item.failure_timeout_ms = span_ms(meta.get("failure-timeout", settings.failure_timeout), default=0)
     item.multiple_active = _multiple_active(meta.get("multiple-active"))
     item.is_critical = truth(meta.get("critical"), default=True)
-    item.is_maintenance = settings.is_maintenance or truth(meta.get("maintenance"), default=False)
+    item.is_maintenance = settings.is_in_maintenance or truth(meta.get("maintenance"), default=False)
     is_managed = truth(meta.get("is-managed"), default=settings.is_managed_by_default)
     item.is_managed = is_managed and not item.is_maintenance
     item.notifies = truth(meta.get("notify"), default=False)
@@ -53,7 +54,7 @@ def _multiple_active(text: str | None) -> str:
     return word if word in _MULTIPLE else "stop_start"
 
 
-def needs_of(item: Item, settings: Settings, *, has_unfencing: bool) -> Needs:
+def needs_of(item: Item, settings: ClusterProperties, *, has_unfencing: bool) -> Needs:
     """The meta attribute `requires`, or its default."""
     wanted = _NEEDS.get(item.meta.get("requires", "").strip().lower())
     if wanted is Needs.UNFENCING and item.is_device:

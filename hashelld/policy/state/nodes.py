@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from typing import Final
 
+from hashelld.cib.properties import NoQuorum
 from hashelld.cib.view import NodeView
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node as ConfiguredNode
 from hashelld.model.score import INFINITY
 from hashelld.policy.attributes import UTILIZATION_SUFFIX
 from hashelld.policy.rules import KIND, Facts, builtin_attributes
-from hashelld.policy.settings import NoQuorum, truth
+from hashelld.policy.settings import truth
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
 from hashelld.policy.state.situation import Situation
@@ -26,10 +27,10 @@ def format_count(count: int) -> str:
     return "INFINITY" if count >= INFINITY else str(count)
 
 
-def add_nodes(situation: Situation, properties: dict[str, str]) -> None:
+def add_nodes(situation: Situation) -> None:
     """The nodes of the view in its order, then configured nodes that are missing there."""
     configured = {node.id: node for node in situation.cib.nodes}
-    cluster_name = properties.get("cluster-name")
+    cluster_name = situation.settings.cluster_name
     for view in situation.view.nodes:
         _add(situation, view.node, view, configured.get(view.node), cluster_name)
     for name, node in configured.items() if situation.view.can_reach else ():
@@ -70,7 +71,7 @@ def _add(
     if is_remote:
         _await_connection(node, view)
     elif (node.is_online or node.is_pending) and _is_to_end(situation):
-        policy = situation.cib.property_value("no-quorum-policy") or NoQuorum.SUICIDE.value
+        policy = situation.settings.no_quorum_policy
         node.condemn(f"{name} has no quorum, and no-quorum-policy is {policy}")
     situation.nodes.append(node)
     situation.node_by_id[name] = node.index

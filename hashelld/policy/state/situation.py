@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
+from hashelld.cib.properties import ClusterProperties
 from hashelld.cib.view import ClusterView
 from hashelld.model.constraint import ResourceSet
 from hashelld.model.ids import NodeId
 from hashelld.model.score import Score
 from hashelld.policy.attributes import Attributes
 from hashelld.policy.rules import Facts
-from hashelld.policy.settings import Settings
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
 from hashelld.policy.state.stages import Kind, Needs
@@ -41,7 +41,9 @@ class Situation:
         "wake_ms",
     )
 
-    def __init__(self, view: ClusterView, attributes: Attributes, settings: Settings, ledger: Ledger | None) -> None:
+    def __init__(
+        self, view: ClusterView, attributes: Attributes, settings: ClusterProperties, ledger: Ledger | None
+    ) -> None:
         self.view = view
         self.cib = view.cib
         self.attributes = attributes

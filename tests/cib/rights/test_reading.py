@@ -13,9 +13,10 @@ from hypothesis import strategies as st
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.lang.lower import read_cib
+from hashelld.cib.properties import enforces_acls
 from hashelld.cib.rights.marks import Marks, document_of
 from hashelld.cib.rights.reading import visible
-from hashelld.cib.rights.rules import NO_RIGHTS, UNLIMITED, Account, is_enforced, rights_of
+from hashelld.cib.rights.rules import NO_RIGHTS, UNLIMITED, Account, rights_of
 from hashelld.cib.rights.state import reads_cluster, visible_nodes
 from hashelld.cib.view import NodeView
 from hashelld.cib.xml.tree import Element
@@ -142,9 +143,9 @@ def test_unsupported_rights_are_ignored_but_an_unsupported_deny_denies_everythin
 
 
 def test_rights_are_enforced_only_if_enable_acl_is_set() -> None:
-    assert is_enforced(cib())
-    assert not is_enforced(Cib())
-    assert not is_enforced(read_cib("property enable-acl=no\n")[0])
+    assert enforces_acls(cib())
+    assert not enforces_acls(Cib())
+    assert not enforces_acls(read_cib("property enable-acl=no\n")[0])
 
 
 # The status.

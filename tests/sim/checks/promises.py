@@ -34,9 +34,9 @@ from typing import TYPE_CHECKING, Final
 
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
+from hashelld.cib.properties import properties
 from hashelld.core.effects import Persist
 from hashelld.core.fencing.watchdog import WATCHDOG
-from hashelld.core.properties import no_quorum_policy
 from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK
 from hashelld.model.ids import NO_VERSION, Incarnation, Millis, NodeId, Version
 from hashelld.model.resource import Clone, Group, Primitive, value_of
@@ -184,7 +184,7 @@ class Promises:
 
     def _follow_management(self) -> None:
         now = self._world.timeline.now
-        alone = {""} if self.cib.is_in_maintenance else set()
+        alone = {""} if properties(self.cib).is_in_maintenance else set()
         for found in self.cib.objects:
             if isinstance(found, Primitive) and _is_unmanaged(found):
                 alone.add(found.id)
@@ -334,7 +334,7 @@ class Promises:
     def _must_stop(self, host: Host) -> bool:
         electorate = host.disk.content.electorate
         is_pair = electorate is None or electorate.two_node  # A node of a pair freezes while it claims.
-        is_stopping = no_quorum_policy(self.cib) == "stop" and not self._managed_ms
+        is_stopping = properties(self.cib).no_quorum_policy == "stop" and not self._managed_ms
         return is_stopping and not is_pair and not host.agents.has_failed_stop and self._is_able(host)
 
     @staticmethod

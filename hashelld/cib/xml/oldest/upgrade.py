@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
+from hashelld.cib.properties import FENCING, Values
 from hashelld.cib.xml.oldest.changes import Changes
 from hashelld.cib.xml.oldest.constraints import upgrade_constraint
 from hashelld.cib.xml.oldest.naming import Ids
@@ -96,7 +97,7 @@ def _upgrade_first(root: Element, configuration: Element, changes: Changes, *, h
     resources = [one for section in configuration.all("resources") for one in resources_in(section)]
     ids = Ids(resources, changes)
     properties = _properties(configuration, ids, changes)
-    if "stonith-enabled" not in properties and not has_fencing:
+    if Values(properties).given(FENCING) is None and not has_fencing:
         _disable_fencing(configuration, changes)
     for element in resources:
         upgrade_resource(element, properties.get(_STICKINESS, "0"), changes)
