@@ -1,4 +1,4 @@
-"""Processes of this machine, for drills: find those of a resource, and kill one without hitting another."""
+"""Processes of this machine, for crash tests: find those of a resource, and kill one without hitting another."""
 
 from __future__ import annotations
 

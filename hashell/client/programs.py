@@ -1,4 +1,4 @@
-"""Runs other programs: filters for the configuration, agents on trial, ssh to other nodes, drills."""
+"""Runs other programs: filters for the configuration, agents on trial, ssh to other nodes, crash tests."""
 
 from __future__ import annotations
 

@@ -28,8 +28,9 @@ def demo(session: Session, *, script: Script | None = None, as_: Old | None = No
     """Try a cluster of three nodes on this machine, without root.
 
     Three daemons start, with their state in a temporary folder and a few resources; then comes the prompt. With
-    --script a scene is played instead, and told with measured times. With --as, the first example of an older cluster
-    is imported, its own commands are used, and a node is killed. At the end everything is stopped and removed.
+    --script, a scenario runs instead, and each step is shown with its time. With --as, the first example of an older
+    cluster is imported, its own commands are used, and a node is killed. At the end everything is stopped and
+    removed.
     """
     from hashell.demo.run import run_demo
 

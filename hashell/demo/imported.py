@@ -44,7 +44,7 @@ class Measured(msgspec.Struct, frozen=True, kw_only=True):
     total_ms: int
 
 
-def play_example(cluster: DemoCluster, example: Example, progress: Progress) -> Measured:
+def run_example(cluster: DemoCluster, example: Example, progress: Progress) -> Measured:
     """Import the example, use the old commands, kill the first node, and start it again."""
     begun = time.monotonic()
     cib = _imported(cluster, example, progress)

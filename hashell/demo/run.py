@@ -13,11 +13,11 @@ import msgspec
 
 from hashell.demo.cluster import SETTLE_S, Watcher, configuration
 from hashell.demo.examples import ADDRESSES, EXAMPLES
-from hashell.demo.imported import play_example
+from hashell.demo.imported import run_example
 from hashell.demo.nodes import ADDRESS, NAMES, DemoCluster, program, tails
 from hashell.demo.page import page_of
 from hashell.demo.polling import Poller
-from hashell.demo.script import play_failover
+from hashell.demo.script import run_failover
 from hashell.errors import HashellError, Refused, TimedOut
 from hashell.outcomes import Message, Outcome
 from hashell.views.progress import Progress
@@ -32,17 +32,17 @@ def run_demo(script: str | None, old: str | None, progress: Progress) -> Outcome
     with _ended_by_signals(), DemoCluster(names) as cluster:
         try:
             if old is not None:
-                return Message(text="", data=msgspec.to_builtins(play_example(cluster, EXAMPLES[old], progress)))
+                return Message(text="", data=msgspec.to_builtins(run_example(cluster, EXAMPLES[old], progress)))
             if script is not None:
-                return Message(text="", data=msgspec.to_builtins(play_failover(cluster, progress)))
+                return Message(text="", data=msgspec.to_builtins(run_failover(cluster, progress)))
             with page_of(cluster.nodes[0]) as link:
-                return _converse(cluster, progress, link)
+                return _run_prompt(cluster, progress, link)
         except HashellError as failure:
             # The logs are deleted at the end, so their last lines are part of the error.
             raise type(failure)(f"{failure}\n{tails(cluster)}") from failure
 
 
-def _converse(cluster: DemoCluster, progress: Progress, link: str) -> Outcome:
+def _run_prompt(cluster: DemoCluster, progress: Progress, link: str) -> Outcome:
     progress.text("Starting three daemons on this machine, without root.")
     cluster.start()
     with Watcher(cluster, cluster.nodes[0], progress) as watcher:

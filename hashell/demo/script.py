@@ -33,10 +33,10 @@ class Measured(msgspec.Struct, frozen=True, kw_only=True):
     total_ms: int
 
 
-def play_failover(cluster: DemoCluster, progress: Progress) -> Measured:
+def run_failover(cluster: DemoCluster, progress: Progress) -> Measured:
     """Run the script. Raises `TimedOut` or `Refused` if a step fails."""
     begun = time.monotonic()
-    founded_ms = _found(cluster, progress)
+    founded_ms = _form_cluster(cluster, progress)
     with Watcher(cluster, cluster.nodes[1], progress) as watcher, Poller(ADDRESS, cluster.web_port) as poller:
         started_ms = _configure(cluster, watcher, poller, progress)
         standby = _standby(watcher, poller, progress, value="on")
@@ -68,7 +68,7 @@ def _since(begun: float) -> int:
     return round((time.monotonic() - begun) * 1000)
 
 
-def _found(cluster: DemoCluster, progress: Progress) -> int:
+def _form_cluster(cluster: DemoCluster, progress: Progress) -> int:
     begun = time.monotonic()
     progress.heading("Three daemons on this machine")
     cluster.start()

@@ -14,9 +14,9 @@ from hashell.errors import Refused
 from hashell.migration.cman import read_cman
 from hashell.migration.corosync import CIB, read_corosync
 from hashell.migration.findings import Gaps
-from hashell.migration.heartbeat import HeartbeatFiles, Imported
-from hashell.migration.heartbeat import read as read_heartbeat
 from hashell.migration.heartbeat.instances import FOLDER as INSTANCES
+from hashell.migration.heartbeat.translate import HeartbeatFiles, Imported
+from hashell.migration.heartbeat.translate import read as read_heartbeat
 from hashell.migration.keepalived import read_keepalived
 from hashell.migration.keepalived_syntax import parse
 from hashell.migration.membership import Membership, complete, toml_of

@@ -7,7 +7,7 @@ from typing import Final
 
 import msgspec
 
-from hashell.cluster.crash_test.scenarios import Scene, Task, fence, kill_daemon, resource, split
+from hashell.cluster.crash_test.scenarios import Scenario, Task, fence, kill_daemon, resource, split
 from hashell.cluster.crash_test.snapshot import Snapshot, keeps_quorum, look, objections
 from hashell.cluster.crash_test.watch import NotSeen, Watch
 from hashell.configuration.agents import made_of
@@ -26,7 +26,7 @@ from hashelld.model.resource import Primitive, Template, value_of
 from hashelld.wire.client import ISOLATION_MS_MAX, ISOLATION_MS_MIN, StatusIs
 
 
-SCENES: Final[dict[str, Scene]] = {"kill": kill_daemon, "split": split, "fence": fence, "resource": resource}
+SCENARIOS: Final[dict[str, Scenario]] = {"kill": kill_daemon, "split": split, "fence": fence, "resource": resource}
 FINISH_MS: Final = 20_000
 _TARGETS: Final = {"fence": "a node", "resource": "a primitive"}
 
@@ -47,7 +47,7 @@ def crash_test(session: Session, test: str, target: str, clock: Clock, *, for_ms
     session.confirm(_question(test, task, status, cib, before))
     watch = Watch(session, clock, within_ms)
     try:
-        SCENES[test](watch, task, before)
+        SCENARIOS[test](watch, task, before)
     except NotSeen as missing:
         watch.miss(str(missing))
     return _verdict(test, task, watch)

@@ -25,7 +25,7 @@ class Task(msgspec.Struct, frozen=True, kw_only=True):
     """The process id of the daemon."""
 
 
-Scene = Callable[[Watch, Task, Snapshot], None]
+Scenario = Callable[[Watch, Task, Snapshot], None]
 """Runs one test, given the state before it. Raises `NotSeen`, or `Refused` if nothing was done."""
 
 

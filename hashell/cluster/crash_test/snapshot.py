@@ -54,10 +54,10 @@ class Snapshot(msgspec.Struct, frozen=True, kw_only=True):
 def look(session: Session) -> Snapshot:
     """The present state of the cluster."""
     session.forget()
-    return sight_of(session.status(), msgspec.structs.replace(session.view(), cib=session.applied().cib))
+    return snapshot_of(session.status(), msgspec.structs.replace(session.view(), cib=session.applied().cib))
 
 
-def sight_of(status: StatusIs, view: ClusterView) -> Snapshot:
+def snapshot_of(status: StatusIs, view: ClusterView) -> Snapshot:
     """The state from a status and the policy's view."""
     failures: Counter[tuple[str, str]] = Counter()
     for node in status.nodes:

@@ -1,4 +1,4 @@
-"""Found a cluster: ask what is missing, check the machines, set up each of them, and wait until the cluster runs."""
+"""Create a cluster: ask what is missing, check the machines, set up each of them, and wait until the cluster runs."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ JOIN_S: Final = 1_800.0
 
 
 def init_cluster(session: Session, *, name: str, members: tuple[Member, ...], own: str, port: int) -> Outcome:
-    """Found a cluster. Without members, the user is asked for them. With --json, progress goes to standard error."""
+    """Create a cluster. Without members, the user is asked for them."""
     if os.geteuid() != 0:
         raise Refused("Only root can set up a cluster: it writes to /etc/hashell and starts a service.")
     ask = _ask_on_terminal if session.is_interactive else None
@@ -38,11 +38,11 @@ def init_cluster(session: Session, *, name: str, members: tuple[Member, ...], ow
     plan = Plan(name=name, members=members, own=own, port=port, folder=folder) if members else None
     if plan is None:
         plan = asked(session, _ask_on_terminal, Plan(name=name, members=(), own=own, port=port, folder=folder))
-    return found(session, plan, ask, is_agreed_to=bool(members))
+    return carry_out(session, plan, ask, is_agreed_to=bool(members))
 
 
-def found(session: Session, plan: Plan, ask: Ask | None, *, is_agreed_to: bool = True) -> Outcome:
-    """Found a cluster. Without `ask`, nobody is there to answer.
+def carry_out(session: Session, plan: Plan, ask: Ask | None, *, is_agreed_to: bool = True) -> Outcome:
+    """Create the cluster of a plan. Without `ask`, nobody is there to answer.
 
     `is_agreed_to`: the user has already said that the other nodes are to be set up by ssh.
     """
@@ -121,13 +121,13 @@ def check_all(steps: Steps, members: list[Member], progress: Progress) -> dict[s
     facts: dict[str, Facts] = {}
     wrong: list[Finding] = []
     for member in members:
-        facts[member.name], found = steps.ask(member)
-        wrong += found
-        if not found:
+        facts[member.name], findings = steps.ask(member)
+        wrong += findings
+        if not findings:
             progress.event(f"{member.name}: clock, port and service are fine")
-    for one in wrong:
-        progress.event(f"{one.node}: {one.text}. Mend it there: {one.mend}")
-    blocking = [f"{one.node}: {one.text}" for one in wrong if one.is_blocking]
+    for finding in wrong:
+        progress.event(f"{finding.node}: {finding.text}. Mend it there: {finding.mend}")
+    blocking = [f"{finding.node}: {finding.text}" for finding in wrong if finding.is_blocking]
     if blocking:
         raise Refused("\n".join(("Nothing was changed, because of these problems:", *blocking)))
     return facts

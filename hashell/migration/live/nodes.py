@@ -13,7 +13,7 @@ from hashell.cluster.config_files import Member
 from hashell.cluster.ssh import error_of, on_member
 from hashell.configuration.files import from_xml
 from hashell.errors import Refused
-from hashell.migration.live.stacks import Side
+from hashell.migration.live.stacks import Stack
 from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
 from hashelld.cib.document import Cib
@@ -25,8 +25,8 @@ _OWN_ATTRIBUTES: Final = ("#", "fail-count-", "last-failure-", "shutdown", "term
 """Transient attributes that belong to the cluster software itself."""
 
 
-class Picture(msgspec.Struct, frozen=True, kw_only=True):
-    """What one cluster software sees."""
+class Snapshot(msgspec.Struct, frozen=True, kw_only=True):
+    """What one stack sees at one moment."""
 
     online: frozenset[str]
     phase: str
@@ -38,7 +38,7 @@ class Picture(msgspec.Struct, frozen=True, kw_only=True):
     """Failures, and what is unknown."""
 
 
-class Machines:
+class Nodes:
     """All nodes of the cluster, this one among them."""
 
     __slots__ = ("_session", "members", "own")
@@ -53,67 +53,67 @@ class Machines:
         """The nodes that run resources."""
         return tuple(member.name for member in self.members if not member.is_arbiter)
 
-    def of(self, side: Side) -> tuple[str, ...]:
+    def of(self, stack: Stack) -> tuple[str, ...]:
         """The nodes on which this software runs."""
-        return tuple(member.name for member in self.members if side.has_arbiter or not member.is_arbiter)
+        return tuple(member.name for member in self.members if stack.has_arbiter or not member.is_arbiter)
 
     def on(self, name: str, line: str, text: str = "") -> Ended:
         """Run a line on a node."""
         member = next(member for member in self.members if member.name == name)
         return on_member(self._session, member, line, text, own=self.own)
 
-    def everywhere(self, side: Side, line: str, text: str = "") -> None:
+    def everywhere(self, stack: Stack, line: str, text: str = "") -> None:
         """Run a line on every node of this software; `Refused` names those where it failed."""
         wrong = []
-        for name in self.of(side):
+        for name in self.of(stack):
             ended = self.on(name, line, text)
             if ended.code != 0:
                 wrong.append(f"{name}: {error_of(ended)}")
         if wrong:
             raise Refused("\n".join(wrong))
 
-    def hashell(self, side: Side, *words: str, text: str = "") -> str:
+    def hashell(self, stack: Stack, *words: str, text: str = "") -> str:
         """Run a command of the shell on one of the two clusters. Returns its output."""
-        command = (sys.executable, "-m", "hashell", "--cluster", side.name, *words)
+        command = (sys.executable, "-m", "hashell", "--cluster", stack.name, *words)
         ended = self._session.programs.run(command, text=text, timeout_s=COMMAND_S)
         if ended.code != 0:
-            raise Refused(f"{side.title}: {error_of(ended).removeprefix('error: ')}")
+            raise Refused(f"{stack.title}: {error_of(ended).removeprefix('error: ')}")
         return ended.out
 
-    def saved(self, side: Side) -> str:
+    def saved(self, stack: Stack) -> str:
         """The configuration of a cluster as XML."""
-        return self.hashell(side, "configure", "save", "-", "xml")
+        return self.hashell(stack, "configure", "save", "-", "xml")
 
-    def configuration(self, side: Side) -> Cib | None:
+    def configuration(self, stack: Stack) -> Cib | None:
         """The configuration of a cluster; None if it does not answer."""
         try:
-            return from_xml(self.saved(side), side.title)[0]
+            return from_xml(self.saved(stack), stack.title)[0]
         except Refused:
             return None
 
-    def picture(self, side: Side) -> Picture:
+    def snapshot(self, stack: Stack) -> Snapshot:
         """What it sees now."""
-        return read_picture(self.hashell(side, "--json", "status"))
+        return read_snapshot(self.hashell(stack, "--json", "status"))
 
-    def await_picture(self, side: Side, limit_s: float, places: dict[str, list[str]] | None = None) -> Picture:
+    def await_snapshot(self, stack: Stack, limit_s: float, places: dict[str, list[str]] | None = None) -> Snapshot:
         """Wait until all nodes are online, nothing is under way, and the resources run where they should."""
 
-        def look() -> Picture | NotYet:
+        def look() -> Snapshot | NotYet:
             try:
-                seen = self.picture(side)
+                seen = self.snapshot(stack)
             except Refused as refused:
                 return NotYet(str(refused))
             lacking = missing(seen, self.workers, places)
             return NotYet(lacking) if lacking else seen
 
-        with self._session.progress.waiting(f"waiting until {side.title} is idle, with all nodes online"):
+        with self._session.progress.waiting(f"waiting until {stack.title} is idle, with all nodes online"):
             idle = wait_until(look, limit_s, Clock(LOOK_S))
         if isinstance(idle, NotYet):
-            raise Refused(f"{side.title}: {idle.reason}")
+            raise Refused(f"{stack.title}: {idle.reason}")
         return idle
 
 
-def read_picture(text: str) -> Picture:
+def read_snapshot(text: str) -> Snapshot:
     """Read the output of `hashell --json status`."""
     found = json.loads(text)
     status = found["status"]
@@ -127,7 +127,7 @@ def read_picture(text: str) -> Picture:
         troubles += [f"{one['resource']}: {failure}" for failure in one["failures"]]
         if one["may_run_on"]:
             troubles.append(f"{one['resource']} may also run on {', '.join(one['may_run_on'])}")
-    return Picture(
+    return Snapshot(
         online=frozenset(node["node"] for node in status["nodes"] if node["online"]),
         phase=status["phase"],
         has_quorum=status["quorum"]["has_quorum"],
@@ -144,7 +144,7 @@ def read_picture(text: str) -> Picture:
     )
 
 
-def missing(seen: Picture, names: tuple[str, ...], places: dict[str, list[str]] | None) -> str:
+def missing(seen: Snapshot, names: tuple[str, ...], places: dict[str, list[str]] | None) -> str:
     """What is not as it should be; empty if all is."""
     away = [name for name in names if name not in seen.online]
     if away:

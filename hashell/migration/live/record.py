@@ -18,7 +18,7 @@ class Record(msgspec.Struct, kw_only=True):
     """One move. It is written before each step that depends on it."""
 
     to: str
-    """The side to which the cluster moves."""
+    """The stack to which the cluster moves."""
     own: str
     members: tuple[Member, ...]
     original: str = ""

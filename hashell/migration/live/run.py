@@ -8,9 +8,9 @@ import msgspec
 
 from hashell.errors import Refused
 from hashell.migration.live import record as records
-from hashell.migration.live.nodes import Machines
+from hashell.migration.live.nodes import Nodes
 from hashell.migration.live.record import Record
-from hashell.migration.live.stacks import HASHELLD_SIDE, PACEMAKER_SIDE, Side
+from hashell.migration.live.stacks import HASHELLD_STACK, PACEMAKER_STACK, Stack
 from hashell.migration.live.steps import Move, is_frozen, steps_of
 from hashell.migration.live.targets import ToHashelld, ToPacemaker
 from hashell.outcomes import Message, Outcome
@@ -22,27 +22,27 @@ from hashelld.cib.document import Cib
 def move_cluster(session: Session, to: str, *, own: str | None, is_trial: bool) -> Outcome:
     """Move the cluster to `to`, or only tell the steps. A move that has begun goes on, or turns round."""
     begun = records.load()
-    old, new = (PACEMAKER_SIDE, HASHELLD_SIDE) if to == HASHELLD else (HASHELLD_SIDE, PACEMAKER_SIDE)
+    old, new = (PACEMAKER_STACK, HASHELLD_STACK) if to == HASHELLD else (HASHELLD_STACK, PACEMAKER_STACK)
     target = ToHashelld(session) if to == HASHELLD else ToPacemaker(session)
     members = target.members
     here = own or _own(tuple(member.name for member in members))
-    machines = Machines(session, members, here)
-    if acts(machines.configuration(new)):
+    nodes = Nodes(session, members, here)
+    if acts(nodes.configuration(new)):
         records.forget()
         raise Refused(f"{new.title} already runs this cluster, and manages its resources.")
     # A cluster that acts by itself has no use for what an earlier attempt remembered.
-    record = None if acts(machines.configuration(old)) else turned(begun, to)
+    record = None if acts(nodes.configuration(old)) else turned(begun, to)
     record = record or Record(to=to, own=here, members=members)
     if is_trial:
-        return _plan(old, new, machines, record, target.notices)
+        return _plan(old, new, nodes, record, target.notices)
     if os.geteuid() != 0:
         raise Refused("Only root can move a cluster: it stops and starts services on all nodes.")
     session.confirm(
-        f"Move {', '.join(machines.workers)} from {old.title} to {new.title}? The resources run on, but until the end"
+        f"Move {', '.join(nodes.workers)} from {old.title} to {new.title}? The resources run on, but until the end"
         " they are not monitored, and no node can be fenced."
     )
     try:
-        Move(session, machines, record, old, target).carry_out()
+        Move(session, nodes, record, old, target).carry_out()
     except Refused as refused:
         again = "cluster import pacemaker" if to == HASHELLD else "cluster export pacemaker"
         back = "cluster export pacemaker" if to == HASHELLD else "cluster import pacemaker"
@@ -50,8 +50,8 @@ def move_cluster(session: Session, to: str, *, own: str | None, is_trial: bool) 
         if record.original:
             advice += f"\nTo go back to {old.title}: hashell {back}"
         raise Refused(f"{refused}\n{advice}") from None
-    data: dict[str, object] = {"to": to, "nodes": list(machines.workers), "places": record.places}
-    text = f"\n{new.title} runs the cluster on {', '.join(machines.workers)}. Look at it: hashell status"
+    data: dict[str, object] = {"to": to, "nodes": list(nodes.workers), "places": record.places}
+    text = f"\n{new.title} runs the cluster on {', '.join(nodes.workers)}. Look at it: hashell status"
     return Message(text=text, data=data, warnings=target.notices)
 
 
@@ -61,7 +61,7 @@ def acts(cib: Cib | None) -> bool:
 
 
 def turned(begun: Record | None, to: str) -> Record | None:
-    """The move that has begun. If it went to the other side, it turns round: what is frozen stays frozen meanwhile."""
+    """The move that has begun. If it went the other way, it turns round: what is frozen stays frozen meanwhile."""
     if begun is None or begun.to == to:
         return begun
     if not begun.frozen:
@@ -77,11 +77,11 @@ def _own(names: tuple[str, ...]) -> str:
     return found
 
 
-def _plan(old: Side, new: Side, machines: Machines, record: Record, notices: tuple[str, ...]) -> Message:
-    steps = steps_of(old, new, machines.workers)
+def _plan(old: Stack, new: Stack, nodes: Nodes, record: Record, notices: tuple[str, ...]) -> Message:
+    steps = steps_of(old, new, nodes.workers)
     lines = [
         f"{number}. {step.text}{' (done)' if step.name in record.done else ''}"
         for number, step in enumerate(steps, start=1)
     ]
     told = [{"name": step.name, "text": step.text, "done": step.name in record.done} for step in steps]
-    return Message(text="\n".join(lines), data={"steps": told, "nodes": list(machines.workers)}, warnings=notices)
+    return Message(text="\n".join(lines), data={"steps": told, "nodes": list(nodes.workers)}, warnings=notices)

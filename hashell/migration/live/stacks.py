@@ -1,4 +1,4 @@
-"""The two cluster software packages between which a cluster moves: how a node stops and starts them."""
+"""The two cluster stacks between which a cluster moves: how a node stops and starts them."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ from hashell.cluster.service import UNIT, service_line
 from hashell.settings import HASHELLD, PACEMAKER
 
 
-class Side(msgspec.Struct, frozen=True, kw_only=True):
-    """Command lines for one node; all of them can be repeated."""
+class Stack(msgspec.Struct, frozen=True, kw_only=True):
+    """A cluster stack, with its command lines for one node; all of them can be repeated."""
 
     name: str
     """As `--cluster` takes it."""
@@ -27,7 +27,7 @@ class Side(msgspec.Struct, frozen=True, kw_only=True):
 
 
 _CIB: Final = "/var/lib/pacemaker/cib"
-PACEMAKER_SIDE: Final = Side(
+PACEMAKER_STACK: Final = Stack(
     name=PACEMAKER,
     title="Pacemaker",
     stop=(
@@ -47,7 +47,7 @@ PACEMAKER_SIDE: Final = Side(
     runs="systemctl is-active --quiet pacemaker || systemctl is-active --quiet corosync",
 )
 _STATE: Final = "/var/lib/hashell"
-HASHELLD_SIDE: Final = Side(
+HASHELLD_STACK: Final = Stack(
     name=HASHELLD,
     title="hashelld",
     stop=f"systemctl disable --now {UNIT}",

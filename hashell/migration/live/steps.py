@@ -17,9 +17,9 @@ from hashell.cluster.ssh import error_of
 from hashell.configuration.files import from_xml
 from hashell.errors import Refused
 from hashell.migration.live import record as records
-from hashell.migration.live.nodes import Machines, Picture
+from hashell.migration.live.nodes import Nodes, Snapshot
 from hashell.migration.live.record import Record
-from hashell.migration.live.stacks import Side
+from hashell.migration.live.stacks import Stack
 from hashell.migration.live.targets import Target
 from hashell.session import Session
 from hashelld.cib.document import Cib
@@ -44,14 +44,14 @@ class Step(msgspec.Struct, frozen=True, kw_only=True):
 class Move:
     """One move, from the old software to the new one."""
 
-    __slots__ = ("_machines", "_new", "_old", "_progress", "_record", "_session", "_target")
+    __slots__ = ("_new", "_nodes", "_old", "_progress", "_record", "_session", "_target")
 
-    def __init__(self, session: Session, machines: Machines, record: Record, old: Side, target: Target) -> None:
+    def __init__(self, session: Session, nodes: Nodes, record: Record, old: Stack, target: Target) -> None:
         self._session = session
-        self._machines = machines
+        self._nodes = nodes
         self._record = record
         self._old = old
-        self._new = target.side
+        self._new = target.stack
         self._target = target
         self._progress = session.progress
 
@@ -59,14 +59,14 @@ class Move:
         """Do all steps that are not done yet."""
         work: dict[str, Callable[[], None]] = {
             "check": self._check,
-            "prepare": lambda: self._target.prepare(self._machines),
+            "prepare": lambda: self._target.prepare(self._nodes),
             "freeze": self._freeze,
             "stop": self._stop,
             "start": self._start,
             "compare": self._compare,
             "release": self._release,
         }
-        for step in steps_of(self._old, self._new, self._machines.workers):
+        for step in steps_of(self._old, self._new, self._nodes.workers):
             self._progress.heading(step.text)
             if step.name in self._record.done:
                 self._progress.event("is done")
@@ -79,10 +79,10 @@ class Move:
         records.forget()
 
     def _check(self) -> None:
-        seen = self._machines.await_picture(self._old, IDLE_S)
+        seen = self._nodes.await_snapshot(self._old, IDLE_S)
         obstacles = [
             *seen.troubles,
-            *self._target.obstacles(self._read(self._machines.saved(self._old)), self._machines),
+            *self._target.obstacles(self._read(self._nodes.saved(self._old)), self._nodes),
         ]
         if obstacles and not self._session.options.force:
             raise Refused("\n".join(("Nothing was changed, because of this (--force ignores it):", *obstacles)))
@@ -94,49 +94,47 @@ class Move:
 
     def _freeze(self) -> None:
         """The original is stored before anything changes: fencing and maintenance are to be as they were in the end."""
-        text = self._machines.saved(self._old)
+        text = self._nodes.saved(self._old)
         if not (self._record.original and is_frozen(self._read(text))):
             self._record.original = text
             records.save(self._record)
         values = [f"{name}={value}" for name, value in FROZEN.items()]
-        self._machines.hashell(self._old, "--yes", "--force", "configure", "property", *values)
-        seen = self._machines.await_picture(self._old, IDLE_S)
-        self._record.frozen = self._machines.saved(self._old)
+        self._nodes.hashell(self._old, "--yes", "--force", "configure", "property", *values)
+        seen = self._nodes.await_snapshot(self._old, IDLE_S)
+        self._record.frozen = self._nodes.saved(self._old)
         if not is_frozen(self._read(self._record.frozen)):
             raise Refused(f"{self._old.title} did not take {' '.join(values)}: another set of properties overrides it")
         self._record.places, self._record.attributes = seen.places, seen.attributes
         self._progress.event(f"{self._old.title} leaves everything as it is; nothing can be fenced until the end")
 
     def _stop(self) -> None:
-        for name in self._machines.of(self._old):
+        for name in self._nodes.of(self._old):
             self._on(name, f"stopping {self._old.title}", self._old.stop)
             self._progress.event(f"{name}: {self._old.title} has ended, the resources run on")
         self._make_sure()
 
     def _make_sure(self) -> None:
         """The old software has ended on every node."""
-        self._machines.everywhere(
-            self._old, f"if {self._old.runs}; then echo '{self._old.title} still runs'; exit 1; fi"
-        )
+        self._nodes.everywhere(self._old, f"if {self._old.runs}; then echo '{self._old.title} still runs'; exit 1; fi")
 
     def _start(self) -> None:
         self._make_sure()
         text = self._target.adapted(self._record.frozen)
-        for name in self._machines.of(self._new):
+        for name in self._nodes.of(self._new):
             self._on(name, f"starting {self._new.title}", self._new.start, text)
             self._progress.event(f"{name}: {self._new.title} runs")
 
     def _on(self, name: str, doing: str, line: str, text: str = "") -> None:
         with self._progress.waiting(f"{name}: {doing}"):
-            ended = self._machines.on(name, line, text)
+            ended = self._nodes.on(name, line, text)
         if ended.code != 0:
             raise Refused(f"{name}: {error_of(ended)}")
 
     def _compare(self) -> None:
         """Load the configuration without the right to act, and wait until the resources are found where they run."""
-        self._machines.await_picture(self._new, START_S)
+        self._nodes.await_snapshot(self._new, START_S)
         self._load(self._record.frozen)
-        seen = self._machines.await_picture(self._new, START_S, self._wanted)
+        seen = self._nodes.await_snapshot(self._new, START_S, self._wanted)
         self._restore_attributes(seen)
         self._progress.event(f"{self._new.title} sees every resource where it runs")
 
@@ -148,14 +146,14 @@ class Move:
     def _load(self, text: str, *words: str) -> str:
         """Replace the new cluster's configuration."""
         line = ("--yes", "--force", *words[:1], "configure", "load", "replace", "-", *words[1:])
-        return self._machines.hashell(self._new, *line, text=self._target.adapted(text))
+        return self._nodes.hashell(self._new, *line, text=self._target.adapted(text))
 
-    def _restore_attributes(self, seen: Picture) -> None:
+    def _restore_attributes(self, seen: Snapshot) -> None:
         """Rules may refer to what agents have noted, such as `pingd`; no monitor would note it again in time."""
         for node, attributes in self._record.attributes.items():
             for name, value in attributes.items():
                 if seen.attributes.get(node, {}).get(name) != value:
-                    self._machines.hashell(self._new, "node", "status-attr", node, "set", name, value)
+                    self._nodes.hashell(self._new, "node", "status-attr", node, "set", name, value)
 
     def _release(self) -> None:
         """Give the new software the right to act, if it would leave everything where it is."""
@@ -165,7 +163,7 @@ class Move:
             told = "\n".join(("It would not leave everything as it is (--force accepts this):", *changes))
             raise Refused(f"{self._new.title}: {told}")
         self._load(self._record.original)
-        self._machines.await_picture(self._new, START_S, self._wanted)
+        self._nodes.await_snapshot(self._new, START_S, self._wanted)
         is_paused = is_frozen(self._read(self._record.original))
         now = "is in maintenance, as it was before" if is_paused else "manages the resources"
         self._progress.event(f"{self._new.title} {now}; fencing is as it was before")
@@ -187,7 +185,7 @@ def unwanted(changes: tuple[dict[str, object], ...], places: dict[str, list[str]
     ]
 
 
-def steps_of(old: Side, new: Side, names: tuple[str, ...]) -> tuple[Step, ...]:
+def steps_of(old: Stack, new: Stack, names: tuple[str, ...]) -> tuple[Step, ...]:
     """What is done, in this order."""
     on = f"On {', '.join(names)}"
     frozen = " ".join(f"{name}={value}" for name, value in FROZEN.items())

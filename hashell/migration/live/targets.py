@@ -19,8 +19,8 @@ from hashell.migration.export.corosync_conf import corosync_conf, numbers_of
 from hashell.migration.export.origin import read_origin
 from hashell.migration.export.pacemaker_cib import AGENTS, for_pacemaker, own_agents
 from hashell.migration.findings import Findings, Gaps
-from hashell.migration.live.nodes import Machines
-from hashell.migration.live.stacks import HASHELLD_SIDE, PACEMAKER_SIDE, Side
+from hashell.migration.live.nodes import Nodes
+from hashell.migration.live.stacks import HASHELLD_STACK, PACEMAKER_STACK, Stack
 from hashell.migration.membership import Membership, toml_of
 from hashell.reading import read_file
 from hashell.session import Session
@@ -44,13 +44,13 @@ class Target(Protocol):
     """The software to which the cluster moves."""
 
     @property
-    def side(self) -> Side:
+    def stack(self) -> Stack:
         """How it is started and stopped."""
 
-    def obstacles(self, cib: Cib, machines: Machines) -> Iterator[str]:
+    def obstacles(self, cib: Cib, nodes: Nodes) -> Iterator[str]:
         """Why this cluster cannot move."""
 
-    def prepare(self, machines: Machines) -> None:
+    def prepare(self, nodes: Nodes) -> None:
         """Install what is missing, and write the files of every node."""
 
     def adapted(self, text: str) -> str:
@@ -84,30 +84,30 @@ class ToHashelld:
         self.notices = findings.notices
 
     @property
-    def side(self) -> Side:
+    def stack(self) -> Stack:
         """hashelld."""
-        return HASHELLD_SIDE
+        return HASHELLD_STACK
 
     @property
     def members(self) -> tuple[Member, ...]:
         """The nodes, and the arbiter if there was a quorum device."""
         return tuple(Member(peer.name, peer.addresses, peer.is_arbiter) for peer in self._found.peers)
 
-    def obstacles(self, cib: Cib, machines: Machines) -> Iterator[str]:
+    def obstacles(self, cib: Cib, nodes: Nodes) -> Iterator[str]:
         """Errors in the configuration, and what only runs with Pacemaker."""
-        assert machines.own
+        assert nodes.own
         yield from bound_resources(cib)
         yield from (found.message for found in errors(verify(cib)))
 
-    def prepare(self, machines: Machines) -> None:
+    def prepare(self, nodes: Nodes) -> None:
         """As `cluster init --ssh` does, but without a start."""
         plan = Plan(
             name=self._found.cluster,
-            members=machines.members,
-            own=machines.own,
+            members=nodes.members,
+            own=nodes.own,
             port=self._found.port,
             folder=Path(DEFAULT_DIR),
-            text=toml_of(self._found, machines.own),
+            text=toml_of(self._found, nodes.own),
         )
         steps = Steps(self._session, plan)
         for member in plan.others:
@@ -144,9 +144,9 @@ class ToPacemaker:
         self._conf = old if self._is_kept else self._written(toml, path)
 
     @property
-    def side(self) -> Side:
+    def stack(self) -> Stack:
         """Pacemaker."""
-        return PACEMAKER_SIDE
+        return PACEMAKER_STACK
 
     def _written(self, toml: str, path: str) -> str:
         findings = Findings()
@@ -160,16 +160,16 @@ class ToPacemaker:
         self.notices = findings.notices
         return text
 
-    def obstacles(self, cib: Cib, machines: Machines) -> Iterator[str]:
+    def obstacles(self, cib: Cib, nodes: Nodes) -> Iterator[str]:
         """Software that is missing, and what only runs with hashelld."""
         yield from bound_resources(cib)
         for name in own_agents(cib):
             yield f"ocf:hashell:{name} is not installed for Pacemaker: cluster export corosync DIR writes {AGENTS}"
-        for name in machines.workers:
-            if machines.on(name, "command -v corosync pacemakerd cibadmin").code != 0:
+        for name in nodes.workers:
+            if nodes.on(name, "command -v corosync pacemakerd cibadmin").code != 0:
                 yield f"{name}: Pacemaker is missing: apt-get install pacemaker, or dnf install pacemaker"
 
-    def prepare(self, machines: Machines) -> None:
+    def prepare(self, nodes: Nodes) -> None:
         """The same corosync.conf and authkey on every node."""
         key = KEY.read_bytes() if KEY.exists() else os.urandom(KEY_BYTES)
         files = {COROSYNC: (self._conf.encode(), "644"), KEY: (key, "400")}
@@ -180,7 +180,7 @@ class ToPacemaker:
                 f" && mv {path}.new {path}"
             )
             with self._session.progress.waiting(f"writing {path} on all nodes"):
-                machines.everywhere(self.side, line, b64encode(content).decode())
+                nodes.everywhere(self.stack, line, b64encode(content).decode())
         done = (
             "was there already" if self._is_kept else "is written; an older file is kept as corosync.conf.before-move"
         )

@@ -6,7 +6,7 @@ import sys
 from contextlib import suppress
 from pathlib import Path
 
-from hashell.migration.heartbeat import HeartbeatFiles, read
+from hashell.migration.heartbeat.translate import HeartbeatFiles, read
 from tests.e2e.harness import places_of, status_of
 from tests.e2e.hosts.client import Probe
 from tests.e2e.hosts.netns import Host, Network

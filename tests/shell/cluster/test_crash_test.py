@@ -92,7 +92,7 @@ class Cluster(MemoryClient):
 NODES = tuple(map(NodeId, ("node1", "node2", "node3")))
 
 
-class Scene:
+class Scenario:
     """A shell and its cluster, to run one crash test."""
 
     def __init__(self, text: str = WEB, *, force: bool = False) -> None:
@@ -103,7 +103,7 @@ class Scene:
         self.printed = StringIO()
         self.shell.session.progress = Progress(self.printed)
 
-    def play(self, test: str, target: str = "", *happenings: Callable[[], object], for_ms: int = 2_000) -> Message:
+    def run(self, test: str, target: str = "", *happenings: Callable[[], object], for_ms: int = 2_000) -> Message:
         clock = Clock(happenings)
         outcome = crash_test(self.shell.session, test, target, clock, for_ms=for_ms, within_ms=3_000)
         assert isinstance(outcome, Message)
@@ -125,147 +125,147 @@ def wrong(said: Message) -> list[str]:
 
 
 def test_a_killed_daemon_comes_back() -> None:
-    scene = Scene()
-    scene.shell.programs.on_kill = scene.killed
-    said = scene.play("kill", "", lambda: None, scene.back)
+    scenario = Scenario()
+    scenario.shell.programs.on_kill = scenario.killed
+    said = scenario.run("kill", "", lambda: None, scenario.back)
     assert wrong(said) == []
-    assert scene.shell.programs.killed == [PID]
-    assert " its resources kept running: nothing was started, stopped or moved\n" in scene.printed.getvalue()
+    assert scenario.shell.programs.killed == [PID]
+    assert " its resources kept running: nothing was started, stopped or moved\n" in scenario.printed.getvalue()
 
 
 def test_a_restarted_resource_fails_the_test() -> None:
-    scene = Scene()
-    scene.shell.programs.on_kill = scene.killed
-    restarted = lambda: scene.cluster.ended("node1", "web", "start", NOON_MS + 5)  # noqa: E731 - one of a list of events
-    said = scene.play("kill", "", restarted, scene.back)
+    scenario = Scenario()
+    scenario.shell.programs.on_kill = scenario.killed
+    restarted = lambda: scenario.cluster.ended("node1", "web", "start", NOON_MS + 5)  # noqa: E731 - one of a list of events
+    said = scenario.run("kill", "", restarted, scenario.back)
     assert wrong(said) == ["start of web on node1"]
     assert "FAILED" in said.text
 
 
 def test_a_killed_daemon_that_is_not_restarted() -> None:
-    scene = Scene()
-    scene.shell.programs.on_kill = scene.killed
-    (told,) = wrong(scene.play("kill"))
+    scenario = Scenario()
+    scenario.shell.programs.on_kill = scenario.killed
+    (told,) = wrong(scenario.run("kill"))
     assert "does a supervisor such as systemd run it?" in told
     assert "does not answer" in told
 
 
 def test_a_process_that_cannot_be_killed() -> None:
-    scene = Scene()
-    scene.shell.programs.on_kill = lambda _pid: "not permitted"
+    scenario = Scenario()
+    scenario.shell.programs.on_kill = lambda _pid: "not permitted"
     with pytest.raises(Refused, match="not killed: not permitted"):
-        scene.play("kill")
-    scene.cluster.pid = None
+        scenario.run("kill")
+    scenario.cluster.pid = None
     with pytest.raises(Refused, match="cannot be seen from here"):
-        scene.play("kill")
+        scenario.run("kill")
 
 
 def test_a_node_that_was_cut_off_comes_back() -> None:
-    scene = Scene()
-    said = scene.play("split", "", lambda: None, lambda: scene.cluster.hear("alive"))
+    scenario = Scenario()
+    said = scenario.run("split", "", lambda: None, lambda: scenario.cluster.hear("alive"))
     assert wrong(said) == []
-    assert wire.Isolate(2_000) in scene.cluster.asked
+    assert wire.Isolate(2_000) in scenario.cluster.asked
     texts = [step["text"] for step in said.data["steps"]]  # type: ignore[union-attr, attr-defined]
     assert texts[:2] == ["no contact to any other node", "node1 has lost its quorum: no-quorum-policy applies"]
 
 
 def test_a_cut_that_does_not_end() -> None:
-    (told,) = wrong(Scene().play("split"))
+    (told,) = wrong(Scenario().run("split"))
     assert "the cut ends by itself" in told
 
 
 def test_a_resource_that_is_lost_in_a_split() -> None:
-    scene = Scene()
+    scenario = Scenario()
 
     def heal() -> None:
-        scene.cluster.hear("alive")
-        scene.cluster.by_somebody_else(scene.cluster.cib)
-        kept = tuple(one for one in scene.cluster.views[0].status.operations if one.resource != "web")
-        scene.cluster.change("node1", status=NodeStatus(node=NodeId("node1"), operations=kept))
-        scene.shell.run("resource unmanage web")
+        scenario.cluster.hear("alive")
+        scenario.cluster.by_somebody_else(scenario.cluster.cib)
+        kept = tuple(one for one in scenario.cluster.views[0].status.operations if one.resource != "web")
+        scenario.cluster.change("node1", status=NodeStatus(node=NodeId("node1"), operations=kept))
+        scenario.shell.run("resource unmanage web")
 
-    assert any("web (Started) has 0 active instances" in text for text in wrong(scene.play("split", "", heal)))
+    assert any("web (Started) has 0 active instances" in text for text in wrong(scenario.run("split", "", heal)))
 
 
 def test_a_fenced_node_comes_back() -> None:
-    scene = Scene(FENCED)
+    scenario = Scenario(FENCED)
 
     def off() -> None:
-        scene.cluster.fenced("node2", ok=True)
-        scene.cluster.hear("alive", incarnation="2.y")
-        scene.cluster.lose("node2")
+        scenario.cluster.fenced("node2", ok=True)
+        scenario.cluster.hear("alive", incarnation="2.y")
+        scenario.cluster.lose("node2")
 
-    said = scene.play("fence", "node2", lambda: None, off, lambda: scene.cluster.change("node2", online=True))
+    said = scenario.run("fence", "node2", lambda: None, off, lambda: scenario.cluster.change("node2", online=True))
     assert wrong(said) == []
-    assert wire.FenceNode(NodeId("node2")) in scene.cluster.asked
-    assert "f says that node2 is off" in scene.printed.getvalue()
+    assert wire.FenceNode(NodeId("node2")) in scenario.cluster.asked
+    assert "f says that node2 is off" in scenario.printed.getvalue()
 
 
 def test_recovery_is_reported_after_the_fenced_daemon_has_stopped() -> None:
     """Recovery is reported only after the daemon of the fenced node has stopped for the DC, too."""
-    scene = Scene(FENCED)
+    scenario = Scenario(FENCED)
 
     def off() -> None:
-        scene.cluster.fenced("node2", ok=True)
-        scene.cluster.hear("suspect", has_quorum=True)
-        scene.cluster.change("node2", online=False, pending=True)
+        scenario.cluster.fenced("node2", ok=True)
+        scenario.cluster.hear("suspect", has_quorum=True)
+        scenario.cluster.change("node2", online=False, pending=True)
 
-    assert wrong(scene.play("fence", "node2", off)) == ["did not happen within 3 s: the daemon of node2 stops"]
+    assert wrong(scenario.run("fence", "node2", off)) == ["did not happen within 3 s: the daemon of node2 stops"]
 
 
 @pytest.mark.parametrize("two_node", [False, True])
 def test_with_two_nodes_the_other_one_may_be_fenced(two_node: bool) -> None:
-    scene = Scene()
+    scenario = Scenario()
 
     def heal() -> None:
-        scene.cluster.fenced("node2", ok=True)
-        scene.cluster.hear("alive")
-        quorum = replace(scene.cluster.status.quorum, two_node=two_node)
-        scene.cluster.status = replace(scene.cluster.status, quorum=quorum)
+        scenario.cluster.fenced("node2", ok=True)
+        scenario.cluster.hear("alive")
+        quorum = replace(scenario.cluster.status.quorum, two_node=two_node)
+        scenario.cluster.status = replace(scenario.cluster.status, quorum=quorum)
 
-    found = wrong(scene.play("split", "", heal))
+    found = wrong(scenario.run("split", "", heal))
     assert found == ([] if two_node else ["node2 was fenced (reboot, f: done)"])
 
 
 def test_older_fencings_from_a_new_dc_do_not_count() -> None:
-    scene = Scene()
+    scenario = Scenario()
     old = wire.Fenced(target=NODES[1], operation="off", by=NODES[0], device="f", ok=True, ended_ms=NOON_MS - 3_600_000)
 
     def heal() -> None:
-        scene.cluster.hear("alive")
-        scene.cluster.status = replace(scene.cluster.status, fenced=(old,))
+        scenario.cluster.hear("alive")
+        scenario.cluster.status = replace(scenario.cluster.status, fenced=(old,))
 
-    assert wrong(scene.play("split", "", heal)) == []
+    assert wrong(scenario.run("split", "", heal)) == []
 
 
 def test_a_device_that_fails() -> None:
-    scene = Scene(FENCED)
-    assert wrong(scene.play("fence", "node2", lambda: scene.cluster.fenced("node2", ok=False))) == [
+    scenario = Scenario(FENCED)
+    assert wrong(scenario.run("fence", "node2", lambda: scenario.cluster.fenced("node2", ok=False))) == [
         "f could not fence node2: no"
     ]
 
 
 def test_a_resource_with_processes_is_killed() -> None:
-    scene = Scene()
-    scene.shell.programs.running["web"] = (7, 8)
-    said = scene.play("resource", "web", lambda: scene.cluster.fail("web", "node1"))
+    scenario = Scenario()
+    scenario.shell.programs.running["web"] = (7, 8)
+    said = scenario.run("resource", "web", lambda: scenario.cluster.fail("web", "node1"))
     assert wrong(said) == []
-    assert scene.shell.programs.killed == [7, 8]
-    assert wire.Cleanup(ResourceId("web")) in scene.cluster.asked
+    assert scenario.shell.programs.killed == [7, 8]
+    assert wire.Cleanup(ResourceId("web")) in scenario.cluster.asked
 
 
 def test_a_resource_without_processes_is_stopped_by_its_agent() -> None:
-    scene = Scene()
-    said = scene.play("resource", "web", lambda: scene.cluster.fail("web", "node1"))
+    scenario = Scenario()
+    said = scenario.run("resource", "web", lambda: scenario.cluster.fail("web", "node1"))
     assert wrong(said) == []
-    assert scene.shell.programs.ran == [("ocf:test:Web", "stop")]
-    scene.shell.programs.answers["stop"] = Ended(code=1, err="it does not want to\n")
+    assert scenario.shell.programs.ran == [("ocf:test:Web", "stop")]
+    scenario.shell.programs.answers["stop"] = Ended(code=1, err="it does not want to\n")
     with pytest.raises(Refused, match="it does not want to"):
-        scene.play("resource", "web")
+        scenario.run("resource", "web")
 
 
 def test_a_failure_that_is_not_detected() -> None:
-    (told,) = wrong(Scene().play("resource", "web"))
+    (told,) = wrong(Scenario().run("resource", "web"))
     assert "a monitor of web detects the failure" in told
 
 
@@ -279,12 +279,12 @@ def test_a_failure_that_is_not_detected() -> None:
 )
 def test_a_test_takes_the_right_target(words: tuple[str, ...], expected: str) -> None:
     with pytest.raises(Usage, match=expected):
-        Scene().play(*words)
+        Scenario().run(*words)
 
 
 def test_the_duration_of_a_split_is_limited() -> None:
     with pytest.raises(Usage, match="1s to 60s"):
-        Scene().play("split", for_ms=61_000)
+        Scenario().run("split", for_ms=61_000)
 
 
 @pytest.mark.parametrize(
@@ -298,15 +298,15 @@ def test_the_duration_of_a_split_is_limited() -> None:
     ],
 )
 def test_unsuitable_targets_are_refused(test: str, target: str, expected: str) -> None:
-    scene = Scene(WEB + "location cache-prefers-node1 apps inf: node1\n")
+    scenario = Scenario(WEB + "location cache-prefers-node1 apps inf: node1\n")
     with pytest.raises(Refused, match=expected):
-        scene.play(test, target)
+        scenario.run(test, target)
 
 
 def test_a_resource_is_tested_on_its_own_node() -> None:
-    scene = Scene(WEB.replace("100: node1", "100: node2"))
+    scenario = Scenario(WEB.replace("100: node1", "100: node2"))
     with pytest.raises(Refused, match="Run the test on node2"):
-        scene.play("resource", "web")
+        scenario.run("resource", "web")
 
 
 def test_an_unhealthy_cluster_is_not_tested_unless_forced() -> None:
@@ -316,15 +316,15 @@ def test_an_unhealthy_cluster_is_not_tested_unless_forced() -> None:
         (lambda c: c.fail("web", "node1"), "web failed on node1"),
         (lambda c: c.change("node3", unclean=True), "node3 is UNCLEAN"),
     ):
-        scene = Scene()
-        spoil(scene.cluster)
+        scenario = Scenario()
+        spoil(scenario.cluster)
         with pytest.raises(Refused, match=expected) as refused:
-            scene.play("split")
+            scenario.run("split")
         assert "--force" in str(refused.value)
-        assert wire.Isolate(2_000) not in scene.cluster.asked
-    scene = Scene(force=True)
-    scene.cluster.fail("web", "node1")
-    assert wrong(scene.play("split", "", lambda: scene.cluster.hear("alive"))) == []
+        assert wire.Isolate(2_000) not in scenario.cluster.asked
+    scenario = Scenario(force=True)
+    scenario.cluster.fail("web", "node1")
+    assert wrong(scenario.run("split", "", lambda: scenario.cluster.hear("alive"))) == []
 
 
 @pytest.mark.parametrize(
@@ -336,30 +336,30 @@ def test_an_unhealthy_cluster_is_not_tested_unless_forced() -> None:
     ],
 )
 def test_nothing_is_done_without_confirmation(test: str, target: str, expected: str) -> None:
-    scene = Scene()
-    scene.shell.session.options = Options()
+    scenario = Scenario()
+    scenario.shell.session.options = Options()
     with pytest.raises(Refused, match=expected):
-        scene.play(test, target)
-    assert scene.shell.programs.killed == []
-    assert wire.Isolate(2_000) not in scene.cluster.asked
+        scenario.run(test, target)
+    assert scenario.shell.programs.killed == []
+    assert wire.Isolate(2_000) not in scenario.cluster.asked
 
 
 def test_the_question_warns_of_fencing() -> None:
-    scene = Scene(FENCED)
-    scene.shell.session.options = Options()
+    scenario = Scenario(FENCED)
+    scenario.shell.session.options = Options()
     with pytest.raises(Refused, match="the other nodes FENCE node1, which also ends this shell"):
-        scene.play("split")
+        scenario.run("split")
     with pytest.raises(Refused, match="POWERS OFF or restarts node2 with f"):
-        scene.play("fence", "node2")
+        scenario.run("fence", "node2")
 
 
 def test_a_slow_daemon_counts_as_not_answering() -> None:
-    scene = Scene()
+    scenario = Scenario()
 
     def slow() -> None:
         def ask(request: wire.Request, timeout_ms: int = 10_000) -> wire.Answer:
             raise TimedOut("slow")
 
-        scene.cluster.ask = ask  # type: ignore[method-assign]
+        scenario.cluster.ask = ask  # type: ignore[method-assign]
 
-    assert "does not answer" in wrong(scene.play("split", "", slow))[0]
+    assert "does not answer" in wrong(scenario.run("split", "", slow))[0]

@@ -13,7 +13,7 @@ from hashell.cluster.config_files import Member, config_text
 from hashell.cluster.init.checks import Wanted, findings
 from hashell.cluster.init.facts import Facts, probe, read_facts
 from hashell.cluster.init.questions import first_address
-from hashell.cluster.init.run import asked, found
+from hashell.cluster.init.run import asked, carry_out
 from hashell.cluster.init.steps import Plan
 from hashell.errors import Refused, Usage
 from hashell.outcomes import Message
@@ -45,7 +45,7 @@ def shell_with(here: str = FACTS, there: str = FACTS, code: int = 0) -> Shell:
 
 def test_all_nodes_are_set_up_by_ssh(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     shell = shell_with(there=f"{FACTS}unknown=node1\n")
-    said = found(shell.session, plan_in(tmp_path), None)
+    said = carry_out(shell.session, plan_in(tmp_path), None)
     assert isinstance(said, Message)
     assert load(str(tmp_path / "hashelld.toml"), "node1").cluster_name == "web"
     assert "ra list stonith" in said.text
@@ -59,10 +59,10 @@ def test_all_nodes_are_set_up_by_ssh(tmp_path: Path, capsys: pytest.CaptureFixtu
 
 
 def test_a_second_run_keeps_the_key(tmp_path: Path) -> None:
-    first = found(shell_with().session, plan_in(tmp_path), None)
+    first = carry_out(shell_with().session, plan_in(tmp_path), None)
     config = (tmp_path / "hashelld.toml").read_text().replace("port = 5409\n", 'port = 5409\ndeadtime = "1s"\n')
     facts = f"{FACTS}--- configuration\n{config}"
-    second = found(shell_with(here=facts, there=facts).session, plan_in(tmp_path), None)
+    second = carry_out(shell_with(here=facts, there=facts).session, plan_in(tmp_path), None)
     assert isinstance(first, Message)
     assert isinstance(second, Message)
     tokens = [config_files.read_token(str(one.data["token"])) for one in (first, second)]
@@ -71,7 +71,7 @@ def test_a_second_run_keeps_the_key(tmp_path: Path) -> None:
 
 
 def test_a_node_that_ssh_cannot_reach_joins_with_the_token(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    said = found(shell_with(code=255).session, plan_in(tmp_path), None)
+    said = carry_out(shell_with(code=255).session, plan_in(tmp_path), None)
     assert isinstance(said, Message)
     assert said.data["by_hand"] == ["node2"]
     printed = capsys.readouterr().out
@@ -87,7 +87,7 @@ def test_the_user_can_set_up_the_other_nodes_by_hand(tmp_path: Path) -> None:
         questions.append(question)
         return "no"
 
-    said = found(shell.session, plan_in(tmp_path), ask, is_agreed_to=False)
+    said = carry_out(shell.session, plan_in(tmp_path), ask, is_agreed_to=False)
     assert isinstance(said, Message)
     assert said.data["by_hand"] == ["node2"]
     assert questions == ["Set up node2 from here, by ssh? (yes or no)"]
@@ -98,7 +98,7 @@ def test_another_cluster_is_not_overwritten(tmp_path: Path) -> None:
     other = config_text(cluster="old", members=MEMBERS, port=5409, folder=tmp_path, own="node2")
     shell = shell_with(there=f"{FACTS}--- configuration\n{other}")
     with pytest.raises(Refused, match=r"node2: .* another cluster"):
-        found(shell.session, plan_in(tmp_path), None)
+        carry_out(shell.session, plan_in(tmp_path), None)
     assert list(tmp_path.iterdir()) == []
 
 

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from hashell.errors import Refused
-from hashell.migration.heartbeat import HeartbeatFiles
+from hashell.migration.heartbeat.translate import HeartbeatFiles
 from hashelld.config.file import parse
 from tests.shell.memory import Shell
 from tests.shell.migration.convert import convert

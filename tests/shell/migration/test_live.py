@@ -9,10 +9,10 @@ import pytest
 from hashell.cluster.config_files import Member
 from hashell.errors import Refused, Usage
 from hashell.migration.live import record as records
-from hashell.migration.live.nodes import Picture, missing, read_picture
+from hashell.migration.live.nodes import Snapshot, missing, read_snapshot
 from hashell.migration.live.record import Record
 from hashell.migration.live.run import acts, turned
-from hashell.migration.live.stacks import HASHELLD_SIDE, PACEMAKER_SIDE
+from hashell.migration.live.stacks import HASHELLD_STACK, PACEMAKER_STACK
 from hashell.migration.live.steps import steps_of, unwanted
 from hashell.migration.live.targets import bound_resources
 from hashell.views.as_json import to_json
@@ -27,18 +27,18 @@ def record(**more: object) -> Record:
     return Record(to="hashelld", own="node1", members=(Member("node1", ("10.0.0.1",)),), **more)
 
 
-def picture(**more: object) -> Picture:
+def snapshot(**more: object) -> Snapshot:
     seen = {"online": frozenset({"node1", "node2"}), "phase": "idle", "has_quorum": True, "places": PLACES}
-    return Picture(**{**seen, "attributes": {}, "troubles": (), **more})
+    return Snapshot(**{**seen, "attributes": {}, "troubles": (), **more})
 
 
-def test_the_picture_is_that_of_status():
+def test_the_snapshot_is_that_of_status():
     shell = Shell()
     shell.client.fail("cache", "node2")
     shell.run("node status-attr node1 set pingd 100")
     outcome = shell.run("status")
     assert outcome is not None
-    seen = read_picture(to_json(outcome))
+    seen = read_snapshot(to_json(outcome))
     assert seen.online == {"node1", "node2", "node3"}
     assert seen.places["web Started"] == ["node1"]
     assert seen.attributes["node1"] == {"pingd": "100"}
@@ -47,15 +47,15 @@ def test_the_picture_is_that_of_status():
 @pytest.mark.parametrize(
     ("seen", "told"),
     [
-        (picture(), ""),
-        (picture(online=frozenset({"node1"})), "node2 is not online"),
-        (picture(phase="executing"), "it is not idle"),
-        (picture(has_quorum=False), "there is no quorum"),
-        (picture(places={"web Started": ["node1"]}), "db Promoted ran on node2, and now runs on no node"),
-        (picture(places={**PLACES, "x Started": ["node1"]}), "x Started ran on no node, and now runs on node1"),
+        (snapshot(), ""),
+        (snapshot(online=frozenset({"node1"})), "node2 is not online"),
+        (snapshot(phase="executing"), "it is not idle"),
+        (snapshot(has_quorum=False), "there is no quorum"),
+        (snapshot(places={"web Started": ["node1"]}), "db Promoted ran on node2, and now runs on no node"),
+        (snapshot(places={**PLACES, "x Started": ["node1"]}), "x Started ran on no node, and now runs on node1"),
     ],
 )
-def test_what_is_not_as_it_was_is_named(seen: Picture, told: str):
+def test_what_is_not_as_it_was_is_named(seen: Snapshot, told: str):
     assert missing(seen, ("node1", "node2"), PLACES) == told
 
 
@@ -93,7 +93,7 @@ def test_a_move_that_turns_round_stays_frozen():
 
 
 def test_the_old_software_ends_before_the_new_one_starts():
-    names = [step.name for step in steps_of(PACEMAKER_SIDE, HASHELLD_SIDE, ("node1",))]
+    names = [step.name for step in steps_of(PACEMAKER_STACK, HASHELLD_STACK, ("node1",))]
     assert names == ["check", "prepare", "freeze", "stop", "start", "compare", "release"]
 
 

@@ -7,7 +7,7 @@ import tomllib
 import msgspec
 import pytest
 
-from hashell.migration.heartbeat import HeartbeatFiles, read
+from hashell.migration.heartbeat.translate import HeartbeatFiles, read
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.configuration import verify

@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from hashell.migration.heartbeat import HeartbeatFiles, read
+from hashell.migration.heartbeat.translate import HeartbeatFiles, read
 from tests.shell.migration.heartbeat.clusters import ADDRESSES, SMALL_HA_CF, small
 
 
