@@ -325,9 +325,9 @@ def _script(session: Session, path: str, *, commits: bool = False) -> int:
 
     Uncommitted changes at its end are an error; with `commits` (`hashell configure <FILE`) they are committed.
     """
+    from hashell.files import name_of, read_file
     from hashell.grammar.pasted import script
     from hashell.outcomes import Message
-    from hashell.reading import name_of, read_file
     from hashell.run import run_line
     from hashelld.model.text import COMMANDS
 

@@ -351,7 +351,7 @@ class Session:
         if self.draft_store is None or self._draft is None or self.level != "configure" or self.shadow:
             return
         if self._draft.is_dirty:
-            self.draft_store.keep(self._draft.base, self._draft.original, self._draft.cib)
+            self.draft_store.save(self._draft.base, self._draft.original, self._draft.cib)
         else:
             self.draft_store.drop()
 

@@ -6,7 +6,7 @@ import os
 from collections.abc import Mapping, MutableMapping
 from typing import Final
 
-from hashell.errors import Refused, Usage
+from hashell.errors import Usage
 
 
 SOCKET_DEFAULT = "/run/hashell/hashelld.sock"
@@ -125,7 +125,7 @@ def settings_path(environment: Mapping[str, str]) -> str | None:
     return f"{config}/hashell/settings" if config else None
 
 
-def read_file(path: str | None) -> dict[str, str]:
+def read_settings(path: str | None) -> dict[str, str]:
     """Read the settings file, with lines `name = value`. Unknown names and values are ignored."""
     if path is None:
         return {}
@@ -145,21 +145,17 @@ def read_file(path: str | None) -> dict[str, str]:
     return {name: value for name, value in given.items() if name in KNOWN and value in (KNOWN[name].values or (value,))}
 
 
-def write_file(path: str, values: Mapping[str, str]) -> None:
+def write_settings(path: str, values: Mapping[str, str]) -> None:
     """Replace the settings file; `Refused` if it cannot be written."""
-    new = f"{path}.{os.getpid()}.part"
-    try:
-        os.makedirs(os.path.dirname(path), mode=0o700, exist_ok=True)  # noqa: PTH103, PTH120 - as above
-        with open(new, "x", encoding="utf-8") as file:  # noqa: PTH123 - as above
-            file.write("".join(f"{name} = {value}\n" for name, value in values.items()))
-        os.replace(new, path)  # noqa: PTH105 - as above
-    except OSError as error:
-        raise Refused(f"{path}: {error.strerror}") from None
+    from hashell.files import make_folder, replace_file
+
+    make_folder(os.path.dirname(path), 0o700)  # noqa: PTH120 - as above
+    replace_file(path, "".join(f"{name} = {value}\n" for name, value in values.items()))
 
 
 def prefer(environment: MutableMapping[str, str]) -> None:
     """Add the preferences to an environment. Variables that are set win, except VISUAL: other programs use it, too."""
-    for name, value in read_file(settings_path(environment)).items():
+    for name, value in read_settings(settings_path(environment)).items():
         known = KNOWN[name]
         if name == "editor" or known.variable not in environment:
             environment[known.variable] = known.written(value)

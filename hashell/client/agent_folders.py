@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Final
 
 from hashell.errors import Refused
-from hashell.reading import read_file
+from hashell.files import read_file
 from hashelld.model.text import TOML
 
 

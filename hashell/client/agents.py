@@ -17,6 +17,7 @@ import msgspec
 from hashell.client.agent_folders import CONFIG, agent_folder
 from hashell.client.device_calls import COMPILED, EXTERNAL, GLUE_PATH, PATH, device_call
 from hashell.client.port import AgentCall
+from hashell.files import NotWritten, install_file, make_folder
 from hashelld.agents.classes import invocation
 from hashelld.agents.kinds import AgentRefused
 from hashelld.model import metadata as shared
@@ -386,11 +387,6 @@ def _keep(file: Path | None, metadata: Metadata) -> None:
     """Cache metadata for the next shell; if the disk is full or read-only, there is just no cache."""
     if file is None:
         return
-    written = file.with_name(f"{file.name}.{os.getpid()}")
-    try:
-        file.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
-        written.write_bytes(msgspec.json.encode(metadata))
-        written.replace(file)
-    except OSError:
-        with suppress(OSError):
-            written.unlink()
+    with suppress(NotWritten):
+        make_folder(file.parent, 0o700)
+        install_file(file, msgspec.json.encode(metadata), is_cache=True)

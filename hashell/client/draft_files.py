@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import tempfile
 import time
 from collections.abc import Mapping
 from contextlib import suppress
@@ -12,6 +11,7 @@ from pathlib import Path
 import msgspec
 
 from hashell.client.port import SavedDraft
+from hashell.files import NotWritten, install_file, make_folder
 from hashelld.cib.document import Cib
 from hashelld.model.ids import Version
 
@@ -24,22 +24,12 @@ class FileDraftStore:
     def __init__(self, path: Path) -> None:
         self._path = path
 
-    def keep(self, base: Version, original: Cib, cib: Cib) -> None:
+    def save(self, base: Version, original: Cib, cib: Cib) -> None:
         """Save the draft. The file is replaced atomically."""
         kept = SavedDraft(base=base, original=original, cib=cib, at_ms=time.time_ns() // 1_000_000)
-        with suppress(OSError):
-            self._path.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
-            descriptor, name = tempfile.mkstemp(prefix=".draft-", dir=self._path.parent)
-            written = Path(name)
-            try:
-                with os.fdopen(descriptor, "wb") as file:  # mkstemp makes it 0600.
-                    file.write(msgspec.msgpack.encode(kept))
-                    file.flush()
-                    os.fsync(file.fileno())
-                written.replace(self._path)
-            except OSError:
-                written.unlink(missing_ok=True)
-                raise
+        with suppress(NotWritten):
+            make_folder(self._path.parent, 0o700)
+            install_file(self._path, msgspec.msgpack.encode(kept))
 
     def kept(self) -> SavedDraft | None:
         """The saved draft; None if there is none, or if the file is damaged or belongs to another user."""

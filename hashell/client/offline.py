@@ -14,7 +14,7 @@ import msgspec
 
 from hashell.client.offline_commit import Known, locked
 from hashell.errors import Refused
-from hashell.reading import read_file
+from hashell.files import read_file, replace_file
 from hashelld.cib.document import Cib
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.history import NodeStatus
@@ -237,8 +237,6 @@ class OfflineClient:
             raise Refused(f"{self._path}: {impossible}") from None
 
     def _write(self, cib: Cib) -> Version:
-        from hashell.client.atomic import replace_file
-
         replace_file(self._path, self._formatted(cib))
         version = self._version()
         self._known.add(version, cib)

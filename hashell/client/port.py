@@ -63,7 +63,7 @@ class SavedDraft(msgspec.Struct, frozen=True, kw_only=True):
 class DraftStore(Protocol):
     """Saves the uncommitted draft for one cluster. Its methods never raise."""
 
-    def keep(self, base: Version, original: Cib, cib: Cib) -> None:
+    def save(self, base: Version, original: Cib, cib: Cib) -> None:
         """Save the draft; it replaces the one before."""
 
     def kept(self) -> SavedDraft | None:

@@ -7,6 +7,7 @@ import os
 import stat
 
 from hashell.client.agent_folders import CONFIG, agent_folder
+from hashell.files import NotWritten, install_file, make_folder
 from hashelld.model.secret import SECRET_BYTES_MAX, SECRETS_DIR, SecretRefused, flaw, path_of, secret_in, value_in
 
 
@@ -32,18 +33,10 @@ def keep_secret(name: str, value: str, directory: str | None = None) -> tuple[st
     try:
         path = path_of(folder, name)
         value_in(value.encode())
-        os.makedirs(folder, mode=0o700, exist_ok=True)  # noqa: PTH103 - as above
-        written = f"{path}.{os.getpid()}"
-        handle = os.open(written, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC | os.O_NOFOLLOW, 0o600)
-        with open(handle, "w", encoding="utf-8") as file:  # noqa: PTH123 - a handle has no path
-            file.write(f"{value}\n")
-            file.flush()
-            os.fsync(handle)
-        os.replace(written, path)  # noqa: PTH105 - as above
-    except SecretRefused as refusal:
+        make_folder(folder, 0o700)
+        install_file(path, f"{value}\n")
+    except (SecretRefused, NotWritten) as refusal:
         return "", str(refusal)
-    except OSError as failure:
-        return "", f"{failure.filename}: {failure.strerror}"
     return path, ""
 
 

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import os
-import tempfile
 import time
 from collections.abc import Iterator, Mapping
 from pathlib import Path
@@ -14,6 +12,7 @@ from hashell.client.draft_files import place_of
 from hashell.client.offline_commit import Known, locked
 from hashell.client.port import Client, SavedDraft
 from hashell.errors import Refused
+from hashell.files import install_file, make_folder
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.model.ids import NO_EPOCH, Version, is_id
@@ -52,20 +51,8 @@ class FileShadows:
     def put(self, name: str, kept: SavedDraft) -> None:
         """Write a shadow. The file is replaced atomically."""
         dated = msgspec.structs.replace(kept, at_ms=time.time_ns() // 1_000_000)
-        try:
-            self.folder.mkdir(parents=True, exist_ok=True, mode=0o700)
-            descriptor, temporary = tempfile.mkstemp(prefix=".shadow-", dir=self.folder)
-            try:
-                with os.fdopen(descriptor, "wb") as file:
-                    file.write(msgspec.msgpack.encode(dated))
-                    file.flush()
-                    os.fsync(file.fileno())
-                Path(temporary).replace(self._path(name))
-            except OSError:
-                Path(temporary).unlink(missing_ok=True)
-                raise
-        except OSError as error:
-            raise Refused(f"{self.folder}: {error.strerror}") from None
+        make_folder(self.folder, 0o700)
+        install_file(self._path(name), msgspec.msgpack.encode(dated))
 
     def remove(self, name: str) -> None:
         """Delete a shadow."""

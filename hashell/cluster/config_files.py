@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from hashell.errors import Refused
+from hashell.files import install_file, make_folder, replace_file
 from hashell.settings import SOCKET_DEFAULT
 from hashell.views.layout import one_line
 
@@ -124,10 +125,7 @@ def with_member(toml: str, member: Member) -> str:
 
 def replace_config(path: Path, toml: str) -> None:
     """Replace hashelld.toml, and keep its file mode."""
-    try:
-        _write(path, toml.encode(), path.stat().st_mode & 0o777)
-    except OSError as error:
-        raise Refused(f"{error.filename or path}: {error.strerror}") from None
+    replace_file(path, toml)
 
 
 def node_part(own: str, folder: Path) -> str:
@@ -244,28 +242,18 @@ def write_files(folder: Path, toml: str, key: str, *, replaces: bool) -> None:
 def write_all(files: Mapping[Path, tuple[bytes, int]], *, replaces: bool) -> list[str]:
     """Write files with their contents and modes, or none if one of them exists and is not to be replaced.
 
-    Returns those that were there before.
+    Returns those that were there before. A file of mode 0644 is the user's; any other is a secret or a program.
     """
     there = [str(path) for path in files if path.exists()]
     if there and not replaces:
         raise Refused(f"{' and '.join(there)} already exists. Nothing was written; --force replaces it.")
-    try:
-        for path, (content, mode) in files.items():
-            path.parent.mkdir(parents=True, exist_ok=True)
-            _write(path, content, mode)
-    except OSError as error:
-        raise Refused(f"{error.filename or next(iter(files))}: {error.strerror}") from None
+    for path, (content, mode) in files.items():
+        make_folder(path.parent)
+        if mode == 0o644:
+            replace_file(path, content, new_mode=mode)
+        else:
+            install_file(path, content, mode=mode)
     return there
-
-
-def _write(path: Path, content: bytes, mode: int) -> None:
-    part = path.with_name(f".{path.name}.{os.getpid()}")
-    handle = os.open(part, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, mode)
-    with os.fdopen(handle, "wb") as file:
-        file.write(content)
-        file.flush()
-        os.fsync(file.fileno())
-    part.replace(path)
 
 
 def _node_table(own: str, folder: Path) -> dict[str, object]:

@@ -10,10 +10,10 @@ import msgspec
 from hashell.client.port import Ended
 from hashell.cluster import config_files
 from hashell.errors import HashellError, Refused
+from hashell.files import read_file
 from hashell.grammar.kinds import Kind
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Outcome
-from hashell.reading import read_file
 from hashell.session import Session
 from hashelld.model.text import TOML
 

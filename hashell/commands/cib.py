@@ -9,15 +9,15 @@ from msgspec.structs import replace
 from hashell.client.port import SavedDraft, Shadows
 from hashell.configuration.changes import with_members
 from hashell.configuration.checks import check_change
-from hashell.configuration.files import as_xml, from_xml, write_text
+from hashell.configuration.files import as_xml, from_xml
 from hashell.configuration.masking import shown_pair
 from hashell.errors import NoSuch, Refused, Usage
+from hashell.files import PRIVATE, read_file, replace_file
 from hashell.grammar.kinds import DryRun, Kind, Path, ShowSecrets, flag
 from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Planned, Table
-from hashell.reading import read_file
 from hashell.session import Session
 from hashell.views.times import local_time
 from hashelld.cib.diff import difference, rebase, unified
@@ -185,7 +185,7 @@ def cib_export(session: Session, path: Path, shadow: ShadowName = "") -> Outcome
     text = format_cib(cib) if path.endswith(".crm") else as_xml(cib)
     if path == "-":
         return Listing(text=text, language="xml")
-    write_text(path, text)
+    replace_file(path, text, new_mode=PRIVATE)
     return Message(
         text=f"Wrote {counted(len(cib.objects), 'object')} into {path}.",
         data={"path": path, "objects": len(cib.objects)},

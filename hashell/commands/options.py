@@ -12,7 +12,7 @@ from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome, Table
 from hashell.session import Session
-from hashell.settings import KNOWN, read_file, settings_path, write_file
+from hashell.settings import KNOWN, read_settings, settings_path, write_settings
 
 
 LEVEL = "options"
@@ -37,7 +37,7 @@ Output = Annotated[str, choice("color:colours where the terminal has them", "pla
 @command(LEVEL, "show", aliases=("list",), examples=("options show", "options show editor"))
 def options_show(session: Session, *names: OptionName) -> Outcome:
     """Show preferences with their values, and where each value comes from."""
-    kept = read_file(settings_path(os.environ))
+    kept = read_settings(settings_path(os.environ))
     rows = []
     for name in names or KNOWN:
         known = KNOWN.get(name)
@@ -61,7 +61,7 @@ def options_save(session: Session) -> Outcome:
     given = {name: os.environ.get(one.variable) for name, one in KNOWN.items()}
     values = {name: KNOWN[name].read(value) for name, value in given.items() if value is not None}
     path = _path()
-    write_file(path, values)
+    write_settings(path, values)
     return Message(text=f"Wrote {path}.", data={"path": path})
 
 
@@ -69,14 +69,14 @@ def options_save(session: Session) -> Outcome:
 def options_reset(session: Session, *names: OptionName) -> Outcome:
     """Delete saved preferences (by default all): the defaults apply again."""
     path = _path()
-    kept = read_file(path)
+    kept = read_settings(path)
     for name in names or tuple(KNOWN):
         if name not in KNOWN:
             raise NoSuch(f"There is no option '{name}'. {did_you_mean(name, KNOWN)}".strip())
         if name in kept:
             del kept[name]
             os.environ.pop(KNOWN[name].variable, None)
-    write_file(path, kept)
+    write_settings(path, kept)
     return Message(text=f"Deleted: {' '.join(names) or 'all preferences'}.")
 
 
@@ -127,7 +127,7 @@ def _set(session: Session, name: str, value: str) -> Message:
     if session.level == LEVEL:
         return Message(text=f"{name} is {value}; save keeps it.", data={"name": name, "value": value, "saved": False})
     path = _path()
-    write_file(path, {**read_file(path), name: value})
+    write_settings(path, {**read_settings(path), name: value})
     return Message(text=f"{name} is {value}.", data={"name": name, "value": value, "saved": True})
 
 

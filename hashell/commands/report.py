@@ -15,6 +15,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hashell.errors import HashellError, Refused, Usage
+from hashell.files import create_file, install_file, is_pipe_or_terminal, write_file
 from hashell.grammar.kinds import number, path
 from hashell.grammar.registry import command
 from hashell.grammar.secrecy import STARS, is_secret, masked, masked_object, secrets_of
@@ -246,14 +247,11 @@ def _header(name: str, size: int, moment: int) -> bytes:
 
 def write_private(path: FilePath, data: bytes, *, replaces: bool) -> None:
     """Write a file that only its owner may read; `Refused` where it is there already, or cannot be written."""
-    try:
-        if replaces:
-            path.unlink(missing_ok=True)
-        handle = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW | os.O_CLOEXEC, 0o600)
-    except FileExistsError:
-        raise Refused(f"{path} exists already: name another file, or replace it with --force.") from None
-    except OSError as error:
-        raise Refused(f"{path} cannot be written: {error.strerror}.") from None
-    with os.fdopen(handle, "wb") as opened:
-        os.fchmod(handle, 0o600)
-        opened.write(data)
+    if is_pipe_or_terminal(path):
+        write_file(path, data)
+    elif path.is_block_device() and not path.is_symlink():
+        raise Refused(f"{path} is a disk: name a file.")
+    elif replaces:
+        install_file(path, data)
+    elif not create_file(path, data):
+        raise Refused(f"{path} exists already: name another file, or replace it with --force.")

@@ -9,12 +9,12 @@ from hashell.configuration.checks import Origin, check_change, refuse, resolver
 from hashell.configuration.objects import carry_out
 from hashell.configuration.recipes import BUILT_IN, Recipe, read_recipe
 from hashell.errors import NoSuch, Usage
+from hashell.files import read_file
 from hashell.grammar.kinds import Kind, Wait
 from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
-from hashell.reading import read_file
 from hashell.session import Session
 from hashell.settings import settings_path
 from hashelld.cib.edit import Edit, apply

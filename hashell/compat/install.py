@@ -10,6 +10,7 @@ from typing import Final
 
 from hashell.compat.programs import MARK
 from hashell.errors import Refused
+from hashell.files import install_file, make_folder
 
 
 _MODE: Final = 0o755
@@ -42,16 +43,9 @@ def place_of(path: Path, script: str) -> Place:
 
 def write(folder: Path, scripts: Mapping[str, str]) -> None:
     """Write the scripts; whoever calls one at the same time gets the old or the new one."""
-    path = folder
-    try:
-        folder.mkdir(parents=True, exist_ok=True)
-        for name, script in scripts.items():
-            path, new = folder / name, folder / f".{name}.new"
-            new.write_text(script, encoding="utf-8")
-            new.chmod(_MODE)
-            new.replace(path)
-    except OSError as failure:
-        raise Refused(f"{failure.filename or path}: {failure.strerror}") from None
+    make_folder(folder)
+    for name, script in scripts.items():
+        install_file(folder / name, script, mode=_MODE)
 
 
 def remove(folder: Path, names: tuple[str, ...]) -> None:

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import os
-import stat
 from collections.abc import Iterable
 from functools import partial
 from typing import Annotated
@@ -13,8 +11,8 @@ import msgspec
 from hashell.configuration.checks import Origin, refuse, resolver, told
 from hashell.configuration.masking import refuse_stars
 from hashell.errors import Refused
+from hashell.files import name_of, read_file
 from hashell.grammar.kinds import choice
-from hashell.reading import name_of, read_file
 from hashell.session import Session
 from hashelld.cib.document import Cib, Object, Properties, key_of
 from hashelld.cib.edit import Put, apply
@@ -115,19 +113,3 @@ def in_old_order(before: Cib, read: Cib) -> Cib:
     new = {key_of(o): o for o in read.objects}
     kept = [new.pop(key) for o in before.objects if (key := key_of(o)) in new]
     return Cib((*kept, *new.values()))
-
-
-def write_text(path: str, text: str) -> None:
-    """Replace a file atomically: write a new one, then rename it."""
-    new = f"{path}.{os.getpid()}.part"
-    try:
-        mode = stat.S_IMODE(os.stat(path).st_mode) if os.path.exists(path) else 0o600  # noqa: PTH116, PTH110 - as above
-        descriptor = os.open(new, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode)
-        with os.fdopen(descriptor, "w", encoding="utf-8") as file:
-            os.fchmod(descriptor, mode)
-            file.write(text)
-            file.flush()
-            os.fsync(file.fileno())
-        os.replace(new, path)  # noqa: PTH105 - as above
-    except OSError as error:
-        raise Refused(f"{path}: {error.strerror}") from None

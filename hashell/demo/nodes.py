@@ -16,6 +16,7 @@ from typing import Final
 
 from hashell.cluster.config_files import CONFIG_NAME, KEY_NAME, STATE_NAME, Member, config_text, new_key
 from hashell.errors import Refused
+from hashell.files import install_file, write_file
 from hashelld.model.ids import NodeId
 
 
@@ -103,12 +104,10 @@ class DemoCluster:
 
     def start(self) -> None:
         """Write the configuration files, and start the daemons."""
-        key = self.folder / KEY_NAME
-        key.touch(mode=0o600)
-        key.write_text(new_key(), encoding="utf-8")
+        install_file(self.folder / KEY_NAME, new_key())
         for node in self.nodes:
             node.folder.mkdir()
-            (node.folder / CONFIG_NAME).write_text(self._toml(node), encoding="utf-8")
+            write_file(node.folder / CONFIG_NAME, self._toml(node))
             self.boot(node)
 
     def boot(self, node: DemoNode) -> None:

@@ -8,6 +8,7 @@ from __future__ import annotations
 import sys
 from pathlib import Path
 
+from hashell.files import write_file
 from hashell.generate.bash import bash_completion
 from hashell.generate.fish import fish_completion
 from hashell.generate.index import command_index
@@ -60,7 +61,7 @@ def main(argv: list[str], root: Path = ROOT) -> int:
 
 def _write(path: Path, text: str) -> None:
     path.parent.mkdir(parents=True, exist_ok=True)
-    path.write_text(text, encoding="utf-8")
+    write_file(path, text)
 
 
 def _text(path: Path) -> str:

@@ -80,6 +80,14 @@ _FILES: Final = (
     ("~/.local/state/hashell/shadows", "Shadow configurations (level `cib`)."),
     ("~/.local/state/hashell/history", "Lines typed at the prompt, without those that look like secrets; mode 0600."),
 )
+_WRITING: Final = """
+A command replaces a file as a whole: if it fails, the old file stays. If you name a symbolic link, its target is
+written. The file keeps its mode and, as far as you may set it, its owner. `/dev/stdout`, a FIFO or a device is written
+to. In a folder such as `/tmp`, a link or FIFO of another user is refused.
+
+Keys, secrets, reports, drafts, shadows and installed programs always get a fixed mode, and a link in their place is
+not followed.
+"""
 _LANGUAGE: Final = """
 The configuration of a cluster is a list of statements, in the language of crmsh. You use the same statements at the
 prompt, in `configure show` and `configure edit`, and in files for `configure load` and `configure save`.
@@ -141,6 +149,7 @@ def shell_page() -> str:
         table(("Variable", "Meaning"), _coded(_ENVIRONMENT)),
         "## FILES",
         table(("File", "Content"), _coded(_FILES)),
+        _WRITING.strip(),
         "## EXIT STATUS",
         table(("Code", "Meaning"), _coded(_EXIT)),
         _ERRORS.strip(),

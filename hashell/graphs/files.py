@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Final
 
 from hashell.errors import Refused, Usage
+from hashell.files import write_file
 from hashell.graphs.drawing import Drawing, to_dot
 
 
@@ -20,11 +21,11 @@ def draw(drawing: Drawing, path: str) -> str:
         return drawing.text
     match Path(path).suffix.lower():
         case ".txt":
-            _write(path, drawing.text)
+            write_file(path, drawing.text)
         case ".dot" | ".gv":
-            _write(path, to_dot(drawing))
+            write_file(path, to_dot(drawing))
         case ".svg":
-            _write(path, _svg(drawing))
+            write_file(path, _svg(drawing))
         case _:
             raise Usage(f"{path}: the name must end in .svg, .dot or .txt; - prints text")
     return ""
@@ -50,10 +51,3 @@ def _svg(drawing: Drawing) -> str:
     if done.returncode:
         raise Refused(f"dot failed: {done.stderr.strip() or done.returncode}")
     return done.stdout
-
-
-def _write(path: str, text: str) -> None:
-    try:
-        Path(path).write_text(text, encoding="utf-8")
-    except OSError as error:
-        raise Refused(f"{path} cannot be written: {error.strerror}") from None

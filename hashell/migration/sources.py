@@ -11,6 +11,7 @@ import msgspec
 
 from hashell.cluster.host_names import address_of, reachable_address_of
 from hashell.errors import Refused
+from hashell.files import read_file
 from hashell.migration.cman import read_cman
 from hashell.migration.corosync import CIB, read_corosync
 from hashell.migration.findings import Gaps
@@ -20,7 +21,6 @@ from hashell.migration.heartbeat.translate import read as read_heartbeat
 from hashell.migration.keepalived import read_keepalived
 from hashell.migration.keepalived_syntax import parse
 from hashell.migration.membership import Membership, complete, toml_of
-from hashell.reading import read_file
 from hashelld.model.text import LINES, XML
 
 

@@ -8,11 +8,11 @@ import time
 from msgspec.structs import replace
 
 from hashell.errors import Refused, Usage
+from hashell.files import name_of, read_file
 from hashell.graphs.transition import transition_graph
 from hashell.outcomes import Listing, Outcome, Simulated, Simulation
 from hashell.planning.assumptions import Assumptions
 from hashell.planning.preview import active, planned
-from hashell.reading import name_of, read_file
 from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.opening import opened

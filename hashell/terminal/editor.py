@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import os
 import shlex
-import tempfile
 from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
 from hashell.errors import HashellError, Refused
+from hashell.files import create_temporary
 from hashelld.model.text import TextRefused, form_of, text_of
 
 
@@ -93,11 +93,9 @@ def _command(editor: str, line: int, name: str) -> list[str]:
 
 
 def _round_trip(text: str, line: int, editor: str, suffix: str) -> str:
-    descriptor, name = tempfile.mkstemp(prefix="hashell-", suffix=suffix)
+    name = create_temporary(text, prefix="hashell-", suffix=suffix)
     path = Path(name)
     try:
-        with os.fdopen(descriptor, "w", encoding="utf-8") as written:
-            written.write(text)
         try:
             command = _command(editor, line, name)
             code = os.waitstatus_to_exitcode(os.waitpid(os.posix_spawnp(command[0], command, os.environ), 0)[1])
@@ -111,12 +109,9 @@ def _round_trip(text: str, line: int, editor: str, suffix: str) -> str:
     try:
         return text_of(saved, form_of(saved))
     except TextRefused as refused:
-        kept = _keep(saved, suffix)
-        raise Refused(f"{refused}. Nothing was changed; your text is in {kept}.") from None
+        copy = _keep(saved, suffix)
+        raise Refused(f"{refused}. Nothing was changed; your text is in {copy}.") from None
 
 
 def _keep(text: bytes, suffix: str) -> str:
-    descriptor, name = tempfile.mkstemp(prefix="hashell-kept-", suffix=suffix)
-    with os.fdopen(descriptor, "wb") as written:
-        written.write(text)
-    return name
+    return create_temporary(text, prefix="hashell-kept-", suffix=suffix)

@@ -22,7 +22,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("client",),
         ("grammar", "views"),
         ("settings",),
-        ("reading", "outcomes", "options", "start"),
+        ("files", "outcomes", "options", "start"),
         ("errors", "packaging"),
     ),
     "hashelld": (

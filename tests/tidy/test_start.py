@@ -32,6 +32,10 @@ def test_packages_that_every_command_loads_are_light(name):
     assert loaded_after(name) & set(HEAVY) == set()
 
 
+def test_reading_a_file_loads_no_slow_modules():
+    assert (loaded_after("hashell.files") - loaded_after()) & {"pathlib", "tempfile", "shutil"} == set()
+
+
 def test_the_daemon_loads_all_its_code_when_it_starts():
     """It runs on while its files are updated: a later import would mix two versions."""
     loaded = loaded_after("hashelld.cli")

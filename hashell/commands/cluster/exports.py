@@ -10,6 +10,7 @@ import hashelld
 from hashell.cluster import config_files
 from hashell.commands.cluster.init import Folder, OwnName, PrintOnly
 from hashell.errors import Refused, Usage
+from hashell.files import read_file
 from hashell.grammar.kinds import choice, path
 from hashell.grammar.registry import command
 from hashell.migration.export.kinds import NEXT, WRITERS
@@ -17,7 +18,6 @@ from hashell.migration.export.origin import File, Origin, read_origin
 from hashell.migration.export.pacemaker_cib import AGENTS, own_agents
 from hashell.migration.findings import Findings
 from hashell.outcomes import Message, Outcome
-from hashell.reading import read_file
 from hashell.session import Session
 from hashell.settings import PACEMAKER
 from hashelld.model.text import TOML

@@ -8,6 +8,7 @@ from typing import Annotated, Final
 from hashell.cluster import config_files
 from hashell.commands.cluster.init import Folder, OwnName, PrintOnly
 from hashell.errors import Refused, Usage
+from hashell.files import PRIVATE, replace_file
 from hashell.grammar.kinds import Kind
 from hashell.grammar.registry import command
 from hashell.migration.sources import KINDS, Order, convert, kind_of, own_name
@@ -99,7 +100,7 @@ def _written(
     config_files.write_files(out, config_files.moved_key(toml, out), key, replaces=session.options.force)
     config, crm = out / config_files.CONFIG_NAME, out / name
     if configuration:
-        crm.write_text(configuration, encoding="utf-8")
+        replace_file(crm, configuration, new_mode=PRIVATE)  # It may hold the passwords of fence devices.
     files = f"{config}, {out / config_files.KEY_NAME} and {crm}" if configuration else f"{config} and its key"
     load = f"\n  hashell configure load update {crm}" if configuration else ""
     then = "Then start the daemons, and load the resources" if load else "Then start the daemons"

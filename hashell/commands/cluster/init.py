@@ -8,10 +8,10 @@ from typing import Annotated
 
 from hashell.cluster import config_files
 from hashell.errors import Refused, Usage
+from hashell.files import read_file
 from hashell.grammar.kinds import Kind, flag, number, path, word
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
-from hashell.reading import read_file
 from hashell.session import Session
 from hashelld.model.address import is_address
 from hashelld.model.ids import is_id

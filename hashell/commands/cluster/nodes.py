@@ -9,10 +9,10 @@ from hashell.cluster import config_files
 from hashell.commands.cluster.init import Folder, NodeAddress, PrintOnly
 from hashell.configuration.objects import carry_out
 from hashell.errors import Refused, Usage
+from hashell.files import read_file
 from hashell.grammar.kinds import Cascade, NodeRef
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
-from hashell.reading import read_file
 from hashell.retry import EventClock, NotYet, wait_until
 from hashell.session import Session
 from hashelld.model.address import is_address

@@ -7,9 +7,10 @@ from typing import Annotated
 import msgspec
 
 from hashell.configuration.changes import CONFIGURE, foreseen, replace_draft, with_other_nodes
-from hashell.configuration.files import LoadMode, as_xml, in_old_order, read_text, write_text
+from hashell.configuration.files import LoadMode, as_xml, in_old_order, read_text
 from hashell.configuration.masking import shown_pair
 from hashell.configuration.selection import Selector, part, patterns_in, selected
+from hashell.files import PRIVATE, replace_file
 from hashell.grammar.kinds import DryRun, Path, flag
 from hashell.grammar.registry import command
 from hashell.grammar.secrecy import obscured
@@ -114,7 +115,7 @@ def configure_save(session: Session, path: Path, *selection: Selector) -> Outcom
     text = as_xml(cib) if is_xml else format_cib(whole, chosen)
     if path == "-":
         return Listing(text=text, language="xml" if is_xml else "crm")
-    write_text(path, text)
+    replace_file(path, text, new_mode=PRIVATE)
     return Message(
         text=f"Wrote {counted(len(cib.objects), 'object')} into {path}.",
         data={"path": path, "objects": len(cib.objects)},

@@ -12,10 +12,10 @@ from hashell.compat.connection import session_here
 from hashell.compat.crmsh.arguments import USAGE, Arguments, read_arguments
 from hashell.compat.crmsh.lines import finish, level_of, run
 from hashell.errors import HashellError, Usage
+from hashell.files import name_of, read_file
 from hashell.grammar.pasted import script
 from hashell.grammar.words import join
 from hashell.options import Options
-from hashell.reading import name_of, read_file
 from hashell.session import Session
 from hashell.settings import PACEMAKER, read
 from hashelld.model.text import COMMANDS

@@ -7,6 +7,7 @@ from pathlib import Path
 
 from hashell.compat.pacemaker.answers import ERROR, INVALID, NOT_CONNECTED, LastChange, ToolFailed
 from hashell.compat.pacemaker.documents import parsed
+from hashell.files import NotWritten, write_file
 from hashelld.cib.view import ClusterView
 from hashelld.cib.xml.status import read_view
 from hashelld.cib.xml.tree import Element, XmlRefused, read_tree, text_of
@@ -65,9 +66,9 @@ class CibFile:
         tree.attributes |= {"epoch": str(int(tree.attributes.get("epoch") or 0) + 1), "num_updates": "0"}
         self._text = text_of(tree)
         try:
-            self._path.write_text(self._text, encoding="utf-8")
-        except OSError as failure:
-            raise ToolFailed(ERROR, f"{self._path}: {failure.strerror}") from None
+            write_file(self._path, self._text)
+        except NotWritten as failure:
+            raise ToolFailed(ERROR, f"{self._path}: {failure.reason}") from None
 
     def _read(self) -> str:
         if self._text is None:

@@ -9,7 +9,7 @@ from html import escape
 from pathlib import Path
 from typing import Final
 
-from hashell.compat.pacemaker.answers import NOT_CONNECTED, USAGE, Answer, LastChange, ToolFailed
+from hashell.compat.pacemaker.answers import ERROR, NOT_CONNECTED, USAGE, Answer, LastChange, ToolFailed
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.pacemaker.crm_mon_text import Display, as_text
 from hashell.compat.pacemaker.crm_mon_xml import as_xml
@@ -62,12 +62,12 @@ def _path(options: Options) -> Path | None:
 
 def _write(path: Path, text: str) -> None:
     """Readers find a whole page at any time."""
-    new = path.with_name(f".{path.name}.new")
+    from hashell.files import NotWritten, replace_file
+
     try:
-        new.write_text(text, encoding="utf-8")
-        new.replace(path)
-    except OSError as failure:
-        raise ToolFailed(USAGE, f"{path}: {failure.strerror}") from None
+        replace_file(path, text, new_mode=0o666)
+    except NotWritten as failure:
+        raise ToolFailed(USAGE, f"{path}: {failure.reason}") from None
 
 
 def _rendered(cluster: Cluster, options: Options) -> str:
@@ -160,7 +160,7 @@ def _in_background(cluster: Cluster, options: Options) -> Answer:
     child = os.fork()
     if child:
         if pid := options.value("pid"):
-            Path(pid).write_text(f"{child}\n", encoding="ascii")
+            _write_pid(pid, child)
         return Answer()
     os.setsid()
     null = os.open(os.devnull, os.O_RDWR)
@@ -175,3 +175,16 @@ def _in_background(cluster: Cluster, options: Options) -> Answer:
             _write(path, _page(f"Not connected: {failure}", options))
         cluster.forget()
         time.sleep(interval_ms / 1000)
+
+
+def _write_pid(path: str, child: int) -> None:
+    """Without this file nobody would find the process, so a failure ends it."""
+    import signal
+
+    from hashell.files import NotWritten, write_file
+
+    try:
+        write_file(path, f"{child}\n")
+    except NotWritten as failure:
+        os.kill(child, signal.SIGTERM)
+        raise ToolFailed(ERROR, f"{path}: {failure.reason}") from None

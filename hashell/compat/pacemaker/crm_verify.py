@@ -8,7 +8,7 @@ from typing import Final
 from hashell.compat.pacemaker.answers import ERROR, INVALID, Answer, ToolFailed
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.errors import Refused
-from hashell.reading import read_file
+from hashell.files import read_file
 from hashelld.agents.shims.options import Known, Options
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import Diagnostic

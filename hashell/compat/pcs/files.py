@@ -8,8 +8,8 @@ from typing import Final
 from hashell.compat.pcs.job import Changed, Job, Reply, Shown, own
 from hashell.compat.pcs.line import pairs
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
-from hashell.configuration.files import from_xml, write_text
-from hashell.reading import read_file
+from hashell.configuration.files import from_xml
+from hashell.files import PRIVATE, read_file, replace_file
 from hashelld.cib.diff import difference, rebase
 from hashelld.cib.document import OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Object, Properties
 from hashelld.cib.edit import apply
@@ -59,7 +59,7 @@ def get(job: Job) -> Reply:
     text = text_of(found)
     if not path:
         return Shown(text, "xml")
-    write_text(path, text)
+    replace_file(path, text, new_mode=PRIVATE)
     return Changed(job.cib)
 
 

@@ -17,9 +17,9 @@ from hashell.compat.pcs.table import Row, find, next_words, rows
 from hashell.configuration.checks import check_change
 from hashell.configuration.lifetimes import now_of
 from hashell.errors import HashellError, Refused
+from hashell.files import read_file
 from hashell.grammar.words import join
 from hashell.outcomes import Listing, Message, Outcome
-from hashell.reading import read_file
 from hashell.run import Ran, run_line
 from hashell.session import Session
 from hashelld.cib.diff import difference

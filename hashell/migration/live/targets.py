@@ -13,6 +13,7 @@ from hashell.cluster.init.run import check_all, set_up
 from hashell.cluster.init.steps import Plan, Steps
 from hashell.configuration.files import as_xml, from_xml
 from hashell.errors import Refused
+from hashell.files import read_file
 from hashell.migration.corosync import read_corosync
 from hashell.migration.corosync_syntax import parse
 from hashell.migration.export.corosync_conf import corosync_conf, numbers_of
@@ -22,7 +23,6 @@ from hashell.migration.findings import Findings, Gaps
 from hashell.migration.live.nodes import Nodes
 from hashell.migration.live.stacks import HASHELLD_STACK, PACEMAKER_STACK, Stack
 from hashell.migration.membership import Membership, toml_of
-from hashell.reading import read_file
 from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import errors
@@ -175,7 +175,8 @@ class ToPacemaker:
         files = {COROSYNC: (self._conf.encode(), "644"), KEY: (key, "400")}
         for path, (content, mode) in files.items():
             line = (
-                f"mkdir -p {path.parent} && base64 -d >{path}.new && chmod {mode} {path}.new"
+                f"mkdir -p {path.parent} && rm -f {path}.new && (umask 077 && base64 -d >{path}.new)"
+                f" && chmod {mode} {path}.new"
                 f" && {{ cmp -s {path}.new {path} || [ ! -e {path} ] || cp -p {path} {path}.before-move; }}"
                 f" && mv {path}.new {path}"
             )

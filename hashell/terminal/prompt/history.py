@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-import os
 import re
 from pathlib import Path
 
 from prompt_toolkit.history import FileHistory, History, InMemoryHistory
+
+from hashell.files import NotWritten, make_folder, prepare_log
 
 
 _SECRET = re.compile(r"passw|secret|token|key=", re.IGNORECASE)
@@ -31,10 +32,8 @@ def open_history(path: Path | None) -> History:
     if path is None:
         return InMemoryHistory()
     try:
-        path.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
-        descriptor = os.open(path, os.O_RDWR | os.O_CREAT | os.O_APPEND, 0o600)
-        os.fchmod(descriptor, 0o600)
-        os.close(descriptor)
-    except OSError:
+        make_folder(path.parent, 0o700)
+        prepare_log(path)
+    except NotWritten:
         return InMemoryHistory()
     return HistoryWithoutSecrets(str(path))

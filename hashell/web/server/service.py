@@ -18,6 +18,7 @@ from hashell.client.one_shot import OneShotClient
 from hashell.client.port import Client
 from hashell.client.zmq import ZmqClient
 from hashell.errors import Refused
+from hashell.files import write_file
 from hashell.grammar.scope import AgentSource
 from hashell.web.access.tls import Certificate, making
 from hashell.web.access.values import ADDRESS
@@ -58,7 +59,7 @@ def serve(options: Options, agents: AgentSource | None = None) -> None:
         folder = os.environ.get("RUNTIME_DIRECTORY")
         if folder:  # systemd makes it for the service, whose links `hashell web link` prints.
             address = Path(folder) / Path(ADDRESS).name
-            address.write_text(f"{url_of(places, server_address)}\n", "utf-8")
+            write_file(address, f"{url_of(places, server_address)}\n")
             closed.callback(address.unlink, missing_ok=True)
         asyncio.run(_serve(TokenSignIn(_daemon(options.client)), server_address, sockets, certificate, agents))
 

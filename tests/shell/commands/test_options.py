@@ -13,7 +13,7 @@ import pytest
 
 from hashell.errors import Refused
 from hashell.main import main
-from hashell.settings import KNOWN, prefer, read_file, settings_path, write_file
+from hashell.settings import KNOWN, prefer, read_settings, settings_path, write_settings
 
 
 class Done(msgspec.Struct, frozen=True):
@@ -101,14 +101,16 @@ def test_a_sorted_configuration(tmp_path: Path) -> None:
 def test_invalid_lines_of_the_file_are_ignored(tmp_path: Path) -> None:
     path = tmp_path / "settings"
     path.write_text("# mine\nediting = vi\ntheme=pink\nnonsense\nsocket = /x = y\n")
-    assert read_file(str(path)) == {"editing": "vi", "socket": "/x = y"}
+    assert read_settings(str(path)) == {"editing": "vi", "socket": "/x = y"}
     path.write_bytes(b"\xff")
-    assert read_file(str(path)) == {}
-    assert read_file(None) == {}
+    assert read_settings(str(path)) == {}
+    assert read_settings(None) == {}
 
 
 def test_the_environment_takes_precedence_except_for_the_editor(tmp_path: Path) -> None:
-    write_file(str(tmp_path / "hashell" / "settings"), {"editor": "nano", "theme": "colourblind", "output": "plain"})
+    write_settings(
+        str(tmp_path / "hashell" / "settings"), {"editor": "nano", "theme": "colourblind", "output": "plain"}
+    )
     environment = {"XDG_CONFIG_HOME": str(tmp_path), "VISUAL": "vi", "HASHELL_THEME": "default"}
     prefer(environment)
     assert environment["VISUAL"] == "nano"
@@ -120,7 +122,7 @@ def test_the_environment_takes_precedence_except_for_the_editor(tmp_path: Path) 
 def test_a_file_that_cannot_be_written_is_an_error(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
     with pytest.raises(Refused):
-        write_file(str(tmp_path / "file" / "settings"), {"editing": "vi"})
+        write_settings(str(tmp_path / "file" / "settings"), {"editing": "vi"})
     done = hashell(tmp_path, "options", "set", "editing", "vi", HOME="")
     assert done.returncode == 1
     assert "cannot be saved" in done.stderr

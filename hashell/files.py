@@ -1,0 +1,310 @@
+"""Read and write files. Every command does it here, so that all treat links, modes and failures alike.
+
+A file is written beside its place and then renamed: readers see the old or the new content, and so does whoever comes
+after a crash or a full disk. There are two kinds of files:
+
+- A file that the user looks after (`replace_file`, `write_file`). A link stays a link, and its target is written. Mode
+  and owner stay. Standard output, a FIFO or a device is written to: renamed over, it would be gone for everybody.
+- A secret or a program (`install_file`, `create_file`). It gets a fixed mode and belongs to this user. A link in its
+  place is never followed: whoever made the link would choose where the secret goes, or which file becomes a program.
+
+This module does without pathlib and tempfile, which would slow down every command that reads a file.
+"""
+
+from __future__ import annotations
+
+import errno
+import os
+import stat
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from typing import Final
+
+from hashell.errors import Refused
+from hashelld.model.text import Form, TextRefused, form_of, text_of
+
+
+BYTES_MAX: Final = 64 * 1024 * 1024
+LINKS_MAX: Final = 40
+"""Links in a row that are followed; the kernel has the same limit."""
+PRIVATE: Final = 0o600
+_NEW: Final = os.O_WRONLY | os.O_CREAT | os.O_EXCL
+_CANNOT_RENAME: Final = (errno.EACCES, errno.EPERM, errno.EROFS, errno.EBUSY)
+"""The folder is closed to this user, or the file is a mount point."""
+_ACL: Final = "system.posix_acl_access"
+
+FilePath = str | os.PathLike[str]
+
+
+class NotWritten(Refused):
+    """A file cannot be written. `reason` says why, without the file's name."""
+
+    def __init__(self, path: FilePath, reason: str) -> None:
+        super().__init__(f"{path} cannot be written: {reason}")
+        self.reason = reason
+
+
+def read_file(path: str, form: Form | None = None) -> str:
+    """The text of a file, by default of a configuration. `Refused` if it cannot be read, with the place."""
+    data = read_bytes(path)
+    try:
+        return text_of(data, form or form_of(data))
+    except TextRefused as refused:
+        place = f":{refused.line}:{refused.column}" if refused.line else ""
+        raise Refused(f"{name_of(path)}{place}: {refused.reason}", line=refused.line) from None
+
+
+def read_bytes(path: str) -> bytes:
+    """The content of a file; `Refused` if it cannot be read or is too long."""
+    try:
+        if path == "-":
+            data = sys.stdin.buffer.read(BYTES_MAX + 1)
+        else:
+            with open(path, "rb") as file:
+                data = file.read(BYTES_MAX + 1)
+    except OSError as error:
+        raise Refused(f"{name_of(path)}: {error.strerror}") from None
+    if len(data) > BYTES_MAX:
+        raise Refused(f"{name_of(path)} is longer than {BYTES_MAX} bytes")
+    return data
+
+
+def name_of(path: str) -> str:
+    """The file's name for messages."""
+    return "standard input" if path == "-" else path
+
+
+def replace_file(path: FilePath, content: str | bytes, *, new_mode: int = 0o644) -> None:
+    """Replace a file of the user as a whole, or raise `NotWritten`. A new file gets `new_mode`, less the umask."""
+    with _reported(path):
+        target, old = _followed(os.fspath(path))
+        if _is_stream(old):
+            _write_stream(target, _encoded(content))
+        else:
+            _replace(target, _encoded(content), new_mode, old)
+
+
+def write_file(path: FilePath, content: str | bytes) -> None:
+    """Write a file of the user if its own permissions allow it, as `>` in a shell does; else raise `NotWritten`.
+
+    It is replaced as a whole where that is possible. It is overwritten in place if it belongs to another user, has
+    several names, or cannot be renamed.
+    """
+    with _reported(path):
+        target, old = _followed(os.fspath(path))
+        data = _encoded(content)
+        if _is_stream(old):
+            _write_stream(target, data)
+        elif old is not None and (old.st_nlink > 1 or old.st_uid != os.geteuid() or not os.access(target, os.W_OK)):
+            _overwrite(target, data)
+        else:
+            try:
+                _replace(target, data, 0o666, old)
+            except OSError as error:
+                if old is None or error.errno not in _CANNOT_RENAME:
+                    raise
+                _overwrite(target, data)
+
+
+def install_file(path: FilePath, content: str | bytes, *, mode: int = PRIVATE, is_cache: bool = False) -> None:
+    """Put a secret or a program with exactly this mode in the place of whatever is there, or raise `NotWritten`.
+
+    A cache may be lost in a crash, so it does not wait for the disk.
+    """
+    with _reported(path), _replacing(os.fspath(path), PRIVATE, syncs=not is_cache) as descriptor:
+        _write_all(descriptor, _encoded(content))
+        os.fchmod(descriptor, mode)
+
+
+def create_file(path: FilePath, content: str | bytes) -> bool:
+    """Write a secret to a new file, or raise `NotWritten`. False if the name is taken, also by a dangling link."""
+    with _reported(path):
+        data = _encoded(content)
+        try:
+            descriptor = os.open(path, _NEW, PRIVATE)
+        except FileExistsError:
+            return False
+        with _removed_on_failure(path), _closed(descriptor):
+            os.fchmod(descriptor, PRIVATE)
+            _write_all(descriptor, data)
+    return True
+
+
+def create_temporary(content: str | bytes, *, prefix: str, suffix: str) -> str:
+    """Write a secret to a new file in the folder for temporary files, and return its path; or raise `NotWritten`."""
+    import tempfile
+
+    with _reported("A temporary file"):
+        descriptor, path = tempfile.mkstemp(prefix=prefix, suffix=suffix)
+        with _removed_on_failure(path), _closed(descriptor):
+            _write_all(descriptor, _encoded(content))
+    return path
+
+
+def prepare_log(path: FilePath) -> None:
+    """Make sure that there is a plain file to append to, which only its owner can read; or raise `NotWritten`."""
+    with _reported(path), _closed(os.open(path, os.O_RDWR | os.O_CREAT | os.O_APPEND, PRIVATE)) as descriptor:
+        if not stat.S_ISREG(os.fstat(descriptor).st_mode):  # Such as a link to /dev/null, which must keep its mode.
+            raise NotWritten(path, "it is not a plain file")
+        os.fchmod(descriptor, PRIVATE)
+
+
+def make_folder(path: FilePath, mode: int = 0o777) -> None:
+    """Create a folder and those above it if they are missing, or raise `NotWritten`."""
+    with _reported(path):
+        os.makedirs(path, mode=mode, exist_ok=True)
+
+
+def is_pipe_or_terminal(path: FilePath) -> bool:
+    """Is this itself a FIFO or a character device, or does it name an open file of this process, like /dev/stdout?"""
+    try:
+        kind = os.lstat(path).st_mode
+        target, _ = _followed(os.fspath(path))
+    except OSError:
+        return False
+    return stat.S_ISFIFO(kind) or stat.S_ISCHR(kind) or _own_descriptor(target) is not None
+
+
+@contextmanager
+def _reported(path: FilePath) -> Iterator[None]:
+    try:
+        yield
+    except OSError as error:
+        raise NotWritten(path, error.strerror or str(error)) from None
+    except UnicodeEncodeError:
+        raise NotWritten(path, "the text is not valid UTF-8") from None
+
+
+def _encoded(content: str | bytes) -> bytes:
+    return content.encode() if isinstance(content, str) else content
+
+
+def _followed(path: str) -> tuple[str, os.stat_result | None]:
+    """Where the links at the end of a path lead, and what is there. A link to an open file is not followed.
+
+    Anybody can put a link or a FIFO into /tmp, and so make root overwrite another file, or hand over its content. They
+    are refused.
+    """
+    for _link in range(LINKS_MAX):
+        try:
+            entry = os.lstat(path)
+        except FileNotFoundError:
+            return path, None
+        if _is_stream(entry) and _is_planted(path, entry):
+            raise PermissionError(errno.EACCES, "it belongs to another user, in a folder that everybody can write")
+        if not stat.S_ISLNK(entry.st_mode) or _is_open_file(path):
+            return path, entry
+        path = os.path.join(os.path.dirname(path), os.readlink(path))
+    raise OSError(errno.ELOOP, os.strerror(errno.ELOOP))
+
+
+def _is_planted(path: str, entry: os.stat_result) -> bool:
+    """Has another user put this into a folder such as /tmp? The kernel's `fs.protected_symlinks` asks the same."""
+    folder = os.stat(os.path.dirname(path) or ".")
+    shared = stat.S_ISVTX | stat.S_IWOTH
+    return folder.st_mode & shared == shared and entry.st_uid not in (os.geteuid(), folder.st_uid)
+
+
+def _is_open_file(path: str) -> bool:
+    """Is it /proc/PID/fd/N, where /dev/stdout and /dev/fd/N lead?"""
+    folder = os.path.realpath(os.path.dirname(path))
+    return folder.startswith("/proc/") and folder.endswith("/fd")
+
+
+def _own_descriptor(path: str) -> int | None:
+    folder, name = os.path.split(path)
+    return int(name) if name.isdecimal() and os.path.realpath(folder) == os.path.realpath("/proc/self/fd") else None
+
+
+def _is_stream(entry: os.stat_result | None) -> bool:
+    """Is there something other than a plain file? A folder counts, too: it is refused when it is opened."""
+    return entry is not None and not stat.S_ISREG(entry.st_mode)
+
+
+def _write_stream(path: str, data: bytes) -> None:
+    """An open file of this process is written where it stands: opened again, `>>log` would be overwritten."""
+    own = _own_descriptor(path)
+    if own is not None:
+        sys.stdout.flush()
+    with _closed(os.open(path, os.O_WRONLY | os.O_APPEND | os.O_NOCTTY) if own is None else os.dup(own)) as descriptor:
+        _write_all(descriptor, data)
+
+
+def _replace(path: str, data: bytes, new_mode: int, old: os.stat_result | None) -> None:
+    if old is not None and _is_planted(path, old):
+        old = None  # With its owner or its mode, that user could read the new content.
+    with _replacing(path, new_mode if old is None else PRIVATE) as descriptor:
+        _write_all(descriptor, data)
+        if old is not None:
+            _inherit(descriptor, path, old)
+
+
+def _inherit(descriptor: int, path: str, old: os.stat_result) -> None:
+    """Give a new file the owner, group and permissions of the old one, as far as this user may."""
+    for user, group in ((-1, old.st_gid), (old.st_uid, -1)):
+        with suppress(OSError):
+            os.fchown(descriptor, user, group)
+    mode = old.st_mode & 0o777
+    if os.fstat(descriptor).st_gid == old.st_gid:
+        with suppress(OSError):  # Most files have no access control list.
+            os.setxattr(descriptor, _ACL, os.getxattr(path, _ACL))
+    else:
+        mode &= ~stat.S_IRWXG | (mode & stat.S_IRWXO) << 3  # Another group gets no more than everybody.
+    os.fchmod(descriptor, mode)
+
+
+def _overwrite(path: str, data: bytes) -> None:
+    """The room is taken first, so that a full disk leaves the old content."""
+    with _closed(os.open(path, os.O_WRONLY | os.O_NOFOLLOW)) as descriptor:
+        size = os.fstat(descriptor).st_size
+        if len(data) > size:
+            try:
+                os.posix_fallocate(descriptor, size, len(data) - size)
+            except OSError:
+                os.ftruncate(descriptor, size)
+                raise
+        _write_all(descriptor, data)
+        os.ftruncate(descriptor, len(data))
+
+
+@contextmanager
+def _replacing(path: str, mode: int, *, syncs: bool = True) -> Iterator[int]:
+    """A new file beside `path`, which takes its place if the block ends well. It has its mode from the start."""
+    folder = os.path.dirname(path) or "."
+    temporary = os.path.join(folder, f".hashell-{os.urandom(8).hex()}.part")
+    descriptor = os.open(temporary, _NEW, mode)
+    with _removed_on_failure(temporary):
+        with _closed(descriptor):
+            yield descriptor
+            if syncs:
+                os.fsync(descriptor)
+        os.replace(temporary, path)
+    if syncs:
+        # The file is in its place: a folder that cannot be read or synced is no reason to report a failure.
+        with suppress(OSError), _closed(os.open(folder, os.O_RDONLY | os.O_DIRECTORY)) as opened:
+            os.fsync(opened)
+
+
+@contextmanager
+def _removed_on_failure(path: FilePath) -> Iterator[None]:
+    try:
+        yield
+    except BaseException:  # Ctrl-C, too.
+        with suppress(OSError):
+            os.unlink(path)
+        raise
+
+
+@contextmanager
+def _closed(descriptor: int) -> Iterator[int]:
+    try:
+        yield descriptor
+    finally:
+        os.close(descriptor)
+
+
+def _write_all(descriptor: int, data: bytes) -> None:
+    rest = memoryview(data)
+    while rest:
+        rest = rest[os.write(descriptor, rest) :]
