@@ -11,6 +11,7 @@ import pytest
 from hypothesis import HealthCheck, settings
 
 from hashell.start import collect_less_often
+from tests import isolation
 from tests.needs import missing
 from tests.sizes import short_run
 
@@ -20,13 +21,14 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--short", action="store_true", help="run only the short selection (tests/sizes.py)")
 
 
-def pytest_configure() -> None:
+def pytest_configure(config: pytest.Config) -> None:
     """Restore SIGINT: a background run ignores it, and the programs that tests interrupt would inherit that."""
     signal.signal(signal.SIGINT, signal.default_int_handler)
     collect_less_often()  # With thousands of tests and syntax trees in memory, each search takes long.
     # How long an example takes says more about the machine's load than about the code.
     settings.register_profile("untimed", deadline=None, suppress_health_check=[HealthCheck.too_slow])
     settings.load_profile("untimed")
+    config.pluginmanager.register(isolation)
 
 
 def is_slow(item: pytest.Item) -> bool:

@@ -6,10 +6,13 @@ import fnmatch
 import grp
 import os
 import shutil
+import subprocess
+from functools import cache
 from pathlib import Path
 
 
 OCF_ROOT = Path("/usr/lib/ocf/resource.d")
+AGENT_FOLDERS = (OCF_ROOT.parent, Path("/usr/lib/stonith"))
 PACKAGES = {
     "root": "",
     "ip": "iproute2",
@@ -77,3 +80,22 @@ def is_known(thing: str) -> bool:
 def package_of(thing: str) -> str:
     """The package that provides it. A name that is missing in `PACKAGES` is a mistake in the test."""
     return next(package for pattern, package in PACKAGES.items() if fnmatch.fnmatchcase(thing, pattern))
+
+
+def agent_files(*things: str) -> list[Path]:
+    """The agents, plug-ins and their libraries in the packages that provide these things.
+
+    Other packages put their agents into the same folders, so the folders' listings do not tell.
+    """
+    named = {OCF_ROOT / thing.replace(":", "/") for thing in things}
+    files = named.union(*(_files_of(package_of(thing)) for thing in things))
+    return sorted(file for file in files if any(map(file.is_relative_to, AGENT_FOLDERS)) and file.is_file())
+
+
+@cache
+def _files_of(package: str) -> frozenset[Path]:
+    """The files of an installed Debian package; none on other systems."""
+    if not shutil.which("dpkg-query"):
+        return frozenset()
+    listed = subprocess.run(["dpkg-query", "--listfiles", package], capture_output=True, text=True, check=False)
+    return frozenset(map(Path, listed.stdout.splitlines()))

@@ -114,7 +114,9 @@ def test_agents_in_bash_also_find_the_commands_by_their_path(desk, user):
     """storage-mon calls /usr/sbin/attrd_updater."""
     around = Around(shims_dir=str(desk.folder if user == "itself" else desk.folder / "absent"))
     environment = invocation(action("ocf:heartbeat:storage-mon"), NODE, around).environment
-    line = "/usr/sbin/attrd_updater -n '#health' -U 'a b' || true"
+    # Without ours, the machine's own program runs if there is one. It must end before it reaches a running Pacemaker.
+    refused = "" if user == "itself" else "--no-such-option"
+    line = f"/usr/sbin/attrd_updater -n '#health' -U 'a b' {refused} || true"
     with subprocess.Popen(["bash", "-c", line], env=environment, stderr=subprocess.PIPE, text=True) as process:
         left: list[Answer] = [Done()]
         until(lambda: desk._serve(left) or process.poll() is not None)

@@ -18,7 +18,7 @@ def run(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> Run:
     """Runs hashell on a file; returns (exit code, output, messages)."""
     (tmp_path / "cib.crm").write_text(
         "node node1\nnode node2\nproperty stonith-enabled=false\n"
-        "primitive web systemd:nginx\nprimitive db systemd:postgresql\n"
+        "primitive web ocf:hashell:Dummy\nprimitive db ocf:hashell:Dummy\n"
     )
 
     def hashell(*words: str) -> tuple[int, str, str]:

@@ -205,6 +205,13 @@ OF_OTHER_PACKAGES = (
     Call("crm_mon -1r --include=failcounts,fencing-pending", r"(?s)Cluster Summary:\n.*Node List:\n.*"),
     Call("attrd_updater -R"),
     Call("cibadmin -Ql", r"(?s)<cib .*</cib>\n"),
+    # PAF, the agent for PostgreSQL
+    Call("attrd_updater --private --lifetime reboot --name lsn_location-db --update 1#2"),
+    Call("attrd_updater --private --lifetime reboot --name seen --query --node node1", ATTRIBUTE),
+    Call("attrd_updater --private --lifetime reboot --name cancel_switchover-db --delete"),
+    Call("crm_master --lifetime forever --node node2 --quiet --update 1001 -r pgsqld"),
+    Call("crm_master --lifetime forever --quiet --get-value --node node2 -r never-set", code=105),
+    Call("crm_node --partition", r"node1 node2 node3 ?\n"),
     # DRBD
     Call("crmadmin -t 100ms --version", r"Pacemaker .*\n"),
     Call("crmadmin -t 3600ms -S node2", r"Controller on node2 in state S_\w+: ok\n"),

@@ -1,4 +1,4 @@
-"""Finds every form in which the installed agents call Pacemaker's commands.
+"""Finds every form in which agents call Pacemaker's commands.
 
 A form is the command with its options, sorted, without their values: `crm_attribute --name --query -N -l reboot`. Only
 values that select where something is stored are kept. Variables that contain a command are followed to the lines that
@@ -8,11 +8,10 @@ use them (`CRM_ATTR="crm_attribute -N $NODENAME"`), and functions that pass thei
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 
-FOLDERS = (Path("/usr/lib/ocf"), Path("/usr/lib/stonith"))
 TOOLS = (
     "cibadmin|crm_attribute|crm_diff|crm_failcount|crm_master|crm_mon|crm_node|crm_resource|crm_shadow|crm_simulate|"
     "crm_standby|crm_ticket|crm_verify|crmadmin|attrd_updater|stonith_admin|ha_logger|pacemakerd"
@@ -31,14 +30,9 @@ _KEPT = frozenset({"-l", "--lifetime", "-t", "--type", "-S", "-o", "--output-as"
 """Options whose values are part of the form, if they are literal."""
 
 
-def calls() -> dict[str, str]:
-    """The forms, each with the first place where it stands."""
-    texts = {
-        path: path.read_text(encoding="utf-8", errors="replace")
-        for folder in FOLDERS
-        for path in sorted(folder.rglob("*"))
-        if path.is_file()
-    }
+def calls(files: Iterable[Path]) -> dict[str, str]:
+    """The forms in these agents and libraries, each with the first place where it stands."""
+    texts = {path: path.read_text(encoding="utf-8", errors="replace") for path in files}
     shared = {
         name: value
         for path, text in texts.items()
