@@ -4,8 +4,8 @@ The quorum of a pair is both nodes. In a *claim*, the confirmation that the peer
 (hashelld-safety(7), TWO NODES).
 
 - Only a node that is in sync may claim. One that has just started may lack what its peer acknowledged alone.
-- A claim calls only levels of devices that end the peer's daemon. A peer that is merely cut off from its storage would
-  claim, too.
+- Only devices that end the peer's daemon count, whether the claim calls them or a DC did. A peer that is merely cut off
+  from its storage would claim, too.
 - No device is needed if the peer left cleanly or has an empty store, or if an administrator confirms that it is off.
 - A confirmation holds for one incarnation of the peer. A later one may be running resources again.
 - With ping nodes, a node acts against a silent peer only while they answer: it may be the one that is cut off.
@@ -24,6 +24,7 @@ import msgspec
 
 from hashelld.cib.properties import properties
 from hashelld.core.effects import Effect
+from hashelld.core.fencing.devices import leaves_running
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.fencing.requests import FencingDone
 from hashelld.core.log import TAKEOVER_DELAY
@@ -88,7 +89,7 @@ class TwoNodeClaim:
         if peer is None or not self.is_possible:
             return False
         state = self._state
-        return state.membership.presence(peer) is Presence.LOST or state.off_nodes.is_off(peer) or state.is_blank(peer)
+        return state.membership.presence(peer) is Presence.LOST or self._is_off(peer) or state.is_blank(peer)
 
     @property
     def freezes(self) -> bool:
@@ -104,7 +105,14 @@ class TwoNodeClaim:
         state, peer = self._state, self.peer
         if peer is None or self.confirmed is not None or not self.is_wanted():
             return False
-        return not state.off_nodes.is_off(peer) and not state.is_blank(peer)
+        return not self._is_off(peer) and not state.is_blank(peer)
+
+    def _is_off(self, peer: NodeId) -> bool:
+        """Does the log say that the peer is off? Not by devices that only cut off its access, as a DC may use them."""
+        state, applied = self._state, self._state.log.applied
+        if applied is None or not state.off_nodes.is_off(peer):
+            return False
+        return not leaves_running(applied.cib, peer, applied.off_by[peer], self._fencer.agents.caller)
 
     @property
     def _reach(self) -> Reach:
@@ -133,7 +141,7 @@ class TwoNodeClaim:
         In maintenance no device is called: the claim waits for the administrator's confirmation.
         """
         state = self._state
-        if state.off_nodes.is_off(peer):
+        if self._is_off(peer):
             self._confirm(peer, incarnation, "left")
         elif state.is_blank(peer):
             self._confirm(peer, incarnation, "empty store")
@@ -181,17 +189,20 @@ class TwoNodeClaim:
         """Fencing ended. A success counts only for the incarnation of the peer that is lost now.
 
         It does not count if the device has been wrong about this incarnation before: the peer is silent whether the
-        device is right or not.
+        device is right or not. Nor does it count if the devices leave the peer's daemon running: the result may be that
+        of a request that this node made while it was DC.
         """
         self._is_fencing = False
         state = self._state
         if done.target != self.peer or not self.is_wanted():
             return
-        is_doubtful = self._fencer.history.is_doubtful(done)
-        if done.ok and done.incarnation == state.incarnation_of(done.target) and not is_doubtful:
+        is_off = done.ok and done.ends_daemon and not self._fencer.history.is_doubtful(done)
+        if is_off and done.incarnation == state.incarnation_of(done.target):
             self._confirm(done.target, done.incarnation, done.device)
             return
         reason = done.reason or f"{done.device} was wrong about {done.target} before"
+        if done.ok and not done.ends_daemon:
+            reason = f"{done.device} only cuts off its access"
         state.note("claim.failed", peer=done.target, reason=reason)
         state.notices["claim"] = f"fencing of {done.target} failed ({reason}); resources are frozen"
         self._retry_ms = now + RETRY_MS

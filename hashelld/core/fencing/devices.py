@@ -129,6 +129,12 @@ def path_devices(cib: Cib, target: NodeId, caller: Caller = _ANY) -> tuple[Devic
     return tuple(device for _, device in _devices_for(cib, target, caller) if device.is_fabric)
 
 
+def leaves_running(cib: Cib, target: NodeId, by: str, caller: Caller = _ANY) -> bool:
+    """Is `by`, of a confirmation that the target is off, a list of devices of which none ends the target's daemon?"""
+    named = [device for _, device in _devices_for(cib, target, caller) if device.id in by.split(",")]
+    return bool(named) and not any(device.ends_daemon for device in named)
+
+
 def levels_for(cib: Cib, target: NodeId, caller: Caller = _ANY, *, has_to_end: bool = False) -> tuple[Level, ...]:
     """How the target is fenced: by its levels of the topology, or without any by every device that can, best first.
 

@@ -10,10 +10,21 @@ from msgspec.structs import replace
 from hashelld.cib.edit import Put
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import AttributeSet, NvPair
+from hashelld.wire.client import FenceNode
 from hashelld.wire.log import PathChange, PathState
 from tests.sim.configuration import device, primitive, properties
 from tests.sim.machines.agents import Running
-from tests.sim.scenarios.steps import confirm_off, finish, pair, settled, shots, stand_alone, starts, status_of
+from tests.sim.scenarios.steps import (
+    confirm_off,
+    confirmations,
+    finish,
+    pair,
+    settled,
+    shots,
+    stand_alone,
+    starts,
+    status_of,
+)
 from tests.sim.world import SimWorld
 
 
@@ -259,4 +270,26 @@ def test_two_switched_only_may_not_claim() -> None:
     assert world.dcs() == []
     confirm_off(world, survivor, lost)
     stand_alone(world, survivor, 5_000)
+    finish(world)
+
+
+@pytest.mark.parametrize("is_logged", [False, True], ids=["while the device works", "once the log has its result"])
+def test_two_fabric_fencing_by_the_dc_does_not_count_for_its_claim(is_logged: bool) -> None:
+    """The DC of a pair cuts its peer off from the storage, and then loses the link: the peer's daemon still runs."""
+    world = settled(2, device_agent="fence_scsi")
+    world.protected = set(PRIMITIVES)
+    dc, peer = pair(world)
+    world.host(dc).agents.slow_ms[peer, "off"] = 4_000
+    world.answer(dc, FenceNode(node=NodeId(peer)))
+    world.run(1_000)
+    while is_logged and not confirmations(world, peer):
+        world.timeline.step()
+    world.run(2)  # The DC learns that the peer has stored the confirmation, but not yet that it lives on.
+    world.isolate(peer)
+    world.run(10_000)
+    assert world.cut == {peer}
+    assert world.dcs() == []
+    world.host(peer).power_cut()
+    confirm_off(world, dc, peer)
+    stand_alone(world, dc, 5_000)
     finish(world)
