@@ -8,7 +8,10 @@ This is Raft's log replication; "acknowledged" is Raft's "committed".
   barrier. An older entry can be on a quorum and still be replaced, by a DC whose log ends in a later epoch.
 - A copy counts only if the node's current incarnation has reported it, and the node has lost no stored data.
 - A follower appends entries only after an entry whose version and digest equal the DC's. Where its log differs from
-  there on, the DC's entries replace its own.
+  there on, the DC's entries replace its own. If it differs in the part that it has compacted, the DC's log replaces all
+  of it.
+- A follower reports a version as stored only if it has the DC's entry of that version. Equal versions with different
+  digests are a fault: it is shown, and nothing is stored or answered.
 - A follower's answer waits until the entries that it has taken are on its disk. Every node stores that an entry is
   acknowledged before it tells anybody, so that the version it shows does not go back after a restart.
 
@@ -18,6 +21,8 @@ data. The node that had them keeps them aside, and reports that history is lost.
 
 from __future__ import annotations
 
+from itertools import dropwhile
+
 import msgspec
 
 from hashelld.cib.digest import digest
@@ -25,6 +30,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.effects import Persist
+from hashelld.core.log import Log, advance
 from hashelld.core.quorum.votes import is_quorum
 from hashelld.core.state import NodeState
 from hashelld.model.ids import NO_VERSION, Epoch, Millis, NodeId, Version
@@ -253,17 +259,22 @@ class MemberReplication:
         is_voter = state.is_voter  # Read before entries are stored: a founder is known by its empty log.
         state.accept(epoch)
         state.has_log(peer)
-        is_start = message.previous == NO_VERSION and not message.previous_digest
-        if message.previous.serial < log.base_serial:
-            message = self._behind_base(message)
-        elif not (log.has(message.previous, message.previous_digest) or (is_start and log.base is None)):
+        last = _last(message)
+        is_behind_base = message.previous.serial < log.base_serial
+        is_forked = is_behind_base and _contradicts_base(log, epoch, message)
+        if is_forked and _is_whole_log(message, state.cluster):
+            write: Persist | None = self._replace_log(message)
+        elif is_forked or not (is_behind_base or log.has(message.previous, message.previous_digest)):
+            # The DC goes on with all entries that it has, and then with its checkpoint.
             state.send(peer, Appended(log.version, matches=False, refused=message.previous))
             return ()
-        write = self._store(message, is_voter=is_voter)
-        last = message.entries[-1].version if message.entries else message.previous
-        if last.serial < log.base_serial:
-            state.send(peer, Appended(log.version, matches=False))
+        elif last.serial < log.base_serial:
+            return ()  # It is late, and cannot be compared. A refusal would make the DC replace a sound log.
+        elif not _fits(log, message):
+            self._report_fault()
             return ()
+        else:
+            write = self._store(message, is_voter=is_voter)
         # This log is known to equal the DC's only up to `last`. What follows may be left over from an older epoch.
         acknowledged = log.acknowledge(min(message.acknowledged, last))
         if acknowledged:  # On disk before it is shown: the shown version does not go back after a restart either.
@@ -303,15 +314,21 @@ class MemberReplication:
         state.send(peer, Appended(message.checkpoint.version, matches=True))
         return ()
 
-    def _behind_base(self, message: Append) -> Append:
-        """The part of a message that lies after the base of this log.
+    def _replace_log(self, message: Append) -> Persist:
+        """Set this log aside and take the DC's, from its first entry on; returns what has to be stored.
 
-        What lies before cannot be compared any more. It is acknowledged here, and is taken to equal the DC's.
+        A DC that has compacted nothing has no checkpoint to send. The creation of the cluster, which both logs share,
+        becomes the base. It is one write, so that no restart finds a voter whose log holds nothing else.
         """
-        base = self._state.log.base
-        assert base is not None
-        rest = tuple(entry for entry in message.entries if entry.version.serial > base.version.serial)
-        return Append(base.version, base.entry, rest, message.acknowledged)
+        state = self._state
+        log = state.log
+        base, entries = advance(None, message.entries[0]), message.entries[1:]
+        self._lose_history()
+        log.install(base)
+        state.on_truncated()
+        for entry in entries:
+            log.append(entry)
+        return Persist(token=0, checkpoint=base, replaces_log=True, entries=entries, acknowledged=log.acknowledged)
 
     def _store(self, message: Append, *, is_voter: bool) -> Persist | None:
         """Take the entries that are new; returns what has to be stored.
@@ -321,7 +338,7 @@ class MemberReplication:
         """
         state = self._state
         log = state.log
-        fresh = [e for e in message.entries if log.digest_at(e.version) is None]
+        fresh = _fresh_entries(log, message)
         if not fresh:
             return None
         was_empty = log.is_empty
@@ -333,17 +350,20 @@ class MemberReplication:
             log.truncate_after(before)
             state.on_truncated()
             truncate_after = log.version
-        tail_digest = log.tail.entry if log.tail is not None else ""
-        if fresh[0].previous != tail_digest:
-            state.note("log.fault", version=str(log.version))
-            state.notices["log-fault"] = f"this log and the DC's differ at {log.version}"
-            return None
         for entry in fresh:
             log.append(entry)
         if was_empty:  # A node that voted when the cluster was created has lost nothing; another empty store may have.
             state.may_vote = is_voter
         may_vote = state.may_vote if was_empty else None
-        return Persist(token=0, truncate_after=truncate_after, entries=tuple(fresh), may_vote=may_vote)
+        return Persist(token=0, truncate_after=truncate_after, entries=fresh, may_vote=may_vote)
+
+    def _report_fault(self) -> None:
+        """Show that an entry here has the version of one of the DC's, but another digest. The DC keeps sending it."""
+        state = self._state
+        notice = f"this log and the DC's differ at {state.log.version}"
+        if state.notices.get("log-fault") != notice:
+            state.note("log.fault", version=str(state.log.version))
+        state.notices["log-fault"] = notice
 
     def _lose_history(self) -> None:
         state = self._state
@@ -403,6 +423,49 @@ class MemberReplication:
         if is_added:
             state.may_vote = True
             state.persist(Persist(token=0, may_vote=True))
+
+
+def _last(message: Append) -> Version:
+    """The newest version of the DC's log that a message names."""
+    return message.entries[-1].version if message.entries else message.previous
+
+
+def _contradicts_base(log: Log, epoch: Epoch, message: Append) -> bool:
+    """Does a message that begins before the base of this log prove that the DC's log lacks that base?
+
+    It does if it has another version at the base's serial. If it ends earlier, it does if the DC had begun its epoch by
+    then, and the base is of another one. A message that is merely late or repeated proves neither.
+    """
+    base, _ = log.point(log.base_serial)
+    last = _last(message)
+    if last.serial < base.serial:
+        return last.epoch == epoch != base.epoch
+    return any(entry.version.serial == base.serial and entry.version != base for entry in message.entries)
+
+
+def _is_whole_log(message: Append, cluster: str) -> bool:
+    """Does the message begin with the creation of this cluster?"""
+    first = message.entries[0].change if message.entries else None
+    return isinstance(first, Founding) and first.cluster == cluster
+
+
+def _fresh_entries(log: Log, message: Append) -> tuple[Entry, ...]:
+    """The entries of a message from the first one on that lies after the base, and whose version the log lacks."""
+
+    def is_known(entry: Entry) -> bool:
+        return entry.version.serial <= log.base_serial or log.digest_at(entry.version) is not None
+
+    return tuple(dropwhile(is_known, message.entries))
+
+
+def _fits(log: Log, message: Append) -> bool:
+    """Are the entries that a message repeats equal to those in the log? The digest of the last one covers them all."""
+    fresh = _fresh_entries(log, message)
+    repeated = message.entries[: len(message.entries) - len(fresh)]
+    version = repeated[-1].version if repeated else message.previous
+    if fresh:
+        return log.has(version, fresh[0].previous)
+    return not repeated or log.has(version, digest(repeated[-1]))
 
 
 def _is_lost_by(checkpoint: Checkpoint, acknowledged: Version) -> bool:

@@ -126,6 +126,12 @@ def mark_commit(world: SimWorld, by: str, name: str) -> Asked:
     return world.commit(by, mark(name), commit=name)
 
 
+def commit_many(world: SimWorld, by: str, count: int) -> None:
+    """Make the log longer, but not the document."""
+    for number in range(count):
+        world.committed(by, mark(f"mark-same{number % 3}"), within_ms=3_000)
+
+
 def was_acknowledged(asked: Asked) -> bool:
     """Was the shell told that its commit is acknowledged?"""
     return isinstance(asked.answer, Committed)

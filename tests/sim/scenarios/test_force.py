@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import pytest
 
+from hashelld.core.log import COMPACT_AT, KEPT_ENTRIES
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import Answer, Done, ForceStart, Refused
-from tests.sim.configuration import mark
 from tests.sim.modes import Mode
 from tests.sim.scenarios.quorum_steps import electorate, history, power_off, power_on, refusal_text, shrinks_to, voters
 from tests.sim.scenarios.steps import (
+    commit_many,
     confirmations,
     finish,
     ids_of,
@@ -37,7 +38,7 @@ def notices(world: SimWorld, name: str) -> str:
     return "\n".join(status_of(world, name).notices)
 
 
-def alone_with_a_mark(world: SimWorld) -> tuple[str, str]:
+def alone_with_a_mark(world: SimWorld, more_commits: int = 0) -> tuple[str, str]:
     """One node of a pair commits alone and dies; the other one boots, and needs both to go on. Returns both names."""
     sole, late = pair(world)
     world.boots_fenced = False
@@ -45,6 +46,7 @@ def alone_with_a_mark(world: SimWorld) -> tuple[str, str]:
     stand_alone(world, sole)
     kept = mark_commit(world, sole, "mark-alone")
     world.until(lambda: was_acknowledged(kept), 5_000, "the sole node acknowledges")
+    commit_many(world, sole, more_commits)
     world.run(1_000)
     power_off(world, sole)
     power_on(world, late)
@@ -194,8 +196,7 @@ def test_lost_history_is_reported_even_after_a_long_time() -> None:
     world = settled(2)
     gone, late = alone_with_a_mark(world)
     assert isinstance(force(world, late), Done)
-    for number in range(420):
-        world.committed(late, mark(f"mark-same{number % 3}"), within_ms=3_000)
+    commit_many(world, late, 420)
     checkpoint = world.host(late).disk.content.checkpoint
     assert checkpoint is not None
     assert len(checkpoint.forced) == 1
@@ -204,14 +205,34 @@ def test_lost_history_is_reported_even_after_a_long_time() -> None:
     assert "history lost" in notices(world, gone)
 
 
+@pytest.mark.parametrize(
+    ("lost_commits", "commits"),
+    [(COMPACT_AT, 3), (COMPACT_AT, KEPT_ENTRIES + 30), (COMPACT_AT + KEPT_ENTRIES, COMPACT_AT)],
+    ids=["ends before the checkpoint", "passes the checkpoint", "has an earlier checkpoint"],
+)
+def test_a_log_that_was_compacted_after_the_fork_is_replaced(lost_commits: int, commits: int) -> None:
+    """The returning node's checkpoint belongs to the lost history, whether or not the DC's log reaches that far."""
+    world = settled(2)
+    gone, late = alone_with_a_mark(world, more_commits=lost_commits)
+    assert world.host(gone).disk.content.checkpoint is not None
+    assert isinstance(force(world, late), Done)
+    commit_many(world, late, commits)
+    power_on(world, gone)
+    world.until(lambda: voters(world, gone) == {gone, late}, 10_000, "it has the DC's log, and votes")
+    assert "history lost" in notices(world, gone)
+    assert "differ" not in notices(world, gone)
+    world.host(gone).crash_daemon(restart_after_ms=500)
+    world.run(1_000)
+    assert "mark-alone" not in ids_of(finish(world))
+
+
 def test_a_node_that_was_away_for_a_long_time_reports_no_lost_history() -> None:
     """Its log is only old: there was no force-start."""
     world = settled(3)
     dc, away = pair(world)
     world.boots_fenced = False
     power_off(world, away)
-    for number in range(420):
-        world.committed(dc, mark(f"mark-same{number % 3}"), within_ms=3_000)
+    commit_many(world, dc, 420)
     power_on(world, away)
     finish(world)
     assert "history lost" not in notices(world, away)

@@ -3,14 +3,19 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 
+from hashelld.cib.digest import digest
 from hashelld.cib.edit import Delete, Put
+from hashelld.core.log import COMPACT_AT
 from hashelld.model.constraint import Location
 from hashelld.model.ids import NO_VERSION, ConstraintId, NodeId, ResourceId, Version
 from hashelld.wire.client import AskCommit, Committed, Refused
+from hashelld.wire.peer import Append, Appended, Envelope
 from tests.sim.configuration import mark, primitive
 from tests.sim.machines.clients import Commission
 from tests.sim.scenarios.steps import (
+    commit_many,
     finish,
     ids_of,
     mark_commit,
@@ -18,6 +23,7 @@ from tests.sim.scenarios.steps import (
     pair,
     settled,
     shown_by,
+    status_of,
     was_acknowledged,
 )
 from tests.sim.world import SimWorld
@@ -262,3 +268,64 @@ def test_checkpoint_keeps_electorate() -> None:
     assert isinstance(told, Committed)
     assert told.version == first
     assert told.version > NO_VERSION
+
+
+def answers_to(world: SimWorld, dc: str, follower: str, message: Append) -> list[Appended]:
+    """Deliver this in place of the DC's next `Append`, and none after it for a moment; returns the answers."""
+    waiting = [message]
+    answers: list[Appended] = []
+
+    def send(envelope: Envelope) -> list[Envelope]:
+        if not isinstance(envelope.body, Append):
+            return [envelope]
+        return [replace(envelope, body=waiting.pop())] if waiting else []
+
+    def answer(envelope: Envelope) -> list[Envelope]:
+        if isinstance(envelope.body, Appended):
+            answers.append(envelope.body)
+        return [envelope]
+
+    world.network.tongues[NodeId(dc)] = send
+    world.network.tongues[NodeId(follower)] = answer
+    world.until(lambda: not waiting, 5_000, "the DC sends entries")
+    world.run(100)
+    world.network.tongues.clear()
+    return answers
+
+
+def test_late_entries_from_before_the_checkpoint_change_nothing() -> None:
+    """They repeat what the follower has compacted: it keeps its log, and does not ask for the DC's checkpoint."""
+    world = settled(2)
+    dc, follower = pair(world)
+    commit_many(world, dc, COMPACT_AT - 20)
+    old = world.host(dc).disk.content.entries
+    commit_many(world, dc, 20)
+    world.run(100)
+    stored = world.host(follower).disk.content
+    checkpoint, entries = stored.checkpoint, stored.entries
+    assert checkpoint is not None
+    for late, expected in (
+        (Append(NO_VERSION, "", old[:5], old[4].version), []),
+        (Append(old[4].version, digest(old[4]), (), old[4].version), []),
+        (Append(NO_VERSION, "", old, old[-1].version), [Appended(old[-1].version, matches=True)]),
+    ):
+        assert answers_to(world, dc, follower, late) == expected
+        stored = world.host(follower).disk.content
+        assert (stored.checkpoint, stored.entries) == (checkpoint, entries)
+    assert not status_of(world, follower).notices
+    finish(world)
+
+
+@pytest.mark.parametrize("has_successor", [False, True])
+def test_another_entry_with_the_same_version_is_not_reported_as_stored(has_successor: bool) -> None:
+    """The follower shows the fault and keeps its log: the DC must not count it as a copy."""
+    world = settled(2)
+    dc, follower = pair(world)
+    *_, before, last = world.host(follower).disk.content.entries
+    twin = replace(last, at_ms=last.at_ms + 1)
+    successor = replace(twin, version=Version(last.version.epoch, last.version.serial + 1), previous=digest(twin))
+    message = Append(before.version, digest(before), (twin, successor) if has_successor else (twin,), last.version)
+    assert answers_to(world, dc, follower, message) == []
+    assert newest(world, follower) == last.version
+    assert any("this log and the DC's differ" in notice for notice in status_of(world, follower).notices)
+    finish(world)
