@@ -301,7 +301,7 @@ def test_a_node_that_returns_after_last_man_standing_has_its_votes_again() -> No
     finish(world)
     shrinks_to(world, *world.names)
     assert electorate(world, "n1").votes == {"n1": 1, "n2": 1, "n3": 1, "n4": 2}
-    assert any("gives n4 1 votes, but in the cluster it has 2" in notice for notice in status_of(world, "n1").notices)
+    assert any("gives n4 1 vote, but in the cluster it has 2" in notice for notice in status_of(world, "n1").notices)
 
 
 def test_members_are_known_after_a_power_cycle() -> None:
