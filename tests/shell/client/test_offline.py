@@ -1,3 +1,5 @@
+"""A CIB file as the cluster: reading it, committing to it, and what needs a running cluster."""
+
 from __future__ import annotations
 
 import stat

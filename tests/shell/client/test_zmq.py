@@ -1,3 +1,5 @@
+"""The clients of the daemon's socket: requests, answers, events, and servers that fail."""
+
 from __future__ import annotations
 
 import socket

@@ -1,3 +1,5 @@
+"""The generated man pages and completions: they are current, and man and the shells accept them."""
+
 from __future__ import annotations
 
 import os

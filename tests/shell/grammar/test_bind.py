@@ -1,3 +1,5 @@
+"""The words of a line become a command and its arguments, or mistakes with their places."""
+
 from __future__ import annotations
 
 from typing import Annotated

@@ -1,3 +1,5 @@
+"""The role of each word in a line, for its colour."""
+
 from __future__ import annotations
 
 import pytest

@@ -1,3 +1,5 @@
+"""How a mistake in a line is shown, and which word is suggested."""
+
 from __future__ import annotations
 
 import pytest

@@ -1,3 +1,5 @@
+"""How a line splits into words: quotes, continued lines and pipes."""
+
 from __future__ import annotations
 
 import pytest

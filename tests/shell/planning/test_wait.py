@@ -1,3 +1,5 @@
+"""Waiting until the cluster has carried out a change."""
+
 from __future__ import annotations
 
 import pytest

@@ -1,3 +1,5 @@
+"""The program `hashell`: its options, scripts, exit codes and output."""
+
 from __future__ import annotations
 
 import json

@@ -1,3 +1,5 @@
+"""Completion at the prompt."""
+
 from __future__ import annotations
 
 from prompt_toolkit.completion import CompleteEvent

@@ -1,3 +1,5 @@
+"""Editing a text in the user's editor; no failure loses the text."""
+
 from __future__ import annotations
 
 from pathlib import Path

@@ -1,3 +1,5 @@
+"""The help that `?` gives at the prompt, and the prompt of a dumb terminal."""
+
 from __future__ import annotations
 
 import io

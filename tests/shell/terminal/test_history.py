@@ -1,3 +1,5 @@
+"""The prompt's history, which is private and keeps no secrets."""
+
 from __future__ import annotations
 
 import stat

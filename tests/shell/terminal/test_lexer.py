@@ -1,3 +1,5 @@
+"""The colours of configuration text and of the line that is being typed."""
+
 from __future__ import annotations
 
 import tomllib

@@ -1,3 +1,5 @@
+"""The marks under wrong words at the prompt."""
+
 from __future__ import annotations
 
 import pytest

@@ -1,3 +1,5 @@
+"""The mistakes that the prompt finds in a line while it is typed."""
+
 from __future__ import annotations
 
 import threading

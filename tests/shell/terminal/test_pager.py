@@ -1,3 +1,5 @@
+"""When output goes through the pager."""
+
 from __future__ import annotations
 
 import io

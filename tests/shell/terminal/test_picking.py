@@ -1,3 +1,5 @@
+"""Selecting a node or a resource on the screen of `mon`."""
+
 from __future__ import annotations
 
 from hashell.run import run_line

@@ -1,3 +1,5 @@
+"""The prompt and its toolbar show the state of the cluster and of the draft."""
+
 from __future__ import annotations
 
 from hashell.settings import THEMES

@@ -1,3 +1,5 @@
+"""The worker behind `mon`, and following the cluster's events line by line."""
+
 from __future__ import annotations
 
 import io

@@ -1,3 +1,5 @@
+"""The prompt follows the cluster, and completes from its latest state."""
+
 from __future__ import annotations
 
 import threading

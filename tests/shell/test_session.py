@@ -1,3 +1,5 @@
+"""The session: its draft with undo, commits and their conflicts, and questions to the user."""
+
 from __future__ import annotations
 
 import pytest

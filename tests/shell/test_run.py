@@ -1,3 +1,5 @@
+"""Running one line: statements inside and outside `configure`, levels, help and quitting."""
+
 from __future__ import annotations
 
 import pytest

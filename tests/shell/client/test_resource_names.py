@@ -1,3 +1,5 @@
+"""The names of resources for completion, read from a daemon or a file without loading the shell."""
+
 from __future__ import annotations
 
 import msgspec
