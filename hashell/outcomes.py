@@ -70,7 +70,12 @@ class Instance(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     group: str = ""
     """The outermost group or clone that contains it."""
     container: str = ""
-    """The kind of `group`: "group", "clone", "promotable clone", "clone of group apps"."""
+    """The kind of `group`, for people: "group", "clone", "promotable clone", "clone of group apps"."""
+    clone: str = ""
+    """The clone that contains it, directly or in a group."""
+    member_of: str = ""
+    """The group of which it is a member, which may be inside a clone."""
+    is_promotable: bool = False
     role: str
     """Started, Unpromoted, Promoted, Stopped, or Unknown if it may be running on the nodes in `may_run_on`."""
     nodes: tuple[NodeId, ...] = ()
@@ -84,6 +89,10 @@ class Instance(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """Such as "monitor failed on node1 (rc 7, not running), 12:31:07"."""
     note: str = ""
     """Why it does not run as expected: "target-role Stopped", "blocked: …"."""
+    is_to_stop: bool = False
+    """It has target-role=Stopped, or something that contains it has."""
+    is_removed: bool = False
+    """It is active, but not in the configuration."""
     fail_counts: tuple[tuple[NodeId, int], ...] = ()
 
 

@@ -11,6 +11,8 @@ from typing import Final
 
 import msgspec
 
+from hashelld.model.ids import without_number
+
 
 PROC: Final = Path("/proc")
 ENVIRONMENT_BYTES_MAX: Final = 1 << 20
@@ -55,8 +57,7 @@ def processes_of(resource: str, node: str, daemon: int | None) -> tuple[int, ...
 
 def _belongs(environment: dict[bytes, bytes], resource: str, node: str) -> bool:
     instance = environment.get(_INSTANCE, b"").decode(errors="replace")
-    name, _, number = instance.partition(":")
-    is_instance = name == resource and (not number or number.isdigit())
+    is_instance = without_number(instance) == resource
     return is_instance and environment.get(_NODE, b"").decode(errors="replace") == node
 
 

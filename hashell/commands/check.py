@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from typing import Annotated, Final
 
-from hashell.configuration.objects import members_of
 from hashell.errors import HashellError, NoSuch, Refused, TimedOut, Unreachable
 from hashell.grammar.kinds import BadWord, Kind, choice, node_candidates, resource_candidates, span
 from hashell.grammar.registry import command
-from hashell.monitoring.findings import KINDS, demoted_in
+from hashell.monitoring.findings import KINDS
 from hashell.monitoring.ranges import Range, parse_range
 from hashell.monitoring.time_limit import time_limit
 from hashell.monitoring.verdict import judge
@@ -16,6 +15,7 @@ from hashell.outcomes import Checked, CheckState
 from hashell.session import Session
 from hashell.status.overview import report
 from hashelld.cib.document import Cib
+from hashelld.cib.resources import kept_unpromoted, members_of
 
 
 TIMEOUT_MS: Final = 8_000
@@ -92,7 +92,7 @@ def check(
             cib = session.applied().cib
             return judge(
                 shown,
-                demoted=demoted_in(cib),
+                demoted=kept_unpromoted(cib),
                 resources=_within(cib, resource),
                 nodes=_known(session, node),
                 ignored=ignore,

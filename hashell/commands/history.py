@@ -9,7 +9,7 @@ from typing import Annotated
 from msgspec.structs import replace
 
 from hashell.configuration.lifetimes import now_of
-from hashell.configuration.objects import members_of, settle
+from hashell.configuration.objects import settle
 from hashell.configuration.selection import Selector
 from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import Kind, Limit, ShowSecrets, object_candidates, word
@@ -39,6 +39,7 @@ from hashell.views.times import local_time
 from hashelld.cib.diff import unified
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.format import format_cib
+from hashelld.cib.resources import members_of
 from hashelld.wire.client import GetHistory, HistoryEntry, HistoryIs
 
 

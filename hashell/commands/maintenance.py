@@ -16,6 +16,7 @@ from hashell.session import Session
 from hashelld.cib.change import set_property, unset_property
 from hashelld.cib.edit import Edit
 from hashelld.cib.properties import MAINTENANCE, is_set, properties
+from hashelld.cib.resources import containers_of
 from hashelld.model.ids import ResourceId
 from hashelld.model.option import parse_boolean
 from hashelld.model.wording import stated
@@ -63,7 +64,7 @@ def maintenance_action(session: Session, primitive: PrimitiveRef, action: Action
     """Run an operation of an agent by hand, on this machine; operations other than checks need maintenance first."""
     cib = session.applied().cib
     is_harmless = action in ("monitor", "validate-all")
-    containers = (primitive, *_containers(session, primitive))
+    containers = (primitive, *containers_of(cib, primitive))
     is_quiet = properties(cib).is_in_maintenance or any(
         pair.name == "maintenance" and parse_boolean(pair.value or "")
         for found in cib.resources
@@ -80,11 +81,6 @@ def maintenance_action(session: Session, primitive: PrimitiveRef, action: Action
     if code != 0 and not (action == "monitor" and code is not None):
         raise Refused(text)
     return Message(text=text, data={"resource": primitive, "operation": action, "code": code, "said": said})
-
-
-def _containers(session: Session, name: str) -> tuple[str, ...]:
-    parent = session.applied().cib.parent_of(name)
-    return () if parent is None else (parent.id, *_containers(session, parent.id))
 
 
 def _done(

@@ -10,9 +10,10 @@ from collections import defaultdict
 from msgspec.structs import replace
 
 from hashell.compat.services import Service
-from hashell.configuration.objects import CLI_PREFER, members_of
+from hashell.configuration.objects import CLI_PREFER
 from hashell.session import Session
 from hashelld.cib.edit import Put, apply
+from hashelld.cib.resources import members_of
 from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
 from hashelld.model.score import INFINITY, format_score, parse_score

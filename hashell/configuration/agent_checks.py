@@ -6,10 +6,10 @@ from collections.abc import Callable
 from functools import cache
 
 from hashell.configuration.agents import agents_of
-from hashell.configuration.objects import members_of
 from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import Diagnostic
+from hashelld.cib.resources import effective_agent, members_of
 from hashelld.cib.verify.agents import verify_agents
 from hashelld.model.metadata import Metadata
 from hashelld.model.resource import Agent, Primitive, Template
@@ -22,7 +22,7 @@ DESCRIBED = ("ocf", "stonith")
 def findings(session: Session, cib: Cib, concerned: set[str], clones: set[str]) -> list[Diagnostic]:
     """The findings from the metadata of agents: of the primitives concerned, and of those inside clones."""
     wanted = concerned | {inner for name in clones for inner in members_of(cib, name)}
-    asked = {_agent_of(cib, p) for p in cib.resources if isinstance(p, Primitive | Template) and p.id in wanted}
+    asked = {effective_agent(cib, p) for p in cib.resources if isinstance(p, Primitive | Template) and p.id in wanted}
 
     @cache
     def types_of(standard: str) -> frozenset[str]:
@@ -35,11 +35,6 @@ def findings(session: Session, cib: Cib, concerned: set[str], clones: set[str]) 
 
     names = [str(agent) for agent in agents_of(session, "ocf")]
     return [d for d in verify_agents(cib, metadata_of, names) if d.object in concerned or d.object in clones]
-
-
-def _agent_of(cib: Cib, primitive: Primitive | Template) -> Agent | None:
-    template = cib.find(getattr(primitive, "template", None) or "")
-    return primitive.agent or (template.agent if isinstance(template, Template) else None)
 
 
 def _without_metadata(agent: Agent, types_of: Callable[[str], frozenset[str]]) -> Metadata | None:

@@ -10,7 +10,8 @@ from hashell.errors import Refused
 from hashell.session import Session
 from hashelld.agents.outlet import without_advice
 from hashelld.cib.document import Cib
-from hashelld.model.resource import Agent, Primitive, Template, pairs_of
+from hashelld.cib.resources import effective_agent, template_of
+from hashelld.model.resource import Agent, Primitive, pairs_of
 
 
 def agents_of(session: Session, standard: str) -> dict[Agent, str]:
@@ -46,9 +47,9 @@ def made_of(cib: Cib, name: str) -> tuple[Agent, dict[str, str]]:
     """The agent of a primitive and its parameters, including those from its template."""
     found = resource_of(cib, name)
     assert isinstance(found, Primitive)
-    template = cib.find(found.template or "")
-    inherited = template.params if isinstance(template, Template) else ()
-    agent = found.agent or (template.agent if isinstance(template, Template) else None)
+    template = template_of(cib, found)
+    inherited = template.params if template is not None else ()
+    agent = effective_agent(cib, found)
     if agent is None:
         raise Refused(f"{name} has no agent.")
     return agent, {pair.name: pair.value or "" for pair in pairs_of((*inherited, *found.params))}

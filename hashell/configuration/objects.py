@@ -12,7 +12,7 @@ from hashelld.cib.edit import Edit, Put
 from hashelld.model.constraint import Location
 from hashelld.model.ids import NodeId, Version
 from hashelld.model.node import Node
-from hashelld.model.resource import Bundle, Clone, Group, Primitive, Resource, Template, value_of, with_value
+from hashelld.model.resource import Resource, value_of, with_value
 from hashelld.model.rule import AttributeTest
 
 
@@ -43,31 +43,6 @@ def with_attribute(cib: Cib, node: NodeId, name: str, value: str | None) -> tupl
     if value_of(found.attributes, name) == value:
         return ()
     return (Put(replace(found, attributes=with_value(found.attributes, name, value))),)
-
-
-def members_of(cib: Cib, name: str) -> tuple[str, ...]:
-    """The resources inside a group, clone or bundle, at any depth; empty for a primitive."""
-    match cib.find(name):
-        case Group(members=members):
-            return members
-        case Clone(child=child):
-            return (child, *members_of(cib, child))
-        case Bundle(child=str() as inside):
-            return (inside,)
-        case _:
-            return ()
-
-
-def resource_names_of(cib: Cib) -> tuple[str, ...]:
-    """The resources that are not inside a group, clone or bundle, without templates."""
-    inside = {member for found in cib.resources for member in members_of(cib, found.id)}
-    return tuple(r.id for r in cib.resources if not isinstance(r, Template) and r.id not in inside)
-
-
-def containers_of(cib: Cib, name: str) -> tuple[str, ...]:
-    """The groups and clones around a resource, innermost first."""
-    parent = cib.parent_of(name)
-    return () if parent is None else (parent.id, *containers_of(cib, parent.id))
 
 
 def leftovers_of(cib: Cib, resource: str | None = None) -> tuple[Location, ...]:
@@ -119,20 +94,3 @@ def settle(session: Session, version: Version | None = None) -> None:
     from hashell.planning.wait import settle
 
     settle(session, version)
-
-
-def fencing_devices(cib: Cib) -> tuple[str, ...]:
-    """The configured fencing devices that are not stopped."""
-    return tuple(
-        found.id
-        for found in cib.resources
-        if isinstance(found, Primitive)
-        and _standard(cib, found) == "stonith"
-        and (value_of(found.meta, "target-role") or "").lower() != "stopped"
-    )
-
-
-def _standard(cib: Cib, found: Primitive) -> str:
-    template = cib.find(found.template or "")
-    agent = found.agent or (template.agent if isinstance(template, Template) else None)
-    return "" if agent is None else agent.standard

@@ -8,11 +8,11 @@ import msgspec
 
 from hashell.client.port import AgentCall, Ended
 from hashell.configuration.agents import cause_of, made_of
-from hashell.configuration.objects import fencing_devices
 from hashell.errors import Refused
 from hashell.session import Session
 from hashelld.agents.outlet import host_map, listed_in, plug_of, target_lines
 from hashelld.cib.document import Cib
+from hashelld.cib.resources import fencing_devices
 from hashelld.model.device import told_to_device
 from hashelld.model.resource import Agent
 

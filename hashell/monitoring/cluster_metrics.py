@@ -11,13 +11,13 @@ from hashelld.cib.document import Cib
 from hashelld.cib.numbers import node_numbers
 from hashelld.cib.properties import properties
 from hashelld.model.constraint import Location
+from hashelld.model.ids import without_number
 from hashelld.model.resource import Primitive
 from hashelld.model.score import INFINITY, parse_score
 from hashelld.policy.attributes import Attributes
 
 
 _PREFIX: Final = "ha_cluster"
-_REMOVED: Final = "not in the configuration"
 _NO_THRESHOLD: Final = INFINITY
 _UNTYPED: Final = "untyped"
 """For names that do not fit their type: a gauge would not end in _count. Queries do not depend on the type."""
@@ -83,19 +83,17 @@ def _nodes(report: StatusReport) -> Iterator[Sample]:
 
 
 def _instance(one: Instance, blocked: tuple[str, ...]) -> Iterator[Sample]:
-    is_clone = "clone" in one.container
-    kind, _, inner = one.container.partition(" of group ")
     common = {
         "resource": one.resource,
         "role": one.role.lower(),
         "managed": "true" if one.is_managed else "false",
         "agent": one.agent,
-        "group": inner if is_clone else one.group if kind == "group" else "",
-        "clone": one.group if is_clone else "",
+        "group": one.member_of,
+        "clone": one.clone,
     }
     flags = {
         "active": bool(one.nodes),
-        "orphaned": one.note == _REMOVED,
+        "orphaned": one.is_removed,
         "blocked": any(text.startswith(f"{one.resource}: ") for text in blocked),
         "failed": bool(one.failures),
         "failure_ignored": False,
@@ -117,7 +115,7 @@ def _histories(report: StatusReport, cib: Cib, attributes: Attributes) -> tuple[
     counts: list[Sample] = []
     thresholds: list[Sample] = []
     for view in report.status.nodes:
-        for name in dict.fromkeys(done.resource.partition(":")[0] for done in view.status.operations):
+        for name in dict.fromkeys(without_number(done.resource) for done in view.status.operations):
             labels = {"node": view.node, "resource": name}
             counts.append((labels, _number(failed.get((name, view.node), 0))))
             thresholds.append((labels, _threshold(cib, name, attributes)))

@@ -6,8 +6,6 @@ from collections.abc import Iterable, Iterator
 from typing import Final
 
 from hashell.outcomes import UNKNOWN, CheckState, Finding, Instance, NodeLine, StatusReport
-from hashelld.cib.document import Cib
-from hashelld.model.resource import Clone, value_of
 from hashelld.model.wording import listed
 from hashelld.wire.client import NODE_LEVEL
 
@@ -38,16 +36,6 @@ def find(report: StatusReport, demoted: frozenset[str] = frozenset()) -> tuple[F
     found = (*_of_cluster(report), *_of_nodes(report.nodes), *_of_resources(report, demoted))
     order = list(KINDS)
     return tuple(sorted(found, key=lambda one: (-one.state.exit_code, order.index(one.kind))))
-
-
-def demoted_in(cib: Cib) -> frozenset[str]:
-    """Promotable clones that the administrator keeps unpromoted."""
-    return frozenset(
-        one.id
-        for one in cib.resources
-        if isinstance(one, Clone)
-        and (value_of(one.meta, "target-role") or "").lower() in ("slave", "unpromoted", "stopped")
-    )
 
 
 def _of_cluster(report: StatusReport) -> Iterator[Finding]:
@@ -87,8 +75,8 @@ def _of_resources(report: StatusReport, demoted: frozenset[str]) -> Iterator[Fin
     promoted = {one.resource for one in report.instances if one.role == "Promoted"}
     for one in report.instances:
         yield from _of_instance(one, reasons.pop(one.resource, ""))
-        is_promotable = one.container.startswith("promotable") and one.group not in demoted
-        if is_promotable and one.role == "Unpromoted" and one.resource not in promoted:
+        wants_promotion = one.is_promotable and one.group not in demoted
+        if wants_promotion and one.role == "Unpromoted" and one.resource not in promoted:
             yield Finding(CheckState.CRITICAL, "stopped", f"{one.group} has no promoted instance", one.resource)
     for name, reason in reasons.items():
         yield Finding(CheckState.WARNING, "blocked", f"{name}: {reason}", name)
@@ -117,13 +105,13 @@ def _of_instance(one: Instance, reason: str) -> Iterator[Finding]:
 
 def is_down(one: Instance) -> bool:
     """Does it run nowhere although it should?"""
-    return one.role == "Stopped" and not one.nodes and "to be stopped" not in one.note
+    return one.role == "Stopped" and not one.nodes and not one.is_to_stop
 
 
 def figures(report: StatusReport) -> dict[str, tuple[float, float | None]]:
     """Name, value and, where there is one, the greatest possible value."""
     quorum = report.status.quorum
-    wanted = [one for one in report.instances if "to be stopped" not in one.note]
+    wanted = [one for one in report.instances if not one.is_to_stop]
     nodes = [one for one in report.nodes if not one.state.startswith("arbiter")]
     return {
         "nodes_online": (sum(one.state in _PRESENT for one in nodes), len(nodes)),

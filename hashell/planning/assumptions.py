@@ -10,7 +10,7 @@ from hashell.errors import NoSuch, Refused
 from hashell.grammar.mistake import did_you_mean
 from hashelld.cib.view import ClusterView
 from hashelld.model.constraint import TicketConstraint
-from hashelld.model.ids import NodeId, ResourceId
+from hashelld.model.ids import NodeId, without_number
 from hashelld.model.resource import Primitive
 from hashelld.policy import whatif
 
@@ -109,9 +109,9 @@ def _demand(what: str, named: Iterable[str], known: Iterable[str]) -> None:
 
 def _named(end: whatif.Ended, resources: dict[str, None]) -> whatif.Ended:
     """With the resource's name as in the operation history: anonymous clone instances have no number there."""
-    base, colon, number = end.resource.rpartition(":")
-    if colon and number.isdigit() and end.resource not in resources and base in resources:
-        return msgspec.structs.replace(end, resource=ResourceId(base))
+    base = without_number(end.resource)
+    if end.resource not in resources and base in resources:
+        return msgspec.structs.replace(end, resource=base)
     _demand("resource", (str(end.resource),), resources)
     return end
 

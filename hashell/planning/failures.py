@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hashell.session import Session
 from hashelld.model.history import ActionResult
-from hashelld.model.ids import NodeId
+from hashelld.model.ids import NodeId, without_number
 from hashelld.policy.history.report import failure_text
 from hashelld.wire.client import StatusIs
 
@@ -18,12 +18,7 @@ def fresh_failures(session: Session) -> tuple[str, ...]:
         return ()
     before = failures_of(session.before)
     fresh = (failure for failure in failures_of(session.status()) if failure not in before)
-    return tuple(f"{base_of(result)}: {failure_text(result, node)}" for node, result in fresh)
-
-
-def base_of(result: ActionResult) -> str:
-    """The id of the resource, without the number of an instance."""
-    return result.resource.partition(":")[0]
+    return tuple(f"{without_number(result.resource)}: {failure_text(result, node)}" for node, result in fresh)
 
 
 def failures_of(status: StatusIs) -> list[Failure]:

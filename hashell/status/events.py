@@ -16,7 +16,7 @@ from hashelld.cib.document import Cib, Object, candidate_keys, key_of
 from hashelld.cib.edit import Delete, Edit, Put
 from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.history import ActionResult, OpStatus
-from hashelld.model.ids import NodeId
+from hashelld.model.ids import NodeId, without_number
 from hashelld.model.incident import FENCING, Incident
 from hashelld.policy.incident_text import kind_text
 from hashelld.policy.incident_text import told as incident_text
@@ -80,7 +80,7 @@ def events(entries: Iterable[HistoryEntry], status: StatusIs, incidents: tuple[I
 def happened(one: Incident) -> Event:
     """An incident."""
     about = one.resource or one.node or one.address
-    names = (one.resource, one.resource.partition(":")[0], one.node, one.to, *one.nodes, *one.device.split())
+    names = (one.resource, without_number(one.resource), one.node, one.to, *one.nodes, *one.device.split())
     return Event(at_ms=one.at_ms, what=one.kind, about=about, text=incident_text(one), names=frozenset(names) - {""})
 
 
@@ -237,7 +237,7 @@ def _done(node: NodeId, result: ActionResult) -> Event:
         about=node,
         text=f"{what}{interval_of(result)}: {answer_of(result)}",
         words=f"{what}{interval_told(result)}: {answer_told(result)}",
-        names=frozenset((result.resource, result.resource.partition(":")[0], node)),
+        names=frozenset((result.resource, without_number(result.resource), node)),
     )
 
 

@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import product
 
-from hashell.configuration.objects import CLI_BAN, leftovers_of, members_of, node_of
+from hashell.configuration.objects import CLI_BAN, leftovers_of, node_of
 from hashell.errors import Failed
 from hashell.outcomes import UNKNOWN, Instance
-from hashell.planning.failures import base_of, failures_of
+from hashell.planning.failures import failures_of
 from hashell.session import Session
-from hashell.status.overview import TO_BE_STOPPED, active_nodes, instances, node_lines
-from hashelld.model.ids import NodeId
+from hashell.status.overview import active_nodes, instances, node_lines
+from hashelld.cib.resources import members_of
+from hashelld.model.ids import NodeId, without_number
 from hashelld.model.wording import listed
 from hashelld.policy.history.report import failure_text
 from hashelld.wire.client import StatusIs
@@ -35,7 +36,7 @@ def troubles(session: Session) -> tuple[str, ...]:
     unclean = {view.node for view in status.nodes if view.unclean}  # Without fencing, a lost node counts as off.
     found: list[str] = []
     for one in shown:
-        failed = [failure for failure in now if base_of(failure[1]) == one.resource]
+        failed = [failure for failure in now if without_number(failure[1].resource) == one.resource]
         fresh = [failure for failure in failed if failure not in before]
         is_stuck = any(result.operation == "stop" for _, result in failed)  # Without fencing, it is then not managed.
         if not one.is_managed and not is_stuck:
@@ -77,7 +78,7 @@ def _trouble(one: Instance, reason: str, *, is_doubted: bool, is_fresh: bool) ->
         yield f"It is not known whether {one.resource} runs on {listed(one.may_run_on)}: {reason}"
     elif one.role == "Stopped" and not one.note:
         yield f"{one.resource} is not running: {reason}"
-    elif one.nodes and one.note.endswith(TO_BE_STOPPED):
+    elif one.nodes and one.is_to_stop:
         yield f"{one.resource} is still running on {listed(one.nodes)}: {reason}"
-    elif "clone" in one.container and is_fresh:
+    elif one.clone and is_fresh:
         yield f"{one.resource} is not running everywhere: {reason}"

@@ -7,18 +7,19 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from hashell.configuration.objects import CLI_BAN, leftovers_of, members_of, node_of
+from hashell.configuration.objects import CLI_BAN, leftovers_of, node_of
 from hashell.outcomes import UNKNOWN, Instance, Leftover, NodeLine, StatusReport
 from hashell.session import Session
 from hashell.status.unknown import unknown_nodes
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.quoting import format_agent
 from hashelld.cib.properties import properties
+from hashelld.cib.resources import effective_agent, is_promotable, members_of, parents_of, stopped_by
 from hashelld.cib.view import NodeView
 from hashelld.model.history import Role
-from hashelld.model.ids import NodeId
+from hashelld.model.ids import NodeId, without_number
 from hashelld.model.option import parse_boolean
-from hashelld.model.resource import Bundle, Clone, Group, Primitive, Template, value_of
+from hashelld.model.resource import Bundle, Clone, Group, Primitive, Template
 from hashelld.model.score import INFINITY
 from hashelld.model.wording import listed
 
@@ -27,8 +28,7 @@ if TYPE_CHECKING:
     from hashelld.policy.history.report import InstanceState
 
 
-TO_BE_STOPPED = "to be stopped"
-REMOVED = "not in the configuration"
+_REMOVED = "not in the configuration"
 
 
 def report(session: Session, words: tuple[str, ...] = ()) -> StatusReport:
@@ -118,15 +118,13 @@ def instances(session: Session) -> tuple[Instance, ...]:
     cib = session.applied().cib
     found: dict[str, list[InstanceState]] = {}
     for state in _states(session, cib):
-        found.setdefault(state.resource.partition(":")[0], []).append(state)
+        found.setdefault(without_number(state.resource), []).append(state)
     shown: list[Instance] = []
     fail_counts = _fail_counts(session)
     for name in _displayed(cib):
         shown += _of_primitive(session, name, found.pop(name, []), fail_counts.get(name, {}))
     for name, states in found.items():
-        shown += [
-            _instance(cib, name, states, role, note=REMOVED) for role in dict.fromkeys(state.role for state in states)
-        ]
+        shown += [_instance(cib, name, states, role) for role in dict.fromkeys(state.role for state in states)]
     return tuple(shown)
 
 
@@ -159,9 +157,8 @@ def _of_primitive(
     session: Session, name: str, states: list[InstanceState], fail_counts: Mapping[NodeId, int]
 ) -> list[Instance]:
     cib = session.applied().cib
-    note = _note(cib, name)
     roles = dict.fromkeys(state.role for state in states if state.node is not None and state.is_sure)
-    first, *others = [_instance(cib, name, states, role, note=note) for role in roles or (Role.STOPPED,)]
+    first, *others = [_instance(cib, name, states, role) for role in roles or (Role.STOPPED,)]
     hidden = tuple(state.node for state in states if state.node is not None and not state.is_sure)
     first = replace(first, fail_counts=tuple(fail_counts.items()), may_run_on=hidden)
     if not roles and not hidden and not first.note:
@@ -175,11 +172,13 @@ def _of_primitive(
 
 def _earlier_failures(session: Session, name: str) -> tuple[str, ...]:
     """Why a resource does not run anywhere although it should: what failed stays known after it was stopped."""
-    from hashell.planning.failures import base_of, failures_of
+    from hashell.planning.failures import failures_of
     from hashelld.policy.history.report import failure_text
 
-    found = [one for one in failures_of(session.status()) if base_of(one[1]) == name]
-    return tuple(dict.fromkeys(failure_text(result, node) for node, result in found))
+    failures = [
+        (node, result) for node, result in failures_of(session.status()) if without_number(result.resource) == name
+    ]
+    return tuple(dict.fromkeys(failure_text(result, node) for node, result in failures))
 
 
 def _fail_counts(session: Session) -> dict[str, dict[NodeId, int]]:
@@ -187,66 +186,55 @@ def _fail_counts(session: Session) -> dict[str, dict[NodeId, int]]:
     counts: dict[str, dict[NodeId, int]] = {}
     for view in session.status().nodes:
         for failed in view.status.failures:
-            of_primitive = counts.setdefault(failed.resource.partition(":")[0], {})
+            of_primitive = counts.setdefault(without_number(failed.resource), {})
             of_primitive[view.node] = min(of_primitive.get(view.node, 0) + failed.count, INFINITY)
     return counts
 
 
-def _instance(cib: Cib, name: str, states: list[InstanceState], role: Role, *, note: str) -> Instance:
-    group, container = _container(cib, name)
+def _instance(cib: Cib, name: str, states: list[InstanceState], role: Role) -> Instance:
+    primitive = cib.find(name)
+    is_configured = isinstance(primitive, Primitive)
+    note = _note(cib, name) if is_configured else _REMOVED
+    parents = parents_of(cib, name)
     busy = next((state.busy for state in states if state.busy), "")
     failures = dict.fromkeys(failure for state in states for failure in state.failures)
-    primitive = cib.find(name)
-    agent = _agent(cib, primitive) if isinstance(primitive, Primitive) else ""
+    agent = effective_agent(cib, primitive) if is_configured else None
     return Instance(
         resource=name,
-        agent=agent,
-        group=group,
-        container=container,
+        agent="" if agent is None else format_agent(agent),
+        group=parents[-1].id if parents else "",
+        container=_container(cib, parents) if parents else "",
+        clone=next((parent.id for parent in parents if isinstance(parent, Clone)), ""),
+        member_of=next((parent.id for parent in parents if isinstance(parent, Group)), ""),
+        is_promotable=is_promotable(cib, name),
         role=role.value,
         nodes=tuple(s.node for s in states if s.node is not None and s.role is role and s.is_sure),
         is_managed=all(state.is_managed for state in states),
         failures=tuple(failures),
         note=f"{busy} is under way" if busy else note,
+        is_to_stop=is_configured and stopped_by(cib, name) is not None,
+        is_removed=not is_configured,
     )
 
 
-def _agent(cib: Cib, primitive: Primitive) -> str:
-    if primitive.agent is not None:
-        return format_agent(primitive.agent)
-    template = cib.find(primitive.template or "")
-    return format_agent(template.agent) if isinstance(template, Template) else ""
-
-
-def _container(cib: Cib, name: str) -> tuple[str, str]:
-    """The outermost container, and what it is."""
-    outer = cib.parent_of(name)
-    inner = outer
-    while outer is not None and (next_outer := cib.parent_of(outer.id)) is not None:
-        inner, outer = outer, next_outer
-    match outer:
-        case None:
-            return "", ""
+def _container(cib: Cib, parents: tuple[Group | Clone | Bundle, ...]) -> str:
+    """What the outermost container is, for people."""
+    match parents[-1]:
         case Group():
-            return outer.id, "group"
-        case Clone():
-            word = "promotable clone" if parse_boolean(value_of(outer.meta, "promotable") or "") else "clone"
-            return outer.id, f"{word} of group {inner.id}" if isinstance(inner, Group) else word
+            return "group"
+        case Clone(id=name):
+            word = "promotable clone" if is_promotable(cib, name) else "clone"
+            return f"{word} of group {parents[0].id}" if isinstance(parents[0], Group) else word
         case Bundle():
-            return outer.id, "bundle"
+            return "bundle"
 
 
 def _note(cib: Cib, name: str) -> str:
     """Why it is not running, if the configuration says so."""
-    place: str | None = name
-    while place is not None:
-        found = cib.find(place)
-        role = value_of(found.meta, "target-role") if isinstance(found, Primitive | Group | Clone | Bundle) else None
-        if role is not None and role.lower() == "stopped":
-            return TO_BE_STOPPED if place == name else f"{place} is {TO_BE_STOPPED}"
-        parent = cib.parent_of(place)
-        place = parent.id if parent is not None else None
-    return ""
+    stopped = stopped_by(cib, name)
+    if stopped is None:
+        return ""
+    return "to be stopped" if stopped == name else f"{stopped} is to be stopped"
 
 
 def whereabouts(session: Session, name: str) -> str:

@@ -12,6 +12,7 @@ from hashell.outcomes import StatusReport
 from hashell.views.layout import one_line, paragraph, width_of
 from hashell.views.theme import Style, Theme
 from hashell.views.times import WITHOUT_YEAR, local_time, since
+from hashelld.model.ids import ResourceId, without_number
 from hashelld.model.incident import ASSUMED_OFF, DOUBLE, FAILURE, FENCING, LOST, OUTAGE, Incident
 from hashelld.model.wording import counted, listed
 from hashelld.policy.incident_text import cause_of, failure_on, lasted
@@ -134,13 +135,13 @@ def _failures(report: StatusReport) -> Iterator[Alarm]:
         first = found[0]
         where = f"{', '.join(sorted({one.node for one in found}))} {since(first.at_ms)}"
         text = f"{first.resource}: {failure_on(first, where)}"
-        name = first.resource.partition(":")[0]
+        name = without_number(first.resource)
         yield Alarm("FAILED", text, hint=f"resource cleanup {name}", about=name)
         shown |= {cause_of(one) for one in found}
     for instance in report.instances:
         for failure in instance.failures:
             if failure not in shown:
-                name = instance.resource
+                name = ResourceId(instance.resource)
                 yield Alarm("FAILED", f"{name}: {failure}", hint=f"resource cleanup {name}", about=name)
 
 

@@ -11,6 +11,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put, apply
 from hashelld.cib.references import PARAMS_SUFFIX
 from hashelld.cib.renaming import with_sets
+from hashelld.cib.resources import effective_agent
 from hashelld.model.resource import Agent, AttributeSet, Primitive, Template
 
 
@@ -32,7 +33,7 @@ def respelled(
     told: list[str] = []
     changed: list[Edit] = []
     for edit in edits:
-        agent = _agent_of(after, edit.object) if _is_doubtful(edit) and isinstance(edit, Put) else None
+        agent = effective_agent(after, edit.object) if _is_doubtful(edit) and isinstance(edit, Put) else None
         if agent is None or not isinstance(edit, Put):
             changed.append(edit)
             continue
@@ -82,12 +83,3 @@ def _parameters(found: object) -> Iterator[str]:
     if isinstance(found, Primitive | Template):
         for one in (*found.params, *(one for operation in found.operations for one in operation.params)):
             yield from (pair.name for pair in one.pairs)
-
-
-def _agent_of(cib: Cib, found: object) -> Agent | None:
-    if isinstance(found, Template):
-        return found.agent
-    if not isinstance(found, Primitive):
-        return None
-    template = cib.find(found.template) if found.template is not None else None
-    return found.agent or (template.agent if isinstance(template, Template) else None)

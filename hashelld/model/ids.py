@@ -28,6 +28,12 @@ def is_id(text: str) -> bool:
     return len(text) <= ID_LENGTH_MAX and ID_PATTERN.match(text) is not None
 
 
+def without_number(name: str) -> ResourceId:
+    """The configured resource that a name stands for: `db` for the instance `db:1`, and for `db` itself."""
+    base, colon, number = name.rpartition(":")
+    return ResourceId(base if colon and number.isdigit() else name)
+
+
 def is_account(text: str) -> bool:
     """Can this be the name of a user or group of the operating system (any word of at most 255 characters)?"""
     return 0 < len(text) <= ID_LENGTH_MAX and text.isprintable() and not any(char.isspace() for char in text)

@@ -9,8 +9,7 @@ import msgspec
 from hashelld.cib.document import Cib
 from hashelld.cib.view import ClusterView
 from hashelld.model.history import Role
-from hashelld.model.ids import NodeId, ResourceId
-from hashelld.policy.history.observation import without_number
+from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.policy.history.read_all import observe
 from hashelld.policy.state.expand import expand
 from hashelld.policy.state.items import Item, Replica
@@ -41,7 +40,7 @@ def plain_name(cib: Cib, resource: ResourceId) -> ResourceId:
     """The name of a resource from a history. An instance number is dropped if the resource is configured."""
     base = without_number(resource)
     is_known = base == resource or any(found.id == base for found in cib.resources)
-    return resource if is_known else ResourceId(base)
+    return resource if is_known else base
 
 
 def _found(situation: Situation) -> Iterator[Active]:

@@ -19,7 +19,7 @@ from hashelld.model.history import (
     NodeStatus,
     OpStatus,
 )
-from hashelld.model.ids import NodeId, ResourceId
+from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.resource import Agent
 from hashelld.model.score import INFINITY, Score, add
 
@@ -200,8 +200,7 @@ def _by_base(names: Iterable[ResourceId]) -> dict[str, list[ResourceId]]:
     """The names that end with an instance number, grouped by the part before it."""
     found: dict[str, list[ResourceId]] = {}
     for name in names:
-        base, colon, number = name.rpartition(":")
-        if colon and number.isdigit():
+        if (base := without_number(name)) != name:
             found.setdefault(base, []).append(name)
     return found
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import re
 from collections.abc import Iterator
 
 from hashelld.model.options import CLUSTER_PROPERTIES
@@ -79,3 +80,33 @@ def test_no_module_looks_a_property_up_by_one_name():
         and ("PROPERTY" in map(ast.unparse, node.args) or (name == "property_value" and len(node.args) < 2))
     ]
     assert not wrong, "\n".join(wrong)
+
+
+def test_only_the_reader_of_resources_and_the_policy_engine_ask_for_promotable():
+    readers = ("hashelld.cib.resources", "hashelld.policy.state.meta", "hashelld.cib.upgrade")
+    wrong = [
+        module.at(node.lineno, "reads promotable; use is_promotable(cib, name)")
+        for module, node in nodes_outside(*readers)
+        if isinstance(node, ast.Call)
+        and any(isinstance(given, ast.Constant) and given.value == "promotable" for given in node.args)
+        and ast.unparse(node.func).rpartition(".")[2] in ("value_of", "get", "startswith")
+    ]
+    assert not wrong, "\n".join(wrong)
+
+
+def test_the_number_of_an_instance_is_cut_off_in_one_place():
+    wrong = [
+        module.at(node.lineno, "splits the name of a resource; use without_number")
+        for module, node in nodes_outside()
+        if method_called(node) in ("partition", "rpartition", "split", "rsplit")
+        and isinstance(node, ast.Call)
+        and re.search(r"(resource|instance)\)?\.\w+\(':'", ast.unparse(node))
+    ]
+    assert not wrong, "\n".join(wrong)
+
+
+def test_the_labels_of_the_status_are_not_parsed():
+    parsing = re.compile(
+        r"\.(container|note)\.(startswith|endswith|partition)\(|['\"] (not )?in \w+\.(container|note)\b"
+    )
+    assert [module.file for module in modules("hashell") if parsing.search(module.text)] == []

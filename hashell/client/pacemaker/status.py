@@ -14,11 +14,12 @@ from hashell.client.pacemaker.snapshot import Snapshot
 from hashell.client.pacemaker.spawn import Reading
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
+from hashelld.cib.resources import stopped_by
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.cib.xml.status import view_of
 from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED, ActionResult, OpStatus
-from hashelld.model.ids import NodeId, ResourceId
-from hashelld.model.resource import Bundle, Clone, Group, Primitive, value_of
+from hashelld.model.ids import NodeId, ResourceId, without_number
+from hashelld.model.resource import Primitive
 from hashelld.wire import client as wire
 from hashelld.wire.unknown import Unknown
 
@@ -130,10 +131,10 @@ def _unsafe(cib: Cib) -> tuple[str, ...]:
 def _blocked(view: ClusterView) -> tuple[str, ...]:
     """What should run or stop and cannot, with the reason. Where everything is as wanted, no plan is needed to know."""
     newest = [result for node in view.nodes if node.online for result in _newest(node).values()]
-    running = {_name(one) for one in newest if one.operation != "stop" and one.rc in _RUNNING}
-    uncertain = {_name(one) for one in newest if one.rc != _AT_END.get(one.operation)}
+    running = {without_number(one.resource) for one in newest if one.operation != "stop" and one.rc in _RUNNING}
+    uncertain = {without_number(one.resource) for one in newest if one.rc != _AT_END.get(one.operation)}
     if view.has_quorum and all(
-        one.id in running or (one.id not in uncertain and _is_to_stop(view.cib, one))
+        one.id in running or (one.id not in uncertain and stopped_by(view.cib, one.id))
         for one in view.cib.resources
         if isinstance(one, Primitive)
     ):
@@ -141,21 +142,6 @@ def _blocked(view: ClusterView) -> tuple[str, ...]:
     from hashelld.policy.plan import plan
 
     return tuple(f"{one.resource}: {one.reason}" for one in plan(view).blocked)
-
-
-def _name(result: ActionResult) -> str:
-    """The resource as configured, without the number of its instance."""
-    return result.resource.partition(":")[0]
-
-
-def _is_to_stop(cib: Cib, resource: Primitive) -> bool:
-    """Has somebody stopped the resource, or what contains it, on purpose?"""
-    found: Primitive | Group | Clone | Bundle | None = resource
-    while found is not None:
-        if (value_of(found.meta, "target-role") or "").lower() == "stopped":
-            return True
-        found = cib.parent_of(found.id)
-    return False
 
 
 def _newest(node: NodeView) -> dict[ResourceId, ActionResult]:

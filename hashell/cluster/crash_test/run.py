@@ -11,7 +11,7 @@ from hashell.cluster.crash_test.scenarios import Scenario, Task, fence, kill_dae
 from hashell.cluster.crash_test.snapshot import Snapshot, keeps_quorum, look, objections
 from hashell.cluster.crash_test.watch import NotSeen, Watch
 from hashell.configuration.agents import made_of
-from hashell.configuration.objects import containers_of, fencing_devices, resource_of
+from hashell.configuration.objects import resource_of
 from hashell.errors import NoSuch, Refused, TimedOut, Usage
 from hashell.outcomes import Message, Outcome
 from hashell.planning.wait import settle
@@ -19,10 +19,11 @@ from hashell.retry import Clock
 from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
+from hashelld.cib.resources import containers_of, fencing_devices, template_of
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import NodeId
 from hashelld.model.option import parse_boolean
-from hashelld.model.resource import Primitive, Template, value_of
+from hashelld.model.resource import Primitive, value_of
 from hashelld.wire.client import ISOLATION_MS_MAX, ISOLATION_MS_MIN, StatusIs
 
 
@@ -129,8 +130,8 @@ def _objections_to_resource(task: Task, cib: Cib, before: Snapshot) -> tuple[str
 def _is_monitored(cib: Cib, name: str) -> bool:
     found = resource_of(cib, name)
     assert isinstance(found, Primitive)
-    template = cib.find(found.template or "")
-    inherited = template.operations if isinstance(template, Template) else ()
+    template = template_of(cib, found)
+    inherited = template.operations if template is not None else ()
     return any(one.name == "monitor" and one.interval_ms > 0 for one in (*found.operations, *inherited))
 
 

@@ -11,7 +11,7 @@ from hashell.cluster.crash_test.snapshot import Snapshot, changes, failures, fen
 from hashell.cluster.crash_test.watch import NotSeen, Watch
 from hashell.configuration.agents import made_of, perform
 from hashell.errors import Refused
-from hashelld.model.ids import NodeId, ResourceId
+from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.wire.client import Cleanup, Done, Fenced, FenceNode, Isolate, StatusIs
 
 
@@ -135,7 +135,7 @@ def resource(watch: Watch, task: Task, before: Snapshot) -> None:
             one.count
             for view in status.nodes
             for one in view.status.failures
-            if view.node == node and one.resource.partition(":")[0] == name
+            if view.node == node and without_number(one.resource) == name
         )
         return count > known
 

@@ -14,7 +14,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
 from hashelld.cib.view import ClusterView
 from hashelld.model.history import ActionResult
-from hashelld.model.ids import NodeId, ResourceId
+from hashelld.model.ids import NodeId, without_number
 from hashelld.wire.client import Fenced, QuorumStatus, StatusIs
 
 
@@ -62,7 +62,7 @@ def snapshot_of(status: StatusIs, view: ClusterView) -> Snapshot:
     failures: Counter[tuple[str, str]] = Counter()
     for node in status.nodes:
         for one in node.status.failures:
-            failures[node.node, _plain(one.resource)] += one.count
+            failures[node.node, without_number(one.resource)] += one.count
     return Snapshot(
         places=active(view),
         done=frozenset(
@@ -83,10 +83,6 @@ def _done(node: NodeId, one: ActionResult) -> Done:
     return (node, one.resource, one.operation, one.ended_ms)
 
 
-def _plain(resource: ResourceId) -> str:
-    return resource.partition(":")[0]
-
-
 def objections(status: StatusIs, cib: Cib) -> Iterator[str]:
     """Reasons not to start a crash test now: existing problems, or actions in progress."""
     if status.dc is None or not status.quorum.has_quorum:
@@ -97,7 +93,7 @@ def objections(status: StatusIs, cib: Cib) -> Iterator[str]:
     for view in status.nodes:
         if view.unclean or view.pending or not view.online:
             yield f"{view.node} is {'UNCLEAN' if view.unclean else 'pending' if view.pending else 'offline'}"
-        for failed in sorted({_plain(one.resource) for one in view.status.failures}):
+        for failed in sorted({without_number(one.resource) for one in view.status.failures}):
             yield f"{failed} failed on {view.node}: fix it, then run resource cleanup {failed}"
     if status.in_flight or status.pending:
         yield f"the cluster is not idle: {', '.join(status.in_flight) or status.phase}"

@@ -9,13 +9,13 @@ from typing import Annotated, Final
 
 from hashell.cluster.service import service_line
 from hashell.cluster.ssh import Machine, all_nodes, on_node, own_node, refuse_failures
-from hashell.configuration.objects import resource_names_of
 from hashell.errors import HashellError, Refused, TimedOut, Usage
 from hashell.grammar.kinds import flag, span
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
+from hashelld.cib.resources import resource_names_of
 from hashelld.model.wording import counted
 
 

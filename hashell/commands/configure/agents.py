@@ -18,12 +18,13 @@ from hashell.outcomes import Candidate, Message, Outcome, Table
 from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put
+from hashelld.cib.resources import is_promotable
 from hashelld.model.duration import parse_duration
 from hashelld.model.ids import ResourceId
 from hashelld.model.metadata import Metadata
 from hashelld.model.option import parse_boolean
 from hashelld.model.options import newer_role
-from hashelld.model.resource import Clone, Group, NvPair, Operation, Primitive, value_of
+from hashelld.model.resource import NvPair, Operation, Primitive, value_of
 
 
 def _primitives(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
@@ -148,11 +149,7 @@ def _always_run(cib: Cib, found: Primitive) -> Iterator[str]:
     yield from ("start", "stop")
     if parse_boolean(value_of(found.meta, "allow-migrate") or "") is True:
         yield from ("migrate_to", "migrate_from")
-    owner = cib.parent_of(found.id)
-    clone = cib.parent_of(owner.id) if isinstance(owner, Group) else owner
-    if isinstance(clone, Clone) and (
-        clone.is_master or parse_boolean(value_of(clone.meta, "promotable") or "") is True
-    ):
+    if is_promotable(cib, found.id):
         yield from ("promote", "demote")
 
 

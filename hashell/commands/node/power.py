@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Annotated, Final
 
-from hashell.configuration.objects import fencing_devices
 from hashell.configuration.outlets import devices_for, switch
 from hashell.errors import NoSuch, Refused
 from hashell.grammar.kinds import Kind, NodeRef, choice
@@ -13,6 +12,7 @@ from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Outcome, Table
 from hashell.session import Session
 from hashelld.cib.document import Cib
+from hashelld.cib.resources import fencing_devices
 
 
 def _devices(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:

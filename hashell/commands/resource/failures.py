@@ -4,21 +4,18 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from hashell.configuration.objects import (
-    members_of,
-    resource_of,
-    settle,
-)
+from hashell.configuration.objects import resource_of, settle
 from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import Kind, NodeRef, ResourceRef, Wait, choice
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome, Table
 from hashell.session import Session
 from hashelld.cib.document import Cib
+from hashelld.cib.resources import members_of, template_of
 from hashelld.model.duration import parse_duration
 from hashelld.model.history import fail_count_name
-from hashelld.model.ids import NodeId, ResourceId
-from hashelld.model.resource import Primitive, Template
+from hashelld.model.ids import NodeId, ResourceId, without_number
+from hashelld.model.resource import Primitive
 from hashelld.model.score import INFINITY, format_score, parse_score
 from hashelld.model.wording import times
 from hashelld.wire.client import Cleanup, Done, SetAttribute
@@ -66,8 +63,8 @@ def _operation(cib: Cib, resource: ResourceId, words: tuple[str, ...]) -> tuple[
         if interval_ms is None:
             raise Usage(f"'{words[1]}' is not an interval: such as 10s")
         return operation, interval_ms
-    template = cib.find(found.template or "")
-    inherited = template.operations if isinstance(template, Template) else ()
+    template = template_of(cib, found)
+    inherited = template.operations if template is not None else ()
     intervals = (one.interval_ms for one in (*found.operations, *inherited) if one.name == operation)
     return operation, next((span for span in intervals if span), 0)
 
@@ -129,6 +126,6 @@ def resource_failcount(
         (count.resource, view.node, count.operation, format_score(count.count))
         for view in session.status().nodes
         for count in view.status.failures
-        if count.resource.partition(":")[0] in wanted and node in (None, view.node)
+        if without_number(count.resource) in wanted and node in (None, view.node)
     )
     return Table(columns=("resource", "node", "operation", "failures"), rows=rows, note="" if rows else "No failures.")

@@ -2,19 +2,16 @@
 
 from __future__ import annotations
 
-from hashell.configuration.objects import (
-    containers_of,
-    members_of,
-    node_of,
-    resource_of,
-)
+from hashell.configuration.objects import node_of, resource_of
 from hashell.grammar.kinds import NodeRef, ResourceRef
 from hashell.grammar.registry import command
 from hashell.outcomes import Outcome, Table
 from hashell.session import Session
 from hashell.status.events import answer_told, interval_of, interval_told
 from hashell.status.overview import instances
+from hashelld.cib.resources import containers_of, members_of
 from hashelld.model.constraint import Colocation, Location, Order
+from hashelld.model.ids import without_number
 from hashelld.model.resource import (
     Template,
 )
@@ -88,7 +85,7 @@ def resource_operations(session: Session, resource: ResourceRef, node: NodeRef |
     rows, words = [], []
     for view in session.status().nodes:
         for result in sorted(view.status.operations, key=lambda r: r.call):
-            if result.resource.partition(":")[0] not in wanted or node not in (None, view.node):
+            if without_number(result.resource) not in wanted or node not in (None, view.node):
                 continue
             answer = f"rc {result.rc}" + (" FAILED" if result.is_failed else "")
             took, status = f"{result.duration_ms} ms", result.status.value

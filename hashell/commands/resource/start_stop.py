@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hashell.configuration.changes import carry_out_or_preview
-from hashell.configuration.objects import carry_out, containers_of, members_of, resource_of, settle, with_meta
+from hashell.configuration.objects import carry_out, resource_of, settle, with_meta
 from hashell.errors import Failed, Refused
 from hashell.grammar.kinds import DryRun, OnOff, ResourceRef, Wait
 from hashell.grammar.registry import command
@@ -12,9 +12,9 @@ from hashell.session import Session
 from hashell.status.overview import instances, whereabouts
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit
+from hashelld.cib.resources import containers_of, is_promotable, members_of
 from hashelld.model.ids import ResourceId
-from hashelld.model.option import parse_boolean
-from hashelld.model.resource import Bundle, Clone, value_of
+from hashelld.model.resource import value_of
 from hashelld.model.wording import by_count, listed, stated
 
 
@@ -120,18 +120,9 @@ def resource_maintenance(session: Session, resource: ResourceRef, state: OnOff |
 
 
 def _check_promotable(session: Session, name: str) -> None:
-    """`Refused` when there is nothing in or around a resource that could be promoted."""
-    cib = session.applied().cib
-    around = (name, *containers_of(cib, name), *members_of(cib, name))
-    clones = [found for found in cib.resources if found.id in around and isinstance(found, Clone | Bundle)]
-    if not any(_is_promotable(found) for found in clones) and not session.options.force:
+    """`Refused` unless the resource, or what contains it, can be promoted."""
+    if not is_promotable(session.applied().cib, name) and not session.options.force:
         raise Refused(f"{name} is not a promotable clone or part of one (--force overrides this).")
-
-
-def _is_promotable(found: Clone | Bundle) -> bool:
-    if isinstance(found, Bundle):
-        return True
-    return found.is_master or parse_boolean(value_of(found.meta, "promotable") or "") is True
 
 
 def _meta(cib: Cib, name: str, option: str) -> str | None:

@@ -12,7 +12,7 @@ from hashell.compat.pacemaker.crm_mon_xml import format_agent
 from hashelld.agents.shims.options import Options
 from hashelld.agents.shims.parse import RESOURCE
 from hashelld.model.history import ActionResult, OpStatus
-from hashelld.model.ids import NodeId, ResourceId
+from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.policy.history.read_all import observe
 from hashelld.policy.state.expand import expand
 from hashelld.policy.state.items import Item
@@ -89,7 +89,7 @@ def _named(situation: Situation, name: str) -> list[Item]:
     """The primitives that a name means: an instance, all instances of a clone, the members of a group."""
     found = situation.by_id.get(name)
     if found is None:
-        base = name.rpartition(":")[0] or name
+        base = without_number(name)
         return [item for item in situation.primitives() if item.base_id in (name, base)]
     return list(_primitives(found))
 

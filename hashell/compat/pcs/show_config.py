@@ -15,7 +15,7 @@ from hashell.compat.pcs.refusal import PcsRefused
 from hashell.compat.pcs.resources.actions import id_of
 from hashelld.cib.properties import properties as cluster_properties
 from hashelld.cib.references import children_of, generated_id
-from hashelld.model.resource import AttributeSet, Bundle, Clone, Group, Primitive
+from hashelld.model.resource import AttributeSet, Bundle, Clone, Group, Primitive, with_value
 
 
 _KINDS: Final = (Primitive, Group, Clone, Bundle)
@@ -47,7 +47,9 @@ def _chosen(job: Job, is_wanted: Callable[[AnyResource], bool]) -> Shown:
 def _lines(job: Job, found: AnyResource) -> list[str]:
     inside = [one for name in children_of(found) if (one := resource_in(job.cib, name)) is not None]
     below = [f"  {line}" for one in inside for line in _lines(job, one)]
-    meta = _sets("Meta Attributes", f"{found.id}-meta_attributes", found.meta)
+    is_ms = isinstance(found, Clone) and found.is_master  # pcs has no word for it.
+    sets = with_value(found.meta, "promotable", "true") if is_ms else found.meta
+    meta = _sets("Meta Attributes", f"{found.id}-meta_attributes", sets)
     match found:
         case Primitive():
             return [f"Resource: {found.id} ({_agent(found)})", *_values(found), *meta, *_operations(found)]

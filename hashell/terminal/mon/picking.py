@@ -32,11 +32,12 @@ class Item(msgspec.Struct, frozen=True):
 def items(lines: Sequence[str], report: StatusReport) -> tuple[Item, ...]:
     """The items on a screen without colour codes, from top to bottom; each once.
 
-    The second word of a line is the name; the first is its mark, or "group", "clone" and so on. Lines without a mark
-    have no item. Lines below the heading "Resources" never stand for a node.
+    A line is the heading of a group or clone, or has a mark and then the name. Other lines have no item. Lines below
+    the heading "Resources" never stand for a node.
     """
     nodes = {str(node.node) for node in report.nodes}
-    resources = {i.resource for i in report.instances} | {i.group for i in report.instances if i.group}
+    resources = {i.resource for i in report.instances}
+    headings = {(*i.container.split(), i.group): i.group for i in report.instances if i.group}
     found: dict[tuple[Sort, str], Item] = {}
     is_below_nodes = "bynode" in report.words
     for at, line in enumerate(lines):
@@ -44,22 +45,21 @@ def items(lines: Sequence[str], report: StatusReport) -> tuple[Item, ...]:
         if words[:1] in (["Nodes"], ["Resources"]) and len(words) == 1:
             is_below_nodes = words == ["Nodes"]
             continue
-        name = _named(words, nodes if is_below_nodes else set(), resources)
+        group = headings.get(tuple(words))
+        name = (Sort.RESOURCE, group) if group else _named(words, nodes if is_below_nodes else set(), resources)
         if name is not None:
             found.setdefault(name, Item(*name, at))
     return tuple(found.values())
 
 
 def _named(words: Sequence[str], nodes: set[str], resources: set[str]) -> tuple[Sort, str] | None:
-    """The item of a line: `● node1 online`, `● web Started`, `group apps`, `clone of group x y`."""
+    """The item of a line with a mark: `● node1 online`, `● web Started`."""
     if len(words) < 2:
         return None
     if words[1] in nodes and len(words[0]) == 1:
         return Sort.NODE, words[1]
     if words[1] in resources and len(words[0]) == 1:
         return Sort.RESOURCE, words[1]
-    if words[0] in ("group", "clone", "promotable", "bundle") and words[-1] in resources:
-        return Sort.RESOURCE, words[-1]
     return None
 
 

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from hashell.views.layout import one_line, width_of
 from hashelld.cib.document import Cib
+from hashelld.model.ids import without_number
 from hashelld.model.resource import Primitive
 from hashelld.model.wording import counted
 from hashelld.wire.client import StatusIs
@@ -91,8 +92,8 @@ def _resources(status: StatusIs, cib: Cib | None) -> tuple[int, int]:
             is_up = result.rc in (0, 8) and result.operation != "stop"
             if result.call >= newest.get(result.resource, (-1, False))[0]:
                 newest[result.resource] = (result.call, is_up)
-        running.update(name.partition(":")[0] for name, (_call, is_up) in newest.items() if is_up and node.online)
-        failed.update(str(one.resource).partition(":")[0] for one in node.status.failures if one.count)
+        running.update(without_number(name) for name, (_call, is_up) in newest.items() if is_up and node.online)
+        failed.update(without_number(one.resource) for one in node.status.failures if one.count)
     return len(running & known), len(failed & known)
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from hashell.errors import Refused
-from hashell.monitoring.findings import demoted_in, figures
+from hashell.monitoring.findings import figures
 from hashell.outcomes import StatusReport
 from hashell.session import Session
 from hashell.status.events import events
@@ -19,6 +19,7 @@ from hashell.web.pages.parts import Query, event_list, section, state, view_of
 from hashell.web.pages.problems import past, problems
 from hashell.web.pages.quorum import quorum_sentence
 from hashell.web.values import Page, Viewer
+from hashelld.cib.resources import kept_unpromoted
 from hashelld.model.wording import counted
 from hashelld.wire.client import GetHistory, HistoryIs
 
@@ -30,7 +31,7 @@ LATEST: Final = 6
 def overview(session: Session, viewer: Viewer, _query: Query) -> Page:
     """The page."""
     shown = report(session)
-    found = problems(shown, demoted_in(session.applied().cib))
+    found = problems(shown, kept_unpromoted(session.applied().cib))
     pieces = {
         "view": view_of(shown.status),
         "problems": _problems(shown, found, viewer),

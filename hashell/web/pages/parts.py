@@ -10,6 +10,7 @@ from hashell.status.events import Event
 from hashell.views.theme import Style
 from hashell.views.times import TIME_OF_DAY, TO_THE_SECOND, WITHOUT_YEAR, local_time
 from hashell.web.pages.markup import Html, Inside, path, tag
+from hashelld.model.ids import without_number
 from hashelld.model.incident import DOUBLE, FAILURE, FENCING, LOST, OUTAGE, WRONG_KEY
 from hashelld.wire.client import StatusIs
 
@@ -42,7 +43,7 @@ def node_link(name: str) -> Html:
 
 def resource_link(name: str) -> Html:
     """A resource's name, leading to its page."""
-    return tag("a", name, href=path("resource", name.partition(":")[0]))
+    return tag("a", name, href=path("resource", without_number(name)))
 
 
 def object_link(name: str, label: str = "") -> Html:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hashell.commands.resource.show import resource_constraints
-from hashell.configuration.objects import containers_of, leftovers_of, members_of, resource_of
+from hashell.configuration.objects import leftovers_of, resource_of
 from hashell.outcomes import Instance, OperationLine, StatusReport, Table
 from hashell.session import Session
 from hashell.status.overview import report
@@ -31,7 +31,8 @@ from hashell.web.pages.record import past_of
 from hashell.web.pages.why import explanation_of, sentence
 from hashell.web.values import Page, Viewer
 from hashelld.cib.document import Cib
-from hashelld.model.ids import ResourceId
+from hashelld.cib.resources import containers_of, members_of
+from hashelld.model.ids import ResourceId, without_number
 from hashelld.model.resource import Group, Primitive, Resource, Template, value_of
 
 
@@ -49,15 +50,13 @@ def resource_page(session: Session, viewer: Viewer, _query: Query, name: str) ->
         ),
         "places": section("Where it runs", _places(viewer, found, shown, instances)),
         "constraints": section("Constraints", _constraints(session, name)),
-        "operations": section("Operations", operation_table(one for one in shown.operations if _base(one) in within)),
+        "operations": section(
+            "Operations", operation_table(one for one in shown.operations if without_number(one.resource) in within)
+        ),
         "text": section("Configuration", text_of(cib, *within, *containers_of(cib, name))),
         "past": past_of(session, *within),
     }
     return Page(title=name, pieces={key: str(piece) for key, piece in pieces.items()})
-
-
-def _base(one: OperationLine) -> str:
-    return one.resource.partition(":")[0]
 
 
 def _problems(shown: StatusReport, within: tuple[str, ...], viewer: Viewer) -> Html | None:
@@ -94,7 +93,7 @@ def _deeds(
 def _places(viewer: Viewer, found: Resource, shown: StatusReport, instances: tuple[Instance, ...]) -> Html:
     """A row for each node, with a button that moves the resource there."""
     rows: list[tuple[Inside, ...]] = []
-    can_move = isinstance(found, Primitive | Group) and not any("clone" in one.container for one in instances)
+    can_move = isinstance(found, Primitive | Group) and not any(instance.clone for instance in instances)
     for node in shown.nodes:
         if node.state.startswith("arbiter"):
             continue

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from hashelld.cib.document import OP_DEFAULTS, Cib
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity, suggest
 from hashelld.cib.lang.quoting import format_agent
+from hashelld.cib.resources import is_promotable
 from hashelld.cib.verify.devices import check_devices
 from hashelld.model.duration import parse_duration
 from hashelld.model.metadata import Metadata, Parameter
@@ -25,7 +26,6 @@ from hashelld.model.resource import (
     Resource,
     Template,
     pairs_of,
-    value_of,
 )
 from hashelld.model.secret import referred
 
@@ -80,15 +80,15 @@ def verify_agents(cib: Cib, metadata_of: MetadataOf, known_agents: Iterable[str]
     inner: dict[str, Primitive | Group] = {o.id: o for o in cib.objects if isinstance(o, Primitive | Group)}
     for clone in cib.objects:
         if isinstance(clone, Clone):
-            found.extend(_check_promotable(inner, clone, metadata_of))
+            found.extend(_check_promotable(cib, inner, clone, metadata_of))
     return found
 
 
 def _check_promotable(
-    objects: Mapping[str, Primitive | Group], clone: Clone, metadata_of: MetadataOf
+    cib: Cib, objects: Mapping[str, Primitive | Group], clone: Clone, metadata_of: MetadataOf
 ) -> Iterator[Diagnostic]:
     """Check that the agents in a promotable clone support promotion. Unknown agents are accepted."""
-    if not clone.is_master and parse_boolean(value_of(clone.meta, "promotable") or "") is not True:
+    if not is_promotable(cib, clone.id):
         return
     inner = objects.get(clone.child)
     for member in inner.members if isinstance(inner, Group) else (clone.child,):

@@ -16,6 +16,7 @@ from hashelld.cib.properties import (
     properties,
     read_properties,
 )
+from hashelld.cib.resources import effective_agent, template_of
 from hashelld.cib.verify.findings import Findings
 from hashelld.model.constraint import TicketConstraint
 from hashelld.model.device import FABRIC, FENCING_DEVICE, PROVIDES, is_unfencing
@@ -84,9 +85,8 @@ def _check_pair(findings: Findings, primitives: list[Primitive]) -> None:
 
 
 def _leaves_running(findings: Findings, device: Primitive, named: set[str | None]) -> bool:
-    template = findings.objects.get(device.template) if device.template else None
-    agent = device.agent or (template.agent if isinstance(template, Template) else None)
-    metas = (*pairs_of(device.meta), *(pairs_of(template.meta) if isinstance(template, Template) else ()))
+    template, agent = template_of(findings.cib, device), effective_agent(findings.cib, device)
+    metas = (*pairs_of(device.meta), *(pairs_of(template.meta) if template is not None else ()))
     provides = any(pair.name == PROVIDES and is_unfencing(pair.value) for pair in metas)
     return device.id in named or provides or (agent is not None and agent.type in FABRIC)
 

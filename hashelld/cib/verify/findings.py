@@ -8,7 +8,7 @@ from typing import Final
 from hashelld.cib.document import Cib, Object, candidate_keys, key_of
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity, suggest
 from hashelld.cib.references import Part, children_of, known_parts
-from hashelld.model.option import parse_boolean
+from hashelld.cib.resources import is_device, is_promotable
 from hashelld.model.options import ROLES
 from hashelld.model.resource import Agent, Bundle, Clone, Primitive, Tag, Template, value_of
 from hashelld.model.score import parse_score
@@ -44,12 +44,7 @@ class Findings:
 
     def is_device(self, name: str) -> bool:
         """Is this a fencing device, according to its own agent or that of its template?"""
-        found = self.objects.get(name)
-        if not isinstance(found, Primitive):
-            return False
-        template = self.objects.get(found.template or "")
-        agent = found.agent or (template.agent if isinstance(template, Template) else None)
-        return agent is not None and agent.standard == "stonith"
+        return is_device(self.cib, self.objects.get(name))
 
     def may_be_promoted(self, name: str) -> bool:
         """Is the resource, or a container of it, promotable? True if that is not certain."""
@@ -57,7 +52,7 @@ class Findings:
         match found:
             case Clone():
                 is_hidden = any(one.id_ref is not None or one.rules for one in found.meta)
-                return found.is_master or is_hidden or parse_boolean(value_of(found.meta, "promotable") or "") is True
+                return is_hidden or is_promotable(self.cib, name)
             case Bundle() | Tag() | Template() | None:
                 return True
             case _:

@@ -26,7 +26,7 @@ from hashelld.core.log import LEFT, TAKEOVER_DELAY
 from hashelld.core.membership.presence import Presence
 from hashelld.core.state import NodeState
 from hashelld.model.history import ActionResult, NodeStatus
-from hashelld.model.ids import Millis, NodeId, ResourceId
+from hashelld.model.ids import Millis, NodeId, without_number
 from hashelld.model.incident import (
     ASSUMED_OFF,
     DONE,
@@ -103,7 +103,7 @@ class Recorder:
             case Commit():
                 self._outages.on_configured(self._state.log.cib, wall_ms)
                 for incident in self.incident_log.lasting(FAILURE):
-                    if nature_of(self._state.log.cib, _primitive(incident.resource)).is_stopped:
+                    if nature_of(self._state.log.cib, without_number(incident.resource)).is_stopped:
                         self.incident_log.write(replace(incident, ended_ms=wall_ms, outcome=STOPPED))
             case _:
                 pass
@@ -135,7 +135,7 @@ class Recorder:
             return
         waiting, self._waiting = self._waiting, []
         for at_ms, node, result in in_order(waiting):
-            name = _primitive(result.resource)
+            name = without_number(result.resource)
             nature = nature_of(self._state.log.cib, name)
             if result.is_failed:
                 self._on_failure(name, nature, node, result, at_ms)
@@ -169,7 +169,7 @@ class Recorder:
     def _on_success(self, name: str, nature: Nature, node: NodeId, result: ActionResult, at_ms: int) -> None:
         change = change_by(result, is_promotable=nature.is_promotable)
         for incident in self.incident_log.lasting(FAILURE):
-            if _primitive(incident.resource) == name:
+            if without_number(incident.resource) == name:
                 self._settle(incident, nature, node, result, at_ms, is_up=change is Change.UP)
         if change is Change.UP:
             is_found = result.operation == "monitor"
@@ -323,11 +323,6 @@ def in_order(results: list[tuple[int, NodeId, ActionResult]]) -> list[tuple[int,
         next_ms[node] = min(at_ms, next_ms.get(node, at_ms))
         adjusted.appendleft((next_ms[node], node, result))
     return sorted(adjusted, key=lambda timed: timed[0])
-
-
-def _primitive(resource: str) -> ResourceId:
-    """An instance's primitive."""
-    return ResourceId(resource.partition(":")[0])
 
 
 def _is_again(noticed: Incident, known: Incident) -> bool:

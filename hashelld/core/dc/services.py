@@ -15,10 +15,11 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.document import RSC_DEFAULTS, Cib, Properties
+from hashelld.cib.resources import is_device, is_promotable, parents_of, promoted_max_of
 from hashelld.model.history import OCF_ERR_INSTALLED, OCF_NOT_RUNNING, OCF_RUNNING_PROMOTED, ActionResult, OpStatus
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.option import parse_boolean
-from hashelld.model.resource import AttributeSet, Bundle, Clone, Group, Primitive, Template, value_of
+from hashelld.model.resource import AttributeSet, Bundle, Clone, Primitive, value_of
 
 
 _OFF_ROLES: Final = frozenset({"stopped"})
@@ -76,24 +77,20 @@ class Nature(msgspec.Struct, frozen=True):
 
 def nature_of(cib: Cib, name: str) -> Nature:
     """Read the nature of a primitive, with everything that contains it."""
-    found = cib.find(name)
-    if not isinstance(found, Primitive):
+    primitive = cib.find(name)
+    if not isinstance(primitive, Primitive):
         return Nature()
-    chain = [found, *_containers(cib, name)]
-    clones = [one for one in chain if isinstance(one, Clone)]
-    is_promotable = any(one.is_master or parse_boolean(value_of(one.meta, "promotable") or "") for one in clones)
-    off = _UNPROMOTED_ROLES if is_promotable else _OFF_ROLES
-    roles = {(value_of(one.meta, "target-role") or "").lower() for one in chain}
-    template = cib.find(found.template or "")
-    agent = found.agent or (template.agent if isinstance(template, Template) else None)
+    chain = [primitive, *parents_of(cib, name)]
+    has_roles = is_promotable(cib, name)
+    roles = {(value_of(resource.meta, "target-role") or "").lower() for resource in chain}
     return Nature(
-        is_promotable=is_promotable,
-        is_single=_instances_max(clones) == 1
-        if is_promotable
-        else not any(isinstance(o, Clone | Bundle) for o in chain),
+        is_promotable=has_roles,
+        is_single=promoted_max_of(cib, chain[-1].id) == 1
+        if has_roles
+        else not any(isinstance(resource, Clone | Bundle) for resource in chain),
         is_stopped=not roles.isdisjoint(_OFF_ROLES),
-        is_wanted=roles.isdisjoint(off),
-        is_device=agent is not None and agent.standard == "stonith",
+        is_wanted=roles.isdisjoint(_UNPROMOTED_ROLES if has_roles else _OFF_ROLES),
+        is_device=is_device(cib, primitive),
     )
 
 
@@ -104,7 +101,7 @@ def migratable(cib: Cib) -> set[ResourceId]:
     allowing = {found.id for found in cib.resources if is_default or _may_allow_migration(found.meta)}
     names = set()
     for found in cib.resources if allowing else ():
-        around = _containers(cib, found.id)
+        around = parents_of(cib, found.id)
         if not isinstance(found, Primitive) or any(isinstance(one, Clone | Bundle) for one in around):
             continue
         if not allowing.isdisjoint((found.id, found.template, *(one.id for one in around))):
@@ -117,21 +114,6 @@ def _may_allow_migration(sets: Sequence[AttributeSet]) -> bool:
     return any(one.id_ref for one in sets) or any(
         pair.id_ref or (pair.name == "allow-migrate" and parse_boolean(pair.value or "") is not False) for pair in pairs
     )
-
-
-def _instances_max(clones: Sequence[Clone]) -> int:
-    """How many instances of a promotable clone may be promoted."""
-    given = (value_of(one.meta, name) for one in clones for name in ("promoted-max", "master-max"))
-    return next((int(text) for text in given if text is not None and text.isdigit()), 1)
-
-
-def _containers(cib: Cib, name: str) -> list[Group | Clone | Bundle]:
-    found: list[Group | Clone | Bundle] = []
-    outer = cib.parent_of(name)
-    while outer is not None:
-        found.append(outer)
-        outer = cib.parent_of(outer.id)
-    return found
 
 
 def change_by(result: ActionResult, *, is_promotable: bool) -> Change:

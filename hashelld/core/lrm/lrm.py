@@ -48,7 +48,7 @@ from hashelld.core.settings import Settings
 from hashelld.core.transition import ENDING
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import OCF_OK, ActionResult, NodeStatus, OpStatus
-from hashelld.model.ids import Epoch, Millis, ResourceId
+from hashelld.model.ids import Epoch, Millis, ResourceId, without_number
 
 
 _CHANGING: Final = ENDING | {"start", "promote", "migrate_from"}
@@ -165,7 +165,7 @@ class Lrm:
         None: of every resource that failed. It stays known what is running, and recurring monitors continue.
         """
         for known in sorted(self._history.resources()):
-            is_meant = self._history.has_failed(known) if resource is None else known.split(":")[0] == resource
+            is_meant = self._history.has_failed(known) if resource is None else without_number(known) == resource
             if is_meant or known == resource:
                 self._history.forget(known)
         return self._flush()

@@ -27,7 +27,7 @@ from hashelld.cib.edit import Edit, Put
 from hashelld.cib.numbers import node_numbers
 from hashelld.cib.properties import properties, with_property
 from hashelld.model.constraint import Location
-from hashelld.model.ids import ConstraintId, NodeId, ResourceId
+from hashelld.model.ids import ConstraintId, NodeId, ResourceId, without_number
 from hashelld.model.node import Node as ConfiguredNode
 from hashelld.model.resource import AttributeSet, Bundle, Clone, Group, Primitive, value_of, with_value
 from hashelld.wire.client import AgentAsk, AgentTold, FenceNode, MakeCommit, SetAttribute
@@ -230,7 +230,7 @@ def _sets(owner: _Owner, field: str) -> _Sets | None:
 
 def _resource(cib: Cib, name: str) -> Primitive | Group | Clone | Bundle | None:
     """A configured resource by its id, or by the id of one of its instances."""
-    found = cib.find(name) or cib.find(name.rpartition(":")[0])
+    found = cib.find(name) or cib.find(without_number(name))
     return found if isinstance(found, Primitive | Group | Clone | Bundle) else None
 
 

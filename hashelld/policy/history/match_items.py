@@ -5,9 +5,9 @@ The numbers of anonymous instances mean nothing, and some resources are no longe
 
 from __future__ import annotations
 
-from hashelld.model.ids import ResourceId
+from hashelld.model.ids import ResourceId, without_number
 from hashelld.model.resource import Agent, Bundle
-from hashelld.policy.history.observation import Observation, without_number
+from hashelld.policy.history.observation import Observation
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
 from hashelld.policy.state.stages import Kind, Needs

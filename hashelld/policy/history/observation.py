@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from hashelld.model.history import ActionResult, FailureCount, OpStatus
+from hashelld.model.ids import without_number
 from hashelld.model.resource import Agent
 from hashelld.policy.state.build_items import Builder
 from hashelld.policy.state.items import Item
@@ -172,9 +173,3 @@ def _counts(node: Node) -> dict[str, list[FailureCount]]:
         for name in names:
             found.setdefault(name, []).append(count)
     return found
-
-
-def without_number(name: str) -> str:
-    """A resource's name without the instance number."""
-    base, colon, number = name.rpartition(":")
-    return base if colon and number.isdigit() else name

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from hashelld.model.history import OCF_NOT_RUNNING, ActionResult, OpStatus
+from hashelld.model.ids import without_number
 from hashelld.policy.history.consequences import conclude, note_known, stay_stopped
 from hashelld.policy.history.fail_counts import add_fillers, count_failures
 from hashelld.policy.history.match_items import item_of
-from hashelld.policy.history.observation import Observation, without_number
+from hashelld.policy.history.observation import Observation
 from hashelld.policy.history.operations import Reading
 from hashelld.policy.state.connections import contain
 from hashelld.policy.state.items import Item

@@ -39,7 +39,7 @@ TROUBLE = StatusReport(
     ),
     instances=(
         Instance(resource="web", agent="ocf:hashell:WebServer", role="Started", nodes=("node1",)),
-        Instance(resource="cache", agent="ocf:hashell:Dummy", role="Stopped", note="to be stopped"),
+        Instance(resource="cache", agent="ocf:hashell:Dummy", role="Stopped", note="to be stopped", is_to_stop=True),
         Instance(
             resource="fs",
             agent="ocf:heartbeat:Filesystem",

@@ -223,6 +223,9 @@ def test_json_has_the_same_information_as_the_text() -> None:
         "agent": "ocf:hashell:WebServer",
         "group": "",
         "container": "",
+        "clone": "",
+        "member_of": "",
+        "is_promotable": False,
         "role": "Started",
         "nodes": ["node1"],
         "may_run_on": [],
@@ -230,6 +233,8 @@ def test_json_has_the_same_information_as_the_text() -> None:
         "is_managed": True,
         "failures": [],
         "note": "",
+        "is_to_stop": False,
+        "is_removed": False,
         "fail_counts": [],
     }
     assert json.loads(to_json(TABLE))["rows"][0] == {"name": "a", "value": "1"}

@@ -6,13 +6,12 @@ from typing import Final
 
 from hashell.compat.pcs.job import AnyResource, Changed, Job, Reply, own, resource_in
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
-from hashell.compat.pcs.resources.values import clone_of
 from hashell.configuration.objects import CLI_BAN, CLI_PREFER, leftovers_of, node_of
 from hashelld.cib.edit import Delete, Put, apply
+from hashelld.cib.resources import clone_of, is_promotable
 from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, NodeId
-from hashelld.model.option import parse_boolean
-from hashelld.model.resource import Bundle, Clone, value_of
+from hashelld.model.resource import Bundle, Clone
 
 
 INFINITY: Final = "INFINITY"
@@ -32,19 +31,15 @@ def _read(job: Job, verb: str) -> tuple[AnyResource, str, str]:
     if node and job.cib.node(NodeId(node)) is None:
         raise PcsRefused(f"Node '{node}' does not appear to exist in configuration")
     clone = clone_of(job.cib, found.id)
-    if verb == "move" and clone is not None and _is_promotable(clone):
+    if verb == "move" and clone is not None and is_promotable(job.cib, clone.id):
         raise PcsRefused(f"to move promotable clone resources you must use the promotable clone id ({clone.id})")
-    if verb == "move" and (clone is not None or (isinstance(found, Clone) and not _is_promotable(found))):
+    if verb == "move" and (clone is not None or (isinstance(found, Clone) and not is_promotable(job.cib, found.id))):
         raise PcsRefused("cannot move cloned resources")
     if isinstance(job.cib.parent_of(found.id), Bundle):
         raise PcsRefused(f"cannot {verb} bundled resources")
-    if _role(job) == "Promoted" and not (isinstance(found, Clone) and _is_promotable(found)):
+    if _role(job) == "Promoted" and not (isinstance(found, Clone) and is_promotable(job.cib, found.id)):
         raise PcsRefused("when specifying --promoted you must use the promotable clone id")
     return found, node, lifetimes[0] if lifetimes else ""
-
-
-def _is_promotable(found: Clone) -> bool:
-    return found.is_master or parse_boolean(value_of(found.meta, "promotable") or "false") is True
 
 
 def _role(job: Job) -> str:

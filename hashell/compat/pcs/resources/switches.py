@@ -6,8 +6,9 @@ from msgspec.structs import replace
 
 from hashell.compat.pcs.job import AnyResource, Changed, Job, resource_in
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
-from hashell.compat.pcs.resources.values import clone_of, members, put, with_values
+from hashell.compat.pcs.resources.values import members, put, with_values
 from hashelld.cib.document import Cib
+from hashelld.cib.resources import clone_of
 from hashelld.model.resource import Bundle, Clone, Group, NvPair, Operation, Primitive, Tag
 
 

@@ -16,7 +16,7 @@ from hashelld.cib.document import Cib, Object
 from hashelld.cib.edit import Delete, Put, apply
 from hashelld.model.administration import Alert
 from hashelld.model.metadata import Metadata
-from hashelld.model.resource import AttributeSet, Clone, Group, Operation, Primitive, Tag, pairs_of, with_value
+from hashelld.model.resource import AttributeSet, Group, Operation, Primitive, Tag, pairs_of, with_value
 
 
 _WHOLE: Final = re.compile(r"-?\d+\Z")
@@ -228,11 +228,3 @@ def members(cib: Cib, found: AnyResource) -> list[Primitive]:
         case _:
             child = resource_in(cib, found.child or "")
             return [] if child is None else members(cib, child)
-
-
-def clone_of(cib: Cib, name: str) -> Clone | None:
-    """The clone around a resource, directly or around its group."""
-    owner = cib.parent_of(name)
-    if isinstance(owner, Group):
-        owner = cib.parent_of(owner.id)
-    return owner if isinstance(owner, Clone) else None

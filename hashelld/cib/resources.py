@@ -1,0 +1,135 @@
+"""Questions about configured resources: what contains what, which agent one has, whether it is promotable.
+
+The answers are those of the policy engine, but do not change with time: no rule is evaluated.
+"""
+
+from __future__ import annotations
+
+from hashelld.cib.attribute_sets import AttributeSets
+from hashelld.cib.document import RSC_DEFAULTS, Cib, Object
+from hashelld.cib.references import META_SUFFIX, children_of
+from hashelld.model.option import parse_boolean
+from hashelld.model.resource import Agent, Bundle, Clone, Group, Primitive, Resource, Template, value_of
+
+
+def members_of(cib: Cib, name: str) -> tuple[str, ...]:
+    """The resources inside a group, clone or bundle, at any depth; empty for a primitive."""
+    resource = cib.find(name)
+    children = children_of(resource)
+    if isinstance(resource, Clone) and isinstance(inner := cib.find(resource.child), Group):
+        return (*children, *inner.members)
+    return children
+
+
+def parents_of(cib: Cib, name: str) -> tuple[Group | Clone | Bundle, ...]:
+    """The groups, clones and bundles around a resource, innermost first. In a draft they may form a circle."""
+    parents: dict[str, Group | Clone | Bundle] = {}
+    while (parent := cib.parent_of(name)) is not None and parent.id not in parents:
+        name = parent.id
+        parents[name] = parent
+    return tuple(parents.values())
+
+
+def containers_of(cib: Cib, name: str) -> tuple[str, ...]:
+    """The ids of `parents_of`."""
+    return tuple(parent.id for parent in parents_of(cib, name))
+
+
+def clone_of(cib: Cib, name: str) -> Clone | None:
+    """The clone around a resource, directly or around its group."""
+    return next((parent for parent in parents_of(cib, name) if isinstance(parent, Clone)), None)
+
+
+def resource_names_of(cib: Cib) -> tuple[str, ...]:
+    """The resources that are not inside a group, clone or bundle, without templates."""
+    return tuple(r.id for r in cib.resources if not isinstance(r, Template) and cib.parent_of(r.id) is None)
+
+
+def template_of(cib: Cib, primitive: Primitive) -> Template | None:
+    """The template from which a primitive is made."""
+    template = cib.find(primitive.template or "")
+    return template if isinstance(template, Template) else None
+
+
+def effective_agent(cib: Cib, item: Object | None) -> Agent | None:
+    """The agent of a template, or of a primitive, which may have it from its template. None for anything else."""
+    if isinstance(item, Primitive):
+        return item.agent or effective_agent(cib, template_of(cib, item))
+    return item.agent if isinstance(item, Template) else None
+
+
+def is_device(cib: Cib, item: Object | None) -> bool:
+    """Is this a primitive that fences?"""
+    agent = effective_agent(cib, item) if isinstance(item, Primitive) else None
+    return agent is not None and agent.standard == "stonith"
+
+
+def fencing_devices(cib: Cib) -> tuple[str, ...]:
+    """The configured fencing devices that are not stopped."""
+    return tuple(device.id for device in cib.resources if is_device(cib, device) and not _is_to_stop(device))
+
+
+def stopped_by(cib: Cib, name: str) -> str | None:
+    """The resource itself or the innermost one around it that has target-role=Stopped; None if there is none."""
+    item = cib.find(name)
+    own = (item,) if isinstance(item, Primitive | Group | Clone | Bundle) else ()
+    return next((resource.id for resource in (*own, *parents_of(cib, name)) if _is_to_stop(resource)), None)
+
+
+def is_promotable(cib: Cib, name: str) -> bool:
+    """Is this a clone or bundle whose instances can be promoted, or a resource inside one?"""
+    promoted_max = cib.derived(_promoted_max)
+    return any(each in promoted_max for each in (name, *containers_of(cib, name)))
+
+
+def promoted_max_of(cib: Cib, name: str) -> int:
+    """How many instances of a clone or bundle may be promoted; 0 if it is not promotable."""
+    return cib.derived(_promoted_max).get(name, 0)
+
+
+def kept_unpromoted(cib: Cib) -> frozenset[str]:
+    """The promotable clones and bundles of which the configuration wants no promoted instance."""
+    sets = AttributeSets(cib)
+
+    def is_kept(name: str) -> bool:
+        parts = [part for each in (name, *members_of(cib, name)) if isinstance(part := cib.find(each), Resource)]
+        role, *inner = [_own_meta(sets, part).get("target-role", "").lower() for part in parts]
+        role = role or _default_meta(sets).get("target-role", "").lower()
+        return role == "stopped" or not {role, *inner}.isdisjoint(("slave", "unpromoted"))
+
+    return frozenset(name for name, most in cib.derived(_promoted_max).items() if not most or is_kept(name))
+
+
+def _is_to_stop(resource: Resource) -> bool:
+    return (value_of(resource.meta, "target-role") or "").lower() == "stopped"
+
+
+def _promoted_max(cib: Cib) -> dict[str, int]:
+    """For each promotable clone and bundle, how many instances may be promoted."""
+    sets = AttributeSets(cib)
+    defaults = _default_meta(sets)
+    limits: dict[str, int] = {}
+    for resource in cib.resources:
+        if not isinstance(resource, Clone | Bundle) or resource.child is None:
+            continue
+        meta = defaults | _own_meta(sets, resource)
+        if isinstance(resource, Bundle) and (most := _count(dict(resource.options), "promoted-max", "masters", 0)):
+            limits[resource.id] = most
+        elif (isinstance(resource, Clone) and resource.is_master) or parse_boolean(meta.get("promotable", "")):
+            limits[resource.id] = _count(meta, "promoted-max", "master-max", 1)
+    return limits
+
+
+def _default_meta(sets: AttributeSets) -> dict[str, str]:
+    """Defaults with rules are left out: their rules mostly select other resources."""
+    return sets.merge(each for each in sets.cluster_wide(RSC_DEFAULTS) if not each.rules)
+
+
+def _own_meta(sets: AttributeSets, resource: Resource) -> dict[str, str]:
+    """A set with rules counts only for what no set without rules gives."""
+    return sets.merge(sorted(sets.in_order(resource.meta, META_SUFFIX), key=lambda each: bool(each.rules)))
+
+
+def _count(values: dict[str, str], name: str, older_name: str, default: int) -> int:
+    text = values.get(name, values.get(older_name, "")).strip()
+    return int(text[:18]) if text.isascii() and text.isdigit() else default
