@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from typing import ClassVar
 
 
@@ -64,3 +65,19 @@ class TimedOut(HashellError):
 
     exit_code = 4
     kind = "timed-out"
+
+
+def message_of(error: Exception) -> str:
+    """The text for any error: its own if it is meant for users, else one line that names it as our bug."""
+    return str(error) if isinstance(error, HashellError) else _internal(error)
+
+
+def report_of(bug: Exception) -> str:
+    """The line for an error that nothing has handled. With HASHELL_DEBUG it is raised again, to show its traceback."""
+    if os.environ.get("HASHELL_DEBUG"):
+        raise bug
+    return f"{_internal(bug)} (HASHELL_DEBUG=1 shows where)"
+
+
+def _internal(bug: Exception) -> str:
+    return f"internal error: {type(bug).__name__}: {bug}"

@@ -9,13 +9,13 @@ import os
 import sys
 from typing import TYPE_CHECKING, Final
 
-from hashell.errors import HashellError, Refused, Usage
-from hashell.settings import AUTO, CLUSTERS, HASHELLD, PACEMAKER, prefer
+from hashell.client.connect import FILE, BackEnd, choose, connect
+from hashell.errors import HashellError, Refused, Usage, report_of
+from hashell.settings import HASHELLD, PACEMAKER, prefer
 from hashell.start import EXIT_INTERRUPTED, EXIT_PIPE, collect_less_often
 
 
 if TYPE_CHECKING:
-    from hashell.client.port import Client
     from hashell.run import Ran
     from hashell.session import Session
 
@@ -130,10 +130,8 @@ def main(argv: list[str]) -> int:
         return EXIT_PIPE
     except KeyboardInterrupt:
         return EXIT_INTERRUPTED
-    except Exception as bug:  # An internal error: one line, or the traceback with HASHELL_DEBUG.
-        if os.environ.get("HASHELL_DEBUG"):
-            raise
-        _complain(_internal(bug), "internal", 1, as_json="--json" in argv)
+    except Exception as bug:  # noqa: BLE001 - users see one line, not a traceback
+        _complain(report_of(bug), "internal", 1, as_json="--json" in argv)
         return 1
     return code
 
@@ -162,39 +160,40 @@ def _run(argv: list[str]) -> int:
 
         sys.stdout.write(usage_help() + "\n")
         return 0
-    if "names" in arguments.values and _quick_names(arguments):
+    values = arguments.values
+    back_end = choose(os.environ, cib=values.get("cib"), socket=values.get("socket"), cluster=values.get("cluster"))
+    if "names" in values and _quick_names(arguments, back_end):
         return 0
     collect_less_often()
-    session = _session(arguments)
+    session = _session(arguments, back_end)
     try:
-        return _dispatch(arguments, session)
+        return _dispatch(arguments, session, back_end)
     finally:
         session.client.close()
 
 
-def _dispatch(arguments: Arguments, session: Session) -> int:
+def _dispatch(arguments: Arguments, session: Session, back_end: BackEnd) -> int:
     for way in ("complete", "names"):
         if way in arguments.values:
             return _complete(session, arguments.values[way])
     if arguments.words:
         if "help" in arguments.flags:
             arguments.words.insert(0, "help")
-        return _one_shot(session, arguments)
+        return _one_shot(session, arguments.words, back_end)
     if "file" in arguments.values:
         return _script(session, arguments.values["file"])
-    return _prompt_or_script(session, arguments)
+    return _prompt_or_script(session, back_end)
 
 
-def _prompt_or_script(session: Session, arguments: Arguments, *, commits: bool = False) -> int:
+def _prompt_or_script(session: Session, back_end: BackEnd, *, commits: bool = False) -> int:
     if not (sys.stdin.isatty() and sys.stdout.isatty()):
         return _script(session, "-", commits=commits)
     from hashell.client.daemon import trouble_with
     from hashell.terminal.prompt.prompt import run_prompt
 
-    cluster = _cluster(arguments)
-    if "cib" not in arguments.values and arguments.values.get("cluster") != PACEMAKER:
-        sys.stderr.write(trouble_with(cluster))
-    return run_prompt(session, lambda: _client(arguments), _run_line)
+    if back_end.kind == HASHELLD:
+        sys.stderr.write(trouble_with(back_end.path))
+    return run_prompt(session, lambda: connect(back_end), _run_line)
 
 
 def _run_line(session: Session, line: str) -> Ran:
@@ -206,16 +205,10 @@ def _run_line(session: Session, line: str) -> Ran:
     except HashellError:
         raise
     except Exception as bug:
-        if os.environ.get("HASHELL_DEBUG"):
-            raise
-        raise Refused(_internal(bug)) from bug
+        raise Refused(report_of(bug)) from bug
 
 
-def _internal(bug: Exception) -> str:
-    return f"internal error: {type(bug).__name__}: {bug} (HASHELL_DEBUG=1 shows where)"
-
-
-def _session(arguments: Arguments) -> Session:
+def _session(arguments: Arguments, back_end: BackEnd) -> Session:
     from hashell.options import Options
     from hashell.session import Session
 
@@ -225,11 +218,17 @@ def _session(arguments: Arguments) -> Session:
     is_asked = sys.stdin.isatty() and is_terminal
     options.wait_ms = arguments.wait_ms or options.wait_ms
     options.width = min(os.get_terminal_size(sys.stdout.fileno()).columns or 80, 80) if is_terminal else 80
-    client = _client(arguments, tells=not arguments.values.keys() & {"complete", "names"})
+    client = connect(back_end, None if arguments.values.keys() & {"complete", "names"} else _warn)
     session = Session(client, options, ask_user=_ask_user if is_asked else None, shows_waits=True)
     if is_asked or _concerns_shadows(arguments):
-        _add_stores(session, arguments)
+        _add_stores(session, arguments, back_end.identity)
     return session
+
+
+def _warn(notes: tuple[str, ...]) -> None:
+    from hashell.views.render import warn
+
+    warn(notes)
 
 
 def _concerns_shadows(arguments: Arguments) -> bool:
@@ -238,66 +237,16 @@ def _concerns_shadows(arguments: Arguments) -> bool:
     return "shadow" in arguments.values or not arguments.words or arguments.words[0] == "cib"
 
 
-def _add_stores(session: Session, arguments: Arguments) -> None:
+def _add_stores(session: Session, arguments: Arguments, cluster: str) -> None:
     """Set up shadows and, in an interactive shell, saved drafts."""
     from hashell.client.draft_files import draft_store_of
     from hashell.client.shadow import shadows_of
 
-    cluster = _cluster(arguments)
     session.shadows = shadows_of(os.environ, cluster)
     if session.is_interactive:
         session.draft_store = draft_store_of(os.environ, cluster)
     if "shadow" in arguments.values:
         session.use_shadow(arguments.values["shadow"])
-
-
-def _cluster(arguments: Arguments) -> str:
-    """What identifies the cluster: the path of its CIB file or socket, or `pacemaker`."""
-    if "cib" in arguments.values:
-        return os.path.realpath(arguments.values["cib"])
-    if "socket" in arguments.values:
-        return arguments.values["socket"]
-    if "cluster" not in arguments.values:
-        arguments.values["cluster"] = _kind_of_cluster()
-    from hashell.settings import read
-
-    chosen = arguments.values["cluster"]
-    if chosen not in CLUSTERS:
-        raise Usage(f"--cluster is {' or '.join(CLUSTERS)}, not '{chosen}'")
-    return PACEMAKER if chosen == PACEMAKER else read(os.environ).socket
-
-
-def _kind_of_cluster() -> str:
-    """What HASHELL_CLUSTER says or, without it, what runs on this machine."""
-    from hashell.settings import read
-
-    settings = read(os.environ)
-    if settings.cluster != AUTO:
-        return settings.cluster
-    if os.environ.get("HASHELL_SOCKET"):
-        return HASHELLD
-    from hashell.client.pacemaker.find import is_the_cluster
-
-    return PACEMAKER if is_the_cluster(settings.socket) else HASHELLD
-
-
-def _client(arguments: Arguments, *, tells: bool = False) -> Client:
-    if "cib" in arguments.values:
-        from hashell.client.offline import OfflineClient
-
-        if not tells:
-            return OfflineClient(arguments.values["cib"])
-        from hashell.views.render import warn
-
-        return OfflineClient(arguments.values["cib"], warn)
-    cluster = _cluster(arguments)
-    if arguments.values.get("cluster") == PACEMAKER:
-        from hashell.client.pacemaker.client import PacemakerClient
-
-        return PacemakerClient()
-    from hashell.client.one_shot import OneShotClient
-
-    return OneShotClient(cluster)
 
 
 def _ask_user(question: str) -> bool:
@@ -306,15 +255,14 @@ def _ask_user(question: str) -> bool:
     return sys.stdin.readline().strip().lower() in ("y", "yes")
 
 
-def _one_shot(session: Session, arguments: Arguments) -> int:
+def _one_shot(session: Session, words: list[str], back_end: BackEnd) -> int:
     from hashell.grammar.registry import LEVELS
     from hashell.grammar.words import join
     from hashell.run import run_line
 
-    words = arguments.words
     if len(words) == 1 and words[0] in LEVELS:
         session.enter(words[0])
-        return _prompt_or_script(session, arguments, commits=words[0] == "configure")
+        return _prompt_or_script(session, back_end, commits=words[0] == "configure")
     ran = run_line(session, join(words))
     _show(ran)
     return ran.exit_code
@@ -368,18 +316,15 @@ def _complete(session: Session, line: str) -> int:
     return 0
 
 
-def _quick_names(arguments: Arguments) -> bool:
+def _quick_names(arguments: Arguments, back_end: BackEnd) -> bool:
     """Print the resources that begin with the line's last word; False if the ordinary completion is needed."""
     from hashell.client.resource_names import names_of_daemon, names_of_file
 
-    if "shadow" in arguments.values:
+    if "shadow" in arguments.values or back_end.kind == PACEMAKER:
         return False
     *before, partial = arguments.values["names"].split(" ")
-    cluster = _cluster(arguments)
-    if arguments.values.get("cluster") == PACEMAKER:
-        return False
-    found = names_of_file(cluster) if "cib" in arguments.values else names_of_daemon(cluster)
-    fitting = sorted(name for name in found or () if name.startswith(partial) and name not in before)
+    names = names_of_file(back_end.identity) if back_end.kind == FILE else names_of_daemon(back_end.path)
+    fitting = sorted(name for name in names or () if name.startswith(partial) and name not in before)
     sys.stdout.write("".join(f"{name}\t\n" for name in fitting))
     return bool(fitting)
 

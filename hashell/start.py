@@ -8,6 +8,8 @@ import sys
 from collections.abc import Callable
 from typing import Final, NoReturn
 
+from hashell.errors import report_of
+
 
 EXIT_INTERRUPTED: Final = 130
 EXIT_PIPE: Final = 141
@@ -33,10 +35,8 @@ def run_program(main: Callable[[], int]) -> NoReturn:
         code = EXIT_PIPE
     except KeyboardInterrupt:
         code = EXIT_INTERRUPTED
-    except Exception as bug:  # An internal error: one line, or the traceback with HASHELL_DEBUG.
-        if os.environ.get("HASHELL_DEBUG"):
-            raise
-        sys.stderr.write(f"internal error: {type(bug).__name__}: {bug} (HASHELL_DEBUG=1 shows where)\n")
+    except Exception as bug:  # noqa: BLE001 - users see one line, not a traceback
+        sys.stderr.write(f"{report_of(bug)}\n")
         code = 1
     sys.stderr.flush()
     os._exit(code)  # Everything is closed. To take the interpreter apart would cost as much as many a command.

@@ -7,9 +7,9 @@ from hashell.start import run_program
 
 def main() -> int:
     """Load the program and run it."""
-    from hashell.compat import run
+    from hashell.compat import dispatch
 
-    return run.main()
+    return dispatch.main()
 
 
 if __name__ == "__main__":

@@ -10,7 +10,7 @@ from typing import Final
 from zlib import crc32
 
 from hashell.compat.members import Member, members
-from hashell.compat.pacemaker.answers import ERROR, Answer
+from hashell.compat.run import ERROR, Answer
 from hashell.compat.services import Service, services
 from hashell.session import Session
 from hashelld.agents.shims.options import Known, Options

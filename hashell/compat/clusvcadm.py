@@ -6,8 +6,8 @@ from typing import Final
 
 from hashell.compat.clustat import VERSION
 from hashell.compat.members import members
-from hashell.compat.pacemaker.answers import ERROR, Answer
 from hashell.compat.preferences import next_home
+from hashell.compat.run import ERROR, Answer
 from hashell.compat.services import Service, services
 from hashell.errors import HashellError
 from hashell.run import run_line

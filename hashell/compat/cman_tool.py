@@ -8,7 +8,7 @@ from typing import Final
 
 from hashell.compat.clustat import cluster_number
 from hashell.compat.members import Member, members
-from hashell.compat.pacemaker.answers import ERROR, Answer
+from hashell.compat.run import ERROR, Answer
 from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
 from hashelld.agents.shims.options import Known, Options, OptionsRefused

@@ -9,7 +9,7 @@ from typing import Final
 from hashell.cluster.config_files import addresses_in
 from hashell.cluster.ssh import toml_here
 from hashell.compat.members import Member, members
-from hashell.compat.pacemaker.answers import ERROR, Answer
+from hashell.compat.run import ERROR, Answer
 from hashell.session import Session
 from hashelld.agents.shims.options import Known, Options
 from hashelld.model.ids import NodeId

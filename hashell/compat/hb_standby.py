@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import Final
 
 from hashell.compat.members import members
-from hashell.compat.pacemaker.answers import ERROR, Answer
 from hashell.compat.preferences import home_of
+from hashell.compat.run import ERROR, Answer
 from hashell.compat.services import Service, services
 from hashell.errors import Refused
 from hashell.outcomes import Message

@@ -1,4 +1,4 @@
-"""Runs one of the programs on a cluster, and turns errors into what the original says."""
+"""Run one of the tools: its options, its answer, and the exit codes, which are Pacemaker's."""
 
 from __future__ import annotations
 
@@ -6,60 +6,65 @@ import sys
 from importlib import import_module
 from typing import Final
 
-from hashell.compat.connection import session_here
-from hashell.compat.pacemaker.answers import ERROR, Answer
-from hashell.errors import HashellError, Unreachable
-from hashell.session import Session
+import msgspec
+
 from hashelld.agents.shims.options import OptionsRefused, read_options
 
 
-_PLACES: Final = {
-    "corosync-quorumtool": ("corosync", "quorum"),
-    "corosync-cfgtool": ("corosync", "links"),
-    "clustat": ("clustat", "answer"),
-    "clusvcadm": ("clusvcadm", "answer"),
-    "cman_tool": ("cman_tool", "answer"),
-    "cl_status": ("cl_status", "answer"),
-    "hb_standby": ("hb_standby", "hand_over"),
-    "hb_takeover": ("hb_standby", "take_over"),
-}
-"""For each program, the module and the function that answers."""
-NOT_CONNECTED: Final = {
-    "corosync-quorumtool": "Cannot initialize QUORUM service",
-    "corosync-cfgtool": "Could not initialize corosync configuration API",
-    "clustat": "Could not connect to CMAN",
-    "clusvcadm": "Could not connect to cluster service",
-    "cman_tool": "cman_tool: Cannot open connection to cman, is it running ?",
-}
-"""What the originals say if there is no cluster: scripts search for it."""
+OK: Final = 0
+ERROR: Final = 1
+USAGE: Final = 64
+INVALID: Final = 78
+NOT_CONNECTED: Final = 102
+OLD: Final = 103
+NOT_FOUND: Final = 105
+EXISTS: Final = 108
 
 
-def answered(name: str, words: tuple[str, ...], session: Session) -> Answer:
-    """The answer to a command line."""
-    module, function = _PLACES[name]
+class Answer(msgspec.Struct, frozen=True):
+    """The output and exit code of a tool."""
+
+    out: str = ""
+    err: str = ""
+    code: int = OK
+
+
+class ToolFailed(Exception):
+    """The tool cannot do what it was asked for; the text says why, in Pacemaker's words where scripts look for them."""
+
+    def __init__(self, code: int, text: str) -> None:
+        super().__init__(text)
+        self.code = code
+
+
+class BadOptions(Exception):
+    """The command line of a tool is wrong. `usage` is the tool's `USAGE`, if it has one."""
+
+    def __init__(self, text: str, usage: object) -> None:
+        super().__init__(text)
+        self.usage = usage
+
+
+def run_tool(module: str, function: str, cluster: object, words: tuple[str, ...]) -> Answer:
+    """Load the module of one tool, read the words as its `OPTIONS`, and call its function with the cluster and them.
+
+    Raises `BadOptions`, and what the tool raises.
+    """
     tool = import_module(f"hashell.compat.{module}")
     try:
-        found: Answer = getattr(tool, function)(session, read_options(words, tool.OPTIONS))
+        answer: Answer = getattr(tool, function)(cluster, read_options(words, tool.OPTIONS))
     except OptionsRefused as refusal:
-        return Answer(err=f"{name}: {refusal}\n{getattr(tool, 'USAGE', '')}", code=ERROR)
-    except Unreachable as silence:
-        return Answer(err=f"{NOT_CONNECTED.get(name, name)}: {silence}\n", code=ERROR)
-    except HashellError as refusal:
-        return Answer(err=f"{name}: {refusal}\n", code=ERROR)
-    return found
+        raise BadOptions(str(refusal), getattr(tool, "USAGE", "")) from None
+    return answer
 
 
-def main() -> int:
-    """Print the answer and return the exit code."""
-    _, name, *words = sys.argv
-    if name == "crm":
-        from hashell.compat.crmsh import program
+def complaint(name: str, reason: object, code: int) -> Answer:
+    """The answer of a tool that has failed."""
+    return Answer(err=f"{name}: {reason}\n", code=code)
 
-        return program.main(words)
-    try:
-        answer = answered(name, tuple(words), session_here())
-    except HashellError as refusal:  # The settings or the variables are wrong.
-        answer = Answer(err=f"{name}: {refusal}\n", code=ERROR)
+
+def print_answer(answer: Answer) -> int:
+    """Print an answer, and return its exit code."""
     sys.stdout.write(answer.out)
     sys.stderr.write(answer.err)
     return answer.code

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import os
 import time
 
 from msgspec.structs import replace
 
-from hashell.errors import Refused, Usage
+from hashell.errors import Refused, Usage, report_of
 from hashell.files import name_of, read_file
 from hashell.graphs.transition import transition_graph
 from hashell.outcomes import Listing, Outcome, Simulated, Simulation
@@ -55,11 +54,8 @@ def _of_file(path: str, assumptions: Assumptions, *, is_brief: bool) -> Simulate
         return replace(simulated(path, assumed.apply(view), assumed, is_brief=is_brief), notes=notes)
     except (XmlRefused, Refused) as refused:
         return Simulated(file=path, error=str(refused).removeprefix(f"{name_of(path)}: "))
-    except Exception as bug:
-        if os.environ.get("HASHELL_DEBUG"):
-            raise
-        # Continue with the other files.
-        return Simulated(file=path, error=f"internal error: {type(bug).__name__}: {bug} (HASHELL_DEBUG=1 shows where)")
+    except Exception as bug:  # noqa: BLE001 - the other files are still simulated
+        return Simulated(file=path, error=report_of(bug))
 
 
 def _recorded(text: str) -> tuple[ClusterView, tuple[str, ...]]:

@@ -77,7 +77,6 @@ TABLES = (
     "hashell.grammar.registry",
     "hashell.views.render",
     "hashell.compat.run",
-    "hashell.compat.pacemaker.run",
     "hashell.compat.pcs.run",
 )
 """The modules that may import by name: each has a table of commands or views, of which a run needs a single row."""

@@ -32,6 +32,10 @@ def test_packages_that_every_command_loads_are_light(name):
     assert loaded_after(name) & set(HEAVY) == set()
 
 
+def test_the_tools_that_agents_call_load_nothing_to_choose_a_cluster():
+    assert loaded_after("hashell.compat.pacemaker.run") & {"hashell.client.connect", "hashell.settings"} == set()
+
+
 def test_reading_a_file_loads_no_slow_modules():
     assert (loaded_after("hashell.files") - loaded_after()) & {"pathlib", "tempfile", "shutil"} == set()
 

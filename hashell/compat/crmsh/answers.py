@@ -10,9 +10,9 @@ import os
 from collections.abc import Callable
 from typing import Final
 
-from hashell.compat.pacemaker.answers import ERROR, Answer
 from hashell.compat.pacemaker.cluster import Cluster, LiveCluster
 from hashell.compat.pacemaker.run import answered
+from hashell.compat.run import ERROR, Answer
 from hashell.configuration.objects import resource_of
 from hashell.configuration.selection import type_of
 from hashell.errors import Refused, Usage

@@ -7,7 +7,7 @@ from typing import Final
 
 from hashell.compat.crmsh.answers import ANSWERS
 from hashell.compat.crmsh.translation import translated
-from hashell.compat.pacemaker.answers import Answer
+from hashell.compat.run import Answer
 from hashell.errors import HashellError
 from hashell.grammar.registry import EVERYWHERE, LEVELS
 from hashell.grammar.words import join, split

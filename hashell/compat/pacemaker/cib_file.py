@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from pathlib import Path
 
-from hashell.compat.pacemaker.answers import ERROR, INVALID, NOT_CONNECTED, LastChange, ToolFailed
+from hashell.compat.pacemaker.cluster import LastChange
 from hashell.compat.pacemaker.documents import parsed
+from hashell.compat.run import ERROR, INVALID, NOT_CONNECTED, ToolFailed
 from hashell.files import NotWritten, write_file
 from hashelld.cib.view import ClusterView
 from hashelld.cib.xml.status import read_view

@@ -6,9 +6,9 @@ import sys
 from pathlib import Path
 from typing import Final
 
-from hashell.compat.pacemaker.answers import ERROR, INVALID, NOT_FOUND, USAGE, Answer, ToolFailed
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.pacemaker.xml_changes import create, delete, modify, patch, remove, replace, section, selected
+from hashell.compat.run import ERROR, INVALID, NOT_FOUND, USAGE, Answer, ToolFailed
 from hashelld.agents.shims.options import Known, Options
 from hashelld.cib.xml.tree import Element, XmlRefused, read_tree, text_of
 

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Final, Protocol, TypeVar
 
-from hashell.client.one_shot import OneShotClient
-from hashell.compat.pacemaker.answers import ERROR, NOT_CONNECTED, LastChange, ToolFailed, moment
+import msgspec
+
+from hashell.compat.run import ERROR, NOT_CONNECTED, ToolFailed
 from hashell.errors import HashellError, TimedOut, Unreachable
-from hashell.options import Options
 from hashell.session import Session
 from hashelld.cib.view import ClusterView
 from hashelld.wire.client import Answer, GetHistory, HistoryIs, Request, StatusIs
@@ -21,6 +22,15 @@ if TYPE_CHECKING:
 _T = TypeVar("_T")
 _ENTRIES: Final = 20
 """Among so many entries of the log, the last change is looked for."""
+
+
+class LastChange(msgspec.Struct, frozen=True):
+    """The last change of the configuration; empty if it is not known."""
+
+    time: str = ""
+    user: str = ""
+    client: str = ""
+    origin: str = ""
 
 
 class Cluster(Protocol):
@@ -52,15 +62,6 @@ class Cluster(Protocol):
 
     def forget(self) -> None:
         """Ask again for everything that was answered."""
-
-
-def cluster_of(socket: str, file: str = "") -> Cluster:
-    """The cluster of the daemon at this socket, or the CIB file if one is given."""
-    if not file:
-        return LiveCluster(Session(OneShotClient(socket), Options(force=True, yes=True), shows_waits=True))
-    from hashell.compat.pacemaker.cib_file import CibFile
-
-    return CibFile(file)
 
 
 class LiveCluster:
@@ -122,6 +123,11 @@ class LiveCluster:
         edits = edits_of(self.view(), self._session.applied().version.serial, change)
         self._session.command_line = "cibadmin"
         _answered(lambda: self._session.commit(edits))
+
+
+def moment(ms: int) -> str:
+    """A local time as Pacemaker prints it: `Fri Jan 15 08:00:00 2027`."""
+    return datetime.fromtimestamp(ms / 1000, UTC).astimezone().strftime("%a %b %e %H:%M:%S %Y")
 
 
 def _answered(ask: Callable[[], _T]) -> _T:

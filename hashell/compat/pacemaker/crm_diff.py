@@ -5,9 +5,9 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Final
 
-from hashell.compat.pacemaker.answers import ERROR, INVALID, Answer, ToolFailed
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.pacemaker.xml_changes import difference_of
+from hashell.compat.run import ERROR, INVALID, Answer, ToolFailed
 from hashelld.agents.shims.options import Known, Options
 from hashelld.cib.xml.tree import Element, XmlRefused, read_tree, text_of
 

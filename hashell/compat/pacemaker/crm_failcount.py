@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from hashell.compat.pacemaker.answers import USAGE, Answer, ToolFailed
 from hashell.compat.pacemaker.cluster import Cluster
+from hashell.compat.run import USAGE, Answer, ToolFailed
 from hashelld.agents.shims.options import Known, Options
 from hashelld.model.duration import parse_duration
 from hashelld.model.history import fail_count_name

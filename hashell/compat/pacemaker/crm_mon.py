@@ -9,10 +9,10 @@ from html import escape
 from pathlib import Path
 from typing import Final
 
-from hashell.compat.pacemaker.answers import ERROR, NOT_CONNECTED, USAGE, Answer, LastChange, ToolFailed
-from hashell.compat.pacemaker.cluster import Cluster
+from hashell.compat.pacemaker.cluster import Cluster, LastChange
 from hashell.compat.pacemaker.crm_mon_text import Display, as_text
 from hashell.compat.pacemaker.crm_mon_xml import as_xml
+from hashell.compat.run import ERROR, NOT_CONNECTED, USAGE, Answer, ToolFailed
 from hashelld.agents.shims.options import Known, Options
 from hashelld.agents.shims.parse import RELEASE
 from hashelld.cib.xml.tree import Element, text_of

@@ -8,7 +8,7 @@ from typing import Final
 
 import msgspec
 
-from hashell.compat.pacemaker.answers import moment
+from hashell.compat.pacemaker.cluster import moment
 from hashelld.cib.xml.tree import Element
 from hashelld.model.duration import format_duration
 from hashelld.model.history import OCF_NOT_RUNNING, ActionResult, OpStatus

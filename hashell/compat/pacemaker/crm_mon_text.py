@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 
 import msgspec
 
-from hashell.compat.pacemaker.answers import LastChange, moment
+from hashell.compat.pacemaker.cluster import LastChange, moment
 from hashell.compat.pacemaker.crm_mon_history import count_text, failed_on, failure_line, operation_lines, records_on
 from hashell.compat.pacemaker.crm_mon_xml import DC_VERSION, disabled_and_blocked, format_agent, shown_attributes
 from hashelld.model.wording import counted

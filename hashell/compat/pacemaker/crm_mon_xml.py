@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from hashell.compat.pacemaker.answers import LastChange, moment
+from hashell.compat.pacemaker.cluster import LastChange, moment
 from hashell.compat.pacemaker.crm_mon_history import failures_element, history_element
 from hashelld.agents.shims.parse import RELEASE
 from hashelld.cib.numbers import node_numbers

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
 
-from hashell.compat.pacemaker.answers import EXISTS, NOT_FOUND, USAGE, Answer, ToolFailed
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.pacemaker.crm_mon_text import Display, as_text
 from hashell.compat.pacemaker.crm_mon_xml import format_agent
+from hashell.compat.run import EXISTS, NOT_FOUND, USAGE, Answer, ToolFailed
 from hashelld.agents.shims.options import Options
 from hashelld.agents.shims.parse import RESOURCE
 from hashelld.model.history import ActionResult, OpStatus

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from hashell.compat.pacemaker.answers import OK, USAGE, Answer, ToolFailed
 from hashell.compat.pacemaker.cluster import Cluster
+from hashell.compat.run import OK, USAGE, Answer, ToolFailed
 from hashelld.agents.shims.options import Known, Options
 from hashelld.wire.client import AgentAsk, AgentTold
 

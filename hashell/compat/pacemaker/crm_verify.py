@@ -5,8 +5,8 @@ from __future__ import annotations
 import sys
 from typing import Final
 
-from hashell.compat.pacemaker.answers import ERROR, INVALID, Answer, ToolFailed
 from hashell.compat.pacemaker.cluster import Cluster
+from hashell.compat.run import ERROR, INVALID, Answer, ToolFailed
 from hashell.errors import Refused
 from hashell.files import read_file
 from hashelld.agents.shims.options import Known, Options

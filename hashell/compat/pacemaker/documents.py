@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from hashell.compat.pacemaker.answers import ERROR, INVALID, ToolFailed
+from hashell.compat.run import ERROR, INVALID, ToolFailed
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit

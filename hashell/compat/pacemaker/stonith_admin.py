@@ -5,8 +5,8 @@ from __future__ import annotations
 from datetime import UTC, datetime
 from typing import Final
 
-from hashell.compat.pacemaker.answers import ERROR, USAGE, Answer, ToolFailed
 from hashell.compat.pacemaker.cluster import Cluster
+from hashell.compat.run import ERROR, USAGE, Answer, ToolFailed
 from hashell.retry import Clock, NotYet, wait_until
 from hashelld.agents.shims.options import Known, Options
 from hashelld.cib.xml.tree import Element, text_of

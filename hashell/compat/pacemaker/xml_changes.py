@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from hashell.compat.pacemaker.answers import EXISTS, NOT_FOUND, OLD, USAGE, ToolFailed
+from hashell.compat.run import EXISTS, NOT_FOUND, OLD, USAGE, ToolFailed
 from hashelld.cib.rights.xpath import XPathRefused, parse_xpath, selects
 from hashelld.cib.xml.tree import Element, text_of
 

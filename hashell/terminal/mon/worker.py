@@ -14,7 +14,7 @@ from typing import Final
 
 import msgspec
 
-from hashell.errors import HashellError
+from hashell.errors import message_of
 from hashell.outcomes import Outcome, StatusReport
 from hashell.run import run_line
 from hashell.session import Session
@@ -117,7 +117,7 @@ class Worker:
                         self._look()
                         looked_s = time.monotonic()
             except Exception as trouble:  # noqa: BLE001 - the screen must show that it is no longer current, whatever the reason
-                self.trouble = _message(trouble).partition("\n")[0]
+                self.trouble = message_of(trouble).partition("\n")[0]
                 self._changed()
                 self._woken.wait(RETRY_S)
 
@@ -140,8 +140,4 @@ class Worker:
         try:
             return Done(run_line(self._serving, line).outcome)
         except Exception as error:  # noqa: BLE001 - the next key must work, even if this one failed
-            return Done(error=_message(error))
-
-
-def _message(error: Exception) -> str:
-    return str(error) if isinstance(error, HashellError) else f"internal error: {type(error).__name__}: {error}"
+            return Done(error=message_of(error))

@@ -11,7 +11,7 @@ from functools import partial
 from typing import Final, TypeVar
 from urllib.parse import parse_qsl, urlsplit
 
-from hashell.errors import HashellError
+from hashell.errors import HashellError, message_of
 from hashell.terminal.follow import News
 from hashell.views.events import Event
 from hashell.web.server.event_queue import EventQueue
@@ -168,7 +168,7 @@ class Hub:
                     for queue in audience.queues():
                         queue.close()
                     if not isinstance(error, HashellError):
-                        LOG.error("internal error: %s: %s", type(error).__name__, error)  # noqa: TRY400 - users see no traceback
+                        LOG.error("%s", message_of(error))  # noqa: TRY400 - users see no traceback
             await asyncio.sleep(PAUSE_S)
 
     async def _renew(self, audience: Audience) -> None:

@@ -7,7 +7,7 @@ import time
 import pytest
 from msgspec.structs import replace
 
-from hashell.compat.run import answered
+from hashell.compat.dispatch import answered
 from hashell.compat.services import services
 from hashell.options import Options
 from hashell.session import Session

@@ -9,8 +9,8 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
-from hashell.compat.pacemaker.answers import Answer
 from hashell.compat.pacemaker.run import run
+from hashell.compat.run import Answer
 from hashelld.cib.xml.status import read_view
 from hashelld.cib.xml.tree import text_of
 from hashelld.cib.xml.write_status import written_view

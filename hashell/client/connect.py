@@ -1,0 +1,70 @@
+"""Choose the back end of a command, and connect to it. Only the module of the chosen client is imported."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Mapping
+from typing import TYPE_CHECKING, Final
+
+from hashell.errors import Usage
+from hashell.settings import AUTO, CLUSTERS, HASHELLD, PACEMAKER, read
+
+
+if TYPE_CHECKING:
+    from hashell.client.port import Client
+
+
+FILE: Final = "file"
+
+
+class BackEnd:
+    """A CIB file, a hashelld or Pacemaker. It is no `msgspec.Struct`, because completion in bash does without that."""
+
+    __slots__ = ("kind", "path")
+
+    def __init__(self, kind: str, path: str = "") -> None:
+        self.kind = kind
+        """`FILE`, `HASHELLD` or `PACEMAKER`."""
+        self.path = path
+        """Of the file or the socket, as it was given."""
+
+    @property
+    def identity(self) -> str:
+        """The name under which drafts and shadows are stored: the path of the file or socket, or `pacemaker`."""
+        if self.kind == FILE:
+            return os.path.realpath(self.path)
+        return PACEMAKER if self.kind == PACEMAKER else self.path
+
+
+def choose(
+    environment: Mapping[str, str], *, cib: str | None = None, socket: str | None = None, cluster: str | None = None
+) -> BackEnd:
+    """The back end that an option names; else the one that the environment names; else what runs on this machine."""
+    if cib is not None:
+        return BackEnd(FILE, cib)
+    if socket is not None:
+        return BackEnd(HASHELLD, socket)
+    settings = read(environment)
+    if cluster is not None and cluster not in CLUSTERS:
+        raise Usage(f"--cluster is {' or '.join(CLUSTERS)}, not '{cluster}'")
+    kind = cluster or settings.cluster
+    if kind == AUTO and not environment.get("HASHELL_SOCKET"):
+        from hashell.client.pacemaker.find import is_the_cluster
+
+        kind = PACEMAKER if is_the_cluster(settings.socket) else HASHELLD
+    return BackEnd(PACEMAKER) if kind == PACEMAKER else BackEnd(HASHELLD, settings.socket)
+
+
+def connect(back_end: BackEnd, warn: Callable[[tuple[str, ...]], None] | None = None) -> Client:
+    """A client, which connects at its first request. `warn` is told what a CIB file holds that hashell leaves out."""
+    if back_end.kind == FILE:
+        from hashell.client.offline import OfflineClient
+
+        return OfflineClient(back_end.path, warn)
+    if back_end.kind == PACEMAKER:
+        from hashell.client.pacemaker.client import PacemakerClient
+
+        return PacemakerClient()
+    from hashell.client.one_shot import OneShotClient
+
+    return OneShotClient(back_end.path)
