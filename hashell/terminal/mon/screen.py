@@ -229,7 +229,7 @@ class Monitor:
 
     def _by_node(self) -> None:
         self._worker.words = () if self._worker.words else ("bynode",)
-        self._worker.refresh()
+        self._worker.wake()
 
     def _why(self) -> None:
         chosen = self._of(Sort.RESOURCE)

@@ -10,15 +10,18 @@ import sys
 import threading
 import time
 from collections.abc import Callable
+from contextlib import nullcontext
 from typing import Final
 
 import msgspec
 
+from hashell.client.follow import Follower
+from hashell.client.port import Client
 from hashell.errors import message_of
 from hashell.outcomes import Outcome, StatusReport
 from hashell.run import run_line
 from hashell.session import Session
-from hashelld.wire.client import StatusIs
+from hashelld.wire.client import Changed, StatusIs
 
 
 EVENT_MS: Final = 150
@@ -37,34 +40,21 @@ class Done(msgspec.Struct, frozen=True):
 Then = Callable[[Done], None]
 
 
-class Worker:
+class Worker(Follower):
     """Runs both threads; while they run, nothing else may use the sessions.
 
     Other threads may read its attributes at any time: their values are replaced, never modified.
     """
 
-    __slots__ = (
-        "_changed",
-        "_ended",
-        "_follower",
-        "_jobs",
-        "_running",
-        "_serving",
-        "_session",
-        "_woken",
-        "report",
-        "trouble",
-        "words",
-    )
+    __slots__ = ("_changed", "_jobs", "_looked_s", "_running", "_serving", "_session", "report", "trouble", "words")
 
     def __init__(self, session: Session, changed: Callable[[], None]) -> None:
+        super().__init__("hashell-mon", lambda: nullcontext(session.client), silence_ms=EVENT_MS, retry_s=RETRY_S)
         self._session = session
         self._serving = Session(session.client.another(), session.options, agents=session.agents)
         self._changed = changed
         self._jobs: queue.SimpleQueue[tuple[str, Then] | None] = queue.SimpleQueue()
-        self._woken = threading.Event()
-        self._ended = threading.Event()
-        self._follower = threading.Thread(target=self._follow, name="hashell-mon", daemon=True)
+        self._looked_s = 0.0
         self._running = threading.Thread(target=self._serve, name="hashell-mon-keys", daemon=True)
         self.report: StatusReport | None = None
         self.trouble = ""
@@ -73,15 +63,13 @@ class Worker:
 
     def start(self) -> None:
         """Start both threads."""
-        self._follower.start()
+        super().start()
         self._running.start()
 
-    def stop(self) -> None:
+    def stop(self, timeout_s: float | None = None) -> None:
         """End the threads and wait for them; then the caller may use the session again. Ctrl-C ends the waiting."""
-        self._ended.set()
-        self._woken.set()
         self._jobs.put(None)
-        self._follower.join()
+        super().stop(timeout_s)
         self._running.join(PAUSE_S)
         if not self._running.is_alive():
             return
@@ -95,31 +83,26 @@ class Worker:
         """Queue a command line; the thread that runs it calls `then` with the result."""
         self._jobs.put((line, then))
 
-    def refresh(self) -> None:
-        """Request a new status soon, without an event."""
-        self._woken.set()
+    def on_connected(self, client: Client) -> None:
+        """Show the present state."""
+        self._look()
 
-    def _follow(self) -> None:
-        while not self._ended.is_set():
-            try:
-                self._look()
-                looked_s = time.monotonic()
-                for event in self._session.client.events(EVENT_MS):
-                    if self._ended.is_set():
-                        return
-                    if event is not None or self._woken.is_set():
-                        self._woken.clear()
-                        if event is not None and event.what == "cib" and self.report is not None:
-                            # The configuration is here sooner than the status, which may need several questions.
-                            self._look(self.report.status)
-                            looked_s = time.monotonic()  # It is drawn before other questions take the processor.
-                        self._woken.wait(max(0.0, looked_s + PAUSE_S - time.monotonic()))
-                        self._look()
-                        looked_s = time.monotonic()
-            except Exception as trouble:  # noqa: BLE001 - the screen must show that it is no longer current, whatever the reason
-                self.trouble = message_of(trouble).partition("\n")[0]
-                self._changed()
-                self._woken.wait(RETRY_S)
+    def on_event(self, client: Client, event: Changed | None) -> None:
+        """Show the new state after an event, and also without one after `wake`."""
+        if event is None and not self._woken.is_set():
+            return
+        self._woken.clear()
+        if event is not None and event.what == "cib" and self.report is not None:
+            # The configuration is here sooner than the status, which may need several questions.
+            self._look(self.report.status)
+        # What was read last is drawn before other questions take the processor.
+        self._woken.wait(max(0.0, self._looked_s + PAUSE_S - time.monotonic()))
+        self._look()
+
+    def on_lost(self, error: Exception) -> None:
+        """Show that the screen is not current."""
+        self.trouble = message_of(error).partition("\n")[0]
+        self._changed()
 
     def _look(self, status: StatusIs | None = None) -> None:
         """Show the present configuration, with this status or with the present one."""
@@ -127,12 +110,13 @@ class Worker:
         if isinstance(outcome, StatusReport):
             self.report, self.trouble = outcome, ""
             self._changed()
+        self._looked_s = time.monotonic()
 
     def _serve(self) -> None:
         while (job := self._jobs.get()) is not None:
             line, then = job
             then(self._done(line))
-            self._woken.set()
+            self.wake()
             self._changed()
         self._serving.client.close()
 

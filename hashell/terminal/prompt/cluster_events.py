@@ -5,15 +5,17 @@ from __future__ import annotations
 import threading
 import time
 from collections.abc import Callable
+from contextlib import closing
 
+from hashell.client.follow import Follower
 from hashell.client.port import Client
-from hashell.errors import HashellError
+from hashell.errors import message_of
 from hashell.grammar.scope import AgentSource
 from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.model.metadata import Metadata
 from hashelld.model.resource import Agent
-from hashelld.wire.client import CibIs, GetCib, GetStatus, StatusIs
+from hashelld.wire.client import Changed, CibIs, GetCib, GetStatus, StatusIs
 
 
 REFRESH_MS = 1_000
@@ -25,32 +27,22 @@ FIRST_LOOK_S = 10.0
 KEPT_S = 60.0
 
 
-class Watch:
+class Watch(Follower):
     """The newest status and configuration, or in `trouble` the reason why there is none.
 
     Other threads may read its attributes at any time: their values are replaced, never modified.
     """
 
-    __slots__ = ("_changed", "_ended", "_looked", "_make_client", "_thread", "cib", "status", "trouble")
+    __slots__ = ("_changed", "_looked", "_silences", "cib", "status", "trouble")
 
     def __init__(self, make_client: Callable[[], Client], changed: Callable[[], None]) -> None:
-        self._make_client = make_client
+        super().__init__("hashell-watch", lambda: closing(make_client()), silence_ms=REFRESH_MS, retry_s=RETRY_S)
         self._changed = changed
-        self._ended = threading.Event()
         self._looked = threading.Event()
-        self._thread = threading.Thread(target=self._listen, name="hashell-watch", daemon=True)
+        self._silences = 0
         self.cib: CibIs | None = None
         self.status: StatusIs | None = None
         self.trouble = ""
-
-    def start(self) -> None:
-        """Start the thread."""
-        self._thread.start()
-
-    def stop(self) -> None:
-        """End the thread; it returns within one refresh."""
-        self._ended.set()
-        self._thread.join(timeout=3 * REFRESH_MS / 1000)
 
     def first(self) -> CibIs | None:
         """The newest configuration. Waits a moment for the first answer or error."""
@@ -58,29 +50,23 @@ class Watch:
             self._looked.wait(FIRST_LOOK_S)
         return self.cib
 
-    def _listen(self) -> None:
-        while not self._ended.is_set():
-            client = self._make_client()
-            try:
-                self._follow(client)
-            except HashellError as trouble:
-                self.trouble = str(trouble)
-                self.status = None
-                self._looked.set()
-                self._changed()
-            finally:
-                client.close()
-            self._ended.wait(RETRY_S)
-
-    def _follow(self, client: Client) -> None:
+    def on_connected(self, client: Client) -> None:
+        """Read status and configuration."""
+        self._silences = 0
         self._look(client)
-        silences = 0
-        for event in client.events(REFRESH_MS):
-            if self._ended.is_set():
-                return
-            silences = 0 if event is not None else silences + 1
-            if event is not None or (silences % SILENCES_MAX == 0 and not self._is_file):
-                self._look(client)
+
+    def on_event(self, client: Client, event: Changed | None) -> None:
+        """Read them again after an event, and after a long silence."""
+        self._silences = 0 if event is not None else self._silences + 1
+        if event is not None or (self._silences % SILENCES_MAX == 0 and not self._is_file):
+            self._look(client)
+
+    def on_lost(self, error: Exception) -> None:
+        """Drop the status; the configuration stays for completion."""
+        self.trouble = message_of(error)
+        self.status = None
+        self._looked.set()
+        self._changed()
 
     @property
     def _is_file(self) -> bool:

@@ -2,66 +2,52 @@
 
 from __future__ import annotations
 
-import threading
+import logging
 from collections.abc import Callable
+from contextlib import closing
 from typing import Final
 
+from hashell.client.follow import Follower
 from hashell.client.port import Client
-from hashell.errors import HashellError
-from hashelld.wire.client import GetStatus, StatusIs
+from hashell.errors import HashellError, Unreachable, message_of
+from hashelld.wire.client import Changed, GetStatus, StatusIs
 
 
 LOOK_MS: Final = 1_000
 """So often it is checked that the daemon still runs: its socket does not tell."""
 AGAIN_S: Final = 0.5
+LOG: Final = logging.getLogger("hashell.web")
 
 
-class Watch:
+class Watch(Follower):
     """Calls `changed` when something may have changed, and `lost` while the cluster does not answer; in its thread."""
 
-    __slots__ = ("_changed", "_connect", "_ended", "_lost", "_thread")
+    __slots__ = ("_changed", "_lost", "_pid")
 
     def __init__(
         self, connect: Callable[[], Client], changed: Callable[[], object], lost: Callable[[], object]
     ) -> None:
-        self._connect = connect
+        super().__init__("hashell-web-watch", lambda: closing(connect()), silence_ms=LOOK_MS, retry_s=AGAIN_S)
         self._changed = changed
         self._lost = lost
-        self._ended = threading.Event()
-        self._thread = threading.Thread(target=self._watch, name="hashell-web-watch", daemon=True)
+        self._pid: int | None = None
 
-    def start(self) -> None:
-        """Start the thread."""
-        self._thread.start()
-
-    def stop(self) -> None:
-        """End the thread."""
-        self._ended.set()
-        self._thread.join(timeout=3 * LOOK_MS / 1000)
-
-    def _watch(self) -> None:
-        while not self._ended.is_set():
-            client = self._connect()
-            try:
-                self._follow(client)
-            except HashellError:
-                pass  # What is wrong is told by the pages, which ask for themselves.
-            finally:
-                client.close()
-            if not self._ended.is_set():
-                self._lost()
-                self._ended.wait(AGAIN_S)
-
-    def _follow(self, client: Client) -> None:
-        """Return when the daemon has ended."""
-        pid = client.daemon_pid()
+    def on_connected(self, client: Client) -> None:
+        """Note which daemon it is, and make sure that it answers."""
+        self._pid = client.daemon_pid()
         if not isinstance(client.ask(GetStatus()), StatusIs):
-            return
+            raise Unreachable("The cluster does not report its status.")
         self._changed()
-        for event in client.events(LOOK_MS):
-            if self._ended.is_set():
-                return
-            if event is not None:
-                self._changed()
-            elif client.daemon_pid() != pid:
-                return
+
+    def on_event(self, client: Client, event: Changed | None) -> None:
+        """Pass an event on. In a silence, check that the daemon is still the same."""
+        if event is not None:
+            self._changed()
+        elif client.daemon_pid() != self._pid:
+            raise Unreachable("The daemon has ended.")
+
+    def on_lost(self, error: Exception) -> None:
+        """The pages ask for themselves, and show what is wrong. Only a bug is logged."""
+        if not isinstance(error, HashellError):
+            LOG.error("%s", message_of(error))
+        self._lost()

@@ -114,7 +114,7 @@ def test_the_layout_changes_at_once(followed):
     _client, worker, changed = followed
     until(lambda: worker.report is not None, changed)
     worker.words = ("bynode",)
-    worker.refresh()
+    worker.wake()
     until(lambda: worker.report.words == ("bynode",), changed)
 
 
