@@ -20,7 +20,6 @@ from hashelld.wire.client import Refused as Denied
 
 _PID_BYTES: Final = 4
 """The length of a number in struct ucred; the first one is the pid."""
-MESSAGE_BYTES_MAX: Final = 64 * 1024 * 1024
 CONNECT_MS: Final = 2_000
 NO_TICKET: Final = 0
 """The ticket of an answer to a request that the daemon did not understand."""

@@ -7,13 +7,12 @@ uses `hashell.client.zmq`, which reconnects by itself.
 from __future__ import annotations
 
 import time
-from _socket import AF_UNIX, SOCK_STREAM, socket  # As in `hashell.client.daemon`.
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from hashell.client.daemon import CONNECT_MS, MESSAGE_BYTES_MAX, NO_TICKET, DaemonSocket
-from hashell.client.zmtp import COMMAND, GREETING, LONG, MORE, READY, SIGNATURE
-from hashell.errors import HashellError, Refused, Unreachable
+from hashell.client.daemon import CONNECT_MS, NO_TICKET, DaemonSocket
+from hashell.client.zmtp import Connection, NotZmtp, TooLong
+from hashell.errors import Refused, Unreachable
 from hashelld.wire.access_tokens import UseToken
 from hashelld.wire.client import Answer, Changed, Request
 
@@ -22,19 +21,14 @@ if TYPE_CHECKING:
     from hashell.client.zmq import ZmqClient
 
 
-class _Gone(Exception):
-    """The connection ended."""
-
-
 class OneShotClient:
     """The client of one daemon, connected at the first request."""
 
-    __slots__ = ("_buffer", "_connection", "_follower", "_socket", "_ticket")
+    __slots__ = ("_connection", "_follower", "_socket", "_ticket")
 
     def __init__(self, path: str, token: str = "") -> None:
         self._socket = DaemonSocket(path, token=token)
-        self._connection: socket | None = None
-        self._buffer = bytearray()
+        self._connection: Connection | None = None
         self._ticket = NO_TICKET
         self._follower: ZmqClient | None = None
 
@@ -76,13 +70,14 @@ class OneShotClient:
         """Send a request and wait for its answer."""
         deadline = time.monotonic() + timeout_ms / 1000
         try:
-            connection = self._connected()
-            connection.settimeout(max(timeout_ms, CONNECT_MS) / 1000)
-            return self._answer(connection, request, deadline)
+            return self._answer(self._connected(), request, deadline)
         except TimeoutError:
             self.close()
             raise self._socket.silence(request, f"within {timeout_ms / 1000:g} s") from None
-        except (_Gone, OSError):
+        except TooLong as excess:
+            self.close()
+            raise Refused(f"hashelld at {self._socket.path} {excess}.") from None
+        except OSError:
             self.close()
             raise self._socket.silence(request, "before it ended the connection") from None
 
@@ -97,89 +92,43 @@ class OneShotClient:
         if self._connection is not None:
             self._connection.close()
             self._connection = None
-        self._buffer.clear()
         if self._follower is not None:
             self._follower.close()
             self._follower = None
 
-    def _connected(self) -> socket:
+    def _connected(self) -> Connection:
         if self._connection is not None:
             return self._connection
         self._socket.check_owner()
-        connection = socket(AF_UNIX, SOCK_STREAM)
-        connection.settimeout(CONNECT_MS / 1000)
         try:
-            connection.connect(self._socket.path)
+            connection = Connection(self._socket.path, CONNECT_MS / 1000)
         except OSError as error:
-            connection.close()
             raise self._socket.not_connected(error) from None
         try:
             self._greet(connection)
-        except (_Gone, OSError):
-            connection.close()
-            raise self._socket.unreachable("does not answer") from None
-        except HashellError:
+        except BaseException:
             connection.close()
             raise
         self._connection = connection
         return connection
 
-    def _answer(self, connection: socket, request: Request, deadline: float) -> Answer:
+    def _greet(self, connection: Connection) -> None:
+        """The handshake, and then the token: no request may be made as the user of this process instead."""
+        deadline = time.monotonic() + CONNECT_MS / 1000
+        try:
+            connection.greet(deadline)
+            if self._socket.token:
+                self._socket.signed_in(self._answer(connection, UseToken(self._socket.token), deadline))
+        except NotZmtp:
+            raise Unreachable(f"The program that listens at {self._socket.path} is not hashelld.") from None
+        except OSError:
+            raise self._socket.unreachable("does not answer") from None
+
+    def _answer(self, connection: Connection, request: Request, deadline: float) -> Answer:
         self._ticket += 1
-        connection.sendall(_framed(self._socket.encoded(self._ticket, request)))
+        timeout_s = max(deadline - time.monotonic(), CONNECT_MS / 1000)
+        connection.send(self._socket.encoded(self._ticket, request), timeout_s)
         while True:
-            message = self._socket.decoded(self._message(connection, deadline))
+            message = self._socket.decoded(connection.receive(deadline))
             if message.ticket in (self._ticket, NO_TICKET) and not isinstance(message.answer, Changed):
                 return message.answer
-
-    def _greet(self, connection: socket) -> None:
-        """The handshake: both sides send their protocol version and socket type."""
-        connection.sendall(GREETING + _framed(READY, COMMAND))
-        deadline = time.monotonic() + CONNECT_MS / 1000
-        greeting = self._take(connection, len(GREETING), deadline)
-        is_zmtp = greeting[0] == SIGNATURE[0] and greeting[10] >= 3 and greeting[12:17] == b"NULL\0"
-        if not is_zmtp or self._frame(connection, deadline)[1][:6] != b"\5READY":
-            raise Unreachable(f"The program that listens at {self._socket.path} is not hashelld.")
-        if self._socket.token:
-            self._socket.signed_in(self._answer(connection, UseToken(self._socket.token), deadline))
-
-    def _message(self, connection: socket, deadline: float) -> bytearray:
-        """The next message, its frames joined."""
-        whole = bytearray()
-        while True:
-            flags, body = self._frame(connection, deadline)
-            if flags & COMMAND:
-                continue
-            whole += body
-            if len(whole) > MESSAGE_BYTES_MAX:
-                raise Refused(f"hashelld at {self._socket.path} sent more than {MESSAGE_BYTES_MAX} bytes.")
-            if not flags & MORE:
-                return whole
-
-    def _frame(self, connection: socket, deadline: float) -> tuple[int, bytearray]:
-        flags = self._take(connection, 1, deadline)[0]
-        length = int.from_bytes(self._take(connection, 8 if flags & LONG else 1, deadline), "big")
-        if length > MESSAGE_BYTES_MAX:
-            raise Refused(f"hashelld at {self._socket.path} announced {length} bytes.")
-        return flags, self._take(connection, length, deadline)
-
-    def _take(self, connection: socket, length: int, deadline: float) -> bytearray:
-        """The next `length` bytes; `TimeoutError` at the deadline."""
-        while len(self._buffer) < length:
-            left_s = deadline - time.monotonic()
-            if left_s <= 0:
-                raise TimeoutError
-            connection.settimeout(left_s)
-            piece = connection.recv(1 << 16)
-            if not piece:
-                raise _Gone
-            self._buffer += piece
-        taken = self._buffer[:length]
-        del self._buffer[:length]
-        return taken
-
-
-def _framed(body: bytes, flags: int = 0) -> bytes:
-    if len(body) < 256:
-        return bytes((flags, len(body))) + body
-    return bytes((flags | LONG,)) + len(body).to_bytes(8, "big") + body

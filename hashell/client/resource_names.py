@@ -9,10 +9,9 @@ from __future__ import annotations
 import os
 import re
 import stat
-from _socket import AF_UNIX, SOCK_STREAM, socket  # Faster to import than the module socket.
-from collections.abc import Callable
+import time
 
-from hashell.client.zmtp import COMMAND, GREETING, LONG, MORE, READY, SIGNATURE
+from hashell.client.zmtp import Connection, NotZmtp, TooLong
 
 
 TIMEOUT_S = 2.0
@@ -42,23 +41,19 @@ def names_of_file(path: str) -> list[str] | None:
 
 def names_of_daemon(path: str) -> list[str] | None:
     """The resources in a daemon's configuration; None if there is no quick answer."""
-    connection = socket(AF_UNIX, SOCK_STREAM)
-    connection.settimeout(TIMEOUT_S)
     try:
-        found = os.stat(path)  # noqa: PTH116 - as above
-        if not stat.S_ISSOCK(found.st_mode) or found.st_uid not in (0, os.getuid()):
+        entry = os.stat(path)  # noqa: PTH116 - as above
+        if not stat.S_ISSOCK(entry.st_mode) or entry.st_uid not in (0, os.getuid()):
             return None
-        connection.connect(path)
-        connection.sendall(GREETING + bytes((COMMAND, len(READY))) + READY)
-        take = _reader(connection)
-        if take(len(GREETING))[:1] != SIGNATURE[:1] or _frame(take)[0] != COMMAND:
-            return None
-        connection.sendall(bytes((0, len(ASK))) + ASK)  # Only now: earlier, ZeroMQ would take it for the READY command.
-        return names_in(_message(take))
-    except (OSError, ValueError):
+        connection = Connection(path, TIMEOUT_S)
+        try:
+            connection.greet(time.monotonic() + TIMEOUT_S)
+            connection.send(ASK, TIMEOUT_S)
+            return names_in(bytes(connection.receive(time.monotonic() + TIMEOUT_S)))
+        finally:
+            connection.close()
+    except (OSError, ValueError, NotZmtp, TooLong):
         return None
-    finally:
-        connection.close()
 
 
 def names_in(answer: bytes) -> list[str] | None:
@@ -71,37 +66,3 @@ def names_in(answer: bytes) -> list[str] | None:
         length = short[0] & 0x1F if short else long[0]
         names.append(answer[found.end() : found.end() + length].decode())
     return names
-
-
-def _reader(connection: socket) -> Callable[[int], bytes]:
-    """A function that reads a number of bytes from a connection; `ValueError` if the connection ends."""
-    buffer = bytearray()
-
-    def take(length: int) -> bytes:
-        while len(buffer) < length:
-            piece = connection.recv(1 << 16)
-            if not piece or length > BYTES_MAX:
-                raise ValueError
-            buffer.extend(piece)
-        taken = bytes(buffer[:length])
-        del buffer[:length]
-        return taken
-
-    return take
-
-
-def _frame(take: Callable[[int], bytes]) -> tuple[int, bytes]:
-    flags = take(1)[0]
-    return flags, take(int.from_bytes(take(8 if flags & LONG else 1), "big"))
-
-
-def _message(take: Callable[[int], bytes]) -> bytes:
-    """The first message, its frames joined."""
-    whole = b""
-    while True:
-        flags, body = _frame(take)
-        if flags & COMMAND:
-            continue
-        whole += body
-        if not flags & MORE:
-            return whole

@@ -10,7 +10,8 @@ from typing import Final
 
 import zmq
 
-from hashell.client.daemon import CONNECT_MS, MESSAGE_BYTES_MAX, NO_TICKET, DaemonSocket
+from hashell.client.daemon import CONNECT_MS, NO_TICKET, DaemonSocket
+from hashell.client.zmtp import MESSAGE_BYTES_MAX
 from hashell.errors import HashellError
 from hashelld.wire.access_tokens import AccessToken, UseToken
 from hashelld.wire.client import Answer, Changed, Request, Subscribe, Tell
@@ -26,13 +27,12 @@ RESUBSCRIBE_S: Final = 5.0
 class ZmqClient:
     """The client of one daemon. It connects at the first request. Do not share it between threads."""
 
-    __slots__ = ("_daemon", "_events", "_socket", "_subscription", "_ticket")
+    __slots__ = ("_daemon", "_events", "_socket", "_ticket")
 
     def __init__(self, path: str, token: str = "") -> None:
         self._daemon = DaemonSocket(path, token=token)
         self._socket: zmq.Socket[bytes] | None = None
         self._ticket = 0
-        self._subscription = 0
         self._events: deque[Changed] = deque(maxlen=EVENTS_MAX)
 
     @property
@@ -80,7 +80,7 @@ class ZmqClient:
 
     def events(self, timeout_ms: int) -> Iterator[Changed | None]:
         """Subscribe, and yield each change; None after each `timeout_ms` without one."""
-        self._subscription = self._send(Subscribe())
+        self._send(Subscribe())
         heard = time.monotonic()
         while True:
             if not self._events:
@@ -90,7 +90,7 @@ class ZmqClient:
                 yield self._events.popleft()
                 continue
             if time.monotonic() - heard >= RESUBSCRIBE_S:
-                self._subscription = self._send(Subscribe())
+                self._send(Subscribe())
                 heard = time.monotonic()
             yield None
 
