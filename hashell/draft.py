@@ -1,6 +1,9 @@
-"""The draft of a configuration, and the possible results of a commit."""
+"""The draft of a configuration with its undo and its saved copy, and the possible results of a commit."""
 
 from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING
 
 import msgspec
 
@@ -9,6 +12,10 @@ from hashelld.cib.document import Cib, Object
 from hashelld.cib.edit import Delete, Edit, EditRefused, Put, apply
 from hashelld.model.ids import Version
 from hashelld.wire import client as wire
+
+
+if TYPE_CHECKING:
+    from hashell.client.port import DraftStore, SavedDraft
 
 
 class Stayed(HashellError):
@@ -44,6 +51,121 @@ class Settled(msgspec.Struct, frozen=True):
     edits: tuple[Edit, ...] = ()
 
 
+class Drafts:
+    """The draft of one session, the steps before and after it, and its saved copy.
+
+    `applied` returns the cluster's configuration. `store` returns where drafts are saved at the moment, or None.
+    """
+
+    __slots__ = ("_applied", "_current", "_redo", "_store", "_undo")
+
+    def __init__(self, applied: Callable[[], wire.CibIs], store: Callable[[], DraftStore | None]) -> None:
+        self._applied = applied
+        self._store = store
+        self._current: Draft | None = None
+        self._undo: list[Draft] = []
+        self._redo: list[Draft] = []
+
+    @property
+    def current(self) -> Draft:
+        """The draft; a new one starts from the applied configuration."""
+        if self._current is None:
+            applied = self._applied()
+            self._current = Draft(base=applied.version, original=applied.cib, cib=applied.cib)
+        return self._current
+
+    @property
+    def cib(self) -> Cib | None:
+        """The configuration of the draft, if there is one. Other threads may read it while a command ends the draft."""
+        draft = self._current
+        return None if draft is None else draft.cib
+
+    @property
+    def is_dirty(self) -> bool:
+        """Is there a draft with uncommitted changes?"""
+        draft = self._current
+        return draft is not None and draft.is_dirty
+
+    def change(self, cib: Cib) -> Draft:
+        """Replace the configuration of the draft, as one step for `undo`."""
+        before = self.current
+        self._undo.append(before)
+        self._redo.clear()
+        return self._set(msgspec.structs.replace(before, cib=cib))
+
+    def undo(self) -> Draft:
+        """Undo the last change of the draft."""
+        if not self._undo:
+            raise Refused("There is nothing to undo.")
+        self._redo.append(self.current)
+        return self._set(self._undo.pop())
+
+    def redo(self) -> Draft:
+        """Redo the change that was undone last."""
+        if not self._redo:
+            raise Refused("There is nothing to redo.")
+        self._undo.append(self.current)
+        return self._set(self._redo.pop())
+
+    def merge(self, *, prefers_ours: bool | None = None) -> tuple[str, ...]:
+        """Merge the draft with the applied configuration. Returns the ids of the objects that both sides changed.
+
+        `prefers_ours` decides which version of these objects is kept; if it is None, the draft stays unchanged. This is
+        one step for `undo`.
+        """
+        draft = self.current
+        merged, conflicts = _merged(draft, self._applied(), prefers_ours=prefers_ours)
+        if merged.cib is not draft.cib:
+            self._undo.append(draft)
+        self._set(merged)
+        return conflicts
+
+    def discard(self) -> None:
+        """Delete the draft and its saved copy."""
+        if self._current is not None and (store := self._store()) is not None:
+            store.drop()
+        self.set_aside()
+
+    def set_aside(self) -> None:
+        """Leave the draft, but keep its saved copy: this shell and later ones offer to resume it."""
+        self._current = None
+        self._undo.clear()
+        self._redo.clear()
+
+    def saved(self) -> SavedDraft | None:
+        """The uncommitted draft that this user left; None while another one has changes, or if it changes nothing."""
+        store = self._store()
+        if store is None or self.is_dirty:
+            return None
+        saved = store.load()
+        return None if saved is None or saved.cib in (saved.original, self._applied().cib) else saved
+
+    def left_behind(self) -> str:
+        """A message about the uncommitted draft that this user left; empty if there is none."""
+        from hashell.views.times import TO_THE_MINUTE, local_time
+
+        saved = self.saved()
+        if saved is None:
+            return ""
+        when = local_time(saved.at_ms, TO_THE_MINUTE)
+        return f"There is an uncommitted draft from {when}. To continue with it: resume"
+
+    def resume(self, saved: SavedDraft) -> None:
+        """Resume a saved draft, and merge it with the applied configuration if nobody changed the same objects."""
+        self._current = Draft(base=saved.base, original=saved.original, cib=saved.cib)
+        self.merge()
+
+    def _set(self, draft: Draft) -> Draft:
+        """Every change is saved at once, so that a lost terminal loses nothing."""
+        self._current = draft
+        if (store := self._store()) is not None:
+            if draft.is_dirty:
+                store.save(draft.base, draft.original, draft.cib)
+            else:
+                store.drop()
+        return draft
+
+
 def edited(cib: Cib, edits: tuple[Edit, ...]) -> Cib:
     """The configuration after the edits; `Refused` if one of them does not fit."""
     try:
@@ -57,11 +179,11 @@ def _conflict(conflict: wire.Conflict, edits: tuple[Edit, ...]) -> str:
     from hashell.grammar.secrecy import masked_object, secrets_of
     from hashelld.cib.lang.format import format_object
 
-    def indented(found: Object | None, other: Object | None = None) -> list[str]:
-        if found is None:
+    def indented(item: Object | None, other: Object | None = None) -> list[str]:
+        if item is None:
             return ["  (deleted)"]
         known = {} if other is None else secrets_of(other)
-        return [f"  {line}" for line in format_object(masked_object(found, known)).splitlines()]
+        return [f"  {line}" for line in format_object(masked_object(item, known)).splitlines()]
 
     ours = {edit.object.id: edit.object for edit in edits if isinstance(edit, Put)}
     by = conflict.by
@@ -74,19 +196,17 @@ def _conflict(conflict: wire.Conflict, edits: tuple[Edit, ...]) -> str:
     return "\n".join(lines)
 
 
-def merge(draft: Draft, applied: wire.CibIs, *, prefers_ours: bool | None) -> tuple[Draft, tuple[str, ...]]:
-    """Merge the draft with the present configuration. Also returns the ids of the objects that both sides changed.
-
-    `prefers_ours` decides which version of these objects is kept; if it is None, the draft stays unchanged.
-    """
+def _merged(draft: Draft, applied: wire.CibIs, *, prefers_ours: bool | None) -> tuple[Draft, tuple[str, ...]]:
     from hashelld.cib.diff import difference, rebase
 
     if applied.cib == draft.original:
         return msgspec.structs.replace(draft, base=applied.version), ()
     edits, conflicts = rebase(draft.original, applied.cib, difference(draft.original, draft.cib))
-    names = tuple(one.id for one in conflicts)
+    names = tuple(conflict.id for conflict in conflicts)
     if conflicts and prefers_ours is None:
         return draft, names
-    ours = tuple(Delete(one.id) if one.ours is None else Put(one.ours) for one in conflicts if prefers_ours)
+    ours = tuple(
+        Delete(conflict.id) if conflict.ours is None else Put(conflict.ours) for conflict in conflicts if prefers_ours
+    )
     merged = edited(applied.cib, (*edits, *ours))
     return Draft(base=applied.version, original=applied.cib, cib=merged), names

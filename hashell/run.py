@@ -73,7 +73,7 @@ def _wait(session: Session) -> None:
 
 def _left_behind(session: Session) -> Message | None:
     """A message about an uncommitted draft that the user could resume."""
-    text = session.left_behind()
+    text = session.drafts.left_behind()
     return Message(text=text) if text else None
 
 

@@ -6,14 +6,13 @@ Modules that only commits or agents need are imported when they are used, so tha
 from __future__ import annotations
 
 import os
-import time
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final, TypeVar
 
 import msgspec
 
 from hashell import retry
-from hashell.draft import Conflicted, Draft, Settled, Stayed, edited, merge
+from hashell.draft import Conflicted, Draft, Drafts, Settled, Stayed, edited
 from hashell.errors import NoSuch, Refused, SignedOut, TimedOut, Usage
 from hashell.options import Options, Window
 from hashelld.cib.document import Cib
@@ -24,7 +23,7 @@ from hashelld.wire import client as wire
 
 
 if TYPE_CHECKING:
-    from hashell.client.port import Client, DraftStore, Programs, SavedDraft, Shadows
+    from hashell.client.port import Client, DraftStore, Programs, Shadows
     from hashell.grammar.scope import AgentSource
     from hashell.views.progress import Progress
 
@@ -42,18 +41,16 @@ class Session:
         "_agents",
         "_applied",
         "_ask_user",
-        "_draft",
         "_live",
         "_programs",
         "_progress",
-        "_redo",
         "_status",
-        "_undo",
         "before",
         "client",
         "command_line",
         "committed",
         "draft_store",
+        "drafts",
         "is_finished",
         "level",
         "on_leave",
@@ -103,9 +100,7 @@ class Session:
         self.draft_store = draft_store
         self._applied: wire.CibIs | None = None
         self._status: wire.StatusIs | None = None
-        self._draft: Draft | None = None
-        self._undo: list[Draft] = []
-        self._redo: list[Draft] = []
+        self.drafts = Drafts(self.applied, self._store_in_use)
 
     # Configuration and status of the cluster.
 
@@ -154,7 +149,8 @@ class Session:
 
     def cib(self) -> Cib:
         """The draft if there is one, else the applied configuration."""
-        return self._draft.cib if self._draft is not None else self.applied().cib
+        drafted = self.drafts.cib
+        return self.applied().cib if drafted is None else drafted
 
     def view(self) -> ClusterView:
         """The input for planning: the draft or applied configuration, with the latest status."""
@@ -250,110 +246,30 @@ class Session:
     @property
     def draft(self) -> Draft:
         """The draft; a new one starts from the applied configuration."""
-        if self._draft is None:
-            applied = self.applied()
-            self._draft = Draft(base=applied.version, original=applied.cib, cib=applied.cib)
-        return self._draft
-
-    @property
-    def drafted(self) -> Cib | None:
-        """The configuration of the draft, if there is one. Other threads may read it while a command ends the draft."""
-        draft = self._draft
-        return None if draft is None else draft.cib
+        return self.drafts.current
 
     @property
     def is_dirty(self) -> bool:
         """Is there a draft with uncommitted changes?"""
-        return self._draft is not None and self._draft.is_dirty
+        return self.drafts.is_dirty
 
     def edit(self, edits: tuple[Edit, ...]) -> Draft:
         """Apply edits to the draft, as one step for `undo`."""
-        return self.replace_draft(edited(self.draft.cib, edits))
-
-    def replace_draft(self, cib: Cib) -> Draft:
-        """Replace the draft, as one step for `undo`."""
-        before = self.draft
-        self._undo.append(before)
-        self._redo.clear()
-        self._draft = msgspec.structs.replace(before, cib=cib)
-        self._keep()
-        return self._draft
-
-    def undo(self) -> Draft:
-        """Undo the last change of the draft."""
-        if not self._undo:
-            raise Refused("There is nothing to undo.")
-        self._redo.append(self.draft)
-        self._draft = self._undo.pop()
-        self._keep()
-        return self._draft
-
-    def redo(self) -> Draft:
-        """Redo the change that was undone last."""
-        if not self._redo:
-            raise Refused("There is nothing to redo.")
-        self._undo.append(self.draft)
-        self._draft = self._redo.pop()
-        self._keep()
-        return self._draft
+        return self.drafts.change(edited(self.draft.cib, edits))
 
     def discard(self) -> None:
-        """Delete the draft and its saved copy."""
-        if self._draft is not None and self.draft_store is not None and self.level == "configure" and not self.shadow:
-            self.draft_store.drop()
-        self.set_aside()
-
-    def set_aside(self) -> None:
-        """Leave the draft, but keep its saved copy: this shell and later ones offer to resume it."""
-        self._draft = None
-        self._undo.clear()
-        self._redo.clear()
+        """Delete the draft and its saved copy; the next one starts from what the cluster has then."""
+        self.drafts.discard()
         self.forget()
-
-    def saved_draft(self) -> SavedDraft | None:
-        """The uncommitted draft that this user left; None while another one has changes, or if it changes nothing."""
-        if self.draft_store is None or self.shadow or self.is_dirty:
-            return None
-        kept = self.draft_store.kept()
-        return None if kept is None or kept.cib in (kept.original, self.applied().cib) else kept
-
-    def left_behind(self) -> str:
-        """A message about the uncommitted draft that this user left; empty if there is none."""
-        kept = self.saved_draft()
-        if kept is None:
-            return ""
-        saved = time.strftime("%Y-%m-%d %H:%M", time.localtime(kept.at_ms / 1000))
-        return f"There is an uncommitted draft from {saved}. To continue with it: resume"
-
-    def resume(self, kept: SavedDraft) -> Draft:
-        """Resume a saved draft, and merge it with the present configuration if nobody changed the same objects."""
-        self._draft = Draft(base=kept.base, original=kept.original, cib=kept.cib)
-        self.merge()
-        return self.draft
 
     def merge(self, *, prefers_ours: bool | None = None) -> tuple[str, ...]:
-        """Merge the draft with the present configuration. Returns the ids of the objects that both sides changed.
-
-        `prefers_ours` decides which version of these objects is kept; if it is None, the draft stays unchanged. This is
-        one step for `undo`.
-        """
-        draft = self.draft
+        """Ask the cluster for its configuration again, and merge the draft with it as `Drafts.merge` does."""
         self.forget()
-        merged, conflicts = merge(draft, self.applied(), prefers_ours=prefers_ours)
-        if merged.cib is not draft.cib:
-            self._undo.append(draft)
-        self._draft = merged
-        self._keep()
-        return conflicts
+        return self.drafts.merge(prefers_ours=prefers_ours)
 
-    def _keep(self) -> None:
-        """Save the draft if it is edited at the prompt. A single command needs no copy: it commits or fails at once."""
-        if self.draft_store is None or self._draft is None or self.level != "configure" or self.shadow:
-            return
-        if self._draft.is_dirty:
-            self.draft_store.save(self._draft.base, self._draft.original, self._draft.cib)
-        else:
-            self.draft_store.drop()
+    def _store_in_use(self) -> DraftStore | None:
+        """Only a draft at the prompt is saved: a single command commits or fails at once, and a shadow is a file."""
+        return self.draft_store if self.level == "configure" and not self.shadow else None
 
     def commit_draft(self) -> Settled:
         """Commit the changes of the draft, and start a new one. If the commit is refused, the draft stays.

@@ -26,12 +26,12 @@ class FileDraftStore:
 
     def save(self, base: Version, original: Cib, cib: Cib) -> None:
         """Save the draft. The file is replaced atomically."""
-        kept = SavedDraft(base=base, original=original, cib=cib, at_ms=time.time_ns() // 1_000_000)
+        saved = SavedDraft(base=base, original=original, cib=cib, at_ms=time.time_ns() // 1_000_000)
         with suppress(NotWritten):
             make_folder(self._path.parent, 0o700)
-            install_file(self._path, msgspec.msgpack.encode(kept))
+            install_file(self._path, msgspec.msgpack.encode(saved))
 
-    def kept(self) -> SavedDraft | None:
+    def load(self) -> SavedDraft | None:
         """The saved draft; None if there is none, or if the file is damaged or belongs to another user."""
         try:
             if self._path.stat().st_uid != os.getuid():

@@ -66,7 +66,7 @@ class DraftStore(Protocol):
     def save(self, base: Version, original: Cib, cib: Cib) -> None:
         """Save the draft; it replaces the one before."""
 
-    def kept(self) -> SavedDraft | None:
+    def load(self) -> SavedDraft | None:
         """The saved draft."""
 
     def drop(self) -> None:
@@ -82,7 +82,7 @@ class Shadows(Protocol):
     def find(self, name: str) -> SavedDraft | None:
         """The shadow with this name."""
 
-    def put(self, name: str, kept: SavedDraft) -> None:
+    def put(self, name: str, saved: SavedDraft) -> None:
         """Write a shadow; it replaces the one before."""
 
     def remove(self, name: str) -> None:

@@ -48,9 +48,9 @@ class FileShadows:
         except msgspec.MsgspecError as error:
             raise Refused(f"The shadow {name} cannot be read ({error}): cib delete {name}") from None
 
-    def put(self, name: str, kept: SavedDraft) -> None:
+    def put(self, name: str, saved: SavedDraft) -> None:
         """Write a shadow. The file is replaced atomically."""
-        dated = msgspec.structs.replace(kept, at_ms=time.time_ns() // 1_000_000)
+        dated = msgspec.structs.replace(saved, at_ms=time.time_ns() // 1_000_000)
         make_folder(self.folder, 0o700)
         install_file(self._path(name), msgspec.msgpack.encode(dated))
 
@@ -113,8 +113,8 @@ class ShadowClient:
         """Answer from the shadow; status and history come from the cluster."""
         match request:
             case wire.GetCib(serial=None):
-                version, kept = self._read()
-                return wire.CibIs(version, digest(kept.cib), kept.cib)
+                version, saved = self._read()
+                return wire.CibIs(version, digest(saved.cib), saved.cib)
             case wire.MakeCommit():
                 return self._commit(request)
             case wire.GetStatus():
@@ -137,25 +137,25 @@ class ShadowClient:
 
     def _commit(self, request: wire.MakeCommit) -> wire.Answer:
         with locked(str(self._shadows.folder)):
-            version, kept = self._read()
-            after = self._known.result(request, version, kept.cib, f"the shadow {self._name}")
+            version, saved = self._read()
+            after = self._known.result(request, version, saved.cib, f"the shadow {self._name}")
             if not isinstance(after, Cib):
                 return after
-            changed = msgspec.structs.replace(kept, cib=after, serial=kept.serial + 1)
+            changed = msgspec.structs.replace(saved, cib=after, serial=saved.serial + 1)
             self._shadows.put(self._name, changed)
         self._known.add(_version(changed), after)
         return wire.Committed(_version(changed))
 
     def _read(self) -> tuple[Version, SavedDraft]:
-        kept = self._shadows.find(self._name)
-        if kept is None:
+        saved = self._shadows.find(self._name)
+        if saved is None:
             raise Refused(f"The shadow '{self._name}' no longer exists. To return to the cluster: cib use")
-        self._known.add(_version(kept), kept.cib)
-        return _version(kept), kept
+        self._known.add(_version(saved), saved.cib)
+        return _version(saved), saved
 
 
-def _version(kept: SavedDraft) -> Version:
-    return Version(NO_EPOCH, kept.serial)
+def _version(saved: SavedDraft) -> Version:
+    return Version(NO_EPOCH, saved.serial)
 
 
 def shadows_of(environment: Mapping[str, str], cluster: str) -> FileShadows | None:

@@ -70,14 +70,14 @@ def cib_list(session: Session) -> Outcome:
     shadows, live = _shadows(session), session.live
     rows = []
     for name in shadows.names():
-        kept = shadows.find(name)
-        if kept is None:
+        saved = shadows.find(name)
+        if saved is None:
             continue
-        count = len(difference(live.cib, kept.cib))
+        count = len(difference(live.cib, saved.cib))
         differs = counted(count, "change") if count else "same as the cluster"
-        stale = "" if kept.original == live.cib else "the cluster was changed since"
+        stale = "" if saved.original == live.cib else "the cluster was changed since"
         mark = "worked on" if name == session.shadow else ""
-        rows.append((name, mark, local_time(kept.at_ms), differs, stale))
+        rows.append((name, mark, local_time(saved.at_ms), differs, stale))
     note = "" if rows else "There are no shadows. Create one with: cib new NAME"
     return Table(columns=("shadow", "use", "changed", "difference", "remark"), rows=tuple(rows), note=note)
 
@@ -85,8 +85,8 @@ def cib_list(session: Session) -> Outcome:
 @command(LEVEL, "diff", examples=("cib diff", "cib diff test"))
 def cib_diff(session: Session, shadow: ShadowName = "", *, show_secrets: ShowSecrets = False) -> Outcome:
     """Show how a shadow (by default the one in use) differs from the cluster's configuration."""
-    name, kept = _meant(session, shadow)
-    text = unified(*shown_pair(session, session.live.cib, kept.cib, is_asked_for=show_secrets), "cluster", name)
+    name, saved = _meant(session, shadow)
+    text = unified(*shown_pair(session, session.live.cib, saved.cib, is_asked_for=show_secrets), "cluster", name)
     return (
         Listing(text=text, language="diff")
         if text
@@ -97,8 +97,8 @@ def cib_diff(session: Session, shadow: ShadowName = "", *, show_secrets: ShowSec
 @command(LEVEL, "preview", aliases=("simulate",), examples=("cib preview", "cib preview test"))
 def cib_preview(session: Session, shadow: ShadowName = "") -> Outcome:
     """Show what the cluster would do if a shadow were committed, and why; nothing is changed."""
-    name, kept = _meant(session, shadow)
-    return _foreseen(session, name, kept)
+    name, saved = _meant(session, shadow)
+    return _foreseen(session, name, saved)
 
 
 @command(LEVEL, "commit", examples=("cib commit", "cib commit test", "cib commit test --dry-run"))
@@ -108,10 +108,10 @@ def cib_commit(session: Session, shadow: ShadowName = "", *, dry_run: DryRun = F
     Changes that others committed since the shadow was created are kept. If both changed the same objects, the commit
     is refused.
     """
-    name, kept = _meant(session, shadow)
-    edits = difference(kept.original, kept.cib)
+    name, saved = _meant(session, shadow)
+    edits = difference(saved.original, saved.cib)
     live = session.live
-    taken, conflicts = rebase(kept.original, live.cib, edits)
+    taken, conflicts = rebase(saved.original, live.cib, edits)
     if conflicts:
         names = " ".join(one.id for one in conflicts)
         raise Refused(
@@ -124,7 +124,7 @@ def cib_commit(session: Session, shadow: ShadowName = "", *, dry_run: DryRun = F
         return Message(text=f"Nothing to commit: {name} changes nothing.", data={"changed": False})
     warnings = check_change(session, live.cib, after).settle(is_forced=session.options.force)
     if dry_run:
-        return _foreseen(session, name, replace(kept, cib=after))
+        return _foreseen(session, name, replace(saved, cib=after))
     before = session.shadow
     session.use_shadow("")
     try:
@@ -132,7 +132,9 @@ def cib_commit(session: Session, shadow: ShadowName = "", *, dry_run: DryRun = F
     finally:
         session.use_shadow(before)
     now = session.live
-    _shadows(session).put(name, replace(kept, base=now.version, original=now.cib, cib=now.cib, serial=kept.serial + 1))
+    _shadows(session).put(
+        name, replace(saved, base=now.version, original=now.cib, cib=now.cib, serial=saved.serial + 1)
+    )
     warnings += (settled.warning,) if settled.warning else ()
     data: dict[str, object] = {"changed": True, "shadow": name, "version": str(settled.version)}
     return Message(text=f"Committed {name} as version {settled.version}.", data=data, warnings=warnings)
@@ -141,11 +143,11 @@ def cib_commit(session: Session, shadow: ShadowName = "", *, dry_run: DryRun = F
 @command(LEVEL, "reset", destroys=True, examples=("cib reset test",))
 def cib_reset(session: Session, shadow: ShadowName = "") -> Outcome:
     """Discard the changes of a shadow: it is a copy of the cluster's configuration again."""
-    name, kept = _meant(session, shadow)
+    name, saved = _meant(session, shadow)
     live = session.live
-    if kept.cib not in (kept.original, live.cib):
+    if saved.cib not in (saved.original, live.cib):
         session.confirm(f"Discard the changes in {name}?")
-    made = replace(kept, base=live.version, original=live.cib, cib=live.cib, serial=kept.serial + 1)
+    made = replace(saved, base=live.version, original=live.cib, cib=live.cib, serial=saved.serial + 1)
     _shadows(session).put(name, made)
     return Message(text=f"{name} is the same as the cluster's configuration.", data={"shadow": name})
 
@@ -153,8 +155,8 @@ def cib_reset(session: Session, shadow: ShadowName = "") -> Outcome:
 @command(LEVEL, "delete", aliases=("rm",), destroys=True, examples=("cib delete test",))
 def cib_delete(session: Session, shadow: ShadowName) -> Outcome:
     """Delete a shadow. If it is in use, the shell switches back to the cluster first."""
-    name, kept = _meant(session, shadow)
-    if kept.cib not in (kept.original, session.live.cib):
+    name, saved = _meant(session, shadow)
+    if saved.cib not in (saved.original, session.live.cib):
         session.confirm(f"Delete {name}? It has changes that were not committed.")
     if session.shadow == name:
         session.use_shadow("")
@@ -204,19 +206,19 @@ def _meant(session: Session, name: str) -> tuple[str, SavedDraft]:
     if not wanted:
         raise Usage("Name a shadow (cib list shows them): none is in use.")
     shadows = _shadows(session)
-    kept = shadows.find(wanted)
-    if kept is None:
+    saved = shadows.find(wanted)
+    if saved is None:
         raise NoSuch(f"There is no shadow '{wanted}'. {did_you_mean(wanted, shadows.names())}".strip())
-    return wanted, kept
+    return wanted, saved
 
 
-def _make(session: Session, name: str, kept: SavedDraft) -> None:
+def _make(session: Session, name: str, saved: SavedDraft) -> None:
     shadows = _shadows(session)
     if shadows.find(name) is not None and not session.options.force:
         raise Refused(f"The shadow '{name}' exists. Use it with: cib use {name}, or replace it with --force.")
     if session.is_dirty:
         raise Refused("The draft has uncommitted changes: commit them, or discard them with refresh.")
-    shadows.put(name, kept)
+    shadows.put(name, saved)
 
 
 def _configuration(path: str) -> tuple[Cib, tuple[str, ...]]:
@@ -230,9 +232,9 @@ def _configuration(path: str) -> tuple[Cib, tuple[str, ...]]:
     return cib, ()
 
 
-def _foreseen(session: Session, name: str, kept: SavedDraft) -> Planned:
+def _foreseen(session: Session, name: str, saved: SavedDraft) -> Planned:
     from hashell.planning.preview import foresee
 
     live = session.live.cib
-    diff = unified(*shown_pair(session, live, kept.cib), "cluster", name)
-    return foresee(replace(session.view(), cib=kept.cib), diff)
+    diff = unified(*shown_pair(session, live, saved.cib), "cluster", name)
+    return foresee(replace(session.view(), cib=saved.cib), diff)

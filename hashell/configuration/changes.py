@@ -40,7 +40,7 @@ def replace_draft(session: Session, cib: Cib, text: str, *, origin: Origin | Non
     before = session.draft.cib
     if cib == before:
         return Message(text=UNCHANGED, data={"changed": False})
-    session.replace_draft(cib)
+    session.drafts.change(cib)
     if session.level != CONFIGURE:
         return _changed(session, text, origin)
     where = {} if origin is None else {"origin": origin}

@@ -20,7 +20,7 @@ def test_outside_configure_a_statement_is_committed_at_once():
     ran = run_line(session, "configure property no-quorum-policy=freeze")
     assert isinstance(ran.outcome, Message)
     assert client_of(session).cib.property_value("no-quorum-policy") == "freeze"
-    assert session.drafted is None
+    assert session.drafts.cib is None
 
 
 def test_inside_configure_a_statement_changes_the_draft():
@@ -36,7 +36,7 @@ def test_a_refused_statement_leaves_no_draft():
     session = session_of()
     with pytest.raises(Refused):
         run_line(session, "configure property stonith-enabled=perhaps")
-    assert session.drafted is None
+    assert session.drafts.cib is None
 
 
 def test_a_command_accepts_json():

@@ -30,27 +30,27 @@ def test_a_draft_changes_nothing_until_it_is_committed():
     settled = session.commit_draft()
     assert settled.version.serial == 2
     assert client_of(session).cib.find("new") == NEW
-    assert session.drafted is None
+    assert session.drafts.cib is None
 
 
 def test_undo_and_redo_go_back_and_forth():
     session = session_of()
     session.edit((Put(NEW),))
     session.edit((Delete("db"),))
-    assert session.undo().cib.find("db") is not None
-    assert not session.undo().is_dirty
-    assert session.redo().cib.find("new") == NEW
+    assert session.drafts.undo().cib.find("db") is not None
+    assert not session.drafts.undo().is_dirty
+    assert session.drafts.redo().cib.find("new") == NEW
     with pytest.raises(Refused):
-        session.undo() and session.undo()
+        session.drafts.undo() and session.drafts.undo()
 
 
 def test_a_new_edit_ends_redo():
     session = session_of()
     session.edit((Put(NEW),))
-    session.undo()
+    session.drafts.undo()
     session.edit((Delete("db"),))
     with pytest.raises(Refused, match="nothing to redo"):
-        session.redo()
+        session.drafts.redo()
 
 
 def test_an_edit_that_does_not_fit_leaves_the_draft():
@@ -137,4 +137,4 @@ def test_leaving_configure_with_changes_is_refused():
     assert session.level == "configure"
     session.on_leave = lambda: bool(session.discard()) or True
     session.enter("")
-    assert (session.level, session.drafted) == ("", None)
+    assert (session.level, session.drafts.cib) == ("", None)

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from hashell.client.pacemaker.commit import Commits
     from hashell.client.pacemaker.events import Events
     from hashell.client.pacemaker.history import Archive
-    from hashell.client.pacemaker.status import Sight
+    from hashell.client.pacemaker.status import StatusReader
 
 
 NO_DIGEST: Final = ""
@@ -27,14 +27,14 @@ NO_DIGEST: Final = ""
 class PacemakerClient:
     """The client of the Pacemaker on this node. Do not share it between threads."""
 
-    __slots__ = ("_archive", "_commits", "_events", "_reader", "_sight")
+    __slots__ = ("_archive", "_commits", "_events", "_reader", "_status_reader")
 
     def __init__(self) -> None:
         self._reader = Reader()
         self._archive: Archive | None = None
         self._commits: Commits | None = None
         self._events: Events | None = None
-        self._sight: Sight | None = None
+        self._status_reader: StatusReader | None = None
 
     @property
     def name(self) -> str:
@@ -112,11 +112,11 @@ class PacemakerClient:
         return self._commits
 
     def _status(self, snapshot: Snapshot) -> wire.StatusIs:
-        if self._sight is None:
-            from hashell.client.pacemaker.status import Sight
+        if self._status_reader is None:
+            from hashell.client.pacemaker.status import StatusReader
 
-            self._sight = Sight()
-        status = self._sight.status(snapshot)
+            self._status_reader = StatusReader()
+        status = self._status_reader.status(snapshot)
         self._reader.keep()
         return status
 

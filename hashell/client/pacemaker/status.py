@@ -34,7 +34,7 @@ _AT_END: Final = {"stop": OCF_OK, "monitor": OCF_NOT_RUNNING}
 _AT_REST: Final = ("S_IDLE", "S_NOT_DC")
 
 
-class Sight:
+class StatusReader:
     """Reports the status. It remembers the name of this node."""
 
     __slots__ = ("_here",)

@@ -16,14 +16,14 @@ from hashell.views.times import TO_THE_MINUTE, local_time
 @command(CONFIGURE, "undo", examples=("undo",))
 def configure_undo(session: Session) -> Outcome:
     """Undo the last change of the draft."""
-    session.undo()
+    session.drafts.undo()
     return Message(text="Undone." + changes_left(session))
 
 
 @command(CONFIGURE, "redo", examples=("redo",))
 def configure_redo(session: Session) -> Outcome:
     """Redo the change that was undone last."""
-    session.redo()
+    session.drafts.redo()
     return Message(text="Done again." + changes_left(session))
 
 
@@ -69,13 +69,13 @@ def configure_resume(session: Session) -> Outcome:
         raise Refused("The draft has changes: commit them, or discard them with refresh.")
     if session.level != CONFIGURE:
         raise Usage("Drafts are resumed at the level configure: enter configure, then resume.")
-    session.set_aside()
-    kept = session.saved_draft()
-    if kept is None:
+    session.drafts.set_aside()
+    saved = session.drafts.saved()
+    if saved is None:
         raise Refused("There is no draft to resume.")
-    session.resume(kept)
-    when = local_time(kept.at_ms, TO_THE_MINUTE)
-    return Message(text=f"The draft of {when} is back: diff shows what it changes.", data={"at_ms": kept.at_ms})
+    session.drafts.resume(saved)
+    when = local_time(saved.at_ms, TO_THE_MINUTE)
+    return Message(text=f"The draft of {when} is back: diff shows what it changes.", data={"at_ms": saved.at_ms})
 
 
 def changes_left(session: Session) -> str:

@@ -129,12 +129,12 @@ class WatchedScope:
 
     def cib(self) -> Cib:
         """The draft if there is one, else the shadow in use, else the newest configuration of the cluster."""
-        drafted = self._session.drafted
+        drafted = self._session.drafts.cib
         if drafted is not None:
             return drafted
         if self._session.shadow and self._session.shadows is not None:
-            kept = self._session.shadows.find(self._session.shadow)
-            return Cib() if kept is None else kept.cib
+            saved = self._session.shadows.find(self._session.shadow)
+            return Cib() if saved is None else saved.cib
         newest = self._watch.first()
         return Cib() if newest is None else newest.cib
 

@@ -273,7 +273,7 @@ class Prompt:
                     self._session.discard()
                     return True
                 case "k" | "keep" if may_keep:
-                    self._session.set_aside()
+                    self._session.drafts.set_aside()
                     return True
                 case "s" | "stay" | "":
                     return False

@@ -35,7 +35,7 @@ def test_a_single_statement_is_committed_at_once(statement: str) -> None:
     assert isinstance(said, Message)
     assert said.data["changed"] is True
     assert shell.client.cib != before
-    assert shell.session.drafted is None
+    assert shell.session.drafts.cib is None
 
 
 @pytest.mark.parametrize(
@@ -59,7 +59,7 @@ def test_a_wrong_statement_changes_nothing(statement: str, code: str) -> None:
     with pytest.raises(Refused, match=rf"\[.*{code}.*\]"):
         shell.run(f"configure {statement}")
     assert shell.client.cib == before
-    assert shell.session.drafted is None
+    assert shell.session.drafts.cib is None
 
 
 def test_an_error_shows_the_line_and_the_word() -> None:

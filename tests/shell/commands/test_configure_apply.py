@@ -118,7 +118,7 @@ def test_a_draft_of_a_killed_shell_can_be_resumed(tmp_path: Path) -> None:
     assert second.session.is_dirty
     second.run("commit")
     assert port(second) == "81"
-    assert draft_store.kept() is None
+    assert draft_store.load() is None
     with pytest.raises(Refused):
         second.run("resume")
 
@@ -128,7 +128,7 @@ def test_a_resumed_draft_keeps_later_commits(tmp_path: Path) -> None:
     first.session.draft_store = FileDraftStore(tmp_path / "draft")
     first.enter("configure")
     first.run("set web.port 81")
-    first.session.set_aside()
+    first.session.drafts.set_aside()
     first.enter("")
     first.run("resource stop cache")
     first.run("configure")
