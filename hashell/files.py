@@ -75,14 +75,17 @@ def name_of(path: str) -> str:
     return "standard input" if path == "-" else path
 
 
-def replace_file(path: FilePath, content: str | bytes, *, new_mode: int = 0o644) -> None:
-    """Replace a file of the user as a whole, or raise `NotWritten`. A new file gets `new_mode`, less the umask."""
+def replace_file(path: FilePath, content: str | bytes, *, new_mode: int = 0o644, is_versioned: bool = False) -> None:
+    """Replace a file of the user as a whole, or raise `NotWritten`. A new file gets `new_mode`, less the umask.
+
+    With `is_versioned`, its time of change serves as its version, and is always later than that of the old file.
+    """
     with _reported(path):
         target, old = _followed(os.fspath(path))
         if _is_stream(old):
             _write_stream(target, _encoded(content))
         else:
-            _replace(target, _encoded(content), new_mode, old)
+            _replace(target, _encoded(content), new_mode, old, is_versioned=is_versioned)
 
 
 def write_file(path: FilePath, content: str | bytes) -> None:
@@ -231,13 +234,23 @@ def _write_stream(path: str, data: bytes) -> None:
         _write_all(descriptor, data)
 
 
-def _replace(path: str, data: bytes, new_mode: int, old: os.stat_result | None) -> None:
-    if old is not None and _is_planted(path, old):
-        old = None  # With its owner or its mode, that user could read the new content.
-    with _replacing(path, new_mode if old is None else PRIVATE) as descriptor:
+def _replace(path: str, data: bytes, new_mode: int, old: os.stat_result | None, *, is_versioned: bool = False) -> None:
+    # With the owner or the mode of a planted file, its maker could read the new content.
+    model = None if old is None or _is_planted(path, old) else old
+    with _replacing(path, new_mode if model is None else PRIVATE) as descriptor:
         _write_all(descriptor, data)
-        if old is not None:
-            _inherit(descriptor, path, old)
+        if is_versioned and old is not None:
+            _date_after(descriptor, old.st_mtime_ns)
+        if model is not None:
+            _inherit(descriptor, path, model)
+
+
+def _date_after(descriptor: int, before_ns: int) -> None:
+    """Two writes within one tick of the clock get the same time. Add the least step that the file system stores."""
+    for step_ns in (1, 10**3, 10**6, 10**9, 2 * 10**9):
+        if os.fstat(descriptor).st_mtime_ns > before_ns:
+            return
+        os.utime(descriptor, ns=(before_ns + step_ns, before_ns + step_ns))
 
 
 def _inherit(descriptor: int, path: str, old: os.stat_result) -> None:

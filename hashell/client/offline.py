@@ -237,7 +237,7 @@ class OfflineClient:
             raise Refused(f"{self._path}: {impossible}") from None
 
     def _write(self, cib: Cib) -> Version:
-        replace_file(self._path, self._formatted(cib))
+        replace_file(self._path, self._formatted(cib), is_versioned=True)
         version = self._version()
         self._known.add(version, cib)
         return version

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import stat
 
 import pytest
@@ -155,3 +156,13 @@ def test_what_was_upgraded_is_told_once_and_written_in_a_newer_schema(tmp_path):
         f"{path}: it is a configuration of Heartbeat 2 (schema 0.6) and was upgraded"
     ]
     assert 'validate-with="pacemaker-1.2"' in path.read_text()
+
+
+def test_a_commit_raises_the_version_even_if_the_clock_has_not_moved_on(tmp_path):
+    """The clock for files ticks in milliseconds. With the same version, another shell would miss the commit."""
+    path = tmp_path / "x.crm"
+    path.write_text("node node1\n")
+    ahead_ns = path.stat().st_mtime_ns + 3600 * 10**9
+    os.utime(path, ns=(ahead_ns, ahead_ns))
+    commit(OfflineClient(str(path)), Put(NEW))
+    assert path.stat().st_mtime_ns > ahead_ns
