@@ -26,8 +26,8 @@ def reachable_address_of(name: str, limit_s: float = LIMIT_S) -> str:
     return "" if found.startswith("127.") or found == "::1" else found
 
 
-def _look_up(name: str, found: list[str]) -> None:
+def _look_up(name: str, addresses: list[str]) -> None:
     try:
-        found.append(str(socket.getaddrinfo(name, None, type=socket.SOCK_STREAM)[0][4][0]))
+        addresses.append(str(socket.getaddrinfo(name, None, type=socket.SOCK_STREAM)[0][4][0]))
     except (OSError, UnicodeError):
         return

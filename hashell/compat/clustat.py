@@ -73,14 +73,14 @@ def _as_text(session: Session, nodes: tuple[Member, ...], options: Options) -> A
     return Answer(out, code=code)
 
 
-def _member_code(found: list[Member]) -> int:
-    return UNKNOWN if not found else 0 if found[0].is_online else 1
+def _member_code(members: list[Member]) -> int:
+    return UNKNOWN if not members else 0 if members[0].is_online else 1
 
 
-def _service_code(found: list[Service], wanted: str | None) -> int:
+def _service_code(services: list[Service], wanted: str | None) -> int:
     if wanted is None:
         return 0
-    return UNKNOWN if not found else 0 if found[0].state.is_active else found[0].state
+    return UNKNOWN if not services else 0 if services[0].state.is_active else services[0].state
 
 
 def _service_name(options: Options) -> str | None:
@@ -93,23 +93,23 @@ def _width() -> int:
     return os.get_terminal_size(sys.stdout.fileno()).columns or WIDTH if sys.stdout.isatty() else WIDTH
 
 
-def _member_lines(found: Iterable[Member], width: int) -> str:
+def _member_lines(members: Iterable[Member], width: int) -> str:
     size = width // 2
     lines = [f" {'Member Name':<{size}.{size}}{'ID':<4} Status", f" {'------ ----':<{size}.{size}}{'----':<4} ------"]
-    for one in found:
+    for one in members:
         state = "Online" if one.is_online else "Offline"
         state += f"{', Local' * one.is_local}{', rgmanager' * one.runs_services}"
         lines.append(f" {one.name:<{size}.{size}} {one.number:4} {state}")
     return "".join(f"{line}\n" for line in lines)
 
 
-def _service_lines(found: Iterable[Service], width: int, *, is_long: bool) -> str:
+def _service_lines(services: Iterable[Service], width: int, *, is_long: bool) -> str:
     if is_long:
-        return "Service Information\n------- -----------\n\n" + "".join(map(_described, found))
+        return "Service Information\n------- -----------\n\n" + "".join(map(_described, services))
     size = (width - 20) // 2
     row = f" {{:<{size}.{size}}} {{:<{size}.{size}}} {{:<14.14}}\n"
     lines = [row.format("Service Name", "Owner (Last)", "State"), row.format("------- ----", "----- ------", "-----")]
-    for one in found:
+    for one in services:
         owner = _name(one.owner) if one.state.is_active else f"({_name(one.last_owner)[: size - 2]})"
         lines.append(row.format(one.name, owner, one.state.name.lower()))
     return "".join(lines)

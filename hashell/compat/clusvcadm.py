@@ -65,8 +65,8 @@ def answer(session: Session, options: Options) -> Answer:
     return _quiet(_act(session, letter, options), options)
 
 
-def _quiet(found: Answer, options: Options) -> Answer:
-    return Answer(err=found.err, code=found.code) if "quiet" in options else found
+def _quiet(answer: Answer, options: Options) -> Answer:
+    return Answer(err=answer.err, code=answer.code) if "quiet" in options else answer
 
 
 def _act(session: Session, letter: str, options: Options) -> Answer:

@@ -59,16 +59,16 @@ class Checked:
         )
 
 
-def _shown(found: Sequence[Diagnostic], origin: Origin) -> str:
-    located = locate(found, origin.statements)
+def _shown(diagnostics: Sequence[Diagnostic], origin: Origin) -> str:
+    located = locate(diagnostics, origin.statements)
     places = [f"{origin.name}:{d.line}:{d.column}: " if origin.name and d.line else "" for d in located]
     # The caller shows the severity, so it is removed here.
     texts = [render(d, origin.text).removeprefix(d.severity.value) for d in located]
     return "\n".join(place + text for place, text in zip(places, texts, strict=True))
 
 
-def _first_line(found: Sequence[Diagnostic], origin: Origin) -> int:
-    return min((one.line for one in locate(found, origin.statements) if one.line), default=0)
+def _first_line(diagnostics: Sequence[Diagnostic], origin: Origin) -> int:
+    return min((one.line for one in locate(diagnostics, origin.statements) if one.line), default=0)
 
 
 def check_change(session: Session, before: Cib, after: Cib) -> Checked:
@@ -115,16 +115,16 @@ def attempt(change: Callable[[], tuple[Edit, ...]]) -> tuple[Edit, ...]:
         raise Refused(f"{refusal}") from None
 
 
-def refuse(found: Iterable[Diagnostic], origin: Origin) -> None:
+def refuse(diagnostics: Iterable[Diagnostic], origin: Origin) -> None:
     """Raise `Refused` with all errors and objections, if there are any, each with its place in the text."""
-    wrong = [d for d in found if not d.is_warning]
+    wrong = [d for d in diagnostics if not d.is_warning]
     if wrong:
         raise Refused(_shown(wrong, origin), line=_first_line(wrong, origin))
 
 
-def told(found: Iterable[Diagnostic], origin: Origin) -> tuple[str, ...]:
+def told(diagnostics: Iterable[Diagnostic], origin: Origin) -> tuple[str, ...]:
     """The warnings among the findings as texts."""
-    return tuple(_shown([one], origin) for one in found if one.is_warning)
+    return tuple(_shown([one], origin) for one in diagnostics if one.is_warning)
 
 
 def resolver(session: Session) -> Resolver:

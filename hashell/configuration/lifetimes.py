@@ -126,8 +126,8 @@ def until(location: Location, end: str) -> Location:
     return replace(location, node=None, score=None, rules=(Rule(conditions=tests, score=location.score),))
 
 
-def _is_timed(found: AttributeSet) -> bool:
-    return found.id is None and found.score == _STRONGEST and bool(_end(found.rules))
+def _is_timed(attribute_set: AttributeSet) -> bool:
+    return attribute_set.id is None and attribute_set.score == _STRONGEST and bool(_end(attribute_set.rules))
 
 
 def _end(rules: tuple[Rule, ...]) -> str | None:

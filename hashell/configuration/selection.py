@@ -85,13 +85,13 @@ def part(cib: Cib, chosen: frozenset[str] | None) -> Cib:
     return cib if chosen is None else Cib(tuple(o for o in cib.objects if o.id in chosen))
 
 
-def type_of(found: Object) -> str:
+def type_of(item: Object) -> str:
     """The statement for an object."""
-    if isinstance(found, Properties):
-        return found.kind
-    if isinstance(found, AclTarget):
-        return "acl_group" if found.is_group else "acl_target"
-    name = type(found).__name__
+    if isinstance(item, Properties):
+        return item.kind
+    if isinstance(item, AclTarget):
+        return "acl_group" if item.is_group else "acl_target"
+    name = type(item).__name__
     return _NAMES.get(name, name.lower())
 
 

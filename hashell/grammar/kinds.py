@@ -129,8 +129,8 @@ def group_candidates(scope: Scope, before: tuple[str, ...] = ()) -> list[Candida
     ]
 
 
-def _describe(found: object) -> str:
-    match found:
+def _describe(value: object) -> str:
+    match value:
         case Primitive(agent=agent, template=template):
             return str(agent) if agent else f"@{template}"
         case Template(agent=agent):
@@ -144,7 +144,7 @@ def _describe(found: object) -> str:
         case Properties(kind=kind):
             return kind
         case _:
-            return f"{type(found).__name__.lower()} constraint"
+            return f"{type(value).__name__.lower()} constraint"
 
 
 CLASSES: Final = {

@@ -74,7 +74,7 @@ def masked(cib: Cib, before: Cib | None = None) -> Cib:
 
 
 def masked_object(
-    found: Object, before: Mapping[str, str] | None = None, hides: Callable[[str], bool] = is_secret
+    item: Object, before: Mapping[str, str] | None = None, hides: Callable[[str], bool] = is_secret
 ) -> Object:
     """An object with stars for its secrets: the values for whose names `hides` is true."""
     known = before or {}
@@ -85,20 +85,20 @@ def masked_object(
         is_other = one.name in known and known[one.name] != one.value
         return replace(one, value=OTHER_STARS if is_other else STARS)
 
-    return _with_pairs(found, pair) if secrets_of(found, hides) else found
+    return _with_pairs(item, pair) if secrets_of(item, hides) else item
 
 
-def unmasked(found: Object, before: Object) -> Object:
+def unmasked(item: Object, before: Object) -> Object:
     """The object with the secrets that it had before where it has stars: who sees only stars can change the rest."""
     known = secrets_of(before, lambda _name: True)
 
     def pair(one: NvPair) -> NvPair:
         return replace(one, value=known[one.name]) if one.value == STARS and one.name in known else one
 
-    return _with_pairs(found, pair)
+    return _with_pairs(item, pair)
 
 
-def _with_pairs(found: Object, pair: Callable[[NvPair], NvPair]) -> Object:
+def _with_pairs(item: Object, pair: Callable[[NvPair], NvPair]) -> Object:
     """The object with each of its parameters changed by a function."""
 
     def sets(given: tuple[AttributeSet, ...]) -> tuple[AttributeSet, ...]:
@@ -107,26 +107,26 @@ def _with_pairs(found: Object, pair: Callable[[NvPair], NvPair]) -> Object:
     def operation(one: Operation) -> Operation:
         return replace(one, params=sets(one.params)) if one.params else one
 
-    match found:
+    match item:
         case Primitive() | Template():
-            return replace(found, params=sets(found.params), operations=tuple(map(operation, found.operations)))
+            return replace(item, params=sets(item.params), operations=tuple(map(operation, item.operations)))
         case Group() | Clone() | Bundle() | Alert():
-            return replace(found, params=sets(found.params))
+            return replace(item, params=sets(item.params))
         case Node():
-            return replace(found, attributes=sets(found.attributes))
+            return replace(item, attributes=sets(item.attributes))
         case _:
-            return found
+            return item
 
 
-def secrets_of(found: Object, hides: Callable[[str], bool] = is_secret) -> dict[str, str]:
+def secrets_of(item: Object, hides: Callable[[str], bool] = is_secret) -> dict[str, str]:
     """The secrets of an object, by name."""
-    match found:
+    match item:
         case Primitive() | Template():
-            sets = (*found.params, *(one for operation in found.operations for one in operation.params))
+            sets = (*item.params, *(one for operation in item.operations for one in operation.params))
         case Group() | Clone() | Bundle() | Alert():
-            sets = found.params
+            sets = item.params
         case Node():
-            sets = found.attributes
+            sets = item.attributes
         case _:
             return {}
     return {p.name: p.value for one in sets for p in one.pairs if p.value is not None and hides(p.name)}

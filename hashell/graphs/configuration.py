@@ -59,45 +59,47 @@ class _Graph:
             is_across=True,
         )
 
-    def _frame(self, found: Resource) -> Frame:
-        inner = [self._resources[name] for name in _children(found) if name in self._resources]
+    def _frame(self, resource: Resource) -> Frame:
+        inner = [self._resources[name] for name in _children(resource) if name in self._resources]
         return Frame(
-            id=found.id,
-            label=_title(found),
+            id=resource.id,
+            label=_title(resource),
             spots=tuple(_spot(one) for one in inner if one.id not in self._frames),
             frames=tuple(self._frame(one) for one in inner if one.id in self._frames),
         )
 
-    def _lines(self, found: Constraint) -> Iterator[Line]:
-        match found:
+    def _lines(self, constraint: Constraint) -> Iterator[Line]:
+        match constraint:
             case Location():
-                for name in _named(found, found.resource):
-                    yield from self._preferences(found, self._end(name))
+                for name in _named(constraint, constraint.resource):
+                    yield from self._preferences(constraint, self._end(name))
             case TicketConstraint():
-                ticket = f"ticket {found.ticket}"
+                ticket = f"ticket {constraint.ticket}"
                 self._others[ticket] = Spot(id=ticket, label=ticket, style=_TICKET)
-                for name in _named(found, found.resource):
-                    yield Line(tail=self._end(name), head=ticket, label=found.role or "", style=_LIKES, kind="ticket")
+                for name in _named(constraint, constraint.resource):
+                    yield Line(
+                        tail=self._end(name), head=ticket, label=constraint.role or "", style=_LIKES, kind="ticket"
+                    )
             case Colocation():
-                kind, style = ("apart", _APART) if (found.score or "").startswith("-") else ("with", _WITH)
-                for one, other in _pairs(found.sets, found.resource, found.with_resource):
-                    ends = {**style, "dir": "none"} if found.sets else style
+                kind, style = ("apart", _APART) if (constraint.score or "").startswith("-") else ("with", _WITH)
+                for one, other in _pairs(constraint.sets, constraint.resource, constraint.with_resource):
+                    ends = {**style, "dir": "none"} if constraint.sets else style
                     tail, head = self._end(one), self._end(other)
-                    yield Line(tail=tail, head=head, label=_score(found.score), style=ends, kind=kind)
+                    yield Line(tail=tail, head=head, label=_score(constraint.score), style=ends, kind=kind)
             case Order():
-                is_mandatory = (found.kind or "Mandatory") == "Mandatory"
+                is_mandatory = (constraint.kind or "Mandatory") == "Mandatory"
                 kind, style = ("order", _ORDER) if is_mandatory else ("optional", _OPTIONAL)
-                for one, other in _pairs(found.sets, found.first, found.then):
+                for one, other in _pairs(constraint.sets, constraint.first, constraint.then):
                     tail, head = self._end(one), self._end(other)
-                    yield Line(tail=tail, head=head, label=_manner(found), style=style, kind=kind)
+                    yield Line(tail=tail, head=head, label=_manner(constraint), style=style, kind=kind)
 
-    def _preferences(self, found: Location, tail: str) -> Iterator[Line]:
-        if found.node is not None:
-            kind, style = ("avoids", _DISLIKES) if (found.score or "").startswith("-") else ("prefers", _LIKES)
-            place = self._place(f"node {found.node}", found.node)
-            yield Line(tail=tail, head=place, label=_score(found.score), style=style, kind=kind)
-        for number, rule in enumerate(found.rules):
-            place = self._place(f"rule {found.id} {number}", _rules(found)[number])
+    def _preferences(self, location: Location, tail: str) -> Iterator[Line]:
+        if location.node is not None:
+            kind, style = ("avoids", _DISLIKES) if (location.score or "").startswith("-") else ("prefers", _LIKES)
+            place = self._place(f"node {location.node}", location.node)
+            yield Line(tail=tail, head=place, label=_score(location.score), style=style, kind=kind)
+        for number, rule in enumerate(location.rules):
+            place = self._place(f"rule {location.id} {number}", _rules(location)[number])
             yield Line(tail=tail, head=place, label=_score(rule.score), style=_LIKES, kind="prefers")
 
     def _place(self, name: str, label: str) -> str:
@@ -135,10 +137,10 @@ class _Text:
             for one in self._sets:
                 yield from (f"  {line}" for line in format_object(one).splitlines())
 
-    def _of_resource(self, found: Resource, indent: str) -> Iterator[str]:
-        yield indent + _title(found)
-        yield from self._of_constraints(found.id, indent + "    ")
-        for name in _children(found):
+    def _of_resource(self, resource: Resource, indent: str) -> Iterator[str]:
+        yield indent + _title(resource)
+        yield from self._of_constraints(resource.id, indent + "    ")
+        for name in _children(resource):
             if name in self._resources:
                 yield from self._of_resource(self._resources[name], indent + "  ")
 
@@ -147,35 +149,35 @@ class _Text:
         wide = max((len(what) for what, _id in texts), default=0)
         yield from (f"{indent}{what:<{wide}}  {constraint}" for what, constraint in texts)
 
-    def _tell(self, found: Constraint) -> None:
-        if found.sets:
-            self._sets.append(found)
+    def _tell(self, constraint: Constraint) -> None:
+        if constraint.sets:
+            self._sets.append(constraint)
             return
-        match found:
+        match constraint:
             case Location(resource=name, pattern=pattern):
-                for what in _locations(found):
-                    self._add(name or f"pattern {pattern}", what, found.id)
+                for what in _locations(constraint):
+                    self._add(name or f"pattern {pattern}", what, constraint.id)
             case Colocation(resource=name, with_resource=other):
-                role = f" as {found.role}" if found.role else ""
-                other_role = f" {found.with_role}" if found.with_role else ""
-                how = "not with" if (found.score or "").startswith("-") else "with"
-                self._add(name or "", f"{how} {other}{other_role}{role} ({_score(found.score)})", found.id)
+                role = f" as {constraint.role}" if constraint.role else ""
+                other_role = f" {constraint.with_role}" if constraint.with_role else ""
+                how = "not with" if (constraint.score or "").startswith("-") else "with"
+                self._add(name or "", f"{how} {other}{other_role}{role} ({_score(constraint.score)})", constraint.id)
             case Order(first=first, then=then):
-                manner = f" ({_manner(found)})" if _manner(found) else ""
-                self._add(then or "", f"after {first}{manner}", found.id)
+                manner = f" ({_manner(constraint)})" if _manner(constraint) else ""
+                self._add(then or "", f"after {first}{manner}", constraint.id)
             case TicketConstraint(resource=name):
-                role = f" as {found.role}" if found.role else ""
-                self._add(name or "", f"needs ticket {found.ticket}{role}", found.id)
+                role = f" as {constraint.role}" if constraint.role else ""
+                self._add(name or "", f"needs ticket {constraint.ticket}{role}", constraint.id)
 
     def _add(self, name: str, what: str, constraint: str) -> None:
         self._texts.setdefault(name, []).append((what, constraint))
 
 
-def _locations(found: Location) -> Iterator[str]:
-    role = f" as {found.role}" if found.role else ""
-    if found.node is not None:
-        yield f"{_verb(found.score)} {found.node}{role} ({_score(found.score)})"
-    for rule, text in zip(found.rules, _rules(found), strict=True):
+def _locations(location: Location) -> Iterator[str]:
+    role = f" as {location.role}" if location.role else ""
+    if location.node is not None:
+        yield f"{_verb(location.score)} {location.node}{role} ({_score(location.score)})"
+    for rule, text in zip(location.rules, _rules(location), strict=True):
         as_role = f" as {rule.role}" if rule.role else role
         yield f"{_verb(rule.score)} {text}{as_role} ({_score(rule.score) if rule.score else rule.score_attribute})"
 
@@ -185,11 +187,11 @@ def _verb(score: str | None) -> str:
     return "avoids" if text.startswith("-") else "allows" if text.strip("+0") == "" and text else "prefers"
 
 
-def _rules(found: Location) -> list[str]:
+def _rules(location: Location) -> list[str]:
     """Its rules in the configure language; a rule that only names a node becomes the node's name."""
-    parts = re.split(r"\srule\s", format_object(found).replace("\\\n", " "))[1:]
-    texts = [_plain(text) or f"rule of {found.id}" for text in parts]
-    return texts if len(texts) == len(found.rules) else [f"rule of {found.id}"] * len(found.rules)
+    parts = re.split(r"\srule\s", format_object(location).replace("\\\n", " "))[1:]
+    texts = [_plain(text) or f"rule of {location.id}" for text in parts]
+    return texts if len(texts) == len(location.rules) else [f"rule of {location.id}"] * len(location.rules)
 
 
 def _plain(rule: str) -> str:
@@ -199,8 +201,8 @@ def _plain(rule: str) -> str:
     return text.removeprefix(_IS_NODE) if text.count(" ") == 2 else text
 
 
-def _children(found: Resource) -> tuple[str, ...]:
-    match found:
+def _children(resource: Resource) -> tuple[str, ...]:
+    match resource:
         case Group(members=members):
             return members
         case Clone(child=child):
@@ -211,33 +213,33 @@ def _children(found: Resource) -> tuple[str, ...]:
             return ()
 
 
-def _title(found: Resource) -> str:
-    match found:
+def _title(resource: Resource) -> str:
+    match resource:
         case Group():
-            return f"group {found.id}"
+            return f"group {resource.id}"
         case Clone():
-            return f"clone {found.id}"
+            return f"clone {resource.id}"
         case Bundle():
-            return f"bundle {found.id}  {found.container}"
+            return f"bundle {resource.id}  {resource.container}"
         case Primitive(agent=Agent() as agent):
-            return f"{found.id}  {agent}"
+            return f"{resource.id}  {agent}"
         case Primitive():
-            return f"{found.id}  @{found.template}"
+            return f"{resource.id}  @{resource.template}"
         case Template():
-            return f"template {found.id}"
+            return f"template {resource.id}"
 
 
-def _spot(found: Resource) -> Spot:
-    name, _blank, about = _title(found).partition("  ")
-    return Spot(id=found.id, label=f"{name}\n{about}" if about else name)
+def _spot(resource: Resource) -> Spot:
+    name, _blank, about = _title(resource).partition("  ")
+    return Spot(id=resource.id, label=f"{name}\n{about}" if about else name)
 
 
-def _named(found: Location | TicketConstraint, name: str | None) -> list[str]:
+def _named(constraint: Location | TicketConstraint, name: str | None) -> list[str]:
     if name is not None:
         return [name]
-    if found.sets:
-        return [member for one in found.sets for member in one.members]
-    return [f"pattern {found.pattern}"] if isinstance(found, Location) and found.pattern else []
+    if constraint.sets:
+        return [member for one in constraint.sets for member in one.members]
+    return [f"pattern {constraint.pattern}"] if isinstance(constraint, Location) and constraint.pattern else []
 
 
 def _pairs(sets: tuple[ResourceSet, ...], one: str | None, other: str | None) -> Iterator[tuple[str, str]]:
@@ -257,13 +259,13 @@ def _score(text: str | None) -> str:
     return "inf" if text is None or text.lower().lstrip("+") in ("inf", "infinity") else text
 
 
-def _manner(found: Order) -> str:
+def _manner(order: Order) -> str:
     """Settings that differ from the defaults: kind, actions, symmetry."""
     words: Iterable[str | None] = (
-        None if found.kind in (None, "Mandatory") else found.kind,
+        None if order.kind in (None, "Mandatory") else order.kind,
         None
-        if {found.first_action or "start", found.then_action or found.first_action or "start"} == {"start"}
-        else f"{found.then_action or found.first_action} after {found.first_action or 'start'}",
-        "one way" if found.symmetrical is False else None,
+        if {order.first_action or "start", order.then_action or order.first_action or "start"} == {"start"}
+        else f"{order.then_action or order.first_action} after {order.first_action or 'start'}",
+        "one way" if order.symmetrical is False else None,
     )
     return ", ".join(word for word in words if word)

@@ -51,20 +51,20 @@ def _peers(top: Element) -> list[Peer]:
     ]
 
 
-def _quorum(top: Element, found: Membership, findings: Findings) -> None:
-    cman, where = top.child("cman") or _NOTHING, found.source
-    if cman.get("two_node") == "1" and len(found.peers) == 2:
-        pair(found, where, findings)
-    found.port = _number(cman.get("port"), found.port)
+def _quorum(top: Element, membership: Membership, findings: Findings) -> None:
+    cman, where = top.child("cman") or _NOTHING, membership.source
+    if cman.get("two_node") == "1" and len(membership.peers) == 2:
+        pair(membership, where, findings)
+    membership.port = _number(cman.get("port"), membership.port)
     token = (top.child("totem") or _NOTHING).get("token")
     if token is not None and token.isdigit():
-        found.deadtime_ms = int(token)
+        membership.deadtime_ms = int(token)
     disk = top.child("quorumd")
     if disk is None:
         return
     at = f"{where}:{disk.line}"
     label = disk.get("label") or disk.get("device") or ""
-    if found.two_node:
+    if membership.two_node:
         findings.notice(at, f"quorumd {label}: a quorum disk and two_node exclude each other; two_node is kept")
     else:
         text = f"quorumd {label}: the quorum disk is made anew with hashell cluster qdisk create DEVICE"
@@ -73,25 +73,25 @@ def _quorum(top: Element, found: Membership, findings: Findings) -> None:
         words = (one.get("program") or "").split()
         address = next((word for word in reversed(words) if is_address(word)), "")
         if words and words[0].rpartition("/")[2] in ("ping", "ping6") and address:
-            found.pings = (*found.pings, address)
+            membership.pings = (*membership.pings, address)
         else:
             findings.notice(f"{where}:{one.line}", f"heuristic '{' '.join(words)}': only ping nodes can be asked")
 
 
-def _configuration(top: Element, found: Membership, findings: Findings) -> str:
+def _configuration(top: Element, membership: Membership, findings: Findings) -> str:
     names = Names()
-    nodes = tuple(peer.name for peer in found.peers)
+    nodes = tuple(peer.name for peer in membership.peers)
     made: list[Object] = [Node(id=NodeId(node)) for node in nodes]
-    made += services_of(top.child("rm") or _NOTHING, nodes, found.source, names, findings)
-    devices = fencing_of(top, found.source, names, findings)
+    made += services_of(top.child("rm") or _NOTHING, nodes, membership.source, names, findings)
+    devices = fencing_of(top, membership.source, names, findings)
     made += devices
     if devices:
         is_clean = (top.child("fence_daemon") or _NOTHING).get("clean_start") == "1"
         made.append(objects.properties(stonith_enabled="true", **({"startup_fencing": "false"} if is_clean else {})))
         if is_clean:
-            findings.notice(found.source, "UNSAFE: clean_start=1 becomes startup-fencing=false")
+            findings.notice(membership.source, "UNSAFE: clean_start=1 becomes startup-fencing=false")
     else:
-        made.append(objects.without_fencing(found.source, findings))
+        made.append(objects.without_fencing(membership.source, findings))
     return format_cib(Cib(tuple(made)))
 
 

@@ -101,9 +101,9 @@ _REMARKS: Final = {
 }
 
 
-def primitive_of(found: Element, where: str, names: Names, findings: Findings) -> Primitive | None:
+def primitive_of(element: Element, where: str, names: Names, findings: Findings) -> Primitive | None:
     """The resource for an element; None if nothing does the same, which is told."""
-    has, tag = found.attributes, found.tag
+    has, tag = element.attributes, element.tag
     name = names.new(f"ip-{has.get('address', '').partition('/')[0]}" if tag == "ip" else has.get("name") or tag)
     if tag in _REMARKS:
         findings.notice(where, f"{tag} {has.get('name', '')}: {_REMARKS[tag]}")
@@ -111,7 +111,7 @@ def primitive_of(found: Element, where: str, names: Names, findings: Findings) -
         return _script(has.get("file", ""), name, where, findings)
     if tag in _SAME_NAMES:
         params = {key: value for key, value in has.items() if key.isupper()}
-        return _made(found, name, _ocf(tag), params)
+        return _made(element, name, _ocf(tag), params)
     if tag not in KNOWN:
         findings.notice(where, f"{tag} {has.get('name', '')}: no agent is known that does the same; add it by hand")
         return None
@@ -121,15 +121,15 @@ def primitive_of(found: Element, where: str, names: Names, findings: Findings) -
         findings.notice(where, f"{tag} {has.get('name', '')}: Filesystem needs the type: set fstype")
     if tag == "clusterfs":
         findings.notice(where, f"clusterfs {has.get('name', '')}: {_GFS}")
-    return _made(found, name, agent, params)
+    return _made(element, name, agent, params)
 
 
-def _made(found: Element, name: str, agent: Agent, params: Params) -> Primitive:
-    interval = next((f"{a.get('interval')}s" for a in found.all("action") if a.get("name") == "status"), "10s")
-    meta = {"critical": "false"} if found.get("__independent_subtree") in ("1", "2") else {}
+def _made(element: Element, name: str, agent: Agent, params: Params) -> Primitive:
+    interval = next((f"{a.get('interval')}s" for a in element.all("action") if a.get("name") == "status"), "10s")
+    meta = {"critical": "false"} if element.get("__independent_subtree") in ("1", "2") else {}
     stop = (objects.operation("stop", interval="0", timeout=_SLOW, on_fail="fence"),)
-    operations = stop if found.get("self_fence") == "1" else ()
-    timeout = "20s" if found.tag == "ip" else _SLOW
+    operations = stop if element.get("self_fence") == "1" else ()
+    timeout = "20s" if element.tag == "ip" else _SLOW
     return objects.primitive(name, agent, params, interval=interval, timeout=timeout, meta=meta, operations=operations)
 
 

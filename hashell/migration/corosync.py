@@ -52,7 +52,9 @@ def read_corosync(text: str, name: str, given: Mapping[str, tuple[str, ...]], fi
     return found
 
 
-def _peers(top: Section, found: Membership, given: Mapping[str, tuple[str, ...]], findings: Findings) -> dict[int, str]:
+def _peers(
+    top: Section, membership: Membership, given: Mapping[str, tuple[str, ...]], findings: Findings
+) -> dict[int, str]:
     """Add the nodes. Returns their names by node id."""
     names = {address: node for node, addresses in given.items() for address in addresses}
     ids: dict[int, str] = {}
@@ -64,14 +66,14 @@ def _peers(top: Section, found: Membership, given: Mapping[str, tuple[str, ...]]
             findings.error(section.where, f"{where} has no name: add NAME={','.join(addresses) or 'ADDRESS'}")
             continue
         votes = section.get("quorum_votes")
-        found.peers.append(Peer(name=name, addresses=addresses, votes=int(votes) if votes.isdigit() else 1))
+        membership.peers.append(Peer(name=name, addresses=addresses, votes=int(votes) if votes.isdigit() else 1))
         if section.get("nodeid").isdigit():
             ids[int(section.get("nodeid"))] = name
-    if not found.peers and not findings.errors:
+    if not membership.peers and not findings.errors:
         if not given:
             text = "the file has no nodelist, so it does not say which nodes there are: add NAME=ADDRESS for each"
             findings.error(top.first("totem").where, f"{text} (crm_node -l lists them)")
-        found.peers = [Peer(name=name, addresses=addresses) for name, addresses in given.items()]
+        membership.peers = [Peer(name=name, addresses=addresses) for name, addresses in given.items()]
     return ids
 
 
@@ -85,37 +87,35 @@ def _addresses(top: Section) -> Iterator[tuple[Section, tuple[str, ...]]]:
             yield member, (member.get("memberaddr"),)
 
 
-def _timing(top: Section, found: Membership, findings: Findings) -> None:
+def _timing(top: Section, membership: Membership, findings: Findings) -> None:
     totem = top.first("totem")
     port = next((i.get("mcastport") for i in top.all("totem", "interface") if i.get("mcastport")), "")
     if port.isdigit():
-        found.port = int(port)
+        membership.port = int(port)
         findings.notice(totem.where, f"port {port} is kept; open it for TCP, too")
     if totem.get("token").isdigit():
-        found.deadtime_ms = int(totem.get("token"))
-        text = (
-            f"token: a node counts as lost after {found.deadtime_ms} ms, as before; on a good network 600 ms are enough"
-        )
-        findings.notice(totem.at("token"), text)
+        membership.deadtime_ms = int(totem.get("token"))
+        text = f"token: a node counts as lost after {membership.deadtime_ms} ms, as before"
+        findings.notice(totem.at("token"), f"{text}; on a good network 600 ms are enough")
 
 
-def _modes(quorum: Section, found: Membership, ids: Mapping[int, str], findings: Findings) -> None:
-    if quorum.is_on("two_node") and len(found.peers) == 2:
-        pair(found, quorum.at("two_node"), findings)
-    _expected(quorum, found, findings)
-    if quorum.is_on("two_node") and not found.two_node:
-        findings.notice(quorum.at("two_node"), f"two_node is for two nodes; this cluster has {len(found.peers)}")
-    if found.two_node and quorum.get("wait_for_all") == "0":
+def _modes(quorum: Section, membership: Membership, ids: Mapping[int, str], findings: Findings) -> None:
+    if quorum.is_on("two_node") and len(membership.peers) == 2:
+        pair(membership, quorum.at("two_node"), findings)
+    _expected(quorum, membership, findings)
+    if quorum.is_on("two_node") and not membership.two_node:
+        findings.notice(quorum.at("two_node"), f"two_node is for two nodes; this cluster has {len(membership.peers)}")
+    if membership.two_node and quorum.get("wait_for_all") == "0":
         text = "wait_for_all: 0 is not taken over: a pair that starts waits until both nodes have met"
         findings.notice(quorum.at("wait_for_all"), text)
-    found.wait_for_all = quorum.is_on("wait_for_all") and not found.two_node
-    found.last_man_standing = quorum.is_on("last_man_standing") and not found.two_node
-    if quorum.is_on("last_man_standing") and found.two_node:
+    membership.wait_for_all = quorum.is_on("wait_for_all") and not membership.two_node
+    membership.last_man_standing = quorum.is_on("last_man_standing") and not membership.two_node
+    if quorum.is_on("last_man_standing") and membership.two_node:
         findings.notice(quorum.at("last_man_standing"), "last_man_standing has no meaning for two nodes")
-    if quorum.get("last_man_standing_window").isdigit() and found.last_man_standing:
-        found.last_man_standing_window_ms = int(quorum.get("last_man_standing_window"))
-    if quorum.is_on("auto_tie_breaker") and not found.two_node:
-        found.auto_tie_breaker = _tie_breaker(quorum, ids, findings)
+    if quorum.get("last_man_standing_window").isdigit() and membership.last_man_standing:
+        membership.last_man_standing_window_ms = int(quorum.get("last_man_standing_window"))
+    if quorum.is_on("auto_tie_breaker") and not membership.two_node:
+        membership.auto_tie_breaker = _tie_breaker(quorum, ids, findings)
 
 
 def _tie_breaker(quorum: Section, ids: Mapping[int, str], findings: Findings) -> str | tuple[str, ...]:
@@ -134,22 +134,22 @@ def _tie_breaker(quorum: Section, ids: Mapping[int, str], findings: Findings) ->
     return tuple(ids[int(word)] for word in wanted.split() if word not in unknown)
 
 
-def _expected(quorum: Section, found: Membership, findings: Findings) -> None:
-    expected, total = quorum.get("expected_votes"), sum(peer.votes for peer in found.peers)
+def _expected(quorum: Section, membership: Membership, findings: Findings) -> None:
+    expected, total = quorum.get("expected_votes"), sum(peer.votes for peer in membership.peers)
     if not expected.isdigit() or int(expected) >= total:
         return
     text = (
         f"expected_votes: {expected} made a part of the cluster quorate; now more than half of {total} votes are needed"
     )
-    if len(found.peers) == 2 and not (found.two_node or quorum.is_on("auto_tie_breaker")):
-        pair(found, quorum.at("expected_votes"), findings)
+    if len(membership.peers) == 2 and not (membership.two_node or quorum.is_on("auto_tie_breaker")):
+        pair(membership, quorum.at("expected_votes"), findings)
         text = (
             f"expected_votes: {expected} becomes two_node, which lets either node go on alone after the other is fenced"
         )
     findings.notice(quorum.at("expected_votes"), text)
 
 
-def _device(quorum: Section, found: Membership, given: Mapping[str, tuple[str, ...]], findings: Findings) -> None:
+def _device(quorum: Section, membership: Membership, given: Mapping[str, tuple[str, ...]], findings: Findings) -> None:
     """A quorum device becomes an arbiter."""
     device = quorum.first("device")
     if not device.get("model"):
@@ -158,13 +158,13 @@ def _device(quorum: Section, found: Membership, given: Mapping[str, tuple[str, .
     if device.get("model") != "net" or not host:
         findings.notice(device.where, f"a quorum device of the model '{device.get('model')}' is not known")
         return
-    if found.auto_tie_breaker or found.last_man_standing:
+    if membership.auto_tie_breaker or membership.last_man_standing:
         findings.notice(device.where, "the quorum device is left out: corosync, too, ignores it beside these modes")
         return
     name = next((node for node, addresses in given.items() if host in addresses), "")
     name = name or (_ARBITER if is_address(host) else host)
-    found.two_node = False
-    found.peers.append(Peer(name=name, addresses=(host,), is_arbiter=True))
+    membership.two_node = False
+    membership.peers.append(Peer(name=name, addresses=(host,), is_arbiter=True))
     findings.notice(device.where, f"corosync-qnetd becomes an arbiter: on {host}, run hashelld arbiter instead of it")
     algorithm = device.first("net").get("algorithm")
     if algorithm == "lms":

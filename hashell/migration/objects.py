@@ -46,11 +46,11 @@ def primitive(
     )
 
 
-def with_meta(found: Primitive, meta: Mapping[str, str]) -> Primitive:
+def with_meta(primitive: Primitive, meta: Mapping[str, str]) -> Primitive:
     """The primitive with more meta attributes."""
-    own = found.meta[0].pairs if found.meta else ()
+    own = primitive.meta[0].pairs if primitive.meta else ()
     pairs = (*own, *(NvPair(key, value) for key, value in meta.items()))
-    return msgspec.structs.replace(found, meta=(AttributeSet(pairs),) if pairs else ())
+    return msgspec.structs.replace(primitive, meta=(AttributeSet(pairs),) if pairs else ())
 
 
 def clone(child: Primitive, names: Names) -> Clone:

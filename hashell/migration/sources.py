@@ -94,15 +94,15 @@ def convert(kind: str, order: Order) -> Imported:
     return Imported(toml=toml_of(membership, own), configuration=configuration, notices=findings.notices)
 
 
-def _own(found: Membership, order: Order, findings: Gaps) -> str:
+def _own(membership: Membership, order: Order, findings: Gaps) -> str:
     """The node's name as the file has it."""
-    names = [peer.name for peer in found.peers if not peer.is_arbiter]
+    names = [peer.name for peer in membership.peers if not peer.is_arbiter]
     wanted = order.own.casefold()
     for name in names:
         if name.casefold() in (wanted, wanted.partition(".")[0]) or name.partition(".")[0].casefold() == wanted:
             return name
     if not order.is_trial or order.is_named:
-        findings.error(found.source, f"this node, '{order.own}', is not one of {', '.join(names)}: add --own NAME")
+        findings.error(membership.source, f"this node, '{order.own}', is not one of {', '.join(names)}: add --own NAME")
     return names[0] if names else order.own
 
 

@@ -82,18 +82,18 @@ def explain_placement(session: Session, resource: ResourceId, node: NodeId | Non
     return Why(found if node is None else _at(found, node))
 
 
-def _at(found: Explanation, node: NodeId) -> Explanation:
-    parts = tuple(part for part in found.parts if node in (part.now, part.node))
+def _at(explanation: Explanation, node: NodeId) -> Explanation:
+    parts = tuple(part for part in explanation.parts if node in (part.now, part.node))
     return replace(
-        found,
+        explanation,
         parts=parts,
-        scores=tuple(score for score in found.scores if score.node == node),
-        promotion=tuple(score for score in found.promotion if score.node == node),
-        summary=_about(found, node) or (parts[0].summary if parts else found.summary),
+        scores=tuple(score for score in explanation.scores if score.node == node),
+        promotion=tuple(score for score in explanation.promotion if score.node == node),
+        summary=_about(explanation, node) or (parts[0].summary if parts else explanation.summary),
     )
 
 
-def _about(found: Explanation, node: NodeId) -> str:
+def _about(explanation: Explanation, node: NodeId) -> str:
     """Why the resource does not run on this node; empty if it does, or if the node is unknown."""
-    why = next((score.why_not for score in found.scores if score.node == node), "")
+    why = next((score.why_not for score in explanation.scores if score.node == node), "")
     return f"not on {node}: {why}" if why else ""

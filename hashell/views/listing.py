@@ -47,9 +47,9 @@ def _diff(line: str, theme: Theme) -> str:
 
 
 def _xml(line: str, theme: Theme) -> str:
-    def colour(found: re.Match[str]) -> str:
-        is_tag = found[0][0] in "</>"
-        return theme.paint(found[0], Style.KEYWORD if is_tag else Style.NAME)
+    def colour(match: re.Match[str]) -> str:
+        is_tag = match[0][0] in "</>"
+        return theme.paint(match[0], Style.KEYWORD if is_tag else Style.NAME)
 
     return _TAGS.sub(colour, line)
 

@@ -41,10 +41,10 @@ def _part(part: PartExplained, theme: Theme) -> list[Cell]:
     ]
 
 
-def _scores(found: Explanation, scores: Iterable[NodeScore], theme: Theme) -> Iterable[list[Cell]]:
+def _scores(explanation: Explanation, scores: Iterable[NodeScore], theme: Theme) -> Iterable[list[Cell]]:
     for score in scores:
-        is_planned = score.node in found.planned_on
-        runs = "runs here" if score.node in found.running_on else ""
+        is_planned = score.node in explanation.planned_on
+        runs = "runs here" if score.node in explanation.running_on else ""
         yield [
             Cell(theme.mark("on" if is_planned else "off"), Style.GOOD if is_planned else Style.DIM),
             *_score(score),
@@ -53,9 +53,9 @@ def _scores(found: Explanation, scores: Iterable[NodeScore], theme: Theme) -> It
         ]
 
 
-def _promotions(found: Explanation, theme: Theme) -> Iterable[list[Cell]]:
-    promoted = {part.node for part in found.parts if part.role == "Promoted"}
-    for score in found.promotion:
+def _promotions(explanation: Explanation, theme: Theme) -> Iterable[list[Cell]]:
+    promoted = {part.node for part in explanation.parts if part.role == "Promoted"}
+    for score in explanation.promotion:
         is_chosen = score.node in promoted
         yield [
             Cell(theme.mark("on" if is_chosen else "off"), Style.GOOD if is_chosen else Style.DIM),

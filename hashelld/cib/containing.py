@@ -59,9 +59,9 @@ def _heir(container: Object, doomed: Mapping[str, Object]) -> str | None:
     return None
 
 
-def redirected(found: Constraint, names: Mapping[str, str]) -> Constraint | None:
+def redirected(constraint: Constraint, names: Mapping[str, str]) -> Constraint | None:
     """The constraint with its resources replaced; None if it would then relate a resource only to itself."""
-    changed: Object = found
+    changed: Object = constraint
     for old, new in names.items():
         changed = with_names(changed, old, new)
     match changed:
@@ -74,21 +74,21 @@ def redirected(found: Constraint, names: Mapping[str, str]) -> Constraint | None
         case Location() | TicketConstraint():
             return _once(changed)
         case _:
-            return found
+            return constraint
 
 
-def _once(found: Constraint) -> Constraint | None:
+def _once(constraint: Constraint) -> Constraint | None:
     """The constraint without duplicate members in its sets; None if too few members are left."""
     seen: set[str] = set()
     sets: list[ResourceSet] = []
-    for one in found.sets:
+    for one in constraint.sets:
         members = tuple(_new(one.members, seen))
         if members or one.id_ref is not None:
             sets.append(replace(one, members=members))
-    is_relation = isinstance(found, Colocation | Order) and all(one.id_ref is None for one in sets)
-    if found.sets and is_relation and len(seen) < 2:
+    is_relation = isinstance(constraint, Colocation | Order) and all(one.id_ref is None for one in sets)
+    if constraint.sets and is_relation and len(seen) < 2:
         return None
-    return replace(found, sets=tuple(sets))
+    return replace(constraint, sets=tuple(sets))
 
 
 def _new(members: Iterable[ResourceId], seen: set[str]) -> Iterable[ResourceId]:

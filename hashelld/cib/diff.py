@@ -128,13 +128,13 @@ def _merge(base: Object | None, theirs: Object | None, ours: Object | None) -> P
     return msgspec.structs.replace(theirs, set=msgspec.structs.replace(theirs.set, pairs=tuple(pairs.values())))
 
 
-def _values(found: Properties) -> dict[str, NvPair]:
-    return {p.name or f"@{p.id_ref}": p for p in found.set.pairs}
+def _values(properties: Properties) -> dict[str, NvPair]:
+    return {p.name or f"@{p.id_ref}": p for p in properties.set.pairs}
 
 
-def _beside_values(found: Properties) -> Properties:
+def _beside_values(properties: Properties) -> Properties:
     """The set without its values: its score, rules and comments."""
-    return msgspec.structs.replace(found, set=msgspec.structs.replace(found.set, pairs=()))
+    return msgspec.structs.replace(properties, set=msgspec.structs.replace(properties.set, pairs=()))
 
 
 def _set(pairs: dict[str, NvPair], name: str, pair: NvPair | None) -> None:

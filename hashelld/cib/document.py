@@ -52,15 +52,15 @@ _Value = TypeVar("_Value")
 _KEY_PREFIXES: Final = ("node:", "acl_target:")
 
 
-def key_of(found: Object) -> str:
+def key_of(item: Object) -> str:
     """A key that is unique among all objects of a configuration.
 
     It is the id, except for nodes and users, whose names may equal the id of another object: a remote node usually has
     the name of the resource that connects to it. Their keys begin with `node:` and `acl_target:`.
     """
-    if isinstance(found, Node):
-        return f"node:{found.id}"
-    return f"acl_target:{found.id}" if isinstance(found, AclTarget) else found.id
+    if isinstance(item, Node):
+        return f"node:{item.id}"
+    return f"acl_target:{item.id}" if isinstance(item, AclTarget) else item.id
 
 
 def candidate_keys(name: str) -> tuple[str, ...]:

@@ -79,53 +79,53 @@ def _owner(cib: Cib, path: str) -> tuple[Resource, list[str]]:
     raise EditRefused(f"no resource '{parts[0]}' in this configuration" + (f": {hint}" if hint else ""))
 
 
-def _rest(found: Resource, parts: list[str]) -> list[str]:
+def _rest(resource: Resource, parts: list[str]) -> list[str]:
     """The parts after the id. A name that contains dots is one part."""
     if parts[0] in (PARAMS, META) and len(parts) > 1:
         return [parts[0], ".".join(parts[1:])]
     joined = ".".join(parts)
-    is_known = any(p.name == joined for p in (*pairs_of(found.params), *pairs_of(found.meta)))
+    is_known = any(p.name == joined for p in (*pairs_of(resource.params), *pairs_of(resource.meta)))
     return [joined] if is_known else parts
 
 
-def _section_of(found: Resource, name: str) -> str:
-    if any(p.name == name for p in pairs_of(found.params)):
+def _section_of(resource: Resource, name: str) -> str:
+    if any(p.name == name for p in pairs_of(resource.params)):
         return PARAMS
-    if any(p.name == name for p in pairs_of(found.meta)):
+    if any(p.name == name for p in pairs_of(resource.meta)):
         return META
-    known = [p.name for p in (*pairs_of(found.params), *pairs_of(found.meta))]
-    hint = suggest(name, known) or f"to add it, use {found.id}.params.{name} or {found.id}.meta.{name}"
-    raise EditRefused(f"'{found.id}' has no parameter or meta attribute '{name}': {hint}")
+    known = [p.name for p in (*pairs_of(resource.params), *pairs_of(resource.meta))]
+    hint = suggest(name, known) or f"to add it, use {resource.id}.params.{name} or {resource.id}.meta.{name}"
+    raise EditRefused(f"'{resource.id}' has no parameter or meta attribute '{name}': {hint}")
 
 
-def _operation(found: Resource, rest: list[str]) -> tuple[Operation, str]:
-    if not isinstance(found, Primitive | Template) or len(rest) not in (2, 3):
-        raise EditRefused(f"'{found.id}.{'.'.join(rest)}' is not the path of a value: use RESOURCE.OPERATION.OPTION")
-    operations = [o for o in found.operations if o.name == rest[0]]
+def _operation(resource: Resource, rest: list[str]) -> tuple[Operation, str]:
+    if not isinstance(resource, Primitive | Template) or len(rest) not in (2, 3):
+        raise EditRefused(f"'{resource.id}.{'.'.join(rest)}' is not the path of a value: use RESOURCE.OPERATION.OPTION")
+    operations = [o for o in resource.operations if o.name == rest[0]]
     if not operations:
-        hint = suggest(rest[0], (o.name for o in found.operations))
-        raise EditRefused(f"'{found.id}' has no operation '{rest[0]}'" + (f": {hint}" if hint else ""))
+        hint = suggest(rest[0], (o.name for o in resource.operations))
+        raise EditRefused(f"'{resource.id}' has no operation '{rest[0]}'" + (f": {hint}" if hint else ""))
     if len(rest) == 3:
         interval = parse_duration(rest[1])
         operations = [o for o in operations if o.interval_ms == interval]
         if not operations:
-            raise EditRefused(f"'{found.id}' has no {rest[0]} with interval {rest[1]}")
+            raise EditRefused(f"'{resource.id}' has no {rest[0]} with interval {rest[1]}")
     if len(operations) > 1:
         raise EditRefused(
-            f"'{found.id}' has {len(operations)} {rest[0]} operations: add the interval, "
-            f"for example {found.id}.{rest[0]}.{operations[0].option('interval')}.{rest[-1]}"
+            f"'{resource.id}' has {len(operations)} {rest[0]} operations: add the interval, "
+            f"for example {resource.id}.{rest[0]}.{operations[0].option('interval')}.{rest[-1]}"
         )
     return operations[0], rest[-1]
 
 
-def _set_operation(found: Resource, rest: list[str], value: str | None) -> Edits:
-    operation, name = _operation(found, rest)
-    assert isinstance(found, Primitive | Template)
-    changed = _with_option(found.id, operation, name, value)
+def _set_operation(resource: Resource, rest: list[str], value: str | None) -> Edits:
+    operation, name = _operation(resource, rest)
+    assert isinstance(resource, Primitive | Template)
+    changed = _with_option(resource.id, operation, name, value)
     if changed == operation:
         return ()
-    operations = tuple(changed if o is operation else o for o in found.operations)
-    return (Put(msgspec.structs.replace(found, operations=operations)),)
+    operations = tuple(changed if o is operation else o for o in resource.operations)
+    return (Put(msgspec.structs.replace(resource, operations=operations)),)
 
 
 def _with_option(owner: str, operation: Operation, name: str, value: str | None) -> Operation:

@@ -41,28 +41,28 @@ class Sections(msgspec.Struct, frozen=True):
     sets: tuple[AttributeSet, ...]
 
 
-def sections_of(found: Object) -> Iterator[Sections]:
+def sections_of(item: Object) -> Iterator[Sections]:
     """All attribute sets of an object by kind, including those of its operations and recipients."""
-    match found:
+    match item:
         case Node():
-            yield Sections(f"{found.id}-{PARAMS_SUFFIX}", found.attributes)
-            yield Sections(f"{found.id}-{UTILIZATION_SUFFIX}", found.utilization)
+            yield Sections(f"{item.id}-{PARAMS_SUFFIX}", item.attributes)
+            yield Sections(f"{item.id}-{UTILIZATION_SUFFIX}", item.utilization)
         case Primitive() | Template() | Group() | Clone() | Bundle():
-            yield Sections(f"{found.id}-{PARAMS_SUFFIX}", found.params)
-            yield Sections(f"{found.id}-{META_SUFFIX}", found.meta)
-            if isinstance(found, Primitive | Template):
-                yield Sections(f"{found.id}-{UTILIZATION_SUFFIX}", found.utilization)
-                for operation in found.operations:
-                    op_id = _operation_id(found.id, operation)
+            yield Sections(f"{item.id}-{PARAMS_SUFFIX}", item.params)
+            yield Sections(f"{item.id}-{META_SUFFIX}", item.meta)
+            if isinstance(item, Primitive | Template):
+                yield Sections(f"{item.id}-{UTILIZATION_SUFFIX}", item.utilization)
+                for operation in item.operations:
+                    op_id = _operation_id(item.id, operation)
                     yield Sections(f"{op_id}-{PARAMS_SUFFIX}", operation.params)
                     yield Sections(f"{op_id}-{META_SUFFIX}", operation.meta)
         case Properties():
-            yield Sections(found.id, (found.set,))
+            yield Sections(item.id, (item.set,))
         case Alert():
-            yield Sections(f"{found.id}-{PARAMS_SUFFIX}", found.params)
-            yield Sections(f"{found.id}-{META_SUFFIX}", found.meta)
-            for at, recipient in enumerate(found.recipients):
-                recipient_id = recipient.id or generated_id(f"{found.id}-recipient", at)
+            yield Sections(f"{item.id}-{PARAMS_SUFFIX}", item.params)
+            yield Sections(f"{item.id}-{META_SUFFIX}", item.meta)
+            for at, recipient in enumerate(item.recipients):
+                recipient_id = recipient.id or generated_id(f"{item.id}-recipient", at)
                 yield Sections(f"{recipient_id}-{PARAMS_SUFFIX}", recipient.params)
                 yield Sections(f"{recipient_id}-{META_SUFFIX}", recipient.meta)
         case _:
@@ -83,12 +83,12 @@ def _operation_id(owner: str, operation: Operation) -> str:
     return operation.id or operation_id(owner, operation.name, operation.option("interval"))
 
 
-def parts_of(found: Object) -> Iterator[Named]:
+def parts_of(item: Object) -> Iterator[Named]:
     """The parts of an object to which others can refer, by their ids (chosen or generated).
 
     Objects that differ only in their ids return their parts in the same order.
     """
-    for section in sections_of(found):
+    for section in sections_of(item):
         unnamed = 0
         for attribute_set in section.sets:
             if attribute_set.id_ref is not None:
@@ -98,14 +98,14 @@ def parts_of(found: Object) -> Iterator[Named]:
             yield (Part.SET, set_id)
             yield from ((Part.PAIR, p.id or f"{set_id}-{p.name}") for p in attribute_set.pairs if p.id_ref is None)
             yield from _rules(attribute_set.rules, set_id)
-    if isinstance(found, Primitive | Template):
-        yield (Part.OPERATIONS, found.operations_id or f"{found.id}-operations")
-        yield from ((Part.OPERATION, _operation_id(found.id, o)) for o in found.operations if o.id_ref is None)
-    if isinstance(found, Location | Colocation | Order | TicketConstraint):
-        yield from ((Part.RESOURCE_SET, s.id or f"{found.id}-{at}") for at, s in enumerate(found.sets))
-        yield from _rules(found.lifetime, f"{found.id}-lifetime")
-    if isinstance(found, Location):
-        yield from _rules(found.rules, found.id)
+    if isinstance(item, Primitive | Template):
+        yield (Part.OPERATIONS, item.operations_id or f"{item.id}-operations")
+        yield from ((Part.OPERATION, _operation_id(item.id, o)) for o in item.operations if o.id_ref is None)
+    if isinstance(item, Location | Colocation | Order | TicketConstraint):
+        yield from ((Part.RESOURCE_SET, s.id or f"{item.id}-{at}") for at, s in enumerate(item.sets))
+        yield from _rules(item.lifetime, f"{item.id}-lifetime")
+    if isinstance(item, Location):
+        yield from _rules(item.rules, item.id)
 
 
 def _rules(rules: Iterable[Rule], owner: str) -> Iterator[Named]:
@@ -113,24 +113,24 @@ def _rules(rules: Iterable[Rule], owner: str) -> Iterator[Named]:
         yield (Part.RULE, rule.id or generated_id(f"{owner}-rule", at))
 
 
-def references_in(found: Object) -> Iterator[Named]:
+def references_in(item: Object) -> Iterator[Named]:
     """The parts of other objects to which an object refers. The id of an object can stand for its attribute set."""
     rules: list[Rule] = []
-    for section in sections_of(found):
+    for section in sections_of(item):
         for attribute_set in section.sets:
             if attribute_set.id_ref is not None:
                 yield (Part.SET, attribute_set.id_ref)
             yield from ((Part.PAIR, p.id_ref) for p in attribute_set.pairs if p.id_ref is not None)
             rules.extend(attribute_set.rules)
-    if isinstance(found, Primitive | Template):
-        yield from ((Part.OPERATION, o.id_ref) for o in found.operations if o.id_ref is not None)
-        if found.operations_ref is not None:
-            yield (Part.OPERATIONS, found.operations_ref)
-    if isinstance(found, Location | Colocation | Order | TicketConstraint):
-        yield from ((Part.RESOURCE_SET, s.id_ref) for s in found.sets if s.id_ref is not None)
-        rules.extend(found.lifetime)
-    if isinstance(found, Location):
-        rules.extend(found.rules)
+    if isinstance(item, Primitive | Template):
+        yield from ((Part.OPERATION, o.id_ref) for o in item.operations if o.id_ref is not None)
+        if item.operations_ref is not None:
+            yield (Part.OPERATIONS, item.operations_ref)
+    if isinstance(item, Location | Colocation | Order | TicketConstraint):
+        yield from ((Part.RESOURCE_SET, s.id_ref) for s in item.sets if s.id_ref is not None)
+        rules.extend(item.lifetime)
+    if isinstance(item, Location):
+        rules.extend(item.rules)
     yield from _rule_references(rules)
 
 
@@ -174,50 +174,50 @@ def referrers(cib: Cib, name: str) -> tuple[Object, ...]:
     )
 
 
-def children_of(found: Object | None) -> tuple[ResourceId, ...]:
+def children_of(item: Object | None) -> tuple[ResourceId, ...]:
     """The resources directly inside a container."""
-    if isinstance(found, Group):
-        return found.members
-    child = found.child if isinstance(found, Clone | Bundle) else None
+    if isinstance(item, Group):
+        return item.members
+    child = item.child if isinstance(item, Clone | Bundle) else None
     return () if child is None else (child,)
 
 
-def names_in(found: Object) -> frozenset[str]:
+def names_in(item: Object) -> frozenset[str]:
     """The keys of the other objects to which an object refers."""
-    return frozenset(name for name in _names_in(found) if name is not None)
+    return frozenset(name for name in _names_in(item) if name is not None)
 
 
-def _names_in(found: Object) -> Iterable[str | None]:
-    match found:
+def _names_in(item: Object) -> Iterable[str | None]:
+    match item:
         case Group() | Clone() | Bundle():
-            return children_of(found)
+            return children_of(item)
         case Tag():
-            return found.members
+            return item.members
         case Primitive():
-            return (found.template,)
+            return (item.template,)
         case Location() | Colocation() | Order() | TicketConstraint():
-            return (*_ends_of(found), *(member for one in found.sets for member in one.members))
+            return (*_ends_of(item), *(member for one in item.sets for member in one.members))
         case Topology():
-            devices = (device for level in found.levels for device in level.devices)
-            return (*devices, *(_node_key(level.target) for level in found.levels))
+            devices = (device for level in item.levels for device in level.devices)
+            return (*devices, *(_node_key(level.target) for level in item.levels))
         case AclRole():
-            return (permission.reference for permission in found.permissions)
+            return (permission.reference for permission in item.permissions)
         case AclTarget():
-            return found.roles
+            return item.roles
         case _:
             return ()
 
 
-def _ends_of(found: Constraint) -> tuple[str | None, ...]:
-    match found:
+def _ends_of(constraint: Constraint) -> tuple[str | None, ...]:
+    match constraint:
         case Location():
-            return (found.resource, _node_key(found.node))
+            return (constraint.resource, _node_key(constraint.node))
         case Colocation():
-            return (found.resource, found.with_resource)
+            return (constraint.resource, constraint.with_resource)
         case Order():
-            return (found.first, found.then)
+            return (constraint.first, constraint.then)
         case TicketConstraint():
-            return (found.resource,)
+            return (constraint.resource,)
 
 
 def _node_key(name: str | None) -> str | None:

@@ -22,64 +22,64 @@ Doomed = Mapping[str, Object]
 """The deleted objects by key."""
 
 
-def names_any(found: Object, doomed: Doomed) -> bool:
+def names_any(item: Object, doomed: Doomed) -> bool:
     """Does an object refer to a deleted one, or to a part of one?"""
-    return bool(names_in(found) & doomed.keys()) or bool(_lost_parts(found, doomed))
+    return bool(names_in(item) & doomed.keys()) or bool(_lost_parts(item, doomed))
 
 
-def _lost_parts(found: Object, doomed: Doomed) -> list[tuple[Part, str]]:
-    wanted = list(references_in(found))
+def _lost_parts(item: Object, doomed: Doomed) -> list[tuple[Part, str]]:
+    wanted = list(references_in(item))
     if not wanted:
         return []
-    gone = {name for o in doomed.values() if o.id != found.id for _, name in parts_of(o)}
+    gone = {name for o in doomed.values() if o.id != item.id for _, name in parts_of(o)}
     gone |= {o.id for o in doomed.values() if key_of(o) == o.id}
     return [one for one in wanted if one[1] in gone]
 
 
-def without(found: Object, doomed: Doomed) -> Object | None:
+def without(item: Object, doomed: Doomed) -> Object | None:
     """The object without references to deleted ones; None if nothing useful remains.
 
     Raises `EditRefused` if the object takes its settings from a deleted one.
     """
-    lost = _lost_parts(found, doomed)
-    if isinstance(found, Location) and found.rules and all(part is Part.RULE for part, _ in lost):
-        found = _without_rules(found, frozenset(name for _, name in lost))
+    lost = _lost_parts(item, doomed)
+    if isinstance(item, Location) and item.rules and all(part is Part.RULE for part, _ in lost):
+        item = _without_rules(item, frozenset(name for _, name in lost))
         lost = []
-        if not found.rules or not names_in(found) & doomed.keys():
-            return found if found.rules else None
-    template = getattr(found, "template", None)
+        if not item.rules or not names_in(item) & doomed.keys():
+            return item if item.rules else None
+    template = getattr(item, "template", None)
     settings = {name for _, name in lost} | ({template} & doomed.keys() if template is not None else set())
     if settings:
         uses = ", ".join(sorted(settings))
-        raise EditRefused(f"'{found.id}' takes its settings from {uses}: change or delete it first")
-    if isinstance(found, Location | Colocation | Order | TicketConstraint):
-        return _constraint_without(found, doomed)
-    return _collection_without(found, doomed)
+        raise EditRefused(f"'{item.id}' takes its settings from {uses}: change or delete it first")
+    if isinstance(item, Location | Colocation | Order | TicketConstraint):
+        return _constraint_without(item, doomed)
+    return _collection_without(item, doomed)
 
 
-def _without_rules(found: Location, lost: frozenset[str]) -> Location:
-    rules: tuple[Rule, ...] = tuple(rule for rule in found.rules if rule.id_ref not in lost)
-    return replace(found, rules=rules)
+def _without_rules(location: Location, lost: frozenset[str]) -> Location:
+    rules: tuple[Rule, ...] = tuple(rule for rule in location.rules if rule.id_ref not in lost)
+    return replace(location, rules=rules)
 
 
-def _collection_without(found: Object, doomed: Doomed) -> Object | None:
-    match found:
+def _collection_without(item: Object, doomed: Doomed) -> Object | None:
+    match item:
         case Group():
-            members = _kept(found.members, doomed)
-            return replace(found, members=members) if members else None
+            members = _kept(item.members, doomed)
+            return replace(item, members=members) if members else None
         case Tag():
-            tagged = tuple(m for m in found.members if m not in doomed)
-            return replace(found, members=tagged) if tagged else None
+            tagged = tuple(m for m in item.members if m not in doomed)
+            return replace(item, members=tagged) if tagged else None
         case Bundle():
-            return replace(found, child=None)
+            return replace(item, child=None)
         case Topology():
-            return _topology_without(found, doomed)
+            return _topology_without(item, doomed)
         case AclRole():
-            permissions = tuple(p for p in found.permissions if p.reference not in doomed)
-            return replace(found, permissions=permissions) if permissions else None
+            permissions = tuple(p for p in item.permissions if p.reference not in doomed)
+            return replace(item, permissions=permissions) if permissions else None
         case AclTarget():
-            roles = tuple(r for r in found.roles if r not in doomed)
-            return replace(found, roles=roles) if roles else None
+            roles = tuple(r for r in item.roles if r not in doomed)
+            return replace(item, roles=roles) if roles else None
         case _:
             return None
 
@@ -88,51 +88,51 @@ def _kept(members: Iterable[ResourceId], doomed: Doomed) -> tuple[ResourceId, ..
     return tuple(m for m in members if m not in doomed)
 
 
-def _topology_without(found: Topology, doomed: Doomed) -> Topology | None:
+def _topology_without(topology: Topology, doomed: Doomed) -> Topology | None:
     levels = []
-    for level in found.levels:
+    for level in topology.levels:
         devices = _kept(level.devices, doomed)
         if devices and f"node:{level.target}" not in doomed:
             levels.append(replace(level, devices=devices))
-    return replace(found, levels=tuple(levels)) if levels else None
+    return replace(topology, levels=tuple(levels)) if levels else None
 
 
-def _constraint_without(found: Constraint, doomed: Doomed) -> Constraint | None:
+def _constraint_without(constraint: Constraint, doomed: Doomed) -> Constraint | None:
     """Remove deleted members from the resource sets; None if too few members are left."""
-    if not found.sets or (isinstance(found, Location) and f"node:{found.node}" in doomed):
+    if not constraint.sets or (isinstance(constraint, Location) and f"node:{constraint.node}" in doomed):
         return None
-    shrunk = (replace(one, members=_kept(one.members, doomed)) for one in found.sets)
+    shrunk = (replace(one, members=_kept(one.members, doomed)) for one in constraint.sets)
     sets = tuple(one for one in shrunk if one.members or one.id_ref is not None)
     count = sum(len(one.members) for one in sets)
-    least = 1 if isinstance(found, Location | TicketConstraint) else 2
+    least = 1 if isinstance(constraint, Location | TicketConstraint) else 2
     if count < least and all(one.id_ref is None for one in sets):
         return None
-    return _simplified(replace(found, sets=sets))
+    return _simplified(replace(constraint, sets=sets))
 
 
-def _simplified(found: Constraint) -> Constraint:
+def _simplified(constraint: Constraint) -> Constraint:
     """Write a constraint without sets if only two resources (for a ticket: one) are left in them."""
-    match found:
+    match constraint:
         case Location():
-            return found
+            return constraint
         case TicketConstraint():
-            if len(found.sets) != 1 or len(found.sets[0].members) != 1:
-                return found
-            one = found.sets[0]
-            return replace(found, sets=(), resource=one.members[0], role=one.role)
+            if len(constraint.sets) != 1 or len(constraint.sets[0].members) != 1:
+                return constraint
+            one = constraint.sets[0]
+            return replace(constraint, sets=(), resource=one.members[0], role=one.role)
         case Colocation() | Order():
-            pair = _two_in_sequence(found.sets)
+            pair = _two_in_sequence(constraint.sets)
             if pair is None:
-                return found
+                return constraint
             (first, first_set), (second, second_set) = pair
-            if isinstance(found, Order):
+            if isinstance(constraint, Order):
                 actions = {"first_action": first_set.action, "then_action": second_set.action}
-                return replace(found, sets=(), first=first, then=second, **actions)
+                return replace(constraint, sets=(), first=first, then=second, **actions)
             if first_set is second_set:
                 # Within a set, later members depend on earlier ones; between two sets it is the other way round.
                 first, second = second, first
             roles = {"role": first_set.role, "with_role": second_set.role}
-            return replace(found, sets=(), resource=first, with_resource=second, **roles)
+            return replace(constraint, sets=(), resource=first, with_resource=second, **roles)
 
 
 def _two_in_sequence(

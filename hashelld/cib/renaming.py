@@ -26,20 +26,20 @@ SetChange = Callable[[str, AttributeSet], AttributeSet]
 """Returns the replacement for a set. The first argument is the suffix that generated ids of this kind have."""
 
 
-def with_id(found: Object, new: str) -> Object:
+def with_id(item: Object, new: str) -> Object:
     """The object with a new id."""
-    match found:
+    match item:
         case Location() | Colocation() | Order() | TicketConstraint():
-            return replace(found, id=ConstraintId(new))
+            return replace(item, id=ConstraintId(new))
         case Primitive() | Template() | Group() | Clone() | Bundle():
-            return replace(found, id=ResourceId(new))
+            return replace(item, id=ResourceId(new))
         case Node():
-            return found
+            return item
         case _:
-            return replace(found, id=new)
+            return replace(item, id=new)
 
 
-def with_names(found: Object, old: str, new: str) -> Object:
+def with_names(item: Object, old: str, new: str) -> Object:
     """The object with all references to another object (not a node) changed to that object's new id."""
 
     def name(text: ResourceId | None) -> ResourceId | None:
@@ -48,61 +48,61 @@ def with_names(found: Object, old: str, new: str) -> Object:
     def names(members: tuple[ResourceId, ...]) -> tuple[ResourceId, ...]:
         return tuple(ResourceId(new) if member == old else member for member in members)
 
-    match found:
+    match item:
         case Group():
-            return replace(found, members=names(found.members))
+            return replace(item, members=names(item.members))
         case Clone():
-            return replace(found, child=ResourceId(new) if found.child == old else found.child)
+            return replace(item, child=ResourceId(new) if item.child == old else item.child)
         case Bundle():
-            return replace(found, child=name(found.child))
+            return replace(item, child=name(item.child))
         case Primitive():
-            return replace(found, template=name(found.template))
+            return replace(item, template=name(item.template))
         case Location() | Colocation() | Order() | TicketConstraint():
-            sets = tuple(replace(one, members=names(one.members)) for one in found.sets)
-            return _with_renamed_ends(replace(found, sets=sets), name)
+            sets = tuple(replace(one, members=names(one.members)) for one in item.sets)
+            return _with_renamed_ends(replace(item, sets=sets), name)
         case Topology():
-            return replace(found, levels=tuple(replace(one, devices=names(one.devices)) for one in found.levels))
+            return replace(item, levels=tuple(replace(one, devices=names(one.devices)) for one in item.levels))
         case _:
-            return _with_names_in_administration(found, old, new)
+            return _with_names_in_administration(item, old, new)
 
 
-def _with_names_in_administration(found: Object, old: str, new: str) -> Object:
-    match found:
+def _with_names_in_administration(item: Object, old: str, new: str) -> Object:
+    match item:
         case Tag():
-            return replace(found, members=tuple(new if member == old else member for member in found.members))
+            return replace(item, members=tuple(new if member == old else member for member in item.members))
         case AclTarget():
-            return replace(found, roles=tuple(new if role == old else role for role in found.roles))
+            return replace(item, roles=tuple(new if role == old else role for role in item.roles))
         case AclRole():
-            return _with_renamed_rights(found, old, new)
+            return _with_renamed_rights(item, old, new)
         case _:
-            return found
+            return item
 
 
-def _with_renamed_rights(found: AclRole, old: str, new: str) -> AclRole:
+def _with_renamed_rights(role: AclRole, old: str, new: str) -> AclRole:
     permissions = tuple(
         replace(
             one,
             reference=new if one.reference == old else one.reference,
             xpath=None if one.xpath is None else renamed_xpath(one.xpath, old, new),
         )
-        for one in found.permissions
+        for one in role.permissions
     )
-    return replace(found, permissions=permissions)
+    return replace(role, permissions=permissions)
 
 
-def _with_renamed_ends(found: Constraint, name: Callable[[ResourceId | None], ResourceId | None]) -> Constraint:
-    match found:
+def _with_renamed_ends(constraint: Constraint, name: Callable[[ResourceId | None], ResourceId | None]) -> Constraint:
+    match constraint:
         case Location() | TicketConstraint():
-            return replace(found, resource=name(found.resource))
+            return replace(constraint, resource=name(constraint.resource))
         case Colocation():
-            return replace(found, resource=name(found.resource), with_resource=name(found.with_resource))
+            return replace(constraint, resource=name(constraint.resource), with_resource=name(constraint.with_resource))
         case Order():
-            return replace(found, first=name(found.first), then=name(found.then))
+            return replace(constraint, first=name(constraint.first), then=name(constraint.then))
 
 
-def with_references(found: Object, change: Change) -> Object:
+def with_references(item: Object, change: Change) -> Object:
     """The object with all references to parts of others (sets, rules, operations…) changed."""
-    changed = with_sets(found, lambda _, one: _with_references_in_set(one, change))
+    changed = with_sets(item, lambda _, one: _with_references_in_set(one, change))
     match changed:
         case Primitive() | Template():
             operations = tuple(replace(o, id_ref=_changed(o.id_ref, change)) for o in changed.operations)
@@ -119,9 +119,14 @@ def with_references(found: Object, change: Change) -> Object:
             return changed
 
 
-def _with_references_in_set(found: AttributeSet, change: Change) -> AttributeSet:
-    pairs: tuple[NvPair, ...] = tuple(replace(p, id_ref=_changed(p.id_ref, change)) for p in found.pairs)
-    return replace(found, id_ref=_changed(found.id_ref, change), pairs=pairs, rules=_rules(found.rules, change))
+def _with_references_in_set(attribute_set: AttributeSet, change: Change) -> AttributeSet:
+    pairs: tuple[NvPair, ...] = tuple(replace(p, id_ref=_changed(p.id_ref, change)) for p in attribute_set.pairs)
+    return replace(
+        attribute_set,
+        id_ref=_changed(attribute_set.id_ref, change),
+        pairs=pairs,
+        rules=_rules(attribute_set.rules, change),
+    )
 
 
 def _rules(rules: tuple[Rule, ...], change: Change) -> tuple[Rule, ...]:
@@ -139,41 +144,41 @@ def _changed(name: str | None, change: Change) -> str | None:
     return None if name is None else change(name)
 
 
-def with_sets(found: Object, change: SetChange) -> Object:
+def with_sets(item: Object, change: SetChange) -> Object:
     """The object with all its attribute sets changed."""
 
     def each(suffix: str, sets: tuple[AttributeSet, ...]) -> tuple[AttributeSet, ...]:
         return tuple(change(suffix, one) for one in sets)
 
-    match found:
+    match item:
         case Primitive() | Template():
             operations = tuple(
                 replace(o, params=each(PARAMS_SUFFIX, o.params), meta=each(META_SUFFIX, o.meta))
-                for o in found.operations
+                for o in item.operations
             )
             return replace(
-                found,
-                params=each(PARAMS_SUFFIX, found.params),
-                meta=each(META_SUFFIX, found.meta),
-                utilization=each(UTILIZATION_SUFFIX, found.utilization),
+                item,
+                params=each(PARAMS_SUFFIX, item.params),
+                meta=each(META_SUFFIX, item.meta),
+                utilization=each(UTILIZATION_SUFFIX, item.utilization),
                 operations=operations,
             )
         case Group() | Clone() | Bundle():
-            return replace(found, params=each(PARAMS_SUFFIX, found.params), meta=each(META_SUFFIX, found.meta))
+            return replace(item, params=each(PARAMS_SUFFIX, item.params), meta=each(META_SUFFIX, item.meta))
         case Node():
             return replace(
-                found,
-                attributes=each(PARAMS_SUFFIX, found.attributes),
-                utilization=each(UTILIZATION_SUFFIX, found.utilization),
+                item,
+                attributes=each(PARAMS_SUFFIX, item.attributes),
+                utilization=each(UTILIZATION_SUFFIX, item.utilization),
             )
         case Alert():
             recipients = tuple(
                 replace(one, params=each(PARAMS_SUFFIX, one.params), meta=each(META_SUFFIX, one.meta))
-                for one in found.recipients
+                for one in item.recipients
             )
-            params, meta = each(PARAMS_SUFFIX, found.params), each(META_SUFFIX, found.meta)
-            return replace(found, params=params, meta=meta, recipients=recipients)
+            params, meta = each(PARAMS_SUFFIX, item.params), each(META_SUFFIX, item.meta)
+            return replace(item, params=params, meta=meta, recipients=recipients)
         case Properties():
-            return replace(found, set=change(META_SUFFIX, found.set))
+            return replace(item, set=change(META_SUFFIX, item.set))
         case _:
-            return found
+            return item

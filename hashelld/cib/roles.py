@@ -16,7 +16,7 @@ Change = Callable[[str], str]
 _TARGET = "target-role"
 
 
-def with_roles(found: Object, change: Change) -> Object:
+def with_roles(item: Object, change: Change) -> Object:
     """The object with all its roles changed."""
 
     def role(name: str | None) -> str | None:
@@ -25,35 +25,35 @@ def with_roles(found: Object, change: Change) -> Object:
     def sets(all_: tuple[ResourceSet, ...]) -> tuple[ResourceSet, ...]:
         return tuple(replace(one, role=role(one.role)) for one in all_)
 
-    match found:
+    match item:
         case Primitive() | Template():
-            operations = tuple(_operation(one, change) for one in found.operations)
-            return replace(found, meta=_targets(found.meta, change), operations=operations)
+            operations = tuple(_operation(one, change) for one in item.operations)
+            return replace(item, meta=_targets(item.meta, change), operations=operations)
         case Group() | Bundle() | Clone():
-            return replace(found, meta=_targets(found.meta, change))
+            return replace(item, meta=_targets(item.meta, change))
         case Location():
-            rules = tuple(_rule(one, change) for one in found.rules)
-            return replace(found, role=role(found.role), sets=sets(found.sets), rules=rules)
+            rules = tuple(_rule(one, change) for one in item.rules)
+            return replace(item, role=role(item.role), sets=sets(item.sets), rules=rules)
         case TicketConstraint():
-            return replace(found, role=role(found.role), sets=sets(found.sets))
+            return replace(item, role=role(item.role), sets=sets(item.sets))
         case Colocation():
-            roles = {"role": role(found.role), "with_role": role(found.with_role)}
-            return replace(found, **roles, sets=sets(found.sets))
+            roles = {"role": role(item.role), "with_role": role(item.with_role)}
+            return replace(item, **roles, sets=sets(item.sets))
         case Order():
-            return replace(found, sets=sets(found.sets))
+            return replace(item, sets=sets(item.sets))
         case Properties(kind="rsc_defaults"):
-            return replace(found, set=_targets((found.set,), change)[0])
+            return replace(item, set=_targets((item.set,), change)[0])
         case _:
-            return found
+            return item
 
 
-def _rule(found: Rule, change: Change) -> Rule:
-    return found if found.role is None else replace(found, role=change(found.role))
+def _rule(rule: Rule, change: Change) -> Rule:
+    return rule if rule.role is None else replace(rule, role=change(rule.role))
 
 
-def _operation(found: Operation, change: Change) -> Operation:
-    options = tuple(replace(p, value=change(p.value)) if p.name == "role" and p.value else p for p in found.options)
-    return replace(found, options=options)
+def _operation(operation: Operation, change: Change) -> Operation:
+    options = tuple(replace(p, value=change(p.value)) if p.name == "role" and p.value else p for p in operation.options)
+    return replace(operation, options=options)
 
 
 def _targets(sets: tuple[AttributeSet, ...], change: Change) -> tuple[AttributeSet, ...]:

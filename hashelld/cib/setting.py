@@ -141,8 +141,8 @@ def _properties_with(cib: Cib, name: str, kind: str) -> list[Properties]:
     return [each for each in having if not _is_conditional(each.set)] or having[:1]
 
 
-def _is_conditional(found: AttributeSet) -> bool:
-    return bool(found.rules) or found.id_ref is not None
+def _is_conditional(attribute_set: AttributeSet) -> bool:
+    return bool(attribute_set.rules) or attribute_set.id_ref is not None
 
 
 def _with(sets: tuple[AttributeSet, ...], name: str, value: str) -> tuple[AttributeSet, ...]:

@@ -55,15 +55,16 @@ class _Spelling:
         self._is_device = is_device
         self.done: dict[str, str] = {}
 
-    def corrected(self, suffix: str, found: AttributeSet) -> AttributeSet:
+    def corrected(self, suffix: str, attribute_set: AttributeSet) -> AttributeSet:
         """The set in the agent's spelling. A name that the set has already is not given twice."""
         if suffix != PARAMS_SUFFIX:
-            return found
-        taken = {pair.name for pair in found.pairs}
+            return attribute_set
+        taken = {pair.name for pair in attribute_set.pairs}
         pairs = tuple(
-            replace(pair, name=new) if (new := self._right(pair.name)) not in taken else pair for pair in found.pairs
+            replace(pair, name=new) if (new := self._right(pair.name)) not in taken else pair
+            for pair in attribute_set.pairs
         )
-        return replace(found, pairs=pairs)
+        return replace(attribute_set, pairs=pairs)
 
     def _right(self, name: str) -> str:
         new = name.replace("-", "_")
@@ -79,7 +80,7 @@ def _is_doubtful(edit: Edit) -> bool:
     return isinstance(edit, Put) and any("-" in name for name in _parameters(edit.object))
 
 
-def _parameters(found: object) -> Iterator[str]:
-    if isinstance(found, Primitive | Template):
-        for one in (*found.params, *(one for operation in found.operations for one in operation.params)):
+def _parameters(value: object) -> Iterator[str]:
+    if isinstance(value, Primitive | Template):
+        for one in (*value.params, *(one for operation in value.operations for one in operation.params)):
             yield from (pair.name for pair in one.pairs)

@@ -53,17 +53,19 @@ def accepted(cib: Cib) -> tuple[Cib, tuple[str, ...]]:
     return (now, tuple(told)) if now != cib else (cib, ())
 
 
-def is_refused(found: Object) -> bool:
+def is_refused(item: Object) -> bool:
     """Does current Pacemaker refuse something in an object?"""
-    pairs = found.set.pairs if isinstance(found, Properties) and found.kind == PROPERTY else ()
-    return any(is_obsolete(pair.name, pair.value) for pair in pairs) or _accepted_object(found) != found
+    pairs = item.set.pairs if isinstance(item, Properties) and item.kind == PROPERTY else ()
+    return any(is_obsolete(pair.name, pair.value) for pair in pairs) or _accepted_object(item) != item
 
 
-def _without(cib: Cib, found: Properties, pair: NvPair) -> tuple[Cib, str]:
+def _without(cib: Cib, properties: Properties, pair: NvPair) -> tuple[Cib, str]:
     """The configuration without a property that is refused, and what became of it."""
     name = pair.name.replace("_", "-")
     if is_gone(pair.name, pair.value):
-        return _unset(cib, found, pair.name), f"{pair.name} is left out: {GONE.get(name, 'it no longer has an effect')}"
+        return _unset(
+            cib, properties, pair.name
+        ), f"{pair.name} is left out: {GONE.get(name, 'it no longer has an effect')}"
     if name not in MOVED:
         return cib, ""
     kind, new = MOVED[name]
@@ -73,58 +75,60 @@ def _without(cib: Cib, found: Properties, pair: NvPair) -> tuple[Cib, str]:
             moved = set_property(cib, new, pair.value or "", kind)
         except EditRefused:  # The existing defaults have a rule, so this one needs its own set.
             moved = (Put(Properties(id=f"{kind}-{new}", kind=kind, set=AttributeSet((NvPair(new, pair.value),)))),)
-    return _unset(apply(cib, moved), found, pair.name), f"{pair.name} is now {kind} {new}"
+    return _unset(apply(cib, moved), properties, pair.name), f"{pair.name} is now {kind} {new}"
 
 
-def _unset(cib: Cib, found: Properties, name: str) -> Cib:
+def _unset(cib: Cib, properties: Properties, name: str) -> Cib:
     """Remove a property. The set stays, even if it is empty, as it may be the one that the user named."""
-    objects = (_less(one, name) if isinstance(one, Properties) and one.id == found.id else one for one in cib.objects)
+    objects = (
+        _less(one, name) if isinstance(one, Properties) and one.id == properties.id else one for one in cib.objects
+    )
     return Cib(tuple(objects))
 
 
-def _less(found: Properties, name: str) -> Properties:
-    pairs = tuple(pair for pair in found.set.pairs if pair.name != name)
-    return replace(found, set=replace(found.set, pairs=pairs))
+def _less(properties: Properties, name: str) -> Properties:
+    pairs = tuple(pair for pair in properties.set.pairs if pair.name != name)
+    return replace(properties, set=replace(properties.set, pairs=pairs))
 
 
-def _accepted_object(found: Object) -> Object:
-    match found:
+def _accepted_object(item: Object) -> Object:
+    match item:
         case Node(kind="normal"):
-            return replace(found, kind=None)
-        case Colocation() if any(name.startswith("score-attribute") for name, _ in found.options):
-            return replace(found, options=tuple(o for o in found.options if not o[0].startswith("score-attribute")))
+            return replace(item, kind=None)
+        case Colocation() if any(name.startswith("score-attribute") for name, _ in item.options):
+            return replace(item, options=tuple(o for o in item.options if not o[0].startswith("score-attribute")))
         case Primitive() | Template():
-            return with_sets(_with_needs(found), _with_actions)
-        case Properties(kind="property") if any("_" in pair.name for pair in found.set.pairs):
-            return replace(found, set=_renamed(found.set, _property_name))
+            return with_sets(_with_needs(item), _with_actions)
+        case Properties(kind="property") if any("_" in pair.name for pair in item.set.pairs):
+            return replace(item, set=_renamed(item.set, _property_name))
         case _:
-            return found
+            return item
 
 
-def _with_needs(found: Primitive | Template) -> Primitive | Template:
+def _with_needs(primitive: Primitive | Template) -> Primitive | Template:
     """What an operation requires is an option of the resource now; only that of start and promote counted."""
-    needs = [(one.name, one.option(_REQUIRES)) for one in found.operations if one.option(_REQUIRES) is not None]
+    needs = [(one.name, one.option(_REQUIRES)) for one in primitive.operations if one.option(_REQUIRES) is not None]
     if not needs:
-        return found
+        return primitive
     operations = tuple(
         replace(one, options=tuple(option for option in one.options if option.name != _REQUIRES))
-        for one in found.operations
+        for one in primitive.operations
     )
     counted = next((value for name, value in needs if name in ("start", "promote")), None)
-    is_new = counted is not None and value_of(found.meta, _REQUIRES) is None
-    meta = with_value(found.meta, _REQUIRES, counted or "") if is_new else found.meta
-    return replace(found, operations=operations, meta=meta)
+    is_new = counted is not None and value_of(primitive.meta, _REQUIRES) is None
+    meta = with_value(primitive.meta, _REQUIRES, counted or "") if is_new else primitive.meta
+    return replace(primitive, operations=operations, meta=meta)
 
 
-def _with_actions(suffix: str, found: AttributeSet) -> AttributeSet:
+def _with_actions(suffix: str, attribute_set: AttributeSet) -> AttributeSet:
     if suffix != PARAMS_SUFFIX:
-        return found
+        return attribute_set
 
     def name_of(name: str) -> str:
         is_old = name.startswith("pcmk_") and name.endswith(_COMMAND)
         return name.removesuffix(_COMMAND) + _ACTION if is_old else name
 
-    return _renamed(found, name_of)
+    return _renamed(attribute_set, name_of)
 
 
 def upgraded(cib: Cib) -> Cib:
@@ -132,14 +136,14 @@ def upgraded(cib: Cib) -> Cib:
     return Cib(tuple(_upgraded_object(found) for found in accepted(cib)[0].objects if not _is_void(found, cib)))
 
 
-def _is_void(found: Object, before: Cib) -> bool:
+def _is_void(item: Object, before: Cib) -> bool:
     """Did the conversion leave nothing of a set of properties?"""
-    is_empty = isinstance(found, Properties) and not (found.set.pairs or found.set.rules or found.set.id_ref)
-    return is_empty and before.find(found.id) != found
+    is_empty = isinstance(item, Properties) and not (item.set.pairs or item.set.rules or item.set.id_ref)
+    return is_empty and before.find(item.id) != item
 
 
-def _upgraded_object(found: Object) -> Object:
-    now = with_roles(found, newer_role)
+def _upgraded_object(item: Object) -> Object:
+    now = with_roles(item, newer_role)
     match now:
         case Primitive() | Template() | Group() | Bundle():
             return replace(now, meta=tuple(_meta(now.meta)))
@@ -158,11 +162,13 @@ def _meta(sets: tuple[AttributeSet, ...]) -> Iterator[AttributeSet]:
     return (_renamed(one, _meta_name) for one in sets)
 
 
-def _renamed(found: AttributeSet, name_of: Callable[[str], str]) -> AttributeSet:
+def _renamed(attribute_set: AttributeSet, name_of: Callable[[str], str]) -> AttributeSet:
     """The set with other names. A name that it has already is not given twice."""
-    taken = {pair.name for pair in found.pairs}
-    pairs = tuple(one if (name := name_of(one.name)) in taken else replace(one, name=name) for one in found.pairs)
-    return replace(found, pairs=pairs)
+    taken = {pair.name for pair in attribute_set.pairs}
+    pairs = tuple(
+        one if (name := name_of(one.name)) in taken else replace(one, name=name) for one in attribute_set.pairs
+    )
+    return replace(attribute_set, pairs=pairs)
 
 
 def _meta_name(name: str) -> str:

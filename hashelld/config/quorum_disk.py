@@ -50,9 +50,9 @@ def marks(disk: DiskSettings | None, names: Sequence[NodeId]) -> tuple[object, .
     return () if disk is None else (disk.interval_ms, disk.tko, tuple(names))
 
 
-def _read(found: dict[str, object], directory: Path, report: Callable[[str, str], None]) -> DiskSettings | None:
+def _read(table: dict[str, object], directory: Path, report: Callable[[str, str], None]) -> DiskSettings | None:
     """Read the table. Reports its problems and returns None if it has any."""
-    path, interval, tko = found.get("path"), found.get("interval", format_duration(INTERVAL_MS)), found.get("tko", TKO)
+    path, interval, tko = table.get("path"), table.get("interval", format_duration(INTERVAL_MS)), table.get("tko", TKO)
     if not isinstance(path, str) or not path:
         report("path", "[quorum.disk] needs 'path': a block device or file that all nodes share")
     interval_ms = parse_duration(interval) if isinstance(interval, str) else None

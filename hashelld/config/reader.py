@@ -114,25 +114,25 @@ class Reader:
         if self._problems:
             raise ConfigError(self._path, tuple(sorted(self._problems, key=lambda p: p.line)))
 
-    def _check_keys(self, table: str, at: int, found: Iterable[str], known: tuple[str, ...]) -> None:
-        for key in found:
+    def _check_keys(self, table: str, at: int, keys: Iterable[str], known: tuple[str, ...]) -> None:
+        for key in keys:
             if key not in known:
                 where = f" in [{table}]" if table else ""
                 self._report(table or key, at, key, f"unknown key '{key}'{where}{_hint(key, known)}")
 
-    def _table(self, table: str, at: int, found: object, kind: type[_Table]) -> _Table | None:
-        if not isinstance(found, dict):
+    def _table(self, table: str, at: int, value: object, kind: type[_Table]) -> _Table | None:
+        if not isinstance(value, dict):
             self._report(table, at, "", f"[{table}] must be a table")
             return None
         known = kind.__struct_fields__
-        missing = [key for key in found if (table, key) in _ARBITERS]
+        missing = [key for key in value if (table, key) in _ARBITERS]
         for key in missing:
             self._report(
                 table, at, key, f"[{table}.{key}] is not supported: hashelld does not have this kind of arbiter"
             )
-        self._check_keys(table, at, (key for key in found if key not in missing), known)
+        self._check_keys(table, at, (key for key in value if key not in missing), known)
         try:
-            return msgspec.convert(found, kind)
+            return msgspec.convert(value, kind)
         except msgspec.ValidationError as failure:
             message, _, place = str(failure).partition(" - at `$.")
             key = place.rstrip("`").split("[")[0].split(".")[0]
@@ -140,14 +140,14 @@ class Reader:
             self._report(table, at, key, f"{what}{_plain(message)}")
             return None
 
-    def _members(self, found: object) -> list[MemberTable]:
-        if not isinstance(found, list) or not found:
+    def _members(self, value: object) -> list[MemberTable]:
+        if not isinstance(value, list) or not value:
             self._report("nodes", 0, "", "no [[nodes]]: add one for every node of the cluster, with its addresses")
             return []
-        if len(found) > NODES_MAX:
-            self._report("nodes", 0, "", f"{len(found)} nodes; at most {NODES_MAX} are supported")
+        if len(value) > NODES_MAX:
+            self._report("nodes", 0, "", f"{len(value)} nodes; at most {NODES_MAX} are supported")
             return []
-        members = (self._table("nodes", at, one, MemberTable) for at, one in enumerate(found))
+        members = (self._table("nodes", at, one, MemberTable) for at, one in enumerate(value))
         return [member for member in members if member is not None]
 
     def _entries(self, members: list[MemberTable], cluster: ClusterTable) -> tuple[NodeEntry, ...]:
@@ -277,10 +277,10 @@ class Reader:
         text = quorum.takeover_delay or ("0s" if quorum.two_node else AUTO)
         return None if text == AUTO else self._duration("quorum", "takeover_delay", text)
 
-    def _watchdog(self, found: WatchdogTable) -> Watchdog | None:
-        timeout_ms = self._duration("watchdog", "timeout", found.timeout)
-        budget_ms = self._duration("watchdog", "stop_budget", found.stop_budget)
-        device, mode = self._absolute(found.device), found.mode
+    def _watchdog(self, table: WatchdogTable) -> Watchdog | None:
+        timeout_ms = self._duration("watchdog", "timeout", table.timeout)
+        budget_ms = self._duration("watchdog", "stop_budget", table.stop_budget)
+        device, mode = self._absolute(table.device), table.mode
         watchdog = Watchdog(mode=mode, device=device, timeout_ms=timeout_ms, stop_budget_ms=budget_ms)
         return None if mode == OFF else watchdog
 

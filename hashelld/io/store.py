@@ -354,8 +354,8 @@ def _judged(path: Path, failure: sqlite3.Error) -> Exception:
     return StoreUnusable(f"{path}: {failure}")
 
 
-def _decoded(name: str, body: object, found: object, kind: type[_Value]) -> _Value:
-    if not isinstance(body, bytes) or found != _sum(name, body):
+def _decoded(name: str, body: object, value: object, kind: type[_Value]) -> _Value:
+    if not isinstance(body, bytes) or value != _sum(name, body):
         raise _Corrupt(f"{name}: wrong checksum")
     try:
         return msgspec.msgpack.decode(body, type=kind)

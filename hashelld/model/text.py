@@ -145,10 +145,10 @@ def _signs(form: Form) -> re.Pattern[str]:
     return re.compile("|".join(f"(?P<{name}>{kind})" for name, kind in kinds.items()), re.MULTILINE)
 
 
-def _typed(found: re.Match[str]) -> str:
+def _typed(match: re.Match[str]) -> str:
     """What the author typed for this sign."""
-    text = found[0]
-    match found.lastgroup:
+    text = match[0]
+    match match.lastgroup:
         case "double":
             return f'"{text[1:-1]}"'
         case "single":
@@ -164,7 +164,7 @@ def _typed(found: re.Match[str]) -> str:
             reason = (
                 f"{_name(text)} is not {typed}. Type one, or put the whole value in straight quotes to keep the sign"
             )
-            raise _refused(found.string, found.start(), reason)
+            raise _refused(match.string, match.start(), reason)
         case _:
             return text
 

@@ -43,26 +43,26 @@ def covered(
     return found
 
 
-def all_digest(found: Mapping[str, str]) -> str:
+def all_digest(parameters: Mapping[str, str]) -> str:
     """The digest (hexadecimal) of all `covered` parameters."""
     from hashlib import md5  # It loads OpenSSL, and a status without failures needs no digest.
 
-    attributes = "".join(f' {name}="{found[name].translate(_ESCAPED)}"' for name in sorted(found))
+    attributes = "".join(f' {name}="{parameters[name].translate(_ESCAPED)}"' for name in sorted(parameters))
     return md5(f" <parameters{attributes}/>\n".encode(), usedforsecurity=False).hexdigest()
 
 
-def restart_digest(found: Mapping[str, str], restart_params: str | None) -> str:
+def restart_digest(parameters: Mapping[str, str], restart_params: str | None) -> str:
     """The digest of the parameters whose change needs a restart.
 
     `restart_params` has their names between blanks, as in the history; None means all.
     """
     if restart_params is None:
-        return all_digest(found)
-    return all_digest({name: value for name, value in found.items() if f" {name} " in restart_params})
+        return all_digest(parameters)
+    return all_digest({name: value for name, value in parameters.items() if f" {name} " in restart_params})
 
 
 def secure_digest(
-    found: Mapping[str, str],
+    parameters: Mapping[str, str],
     params: Mapping[str, str],
     *,
     secure_params: str = SECRETS,
@@ -75,8 +75,8 @@ def secure_digest(
     3.16.0 cover only the resource's own `params`, without those that are not passed to fence agents.
     """
     if version and compare_versions(version, "3.16.0") < 0:
-        found = {n: v for n, v in params.items() if _is_covered(n) and not (is_fencing and _FENCING.fullmatch(n))}
-    return all_digest({name: value for name, value in found.items() if f" {name} " not in secure_params})
+        parameters = {n: v for n, v in params.items() if _is_covered(n) and not (is_fencing and _FENCING.fullmatch(n))}
+    return all_digest({name: value for name, value in parameters.items() if f" {name} " not in secure_params})
 
 
 def _is_covered(name: str) -> bool:

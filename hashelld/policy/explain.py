@@ -304,9 +304,9 @@ class _Explainer:
         """The text without the numbers of anonymous instances, which mean nothing."""
         by_id = self._situation.by_id
 
-        def name(found: re.Match[str]) -> str:
-            item = by_id.get(found[0])
-            return item.history_id if item is not None and item.is_anonymous else found[0]
+        def name(match: re.Match[str]) -> str:
+            item = by_id.get(match[0])
+            return item.history_id if item is not None and item.is_anonymous else match[0]
 
         return _NUMBERED.sub(name, text) if ":" in text else text
 

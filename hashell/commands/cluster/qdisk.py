@@ -124,10 +124,10 @@ def _begin(path: FilePath, length: int) -> bytes:
         return found if any(found) or size <= length else b"\1" * stat.S_ISREG(mode)
 
 
-def _called(found: bytes) -> str:
+def _called(content: bytes) -> str:
     """What it looks like that would be lost."""
     with suppress(ProtocolError):
-        header = decode_header(found[:BLOCK_BYTES])
+        header = decode_header(content[:BLOCK_BYTES])
         made = local_time(header.created_ms, TO_THE_MINUTE)
         return f"a quorum disk, made {made}{f' for {header.cluster}' if header.cluster else ''}"
     return "it is not a quorum disk"
@@ -161,15 +161,15 @@ def _dump(path: FilePath) -> Outcome:
     return Message(text=_text(found), data=_data(found))
 
 
-def _text(found: Image) -> str:
-    header = found.header
+def _text(image: Image) -> str:
+    header = image.header
     every = f"every {format_duration(header.interval_ms)}, tko {header.tko}"
     lines = [
         f"uuid     {header.uuid}",
         f"cluster  {header.cluster or 'any'}",
         f"made     {local_time(header.created_ms, TO_THE_MINUTE)}, for {header.places} nodes, {every}",
     ]
-    for place, sector in enumerate(found.sectors, 1):
+    for place, sector in enumerate(image.sectors, 1):
         if sector is None:
             lines.append(f"place {place:<2} {_UNREADABLE}")
         elif sector.node:
@@ -189,9 +189,9 @@ def _sentence(sector: Sector) -> str:
     return ", ".join([*words, f"stored {sector.stored}"])
 
 
-def _data(found: Image) -> dict[str, object]:
+def _data(image: Image) -> dict[str, object]:
     places: list[object] = []
-    for place, sector in enumerate(found.sectors, 1):
+    for place, sector in enumerate(image.sectors, 1):
         if sector is None:
             places.append({"place": place, "readable": False})
         elif sector.node:
@@ -207,7 +207,7 @@ def _data(found: Image) -> dict[str, object]:
                 "stored": str(sector.stored),
             }
             places.append(told)
-    return {**_header_data(found.header), "places": places}
+    return {**_header_data(image.header), "places": places}
 
 
 def _header_data(header: DiskHeader) -> dict[str, object]:

@@ -55,15 +55,15 @@ def quorum_rows(status: StatusIs) -> tuple[tuple[str, str], ...]:
     return tuple((name, text) for name, text in rows if text)
 
 
-def _watchdog_text(found: WatchdogStatus | None) -> str:
-    if found is None or not found.timeout_ms:
+def _watchdog_text(watchdog: WatchdogStatus | None) -> str:
+    if watchdog is None or not watchdog.timeout_ms:
         return ""
-    if found.ended:
-        return f"ENDS THIS NODE: {found.ended}"
-    spans = f"{format_duration(found.timeout_ms)}, {format_duration(found.stop_budget_ms)} to stop without quorum"
-    after = found.fenced_after_ms
+    if watchdog.ended:
+        return f"ENDS THIS NODE: {watchdog.ended}"
+    spans = f"{format_duration(watchdog.timeout_ms)}, {format_duration(watchdog.stop_budget_ms)} to stop without quorum"
+    after = watchdog.fenced_after_ms
     counted = "" if after is None else f"; a lost node counts as fenced after {after / 1000:g}s"
-    return f"{found.mode}, {'armed' if found.is_armed else 'not armed yet'}, {spans}{counted}"
+    return f"{watchdog.mode}, {'armed' if watchdog.is_armed else 'not armed yet'}, {spans}{counted}"
 
 
 def _voter(quorum: QuorumStatus, name: NodeId) -> str:

@@ -130,26 +130,26 @@ def _tried(session: Session, cib: Cib, name: str) -> list[tuple[str, str, str, s
     return rows
 
 
-def _with_timeouts(cib: Cib, found: Primitive, metadata: Metadata) -> tuple[Operation, ...]:
+def _with_timeouts(cib: Cib, primitive: Primitive, metadata: Metadata) -> tuple[Operation, ...]:
     """The operations with advised timeouts; those that the cluster always runs are added where they are missing."""
     made = []
-    for one in found.operations:
+    for one in primitive.operations:
         advised = _advised_timeout(metadata, one)
         made.append(replace(one, options=_with_option(one.options, "timeout", advised)) if advised else one)
-    present = {one.name for one in found.operations}
-    for name in _always_run(cib, found):
+    present = {one.name for one in primitive.operations}
+    for name in _always_run(cib, primitive):
         advised = _advised_timeout(metadata, Operation(name))
         if advised and name not in present:
             made.append(Operation(name, (NvPair("timeout", advised), NvPair("interval", "0"))))
     return tuple(made)
 
 
-def _always_run(cib: Cib, found: Primitive) -> Iterator[str]:
+def _always_run(cib: Cib, primitive: Primitive) -> Iterator[str]:
     """The operations that the cluster runs for a resource even if they are not configured; a monitor is not one."""
     yield from ("start", "stop")
-    if parse_boolean(value_of(found.meta, "allow-migrate") or "") is True:
+    if parse_boolean(value_of(primitive.meta, "allow-migrate") or "") is True:
         yield from ("migrate_to", "migrate_from")
-    if is_promotable(cib, found.id):
+    if is_promotable(cib, primitive.id):
         yield from ("promote", "demote")
 
 

@@ -35,14 +35,14 @@ class _Kind(msgspec.Struct, frozen=True):
     called: str
     field: str
 
-    def sets_of(self, found: Resource) -> tuple[AttributeSet, ...]:
+    def sets_of(self, resource: Resource) -> tuple[AttributeSet, ...]:
         """Its sets; of what has none of this kind, none."""
-        sets: tuple[AttributeSet, ...] = getattr(found, self.field, ())
+        sets: tuple[AttributeSet, ...] = getattr(resource, self.field, ())
         return sets
 
-    def with_sets(self, found: Resource, name: str, value: str | None) -> Resource:
+    def with_sets(self, resource: Resource, name: str, value: str | None) -> Resource:
         """The resource with a value set, or (None) removed."""
-        return replace(found, **{self.field: with_value(self.sets_of(found), name, value)})
+        return replace(resource, **{self.field: with_value(self.sets_of(resource), name, value)})
 
 
 META: Final = _Kind("meta", "meta attribute", "meta")

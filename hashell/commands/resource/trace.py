@@ -79,8 +79,8 @@ def resource_untrace(
     return set_at_once(session, (Put(changed),) if changed != found else (), f"The tracing of {primitive} has ended.")
 
 
-def _with_trace(found: Operation, value: str | None) -> Operation:
-    return replace(found, params=with_value(found.params, TRACE, value))
+def _with_trace(operation: Operation, value: str | None) -> Operation:
+    return replace(operation, params=with_value(operation.params, TRACE, value))
 
 
 def _primitive(session: Session, name: str) -> Primitive:
@@ -89,7 +89,7 @@ def _primitive(session: Session, name: str) -> Primitive:
     return found
 
 
-def _is_meant(found: Operation, operation: str | None, interval: str | None, *, is_any: bool = False) -> bool:
-    if interval is not None and found.interval_ms != (parse_duration(interval) or 0):
+def _is_meant(configured: Operation, operation: str | None, interval: str | None, *, is_any: bool = False) -> bool:
+    if interval is not None and configured.interval_ms != (parse_duration(interval) or 0):
         return False
-    return is_any or found.name == operation or (operation is None and found.name in _TRACED)
+    return is_any or configured.name == operation or (operation is None and configured.name in _TRACED)

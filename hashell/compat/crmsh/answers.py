@@ -96,14 +96,14 @@ def _located(session: Session, words: Words) -> Answer:
     return _places(session, words)
 
 
-def _joined(found: list[Answer]) -> Answer:
+def _joined(answers: list[Answer]) -> Answer:
     """Several answers as one; the exit code tells whether all succeeded."""
-    out, err = "".join(one.out for one in found), "".join(one.err for one in found)
-    return Answer(out, err, int(any(one.code for one in found)))
+    out, err = "".join(one.out for one in answers), "".join(one.err for one in answers)
+    return Answer(out, err, int(any(one.code for one in answers)))
 
 
-def _short(found: Answer) -> Answer:
-    return Answer(found.out, found.err, int(found.code != 0))
+def _short(answer: Answer) -> Answer:
+    return Answer(answer.out, answer.err, int(answer.code != 0))
 
 
 def _operations(session: Session, words: Words) -> Answer:
@@ -205,10 +205,10 @@ def _configuration(session: Session, words: Words) -> Answer | None:
     return Answer(format_cib(Cib(tuple(sorted(cib.objects, key=_place))), None, is_brief=True))
 
 
-def _place(found: Object) -> tuple[int, str]:
-    kind = type_of(found)
+def _place(item: Object) -> tuple[int, str]:
+    kind = type_of(item)
     at = next((at for at, kinds in enumerate(_ORDER) if kind in kinds), len(_ORDER))
-    return at, (found.number or found.id) if isinstance(found, Node) else found.id
+    return at, (item.number or item.id) if isinstance(item, Node) else item.id
 
 
 ANSWERS: Final[dict[tuple[str, str], Callable[[Session, Words], Answer | None]]] = {

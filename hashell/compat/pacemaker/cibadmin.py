@@ -54,8 +54,8 @@ def _query(root: Element, options: Options) -> Answer:
     return Answer(text_of(found[0] if len(found) == 1 else Element("xpath-query", {}, children=found)))
 
 
-def _shown(found: Element, options: Options) -> Element:
-    return Element(found.tag, found.attributes) if "no-children" in options else found
+def _shown(element: Element, options: Options) -> Element:
+    return Element(element.tag, element.attributes) if "no-children" in options else element
 
 
 def _path(chain: tuple[Element, ...]) -> str:

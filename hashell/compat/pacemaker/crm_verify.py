@@ -51,9 +51,9 @@ def _content(path: str) -> str:
         raise ToolFailed(ERROR, f"Couldn't parse input file: {refusal}") from None
 
 
-def _line(found: Diagnostic) -> str:
-    owner = f"{found.object}: " if found.object else ""
-    return f"{'error' if found.is_error else 'warning'}: {owner}{found.message}\n"
+def _line(diagnostic: Diagnostic) -> str:
+    owner = f"{diagnostic.object}: " if diagnostic.object else ""
+    return f"{'error' if diagnostic.is_error else 'warning'}: {owner}{diagnostic.message}\n"
 
 
 def _invalid(listed: str) -> Answer:

@@ -56,8 +56,8 @@ def _under_way(status: StatusIs | None) -> list[str]:
     return [] if status is None else [text.partition(" ")[0] for text in status.fencing]
 
 
-def _time(found: Fenced) -> str:
-    return datetime.fromtimestamp(found.ended_ms / 1000, UTC).strftime("%Y-%m-%d %H:%M:%SZ")
+def _time(fenced: Fenced) -> str:
+    return datetime.fromtimestamp(fenced.ended_ms / 1000, UTC).strftime("%Y-%m-%d %H:%M:%SZ")
 
 
 def _as_xml(under_way: list[str], events: list[Fenced]) -> str:

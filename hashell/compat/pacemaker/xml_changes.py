@@ -145,16 +145,16 @@ def _objects(root: Element) -> dict[_Key, Element]:
     return {_key(place, found): found for place, part in places.items() for found in part.children}
 
 
-def _key(place: str, found: Element) -> _Key:
-    return place, found.tag, found.get("id") or ""
+def _key(place: str, element: Element) -> _Key:
+    return place, element.tag, element.get("id") or ""
 
 
-def _text(found: Element | None) -> str:
-    return "" if found is None else text_of(found)
+def _text(element: Element | None) -> str:
+    return "" if element is None else text_of(element)
 
 
-def _step(found: Element) -> str:
-    return f"{found.tag}[@id='{found.get('id') or ''}']"
+def _step(element: Element) -> str:
+    return f"{element.tag}[@id='{element.get('id') or ''}']"
 
 
 def _section_at(root: Element, path: str) -> Element:

@@ -58,9 +58,9 @@ def create(job: Job) -> Changed:
     return Changed(put(job.cib, _ordered(made)))
 
 
-def _ordered(found: Alert) -> Alert:
+def _ordered(alert: Alert) -> Alert:
     """The meta attributes stand before the options, as pcs writes them."""
-    return replace(found, layout=("meta", "attributes")) if found.meta and found.params else found
+    return replace(alert, layout=("meta", "attributes")) if alert.meta and alert.params else alert
 
 
 def update(job: Job) -> Changed:
@@ -84,12 +84,12 @@ def remove(job: Job) -> Changed:
     return without(job, Alert, "alert")
 
 
-def named_recipients(found: Alert) -> list[tuple[str, Recipient]]:
+def named_recipients(alert: Alert) -> list[tuple[str, Recipient]]:
     """The recipients of an alert, with their ids as they stand in the XML."""
     named: list[tuple[str, Recipient]] = []
     unnamed = 0
-    for one in found.recipients:
-        named.append((one.id or generated_id(f"{found.id}-recipient", unnamed), one))
+    for one in alert.recipients:
+        named.append((one.id or generated_id(f"{alert.id}-recipient", unnamed), one))
         unnamed += one.id is None
     return named
 
@@ -116,9 +116,9 @@ def recipient_add(job: Job) -> Changed:
     return Changed(put(job.cib, replace(found, recipients=(*found.recipients, made))))
 
 
-def _refuse_same(job: Job, found: Alert, value: str) -> None:
-    if any(one.value == value for one in found.recipients) and not job.is_forced:
-        raise PcsRefused(f"Recipient '{value}' in alert '{found.id}' already exists, use --force to override")
+def _refuse_same(job: Job, alert: Alert, value: str) -> None:
+    if any(one.value == value for one in alert.recipients) and not job.is_forced:
+        raise PcsRefused(f"Recipient '{value}' in alert '{alert.id}' already exists, use --force to override")
 
 
 def _owner(job: Job, name: str) -> tuple[Alert, Recipient]:
@@ -174,9 +174,9 @@ def shown(job: Job) -> Shown:
     return Shown("\n".join(found if len(found) > 1 else ["No alerts defined"]))
 
 
-def _values(indent: str, description: str | None, found: Alert | Recipient) -> list[str]:
+def _values(indent: str, description: str | None, owner: Alert | Recipient) -> list[str]:
     lines = [f"{indent}Description: {description}"] if description else []
-    for title, sets_ in (("Options", found.params), ("Meta options", found.meta)):
+    for title, sets_ in (("Options", owner.params), ("Meta options", owner.meta)):
         values = " ".join(f"{pair.name}={pair.value}" for pair in pairs_of(sets_))
         lines += [f"{indent}{title}: {values}"] if values else []
     return lines

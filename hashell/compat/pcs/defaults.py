@@ -41,9 +41,9 @@ def _update(job: Job, kind: str) -> Changed:
     return Changed(_put(job.cib, Properties(id=free_id(job.cib, _NAMES[kind]), kind=kind), kept))
 
 
-def _put(cib: Cib, found: Properties, values: dict[str, str]) -> Cib:
-    changed = with_values((found.set,), values)
-    return apply(cib, (Put(replace(found, set=changed[0] if changed else AttributeSet())),))
+def _put(cib: Cib, properties: Properties, values: dict[str, str]) -> Cib:
+    changed = with_values((properties.set,), values)
+    return apply(cib, (Put(replace(properties, set=changed[0] if changed else AttributeSet())),))
 
 
 def _create(job: Job, kind: str) -> Changed:

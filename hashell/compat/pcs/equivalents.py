@@ -65,34 +65,34 @@ def _deleted(gone: list[Object], after: Cib) -> Iterator[str]:
         yield join(["configure", "delete", *rest, *(["--cascade"] if resources else [])])
 
 
-def _created(found: Object, agents: AgentSource) -> Iterator[str]:
-    if isinstance(found, Location) and found.resource and found.node:
-        if found.id.startswith(CLI_BAN):
-            yield join(["resource", "ban", found.resource, found.node])
+def _created(item: Object, agents: AgentSource) -> Iterator[str]:
+    if isinstance(item, Location) and item.resource and item.node:
+        if item.id.startswith(CLI_BAN):
+            yield join(["resource", "ban", item.resource, item.node])
             return
-        if found.id.startswith(CLI_PREFER):
-            yield join(["resource", "move", found.resource, found.node, "--keep"])
+        if item.id.startswith(CLI_PREFER):
+            yield join(["resource", "move", item.resource, item.node, "--keep"])
             return
-    if isinstance(found, Properties) and found.id in DEFAULT_SETS.values() and not found.set.rules:
-        yield join(["configure", found.kind, *(f"{pair.name}={pair.value}" for pair in found.set.pairs)])
+    if isinstance(item, Properties) and item.id in DEFAULT_SETS.values() and not item.set.rules:
+        yield join(["configure", item.kind, *(f"{pair.name}={pair.value}" for pair in item.set.pairs)])
         return
-    brief = _without_advice(found, agents) if isinstance(found, Primitive) else found
+    brief = _without_advice(item, agents) if isinstance(item, Primitive) else item
     text = format_object(masked_object(brief))
     yield "configure " + " ".join(line.strip().rstrip("\\").rstrip() for line in text.splitlines())
-    if isinstance(found, Primitive) and isinstance(brief, Primitive) and len(brief.operations) < len(found.operations):
-        yield join(["configure", "default-timeouts", found.id])
+    if isinstance(item, Primitive) and isinstance(brief, Primitive) and len(brief.operations) < len(item.operations):
+        yield join(["configure", "default-timeouts", item.id])
 
 
-def _without_advice(found: Primitive, agents: AgentSource) -> Primitive:
+def _without_advice(primitive: Primitive, agents: AgentSource) -> Primitive:
     """Without the operations that are just as the agent advises: hashell has one command for them all."""
-    metadata = None if found.agent is None else agents.metadata(found.agent)
+    metadata = None if primitive.agent is None else agents.metadata(primitive.agent)
     advised = {} if metadata is None else {one.name: one.timeout for one in metadata.actions}
     kept = tuple(
         replace(one, id=None)
-        for one in found.operations
+        for one in primitive.operations
         if one.interval_ms or len(one.options) > 2 or advised.get(one.name, "") != one.option("timeout")
     )
-    return replace(found, operations=kept)
+    return replace(primitive, operations=kept)
 
 
 def _changed(old: Object, new: Object) -> Iterator[str]:

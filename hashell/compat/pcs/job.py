@@ -82,9 +82,9 @@ def resource_in(cib: Cib, name: str) -> AnyResource | None:
     return found if isinstance(found, Primitive | Group | Clone | Bundle) else None
 
 
-def is_device(found: object) -> bool:
+def is_device(value: object) -> bool:
     """Is this a fencing device?"""
-    return isinstance(found, Primitive) and found.agent is not None and found.agent.standard == "stonith"
+    return isinstance(value, Primitive) and value.agent is not None and value.agent.standard == "stonith"
 
 
 def check_new_id(cib: Cib, name: str, what: str) -> str:

@@ -152,6 +152,6 @@ def parts(words: Iterable[str], keywords: Collection[str], first: str = "") -> d
     return found
 
 
-def joined(found: Mapping[str, list[tuple[str, ...]]], keyword: str) -> tuple[str, ...]:
+def joined(sections: Mapping[str, list[tuple[str, ...]]], keyword: str) -> tuple[str, ...]:
     """All words behind a keyword, from every time that it occurs."""
-    return tuple(word for one in found.get(keyword, ()) for word in one)
+    return tuple(word for one in sections.get(keyword, ()) for word in one)

@@ -78,13 +78,13 @@ def role_delete(job: Job) -> Changed:
     return Changed(cib)
 
 
-def _without_role(cib: Cib, found: AclTarget, role: str, *, is_deleted: bool) -> Cib:
-    left = replace(found, roles=tuple(one for one in found.roles if one != role))
-    return put(cib, left) if left.roles or not is_deleted else apply(cib, (Delete(_key(found)),))
+def _without_role(cib: Cib, target: AclTarget, role: str, *, is_deleted: bool) -> Cib:
+    left = replace(target, roles=tuple(one for one in target.roles if one != role))
+    return put(cib, left) if left.roles or not is_deleted else apply(cib, (Delete(_key(target)),))
 
 
-def _key(found: AclTarget) -> str:
-    return f"acl_target:{found.id}"
+def _key(target: AclTarget) -> str:
+    return f"acl_target:{target.id}"
 
 
 def _targets(cib: Cib) -> list[AclTarget]:

@@ -44,36 +44,36 @@ def _chosen(job: Job, is_wanted: Callable[[AnyResource], bool]) -> Shown:
     return Shown("\n".join(line for one in found if one is not None and is_wanted(one) for line in _lines(job, one)))
 
 
-def _lines(job: Job, found: AnyResource) -> list[str]:
-    inside = [one for name in children_of(found) if (one := resource_in(job.cib, name)) is not None]
+def _lines(job: Job, resource: AnyResource) -> list[str]:
+    inside = [one for name in children_of(resource) if (one := resource_in(job.cib, name)) is not None]
     below = [f"  {line}" for one in inside for line in _lines(job, one)]
-    is_ms = isinstance(found, Clone) and found.is_master  # pcs has no word for it.
-    sets = with_value(found.meta, "promotable", "true") if is_ms else found.meta
-    meta = _sets("Meta Attributes", f"{found.id}-meta_attributes", sets)
-    match found:
+    is_ms = isinstance(resource, Clone) and resource.is_master  # pcs has no word for it.
+    sets = with_value(resource.meta, "promotable", "true") if is_ms else resource.meta
+    meta = _sets("Meta Attributes", f"{resource.id}-meta_attributes", sets)
+    match resource:
         case Primitive():
-            return [f"Resource: {found.id} ({_agent(found)})", *_values(found), *meta, *_operations(found)]
+            return [f"Resource: {resource.id} ({_agent(resource)})", *_values(resource), *meta, *_operations(resource)]
         case Group():
-            return [f"Group: {found.id}", *meta, *below]
+            return [f"Group: {resource.id}", *meta, *below]
         case Clone():
-            return [f"Clone: {found.id}", *meta, *below]
+            return [f"Clone: {resource.id}", *meta, *below]
         case Bundle():
-            options = " ".join(f"{name}={value}" for name, value in found.options)
-            return [f"Bundle: {found.id}", f"  {found.container.capitalize()}: {options}", *meta, *below]
+            options = " ".join(f"{name}={value}" for name, value in resource.options)
+            return [f"Bundle: {resource.id}", f"  {resource.container.capitalize()}: {options}", *meta, *below]
 
 
-def _agent(found: Primitive) -> str:
-    if found.agent is None:
-        return f"template={found.template}"
-    agent = found.agent
+def _agent(primitive: Primitive) -> str:
+    if primitive.agent is None:
+        return f"template={primitive.template}"
+    agent = primitive.agent
     provider = f" provider={agent.provider}" if agent.provider else ""
     return f"class={agent.standard}{provider} type={agent.type}"
 
 
-def _values(found: Primitive) -> list[str]:
+def _values(primitive: Primitive) -> list[str]:
     return [
-        *_sets("Attributes", f"{found.id}-instance_attributes", found.params),
-        *_sets("Utilization", f"{found.id}-utilization", found.utilization),
+        *_sets("Attributes", f"{primitive.id}-instance_attributes", primitive.params),
+        *_sets("Utilization", f"{primitive.id}-utilization", primitive.utilization),
     ]
 
 
@@ -86,10 +86,10 @@ def _sets(title: str, name: str, sets: Iterable[AttributeSet]) -> list[str]:
     return lines
 
 
-def _operations(found: Primitive) -> list[str]:
-    lines = ["  Operations:"] if found.operations else []
-    for one in found.operations:
-        lines.append(f"    {one.name}: {id_of(found.id, one)}")
+def _operations(primitive: Primitive) -> list[str]:
+    lines = ["  Operations:"] if primitive.operations else []
+    for one in primitive.operations:
+        lines.append(f"    {one.name}: {id_of(primitive.id, one)}")
         lines += [f"      {pair.name}={pair.value}" for pair in one.options]
         lines += [f"      {pair.name}={pair.value}" for each in one.params for pair in each.pairs]
     return lines

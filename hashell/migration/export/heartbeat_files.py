@@ -151,5 +151,7 @@ def _fencing(cib: Cib, ledger: Ledger, findings: Findings) -> Iterator[str]:
             yield f"stonith_host {host} {member.agent.type} {' '.join(member.params.get(name, '') for name in known)}"
 
 
-def _is_ban(found: Location, resource: str) -> bool:
-    return found.resource == resource and found.node is not None and parse_score(found.score or "") == -INFINITY
+def _is_ban(location: Location, resource: str) -> bool:
+    return (
+        location.resource == resource and location.node is not None and parse_score(location.score or "") == -INFINITY
+    )

@@ -42,19 +42,19 @@ def own_agents(cib: Cib) -> tuple[str, ...]:
     return tuple(sorted({agent.type for agent in agents if agent is not None and agent.provider == PROVIDER}))
 
 
-def _check(found: Primitive | Template | Group | Clone | Bundle, findings: Findings) -> None:
+def _check(resource: Primitive | Template | Group | Clone | Bundle, findings: Findings) -> None:
     """Name what Pacemaker does not know."""
-    agent = found.agent if isinstance(found, Primitive | Template) else None
+    agent = resource.agent if isinstance(resource, Primitive | Template) else None
     if agent is not None and agent.provider == PROVIDER:
-        findings.notice(found.id, f"{agent}: copy {AGENTS} to /usr/lib/ocf/{AGENTS} on every node")
+        findings.notice(resource.id, f"{agent}: copy {AGENTS} to /usr/lib/ocf/{AGENTS} on every node")
     if agent is not None and agent.standard == "heartbeat":
-        findings.notice(found.id, f"{agent}: Pacemaker does not run Heartbeat's scripts; use an OCF agent or a unit")
-    device = value_of(found.meta, FENCING_DEVICE)
+        findings.notice(resource.id, f"{agent}: Pacemaker does not run Heartbeat's scripts; use an OCF agent or a unit")
+    device = value_of(resource.meta, FENCING_DEVICE)
     if device is not None:
         text = f"{FENCING_DEVICE}={device} has no effect: Pacemaker fences the whole node"
-        findings.notice(found.id, text)
-    for pair in pairs_of(found.params):
+        findings.notice(resource.id, text)
+    for pair in pairs_of(resource.params):
         name = referred(pair.value or "")
         if name is not None:
-            text = f"{pair.name}={pair.value}: on one node, run cibsecret set {found.id} {pair.name} VALUE"
-            findings.notice(found.id, f"{text} (hashelld has the value in the file {name} of its secrets)")
+            text = f"{pair.name}={pair.value}: on one node, run cibsecret set {resource.id} {pair.name} VALUE"
+            findings.notice(resource.id, f"{text} (hashelld has the value in the file {name} of its secrets)")

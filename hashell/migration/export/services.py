@@ -70,13 +70,13 @@ class Ledger:
         """These cluster properties and defaults are carried over, or need no word."""
         self._properties.update(names)
 
-    def member(self, found: Primitive) -> Member:
+    def member(self, primitive: Primitive) -> Member:
         """The resource with everything that its template says."""
-        template = self._cib.find(found.template) if found.template else None
+        template = self._cib.find(primitive.template) if primitive.template else None
         inherited = template if isinstance(template, Template) else None
-        agent = found.agent or (inherited.agent if inherited else None) or Agent("", "", "")
-        sets = (*(inherited.params if inherited else ()), *found.params)
-        return Member(id=found.id, agent=agent, params=self._attributes.resolve(sets))
+        agent = primitive.agent or (inherited.agent if inherited else None) or Agent("", "", "")
+        sets = (*(inherited.params if inherited else ()), *primitive.params)
+        return Member(id=primitive.id, agent=agent, params=self._attributes.resolve(sets))
 
     def services(self, nodes: Iterable[NodeId]) -> Iterator[Service]:
         """All services. Clones and fencing devices are none."""
@@ -108,9 +108,9 @@ class Ledger:
                 scores[one.node] = add(scores[one.node], given) if is_open or scores[one.node] > -INFINITY else given
         return {node: score for node, score in scores.items() if score > -INFINITY}
 
-    def _stays(self, found: Group | Primitive, parts: list[Primitive], scores: Mapping[NodeId, Score]) -> bool:
+    def _stays(self, resource: Group | Primitive, parts: list[Primitive], scores: Mapping[NodeId, Score]) -> bool:
         """Is it worth more to stay than to move to the best node?"""
-        own = self._attributes.resolve(found.meta, kind=META_SUFFIX).get(STICKINESS)
+        own = self._attributes.resolve(resource.meta, kind=META_SUFFIX).get(STICKINESS)
         default = self._attributes.cluster(RSC_DEFAULTS).get(STICKINESS, "0")
         each = parse_score(own or default) or 0
         ranked = sorted(scores.values(), reverse=True)
@@ -118,7 +118,7 @@ class Ledger:
         stickiness = min(INFINITY, each * len(parts))
         if 0 < stickiness < INFINITY:
             what = "stays where it is" if stickiness >= gap else "moves back to the better node"
-            self._findings.notice(found.id, f"{STICKINESS}={each} becomes a rule: it always {what}")
+            self._findings.notice(resource.id, f"{STICKINESS}={each} becomes a rule: it always {what}")
         return stickiness > 0 and stickiness >= gap
 
     def name_others(self, reasons: Mapping[type, str], remarks: Mapping[str, str]) -> None:
@@ -136,28 +136,28 @@ class Ledger:
                 text = reasons.get(type(found), f"a {_word(found)} has no counterpart")
                 self._findings.notice(found.id, text)
 
-    def _is_told_elsewhere(self, found: Object) -> bool:
+    def _is_told_elsewhere(self, item: Object) -> bool:
         """Is it a part of something that is named, or carried over?"""
-        if isinstance(found, Template):
-            users = [one for one in self._cib.resources if isinstance(one, Primitive) and one.template == found.id]
+        if isinstance(item, Template):
+            users = [one for one in self._cib.resources if isinstance(one, Primitive) and one.template == item.id]
             return bool(users) and all(key_of(one) in self._taken for one in users)
-        return isinstance(found, Primitive | Group) and self._cib.parent_of(found.id) is not None
+        return isinstance(item, Primitive | Group) and self._cib.parent_of(item.id) is not None
 
-    def _name_properties(self, found: Properties, known: Mapping[str, str]) -> None:
-        for pair in found.set.pairs:
-            name = names_in(found, pair.name)[0]
-            if name in self._properties and found.kind != OP_DEFAULTS:
+    def _name_properties(self, properties: Properties, known: Mapping[str, str]) -> None:
+        for pair in properties.set.pairs:
+            name = names_in(properties, pair.name)[0]
+            if name in self._properties and properties.kind != OP_DEFAULTS:
                 continue
-            kind = "" if found.kind == PROPERTY else f"{found.kind} "
+            kind = "" if properties.kind == PROPERTY else f"{properties.kind} "
             text = known.get(name, "there is no counterpart")
             if text:
-                self._findings.notice(found.id, f"{kind}{pair.name}={pair.value}: {text}")
+                self._findings.notice(properties.id, f"{kind}{pair.name}={pair.value}: {text}")
 
 
-def _is_place(found: Location, resource: str) -> bool:
+def _is_place(location: Location, resource: str) -> bool:
     """Is this a plain preference of the resource for a node?"""
-    others = (found.rules, found.sets, found.lifetime, found.role, found.options, found.unknown)
-    return found.resource == resource and found.node is not None and not any(others)
+    others = (location.rules, location.sets, location.lifetime, location.role, location.options, location.unknown)
+    return location.resource == resource and location.node is not None and not any(others)
 
 
 def name_details(service: Service, without: Mapping[str, str], findings: Findings) -> None:
@@ -175,5 +175,5 @@ def told_scores(scores: Mapping[NodeId, Score]) -> str:
     return ", ".join(f"{node} {format_score(score)}" for node, score in scores.items())
 
 
-def _word(found: Object) -> str:
-    return "clone" if isinstance(found, Clone) else type(found).__name__.lower()
+def _word(item: Object) -> str:
+    return "clone" if isinstance(item, Clone) else type(item).__name__.lower()

@@ -132,19 +132,21 @@ def _of_mistake(mistake: Mistake, line: str) -> Remark:
     return Remark(mistake.text, mistake.start, mistake.end, mistake.hint)
 
 
-def _of_diagnostic(found: Diagnostic, shift: int, line: str) -> Remark:
-    text = found.message.removeprefix(f"{found.object}: ")  # The user sees the name in the line.
-    start = found.column - 1 + shift
-    end = start + max(found.length, 1)
-    is_unmarked = found.code == "missing-parameter" or (found.code in INCOMPLETE and end >= len(line.rstrip()))
-    if is_unmarked or found.code == "unclosed-quote":
-        return Remark(text, hint=found.hint)
-    return Remark(text, start, end, found.hint, is_warning=found.is_warning)
+def _of_diagnostic(diagnostic: Diagnostic, shift: int, line: str) -> Remark:
+    text = diagnostic.message.removeprefix(f"{diagnostic.object}: ")  # The user sees the name in the line.
+    start = diagnostic.column - 1 + shift
+    end = start + max(diagnostic.length, 1)
+    is_unmarked = diagnostic.code == "missing-parameter" or (
+        diagnostic.code in INCOMPLETE and end >= len(line.rstrip())
+    )
+    if is_unmarked or diagnostic.code == "unclosed-quote":
+        return Remark(text, hint=diagnostic.hint)
+    return Remark(text, start, end, diagnostic.hint, is_warning=diagnostic.is_warning)
 
 
-def _sorted(found: list[Remark], line: str, cursor: int, scope: Scope) -> tuple[Remark, ...]:
+def _sorted(remarks: list[Remark], line: str, cursor: int, scope: Scope) -> tuple[Remark, ...]:
     """Drop remarks about an unfinished word at the cursor, and sort the others: wrong words before missing ones."""
-    kept = [one for one in found if not _is_unfinished(one, line, cursor, scope)]
+    kept = [one for one in remarks if not _is_unfinished(one, line, cursor, scope)]
     return tuple(sorted(kept, key=lambda one: (not one.is_wrong, one.start)))
 
 

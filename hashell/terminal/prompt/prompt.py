@@ -175,9 +175,9 @@ class Prompt:
             pager = "" if self._dumb is not None else self._settings.pager
             show_paged(ran.outcome, sys.stdout, as_json=ran.as_json, pager=pager)
 
-    def _print_remarks(self, found: tuple[Remark, ...]) -> None:
+    def _print_remarks(self, remarks: tuple[Remark, ...]) -> None:
         """Print the mistakes of a statement that is now in the draft: a commit would refuse it, or warn."""
-        tell(*(f"{'warning' if one.is_warning else 'wrong'}: {one.text_with_hint}" for one in found))
+        tell(*(f"{'warning' if one.is_warning else 'wrong'}: {one.text_with_hint}" for one in remarks))
 
     def _read(self) -> str:
         if self._prompt is None:

@@ -133,8 +133,8 @@ def _list(drawing: Drawing) -> Html:
     return _items((*drawing.frames, *drawing.spots), lines)
 
 
-def _items(found: Iterable[Frame | Spot], lines: Mapping[str, list[Line]]) -> Html:
-    return tag("ul", [_item(one, lines) for one in found if not one.id.startswith(_NODE)], class_="tree")
+def _items(shapes: Iterable[Frame | Spot], lines: Mapping[str, list[Line]]) -> Html:
+    return tag("ul", [_item(one, lines) for one in shapes if not one.id.startswith(_NODE)], class_="tree")
 
 
 def _item(one: Frame | Spot, lines: Mapping[str, list[Line]]) -> Html:

@@ -37,8 +37,8 @@ def health_page(session: Session, _viewer: Viewer, _query: Query) -> Page:
     return Page(title="Health", pieces={key: str(piece) for key, piece in pieces.items()})
 
 
-def _findings(found: tuple[Finding, ...]) -> Html:
-    if not found:
+def _findings(findings: tuple[Finding, ...]) -> Html:
+    if not findings:
         return tag("p", state("No problems found", Style.GOOD), class_="well")
     items = [
         tag(
@@ -48,7 +48,7 @@ def _findings(found: tuple[Finding, ...]) -> Html:
             tag("span", one.advice, class_="help"),
             class_=_STYLES[one.level].value,
         )
-        for one in found
+        for one in findings
     ]
     return tag("ul", items, class_="problems")
 

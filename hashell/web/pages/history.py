@@ -61,10 +61,10 @@ def _outages(answer: HistoryIs, outages: list[Incident], since_ms: int, now_ms: 
         yield weeks(outages, now_ms)
 
 
-def _days(found: Iterable[Event], answer: HistoryIs) -> Html:
-    """The newest first, by day. `found` begins with the oldest."""
+def _days(events: Iterable[Event], answer: HistoryIs) -> Html:
+    """The newest first, by day. `events` begins with the oldest."""
     versions = {str(entry.version) for entry in answer.entries}
-    newest = tuple(found)[::-1]
+    newest = tuple(events)[::-1]
     if not newest:
         return tag("p", "Nothing happened.", class_="dim")
     days = groupby(newest, key=lambda one: local_time(one.at_ms, "%A, %B %d"))

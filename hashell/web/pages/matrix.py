@@ -55,9 +55,9 @@ def _table(report: StatusReport) -> Html:
     return tag("div", table, class_="scroll wide", tabindex=0, role="region", aria_label="Resources and nodes")
 
 
-def _row(name: str, found: tuple[Instance, ...], nodes: list[NodeLine]) -> Html:
-    cells = [tag("td", _cell(found, node), class_=_look(node)) for node in nodes]
-    return tag("tr", tag("th", resource_link(name), _remarks(found), scope="row"), cells)
+def _row(name: str, instances: tuple[Instance, ...], nodes: list[NodeLine]) -> Html:
+    cells = [tag("td", _cell(instances, node), class_=_look(node)) for node in nodes]
+    return tag("tr", tag("th", resource_link(name), _remarks(instances), scope="row"), cells)
 
 
 def _look(node: NodeLine) -> str | None:
@@ -65,8 +65,8 @@ def _look(node: NodeLine) -> str | None:
     return None if node.state == "online" else "away"
 
 
-def _cell(found: tuple[Instance, ...], node: NodeLine) -> Inside:
-    for one in found:
+def _cell(instances: tuple[Instance, ...], node: NodeLine) -> Inside:
+    for one in instances:
         if node.node in one.nodes:
             return state(one.role, style_of(one))
         if node.node in one.may_run_on:
@@ -74,16 +74,16 @@ def _cell(found: tuple[Instance, ...], node: NodeLine) -> Inside:
     return None
 
 
-def _remarks(found: tuple[Instance, ...]) -> Html | None:
+def _remarks(instances: tuple[Instance, ...]) -> Html | None:
     """What the places do not tell: that it runs nowhere, is not managed, or has failed."""
-    first = found[0]
-    is_idle = not any(one.nodes for one in found)
+    first = instances[0]
+    is_idle = not any(one.nodes for one in instances)
     words = [
         "stopped" if is_idle and first.role != UNKNOWN and not first.note else "",
-        *(doubt_of(one) for one in found),
+        *(doubt_of(one) for one in instances),
         "" if first.is_managed else "unmanaged",
         first.note,
-        "failed" if any(one.failures for one in found) else "",
+        "failed" if any(one.failures for one in instances) else "",
     ]
     text = ", ".join(word for word in words if word)
     return tag("small", text, class_=style_of(first).value if is_idle else "warn") if text else None

@@ -34,15 +34,15 @@ def chart(outages: Iterable[Incident], since_ms: int, now_ms: int) -> Html:
     return tag("table", caption, tag("thead", tag("tr", heads)), tag("tbody", body), class_="outages")
 
 
-def _row(name: str, found: list[Incident], since_ms: int, now_ms: int) -> Html:
-    bars = [_bar(one, since_ms, now_ms) for one in found]
+def _row(name: str, incidents: list[Incident], since_ms: int, now_ms: int) -> Html:
+    bars = [_bar(one, since_ms, now_ms) for one in incidents]
     line = tag("line", x1=0, x2=_WIDTH, y1=_HEIGHT // 2, y2=_HEIGHT // 2)
-    label = "; ".join(told(one) for one in found)
+    label = "; ".join(told(one) for one in incidents)
     drawn = tag(
         "svg", line, bars, viewBox=f"0 0 {_WIDTH} {_HEIGHT}", preserveAspectRatio="none", role="img", aria_label=label
     )
-    times = f", {len(found)} times" if len(found) > 1 else ""
-    total = span_text(sum(length_of(one, now_ms) for one in found)) + times
+    times = f", {len(incidents)} times" if len(incidents) > 1 else ""
+    total = span_text(sum(length_of(one, now_ms) for one in incidents)) + times
     return tag("tr", tag("th", resource_link(name), scope="row"), tag("td", drawn), tag("td", total))
 
 

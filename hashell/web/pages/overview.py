@@ -42,19 +42,19 @@ def overview(session: Session, viewer: Viewer, _query: Query) -> Page:
     return Page(title="Overview", pieces={name: str(piece) for name, piece in pieces.items()})
 
 
-def _problems(report: StatusReport, found: tuple[Alarm, ...], viewer: Viewer) -> Html:
+def _problems(report: StatusReport, alarms: tuple[Alarm, ...], viewer: Viewer) -> Html:
     earlier = [tag("p", text, " ", tag("a", "History", href=path("history")), class_="dim") for text in past(report)]
-    if not found:
+    if not alarms:
         values = figures(report)
         online, total = values["nodes_online"]
         running, _wanted = values["resources_running"]
         nodes, resources = counted(int(total or 0), "node"), counted(int(running), "resource")
         what = f"{online:g} of {nodes} online, {resources} running"
         return joined(tag("p", state("Nothing is wrong", Style.GOOD), f": {what}", class_="well"), earlier)
-    title = counted(len(found), "problem")
+    title = counted(len(alarms), "problem")
     return joined(
         tag("h2", title, data_title=title),
-        tag("ul", [problem(one, viewer) for one in found], class_="problems"),
+        tag("ul", [problem(one, viewer) for one in alarms], class_="problems"),
         earlier,
     )
 

@@ -94,9 +94,9 @@ def view_of(status: StatusIs) -> Html:
     return tag("div", alarm, seen)
 
 
-def event_list(found: Iterable[Event]) -> Html:
+def event_list(events: Iterable[Event]) -> Html:
     """Events, the newest first."""
-    return tag("ol", [_event(one) for one in reversed(tuple(found))], class_="events")
+    return tag("ol", [_event(one) for one in reversed(tuple(events))], class_="events")
 
 
 def _event(one: Event) -> Html:

@@ -64,21 +64,21 @@ def _problems(shown: StatusReport, within: tuple[str, ...], viewer: Viewer) -> H
     return tag("ul", found, class_="problems") if found else None
 
 
-def _state(session: Session, found: Resource, cib: Cib) -> Html:
-    if isinstance(found, Template):
-        return tag("p", f"{found.id} is a template: primitives are made from it.", class_="lead")
-    around = [joined(" · in ", resource_link(one)) for one in containers_of(cib, found.id)]
-    why = tag("a", f"Why {found.id}", href=path("resource", found.id, "why"))
-    return tag("p", sentence(explanation_of(session, found.id)), ". ", why, around, class_="lead")
+def _state(session: Session, resource: Resource, cib: Cib) -> Html:
+    if isinstance(resource, Template):
+        return tag("p", f"{resource.id} is a template: primitives are made from it.", class_="lead")
+    around = [joined(" · in ", resource_link(one)) for one in containers_of(cib, resource.id)]
+    why = tag("a", f"Why {resource.id}", href=path("resource", resource.id, "why"))
+    return tag("p", sentence(explanation_of(session, resource.id)), ". ", why, around, class_="lead")
 
 
 def _deeds(
-    viewer: Viewer, cib: Cib, found: Resource, shown: StatusReport, instances: tuple[Instance, ...]
+    viewer: Viewer, cib: Cib, resource: Resource, shown: StatusReport, instances: tuple[Instance, ...]
 ) -> Html | None:
-    if isinstance(found, Template):
+    if isinstance(resource, Template):
         return None
-    name = found.id
-    is_stopped = (value_of(found.meta, "target-role") or "").lower() == "stopped"
+    name = resource.id
+    is_stopped = (value_of(resource.meta, "target-role") or "").lower() == "stopped"
     has_failed = any(one.failures or one.fail_counts for one in instances)
     is_managed = all(one.is_managed for one in instances)
     return buttons(
@@ -90,16 +90,16 @@ def _deeds(
     )
 
 
-def _places(viewer: Viewer, found: Resource, shown: StatusReport, instances: tuple[Instance, ...]) -> Html:
+def _places(viewer: Viewer, resource: Resource, shown: StatusReport, instances: tuple[Instance, ...]) -> Html:
     """A row for each node, with a button that moves the resource there."""
     rows: list[tuple[Inside, ...]] = []
-    can_move = isinstance(found, Primitive | Group) and not any(instance.clone for instance in instances)
+    can_move = isinstance(resource, Primitive | Group) and not any(instance.clone for instance in instances)
     for node in shown.nodes:
         if node.state.startswith("arbiter"):
             continue
         here: list[Html] = list(_here(instances, node.node))
         target = (
-            button(viewer, f"resource move {found.id} {node.node}") if node.state == "online" and not here else None
+            button(viewer, f"resource move {resource.id} {node.node}") if node.state == "online" and not here else None
         )
         action = (target if can_move else None,) if viewer.may_act else ()
         rows.append((node_link(node.node), node_state(node), here, *action))

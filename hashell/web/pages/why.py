@@ -41,37 +41,37 @@ def explanation_of(session: Session, name: str) -> Explanation:
     return why.explanation
 
 
-def sentence(found: Explanation) -> str:
+def sentence(explanation: Explanation) -> str:
     """`web runs on node1: …`."""
-    colon = ":" if found.summary[:1].isdigit() else ""  # A number of instances, and not a verb.
-    return f"{found.resource}{colon} {found.summary}"
+    colon = ":" if explanation.summary[:1].isdigit() else ""  # A number of instances, and not a verb.
+    return f"{explanation.resource}{colon} {explanation.summary}"
 
 
-def _parts(found: Explanation) -> Html:
-    if not found.parts:
+def _parts(explanation: Explanation) -> Html:
+    if not explanation.parts:
         return joined()
     rows = (
         (resource_link(one.resource), one.role, node_link(one.node) if one.node else one.now or "", one.summary)
-        for one in found.parts
+        for one in explanation.parts
     )
     return section("Parts", grid(("resource", "role", "node", "why"), rows, label="Parts"))
 
 
-def _promotion(found: Explanation, cib: Cib) -> Html:
-    if not found.promotion:
+def _promotion(explanation: Explanation, cib: Cib) -> Html:
+    if not explanation.promotion:
         return joined()
-    promoted = {str(part.node) for part in found.parts if part.role == "Promoted"}
-    return section("For the promoted role", _scores(found, found.promotion, promoted, cib))
+    promoted = {str(part.node) for part in explanation.parts if part.role == "Promoted"}
+    return section("For the promoted role", _scores(explanation, explanation.promotion, promoted, cib))
 
 
-def _scores(found: Explanation, scores: Iterable[NodeScore], chosen: set[str], cib: Cib) -> Html:
-    rows = [_row(found, score, score.node in chosen, cib) for score in scores]
+def _scores(explanation: Explanation, scores: Iterable[NodeScore], chosen: set[str], cib: Cib) -> Html:
+    rows = [_row(explanation, score, score.node in chosen, cib) for score in scores]
     return grid(("node", "score", "so", "made of"), rows, label="Scores of the nodes")
 
 
-def _row(found: Explanation, score: NodeScore, is_chosen: bool, cib: Cib) -> tuple[Inside, ...]:  # noqa: FBT001
+def _row(explanation: Explanation, score: NodeScore, is_chosen: bool, cib: Cib) -> tuple[Inside, ...]:  # noqa: FBT001
     style = Style.GOOD if is_chosen else Style.BAD if score.total <= -INFINITY else Style.DIM
-    runs = "runs here" if score.node in found.running_on else "will run here" if is_chosen else ""
+    runs = "runs here" if score.node in explanation.running_on else "will run here" if is_chosen else ""
     parts = [tag("li", one) for one in _made_of(score, cib)]
     word = state(runs, style) if runs else tag("span", score.why_not, class_="dim")
     return node_link(score.node), tag("b", format_score(score.total)), word, tag("ul", parts, class_="plain")

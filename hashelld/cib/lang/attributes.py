@@ -192,9 +192,9 @@ class Body:
             else:
                 self.add(section, read_set(cursor, keywords))
 
-    def add(self, section: str, found: AttributeSet) -> None:
+    def add(self, section: str, attribute_set: AttributeSet) -> None:
         """Add a set to a section."""
-        self.sets[section].append(found)
+        self.sets[section].append(attribute_set)
         self._order.append(section)
 
     def _note(self, section: str) -> None:

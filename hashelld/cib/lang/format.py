@@ -62,9 +62,9 @@ _Sections = dict[str, list[list[str]]]
 """The entries of each kind of section, and the lines of each entry."""
 
 
-def format_object(found: Object) -> str:
+def format_object(item: Object) -> str:
     """A statement with its comments. Each section is on its own line, and there is no newline at the end."""
-    return _statement(found, _ALL_IDS, ())
+    return _statement(item, _ALL_IDS, ())
 
 
 def format_cib(cib: Cib, ids: Iterable[str] | None = None, *, is_brief: bool = False) -> str:
@@ -85,22 +85,22 @@ def statements(cib: Cib, ids: Iterable[str] | None = None, *, is_brief: bool = F
     return ((found, _statement(found, printed, nodes)) for found in chosen)
 
 
-def keyword_of(found: Object) -> str:
+def keyword_of(item: Object) -> str:
     """The keyword with which an object's statement begins."""
-    match found:
+    match item:
         case Properties():
-            return found.kind
+            return item.kind
         case Clone():
-            return "ms" if found.is_master else "clone"
+            return "ms" if item.is_master else "clone"
         case AclTarget():
-            return "acl_group" if found.is_group else "acl_target"
+            return "acl_group" if item.is_group else "acl_target"
         case _:
-            return _KEYWORDS[type(found)]
+            return _KEYWORDS[type(item)]
 
 
-def _statement(found: Object, ids: Ids, nodes: tuple[str, ...]) -> str:
-    comments = "".join(f"{line}\n" for comment in found.comments for line in _comment_lines(comment))
-    return comments + _BREAK.join(_lines(found, ids, nodes))
+def _statement(item: Object, ids: Ids, nodes: tuple[str, ...]) -> str:
+    comments = "".join(f"{line}\n" for comment in item.comments for line in _comment_lines(comment))
+    return comments + _BREAK.join(_lines(item, ids, nodes))
 
 
 def _comment_lines(comment: str) -> Iterator[str]:
@@ -110,75 +110,75 @@ def _comment_lines(comment: str) -> Iterator[str]:
         yield text if text.startswith("#") else f"# {text}".rstrip()
 
 
-def _lines(found: Object, ids: Ids, nodes: tuple[str, ...]) -> list[str]:
-    match found:
+def _lines(item: Object, ids: Ids, nodes: tuple[str, ...]) -> list[str]:
+    match item:
         case Tag():
-            return [" ".join(("tag", found.id, *(quote_word(member) for member in found.members)))]
+            return [" ".join(("tag", item.id, *(quote_word(member) for member in item.members)))]
         case Topology():
-            return topology_lines(found, ids, nodes)
+            return topology_lines(item, ids, nodes)
         case AclRole():
-            return role_lines(found, ids)
+            return role_lines(item, ids)
         case AclTarget():
-            return [target_line(found)]
+            return [target_line(item)]
         case Unmodelled():
             # Few configurations have such objects, so what reads XML is only loaded for them.
             from hashelld.cib.lang.fragment import format_unmodelled
 
-            return f"xml {format_unmodelled(found)}".splitlines()
+            return f"xml {format_unmodelled(item)}".splitlines()
         case _:
-            return [*_with_sections(found, ids), *_rest(found.unknown)]
+            return [*_with_sections(item, ids), *_rest(item.unknown)]
 
 
-def _with_sections(found: Resource | Constraint | Node | Alert | Properties, ids: Ids) -> list[str]:
-    match found:
+def _with_sections(item: Resource | Constraint | Node | Alert | Properties, ids: Ids) -> list[str]:
+    match item:
         case Location() | Colocation() | Order() | TicketConstraint():
-            return constraint_lines(found, ids)
+            return constraint_lines(item, ids)
         case Properties():
-            return _properties(found, ids)
+            return _properties(item, ids)
         case Alert():
-            head = f"alert {found.id} {quote_value(found.path)}{_description(found.description)}"
-            return [head, *_arranged(found, alert_lines(found, ids))]
+            head = f"alert {item.id} {quote_value(item.path)}{_description(item.description)}"
+            return [head, *_arranged(item, alert_lines(item, ids))]
         case Node():
-            return [_node_head(found), *_arranged(found, _node_sections(found, ids))]
+            return [_node_head(item), *_arranged(item, _node_sections(item, ids))]
         case Primitive() | Template() | Group() | Clone() | Bundle():
-            return _resource(found, ids)
+            return _resource(item, ids)
         case _:
-            assert_never(found)
+            assert_never(item)
 
 
-def _resource(found: Resource, ids: Ids) -> list[str]:
+def _resource(resource: Resource, ids: Ids) -> list[str]:
     sections: _Sections = {
-        PARAMS: [[line] for line in format_sets(PARAMS, found.params, ids)],
-        META: [[line] for line in format_sets(META, found.meta, ids)],
+        PARAMS: [[line] for line in format_sets(PARAMS, resource.params, ids)],
+        META: [[line] for line in format_sets(META, resource.meta, ids)],
     }
     ahead: list[str] = []
     behind: list[str] = []
-    if isinstance(found, Primitive | Template):
-        sections[UTILIZATION] = [[line] for line in format_sets(UTILIZATION, found.utilization, ids)]
-        operations = format_operations(found.operations, found.operations_id, found.operations_ref, ids)
+    if isinstance(resource, Primitive | Template):
+        sections[UTILIZATION] = [[line] for line in format_sets(UTILIZATION, resource.utilization, ids)]
+        operations = format_operations(resource.operations, resource.operations_id, resource.operations_ref, ids)
         sections[OPERATIONS] = [operations] if operations else []
-    elif isinstance(found, Bundle):
-        ahead = [*_container(found)]
-        behind = [] if found.child is None else [f"primitive {found.child}"]
-    return [_head(found), *ahead, *_arranged(found, sections), *behind]
+    elif isinstance(resource, Bundle):
+        ahead = [*_container(resource)]
+        behind = [] if resource.child is None else [f"primitive {resource.child}"]
+    return [_head(resource), *ahead, *_arranged(resource, sections), *behind]
 
 
-def _head(found: Resource) -> str:
-    description = _description(found.description)
-    match found:
+def _head(resource: Resource) -> str:
+    description = _description(resource.description)
+    match resource:
         case Primitive() | Template():
-            return _primitive_head(found)
+            return _primitive_head(resource)
         case Group():
-            return " ".join(("group", found.id, *(quote_word(member) for member in found.members))) + description
+            return " ".join(("group", resource.id, *(quote_word(member) for member in resource.members))) + description
         case Clone():
-            return f"{keyword_of(found)} {found.id} {found.child}{description}"
+            return f"{keyword_of(resource)} {resource.id} {resource.child}{description}"
         case Bundle():
-            return f"bundle {found.id}{description}"
+            return f"bundle {resource.id}{description}"
 
 
-def _arranged(found: Arranged, sections: _Sections) -> Iterator[str]:
+def _arranged(item: Arranged, sections: _Sections) -> Iterator[str]:
     """The lines of the sections in the order in which they were written; sections added later in the usual order."""
-    return (line for entry in arranged(found.layout, sections) for line in entry)
+    return (line for entry in arranged(item.layout, sections) for line in entry)
 
 
 def _node_head(node: Node) -> str:
@@ -195,27 +195,27 @@ def _node_sections(node: Node, ids: Ids) -> _Sections:
     }
 
 
-def _primitive_head(found: Primitive | Template) -> str:
-    keyword = "primitive" if isinstance(found, Primitive) else "rsc_template"
-    template = f"@{found.template}" if isinstance(found, Primitive) and found.template is not None else ""
-    agent = template or (format_agent(found.agent) if found.agent is not None else "")
-    return f"{keyword} {found.id} {quote_word(agent)}{_description(found.description)}"
+def _primitive_head(primitive: Primitive | Template) -> str:
+    keyword = "primitive" if isinstance(primitive, Primitive) else "rsc_template"
+    template = f"@{primitive.template}" if isinstance(primitive, Primitive) and primitive.template is not None else ""
+    agent = template or (format_agent(primitive.agent) if primitive.agent is not None else "")
+    return f"{keyword} {primitive.id} {quote_word(agent)}{_description(primitive.description)}"
 
 
-def _container(found: Bundle) -> Iterator[str]:
-    yield " ".join((found.container, *_given(found.options)))
-    if found.network is not None or found.ports:
-        ports = (word for port in found.ports for word in ("port-mapping", *_mapping(port)))
-        yield " ".join(("network", *_given(found.network or ()), *ports))
-    if found.storage:
-        yield " ".join(("storage", *(word for one in found.storage for word in ("storage-mapping", *_mapping(one)))))
+def _container(bundle: Bundle) -> Iterator[str]:
+    yield " ".join((bundle.container, *_given(bundle.options)))
+    if bundle.network is not None or bundle.ports:
+        ports = (word for port in bundle.ports for word in ("port-mapping", *_mapping(port)))
+        yield " ".join(("network", *_given(bundle.network or ()), *ports))
+    if bundle.storage:
+        yield " ".join(("storage", *(word for one in bundle.storage for word in ("storage-mapping", *_mapping(one)))))
 
 
-def _mapping(found: PortMapping | StorageMapping) -> Iterator[str]:
+def _mapping(mapping: PortMapping | StorageMapping) -> Iterator[str]:
     """A mapping's options. Its id is always printed, because other objects may refer to it."""
-    fields = [name for name in found.__struct_fields__ if name != "order"]
-    values = {name.replace("_", "-"): getattr(found, name) for name in fields}
-    order = (*found.order, *(name for name in values if name not in found.order))
+    fields = [name for name in mapping.__struct_fields__ if name != "order"]
+    values = {name.replace("_", "-"): getattr(mapping, name) for name in fields}
+    order = (*mapping.order, *(name for name in values if name not in mapping.order))
     return _given(tuple((name, value) for name in order if (value := values.get(name)) is not None))
 
 
@@ -223,12 +223,16 @@ def _given(options: tuple[tuple[str, str], ...]) -> Iterator[str]:
     return (f"{name}={quote_value(value)}" for name, value in options)
 
 
-def _properties(found: Properties, ids: Ids) -> list[str]:
-    score = f" {found.set.score}:" if found.set.score is not None else ""
-    if found.set.id_ref is not None:
-        return [f"{found.kind} $id-ref={quote_value(found.set.id_ref)}{score}"]
-    rules = (format_rule(rule, ids) for rule in found.set.rules)
-    return [f"{found.kind} {found.id}:{score}", *rules, *(format_pair(pair, ids) for pair in found.set.pairs)]
+def _properties(properties: Properties, ids: Ids) -> list[str]:
+    score = f" {properties.set.score}:" if properties.set.score is not None else ""
+    if properties.set.id_ref is not None:
+        return [f"{properties.kind} $id-ref={quote_value(properties.set.id_ref)}{score}"]
+    rules = (format_rule(rule, ids) for rule in properties.set.rules)
+    return [
+        f"{properties.kind} {properties.id}:{score}",
+        *rules,
+        *(format_pair(pair, ids) for pair in properties.set.pairs),
+    ]
 
 
 def _description(text: str | None) -> str:

@@ -21,10 +21,10 @@ from hashelld.model.administration import (
 from hashelld.model.written import arranged
 
 
-def topology_lines(found: Topology, ids: Ids, nodes: tuple[str, ...] = ()) -> list[str]:
+def topology_lines(topology: Topology, ids: Ids, nodes: tuple[str, ...] = ()) -> list[str]:
     """A line for each target. If all given `nodes` have the same levels, a single line without a target."""
     by_target: dict[str, list[FencingLevel]] = {}
-    for level in found.levels:
+    for level in topology.levels:
         by_target.setdefault(_target(level), []).append(level)
     lines = {target: " ".join(_levels(levels, ids)) for target, levels in by_target.items()}
     if nodes and lines.keys() == {_node(name) for name in nodes} and len(set(lines.values())) == 1:
@@ -63,67 +63,67 @@ def _index(level: FencingLevel) -> int:
     return int(level.index) if level.index.isdecimal() else 0
 
 
-def alert_lines(found: Alert, ids: Ids) -> dict[str, list[list[str]]]:
+def alert_lines(alert: Alert, ids: Ids) -> dict[str, list[list[str]]]:
     """The sections of an alert: the entries of each kind, and the lines of each entry."""
     return {
-        ATTRIBUTES: [[line] for line in format_sets(ATTRIBUTES, found.params, ids)],
-        META: [[line] for line in format_sets(META, found.meta, ids)],
-        SELECT: [[" ".join((SELECT, *_select(found)))]] if found.select else [],
-        TO: [[f"to {words}"] for words in _recipients(found, ids)],
+        ATTRIBUTES: [[line] for line in format_sets(ATTRIBUTES, alert.params, ids)],
+        META: [[line] for line in format_sets(META, alert.meta, ids)],
+        SELECT: [[" ".join((SELECT, *_select(alert)))]] if alert.select else [],
+        TO: [[f"to {words}"] for words in _recipients(alert, ids)],
     }
 
 
-def _ends_in_sections(found: Alert) -> bool:
+def _ends_in_sections(alert: Alert) -> bool:
     """Do sections of the alert follow the recipients? Then braces must separate them from the last recipient."""
-    names = {ATTRIBUTES: len(found.params), META: len(found.meta), SELECT: 1, TO: len(found.recipients)}
-    order = list(arranged(found.layout, {name: [name] * count for name, count in names.items()}))
+    names = {ATTRIBUTES: len(alert.params), META: len(alert.meta), SELECT: 1, TO: len(alert.recipients)}
+    order = list(arranged(alert.layout, {name: [name] * count for name, count in names.items()}))
     return TO in order and any(section in (ATTRIBUTES, META) for section in order[order.index(TO) :])
 
 
-def _select(found: Alert) -> Iterator[str]:
-    for event in found.select:
+def _select(alert: Alert) -> Iterator[str]:
+    for event in alert.select:
         yield event
         if event == ATTRIBUTES:
-            yield from ("{", *(quote_word(name) for name in found.attributes), "}")
+            yield from ("{", *(quote_word(name) for name in alert.attributes), "}")
 
 
-def _recipients(found: Alert, ids: Ids) -> Iterator[str]:
-    needs_braces = _ends_in_sections(found)
-    for one in found.recipients:
+def _recipients(alert: Alert, ids: Ids) -> Iterator[str]:
+    needs_braces = _ends_in_sections(alert)
+    for one in alert.recipients:
         words = " ".join(_recipient(one, ids))
         yield f"{{ {words} }}" if needs_braces else words
 
 
-def _recipient(found: Recipient, ids: Ids) -> list[str]:
-    words = [*ids.option(found.id), quote_value(found.value)]
-    if found.description is not None:
-        words.append(f"description={quote_value(found.description)}")
-    words.extend(format_sets(ATTRIBUTES, found.params, ids))
-    words.extend(format_sets(META, found.meta, ids))
+def _recipient(recipient: Recipient, ids: Ids) -> list[str]:
+    words = [*ids.option(recipient.id), quote_value(recipient.value)]
+    if recipient.description is not None:
+        words.append(f"description={quote_value(recipient.description)}")
+    words.extend(format_sets(ATTRIBUTES, recipient.params, ids))
+    words.extend(format_sets(META, recipient.meta, ids))
     return words
 
 
-def role_lines(found: AclRole, ids: Ids) -> list[str]:
+def role_lines(role: AclRole, ids: Ids) -> list[str]:
     """A line for each right."""
-    description = "" if found.description is None else f" description={quote_value(found.description)}"
-    return [f"role {found.id}{description}", *(" ".join(_permission(one, ids)) for one in found.permissions)]
+    description = "" if role.description is None else f" description={quote_value(role.description)}"
+    return [f"role {role.id}{description}", *(" ".join(_permission(one, ids)) for one in role.permissions)]
 
 
-def _permission(found: Permission, ids: Ids) -> Iterator[str]:
-    yield found.right
-    if found.id is not None and ids.shown(found.id) is not None:
-        yield f"{found.id}:"
-    if found.description is not None:
-        yield f"description={quote_value(found.description)}"
-    if found.xpath is not None:
-        shortcut = shortcut_of(found.xpath)
-        yield quote_word(shortcut) if shortcut is not None else f"xpath:{quote_value(found.xpath)}"
-    selectors = (("ref", found.reference), ("attr", found.attribute), ("type", found.object_type))
+def _permission(permission: Permission, ids: Ids) -> Iterator[str]:
+    yield permission.right
+    if permission.id is not None and ids.shown(permission.id) is not None:
+        yield f"{permission.id}:"
+    if permission.description is not None:
+        yield f"description={quote_value(permission.description)}"
+    if permission.xpath is not None:
+        shortcut = shortcut_of(permission.xpath)
+        yield quote_word(shortcut) if shortcut is not None else f"xpath:{quote_value(permission.xpath)}"
+    selectors = (("ref", permission.reference), ("attr", permission.attribute), ("type", permission.object_type))
     yield from (f"{kind}:{quote_value(value)}" for kind, value in selectors if value is not None)
 
 
-def target_line(found: AclTarget) -> str:
+def target_line(target: AclTarget) -> str:
     """The roles of a user or group."""
-    name = () if found.name is None else (f"name={quote_value(found.name)}",)
-    keyword = "acl_group" if found.is_group else "acl_target"
-    return " ".join((keyword, quote_word(found.id), *name, *found.roles))
+    name = () if target.name is None else (f"name={quote_value(target.name)}",)
+    keyword = "acl_group" if target.is_group else "acl_target"
+    return " ".join((keyword, quote_word(target.id), *name, *target.roles))

@@ -16,78 +16,78 @@ _INSTANCES: Final = ("rsc-instance", "with-rsc-instance", "first-instance", "the
 _SCORE_ATTRIBUTE: Final = "score-attribute"
 
 
-def constraint_lines(found: Constraint, ids: Ids) -> list[str]:
+def constraint_lines(constraint: Constraint, ids: Ids) -> list[str]:
     """The lines of a constraint's statement. Each rule is on its own line."""
-    lines = [" ".join(_words(found, ids))]
-    if isinstance(found, Location):
-        lines.extend(format_rule(rule, ids) for rule in found.rules)
-    if found.lifetime:
-        lines.append(" ".join(("lifetime", *(format_rule(rule, ids) for rule in found.lifetime))))
+    lines = [" ".join(_words(constraint, ids))]
+    if isinstance(constraint, Location):
+        lines.extend(format_rule(rule, ids) for rule in constraint.rules)
+    if constraint.lifetime:
+        lines.append(" ".join(("lifetime", *(format_rule(rule, ids) for rule in constraint.lifetime))))
     return lines
 
 
-def _words(found: Constraint, ids: Ids) -> Iterator[str]:
-    match found:
+def _words(constraint: Constraint, ids: Ids) -> Iterator[str]:
+    match constraint:
         case Location():
-            return _location(found, ids)
+            return _location(constraint, ids)
         case Colocation():
-            return _colocation(found, ids)
+            return _colocation(constraint, ids)
         case Order():
-            return _order(found, ids)
+            return _order(constraint, ids)
         case TicketConstraint():
-            return _ticket(found, ids)
+            return _ticket(constraint, ids)
 
 
-def _location(found: Location, ids: Ids) -> Iterator[str]:
-    yield from ("location", found.id)
-    if found.sets:
-        yield from ("{", *_set_words(found.sets, ids), "}")
-    elif found.pattern is not None:
-        yield quote_word(f"/{found.pattern}/")
+def _location(location: Location, ids: Ids) -> Iterator[str]:
+    yield from ("location", location.id)
+    if location.sets:
+        yield from ("{", *_set_words(location.sets, ids), "}")
+    elif location.pattern is not None:
+        yield quote_word(f"/{location.pattern}/")
     else:
-        yield quote_word(found.resource or "")
-    if found.role is not None:
-        yield f"role={quote_value(found.role)}"
-    yield from _options(found.options)
-    if found.node is not None:
-        yield from (f"{found.score or '0'}:", quote_word(found.node))
+        yield quote_word(location.resource or "")
+    if location.role is not None:
+        yield f"role={quote_value(location.role)}"
+    yield from _options(location.options)
+    if location.node is not None:
+        yield from (f"{location.score or '0'}:", quote_word(location.node))
 
 
-def _colocation(found: Colocation, ids: Ids) -> Iterator[str]:
-    options = dict(found.options)
-    yield from ("colocation", found.id, f"{options.pop(_SCORE_ATTRIBUTE, None) or found.score or '0'}:")
-    if found.sets:
-        yield from _forced(found.sets, ids, 2)
+def _colocation(colocation: Colocation, ids: Ids) -> Iterator[str]:
+    options = dict(colocation.options)
+    yield from ("colocation", colocation.id, f"{options.pop(_SCORE_ATTRIBUTE, None) or colocation.score or '0'}:")
+    if colocation.sets:
+        yield from _forced(colocation.sets, ids, 2)
     else:
-        yield _end(found.resource, found.role, options, "rsc-instance")
-        yield _end(found.with_resource, found.with_role, options, "with-rsc-instance")
+        yield _end(colocation.resource, colocation.role, options, "rsc-instance")
+        yield _end(colocation.with_resource, colocation.with_role, options, "with-rsc-instance")
     yield from _options(tuple(options.items()))
 
 
-def _order(found: Order, ids: Ids) -> Iterator[str]:
-    options = dict(found.options)
-    yield from ("order", found.id)
-    if found.kind is not None:
-        yield f"{found.kind}:"
-    if found.sets:
-        yield from _forced(found.sets, ids, 2)
+def _order(order: Order, ids: Ids) -> Iterator[str]:
+    options = dict(order.options)
+    yield from ("order", order.id)
+    if order.kind is not None:
+        yield f"{order.kind}:"
+    if order.sets:
+        yield from _forced(order.sets, ids, 2)
     else:
-        yield _end(found.first, found.first_action, options, "first-instance")
-        yield _end(found.then, found.then_action, options, "then-instance")
-    if found.symmetrical is not None:
-        yield f"symmetrical={str(found.symmetrical).lower()}"
+        yield _end(order.first, order.first_action, options, "first-instance")
+        yield _end(order.then, order.then_action, options, "then-instance")
+    if order.symmetrical is not None:
+        yield f"symmetrical={str(order.symmetrical).lower()}"
     yield from _options(tuple(options.items()))
 
 
-def _ticket(found: TicketConstraint, ids: Ids) -> Iterator[str]:
-    options = dict(found.options)
-    yield from ("rsc_ticket", found.id, quote_word(f"{found.ticket}:"))
-    if found.sets:
-        yield from _forced(found.sets, ids, 1)
+def _ticket(constraint: TicketConstraint, ids: Ids) -> Iterator[str]:
+    options = dict(constraint.options)
+    yield from ("rsc_ticket", constraint.id, quote_word(f"{constraint.ticket}:"))
+    if constraint.sets:
+        yield from _forced(constraint.sets, ids, 1)
     else:
-        yield _end(found.resource, found.role, options, "rsc-instance")
-    if found.loss_policy is not None:
-        yield f"loss-policy={quote_value(found.loss_policy)}"
+        yield _end(constraint.resource, constraint.role, options, "rsc-instance")
+    if constraint.loss_policy is not None:
+        yield f"loss-policy={quote_value(constraint.loss_policy)}"
     yield from _options(tuple(options.items()))
 
 

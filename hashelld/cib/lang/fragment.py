@@ -63,16 +63,16 @@ def read_fragment(cursor: Cursor) -> Fragment:
     return Fragment(objects=objects)
 
 
-def format_unmodelled(found: Unmodelled) -> str:
+def format_unmodelled(unmodelled: Unmodelled) -> str:
     """The XML of an object. It is wrapped in its section's element, unless the object's tag implies the section."""
-    element = _tree(found.xml)
+    element = _tree(unmodelled.xml)
     if element is None:
-        return found.xml
-    if found.section == element.tag:
+        return unmodelled.xml
+    if unmodelled.section == element.tag:
         is_known = element.tag in _SECTIONS
-        return found.xml if is_known else f"<{CONFIGURATION}>{found.xml}</{CONFIGURATION}>"
-    is_implied = _SECTION_OF.get(element.tag) == found.section
-    return found.xml if is_implied else f"<{found.section}>{found.xml}</{found.section}>"
+        return unmodelled.xml if is_known else f"<{CONFIGURATION}>{unmodelled.xml}</{CONFIGURATION}>"
+    is_implied = _SECTION_OF.get(element.tag) == unmodelled.section
+    return unmodelled.xml if is_implied else f"<{unmodelled.section}>{unmodelled.xml}</{unmodelled.section}>"
 
 
 def _tree(text: str) -> Element | None:

@@ -59,9 +59,9 @@ _KIND_NAMES: Final = {
 }
 
 
-def kind_name(found: Item) -> str:
+def kind_name(item: Item) -> str:
     """The name of an object's kind in messages: `primitive`, `group`, `location`…"""
-    name = type(found).__name__
+    name = type(item).__name__
     return _KIND_NAMES.get(name, name.lower())
 
 
@@ -105,9 +105,9 @@ def _keys(statement: Statement) -> list[str]:
     return [key_of(found) for found in statement.objects] or [statement.item.id]
 
 
-def _located(found: Diagnostic, statement: Statement) -> Diagnostic:
-    word = statement.word(found.word, found.operation) if found.word else statement.name
-    return msgspec.structs.replace(found, line=word.line, column=word.column, length=word.length)
+def _located(diagnostic: Diagnostic, statement: Statement) -> Diagnostic:
+    word = statement.word(diagnostic.word, diagnostic.operation) if diagnostic.word else statement.name
+    return msgspec.structs.replace(diagnostic, line=word.line, column=word.column, length=word.length)
 
 
 def default_agent(type_: str) -> Agent | None:
@@ -150,11 +150,11 @@ class _Lowering:
                 self._put(found, statement)
         return True
 
-    def _put(self, found: Object, statement: Statement) -> None:
-        key = key_of(found)
+    def _put(self, item: Object, statement: Statement) -> None:
+        key = key_of(item)
         for child in children_of(self._objects.get(key)):
             self._parents.pop(child, None)
-        self._objects[key] = found
+        self._objects[key] = item
         self._touched[key] = statement
 
     def check_members(self, statement: Statement) -> None:

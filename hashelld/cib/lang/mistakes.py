@@ -48,12 +48,12 @@ def slips_in(statement: Statement, *, is_typed: bool, is_forced: bool) -> Iterat
         yield from _unknown_names(statement, statement.item)
 
 
-def _unknown_names(statement: Statement, found: Properties) -> Iterator[Diagnostic]:
+def _unknown_names(statement: Statement, properties: Properties) -> Iterator[Diagnostic]:
     """A misspelt property would do nothing: with `stonith-enabeld=true` a cluster stays without fencing."""
-    if not is_closed(found):
+    if not is_closed(properties):
         return
-    lookup, known = KNOWN[found.kind]
-    for pair in found.set.pairs:
+    lookup, known = KNOWN[properties.kind]
+    for pair in properties.set.pairs:
         if pair.name and lookup(pair.name) is None and not is_gone(pair.name, pair.value):
             hint = suggest(pair.name, (option.name for option in known)) or "use --force if an agent reads it"
             word = statement.word(pair.name)
@@ -61,6 +61,8 @@ def _unknown_names(statement: Statement, found: Properties) -> Iterator[Diagnost
             yield msgspec.structs.replace(objection, severity=Severity.OBJECTION)
 
 
-def is_closed(found: Properties) -> bool:
+def is_closed(properties: Properties) -> bool:
     """Does the set have only known names? Agents keep properties of their own in additional sets."""
-    return found.kind in (RSC_DEFAULTS, OP_DEFAULTS) or (found.kind == PROPERTY and found.id == DEFAULT_SETS[PROPERTY])
+    return properties.kind in (RSC_DEFAULTS, OP_DEFAULTS) or (
+        properties.kind == PROPERTY and properties.id == DEFAULT_SETS[PROPERTY]
+    )

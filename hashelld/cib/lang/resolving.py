@@ -14,20 +14,20 @@ from hashelld.model.node import Node
 from hashelld.model.resource import AttributeSet, Primitive, Template
 
 
-def resolved(found: Object, objects: Mapping[str, Object]) -> Iterator[Object]:
+def resolved(item: Object, objects: Mapping[str, Object]) -> Iterator[Object]:
     """Turn references to an object into references to its part, and return the objects that change.
 
     `$id-ref=web` in `meta` means the first `meta` set of web, and in a rule it means web's first rule. In `operations`
     it means web's operations, which get an id if they have none.
     """
-    if not any(True for _ in references_in(found)):
+    if not any(True for _ in references_in(item)):
         return
 
     def change(suffix: str, one: AttributeSet) -> AttributeSet:
         meant = None if one.id_ref is None else _first_set(one.id_ref, suffix, objects)
         return one if meant is None else msgspec.structs.replace(one, id_ref=meant)
 
-    changed = _with_rules(with_sets(found, change), objects)
+    changed = _with_rules(with_sets(item, change), objects)
     if isinstance(changed, Primitive | Template) and changed.operations_ref is not None:
         owner = objects.get(changed.operations_ref) or objects.get(changed.operations_ref.removesuffix("-operations"))
         if isinstance(owner, Primitive | Template) and owner.id != changed.id:
@@ -37,16 +37,16 @@ def resolved(found: Object, objects: Mapping[str, Object]) -> Iterator[Object]:
     yield changed
 
 
-def _with_rules(found: Object, objects: Mapping[str, Object]) -> Object:
+def _with_rules(item: Object, objects: Mapping[str, Object]) -> Object:
     """The object with references to the first rule of another one where it names the other one itself."""
     meant: dict[str, str] = {}
-    for part, name in references_in(found):
+    for part, name in references_in(item):
         owner = objects.get(name) if part is Part.RULE else None
         rules = () if owner is None else (one for kind, one in parts_of(owner) if kind is Part.RULE)
         first = next(iter(rules), None)
         if first is not None:
             meant[name] = first
-    return with_references(found, lambda name: meant.get(name, name)) if meant else found
+    return with_references(item, lambda name: meant.get(name, name)) if meant else item
 
 
 def _first_set(name: str, suffix: str, objects: Mapping[str, Object]) -> str | None:

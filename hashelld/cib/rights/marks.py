@@ -90,10 +90,10 @@ def _resources_in(element: Element) -> Iterator[Element]:
             yield from _resources_in(child)
 
 
-def _section_of(found: Object) -> str:
-    match found:
+def _section_of(item: Object) -> str:
+    match item:
         case Properties():
-            return _PROPERTIES.get(found.kind, found.kind)
+            return _PROPERTIES.get(item.kind, item.kind)
         case Node():
             return "nodes"
         case Primitive() | Group() | Clone() | Bundle() | Template():
@@ -109,4 +109,4 @@ def _section_of(found: Object) -> str:
         case AclRole() | AclTarget():
             return "acls"
         case Unmodelled():
-            return found.section
+            return item.section

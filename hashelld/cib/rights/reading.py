@@ -58,46 +58,46 @@ class Reader:
         self._places = places_of(cib, marks.root)
         self._known: dict[str, bool] = {}
 
-    def seen(self, found: Object) -> Object | None:
+    def seen(self, item: Object) -> Object | None:
         """The readable part of an object; None if nothing is readable."""
-        element = self._element(found)
+        element = self._element(item)
         if element is None:
             return None
-        match found:
+        match item:
             case Primitive() | Group() | Clone() | Bundle() | Template():
-                return self._resource(found, element)
+                return self._resource(item, element)
             case Node():
-                return self._node(found, element)
+                return self._node(item, element)
             case Properties():
-                return self._properties(found, element)
+                return self._properties(item, element)
             case Topology():
-                return self._topology(found, element)
+                return self._topology(item, element)
             case _:
-                return found if self._marks.is_whole(element) else None
+                return item if self._marks.is_whole(element) else None
 
-    def _element(self, found: Object) -> Element | None:
-        return self._places.get(key_of(found))
+    def _element(self, item: Object) -> Element | None:
+        return self._places.get(key_of(item))
 
-    def _resource(self, found: Resource, element: Element) -> Resource | None:
-        members = self._members(found)
-        has_all = len(members) == len(_contained(found))
+    def _resource(self, resource: Resource, element: Element) -> Resource | None:
+        members = self._members(resource)
+        has_all = len(members) == len(_contained(resource))
         if has_all and self._marks.is_whole(element):
-            return found
-        if isinstance(found, Clone) and not has_all:
+            return resource
+        if isinstance(resource, Clone) and not has_all:
             return None
         is_own = self._marks.is_readable(element)
-        if not is_own and isinstance(found, Template | Bundle):
+        if not is_own and isinstance(resource, Template | Bundle):
             return None
-        if isinstance(found, Bundle):
-            return self._bundle(found, element)
+        if isinstance(resource, Bundle):
+            return self._bundle(resource, element)
         rest = replace(
-            found,
+            resource,
             comments=(),
             layout=(),
             unknown=None,
-            description=found.description if is_own else None,
-            params=self._sets(found.params, element, PARAMS),
-            meta=self._sets(found.meta, element, META),
+            description=resource.description if is_own else None,
+            params=self._sets(resource.params, element, PARAMS),
+            meta=self._sets(resource.meta, element, META),
         )
         if isinstance(rest, Group):
             rest = replace(rest, members=members)
@@ -107,33 +107,35 @@ class Reader:
             rest = replace(rest, agent=None, template=None, operations_id=None, operations_ref=None)
         return rest if is_own or members or _has_sets(rest) else None
 
-    def _with_operations(self, found: Primitive | Template, element: Element) -> Primitive | Template:
+    def _with_operations(self, primitive: Primitive | Template, element: Element) -> Primitive | Template:
         operations: tuple[Operation, ...] = ()
         section = element.child(OPERATIONS)
         if section is not None:
-            pairs = zip(found.operations, section.all("op"), strict=False)
+            pairs = zip(primitive.operations, section.all("op"), strict=False)
             operations = tuple(one for one, op in pairs if self._marks.is_whole(op))
-        return replace(found, utilization=self._sets(found.utilization, element, UTILIZATION), operations=operations)
+        return replace(
+            primitive, utilization=self._sets(primitive.utilization, element, UTILIZATION), operations=operations
+        )
 
-    def _bundle(self, found: Bundle, element: Element) -> Bundle | None:
+    def _bundle(self, bundle: Bundle, element: Element) -> Bundle | None:
         """Container, network and storage are visible only together."""
-        has_child = bool(self._members(found))
+        has_child = bool(self._members(bundle))
         parts = [child for child in element.children if child.tag not in (PARAMS, META, *RESOURCES)]
         if not all(self._marks.is_whole(part) for part in parts):
             return None
         return replace(
-            found,
+            bundle,
             comments=(),
             layout=(),
             unknown=None,
-            child=found.child if has_child else None,
-            params=self._sets(found.params, element, PARAMS),
-            meta=self._sets(found.meta, element, META),
+            child=bundle.child if has_child else None,
+            params=self._sets(bundle.params, element, PARAMS),
+            meta=self._sets(bundle.meta, element, META),
         )
 
-    def _members(self, found: Resource) -> tuple[ResourceId, ...]:
+    def _members(self, resource: Resource) -> tuple[ResourceId, ...]:
         """The resources inside a resource that are at least partly visible."""
-        return tuple(name for name in _contained(found) if self._is_seen(name))
+        return tuple(name for name in _contained(resource) if self._is_seen(name))
 
     def _is_seen(self, name: str) -> bool:
         if name not in self._known:
@@ -142,29 +144,29 @@ class Reader:
             self._known[name] = inner is not None and self.seen(inner) is not None
         return self._known[name]
 
-    def _node(self, found: Node, element: Element) -> Node | None:
+    def _node(self, node: Node, element: Element) -> Node | None:
         if self._marks.is_whole(element):
-            return found
+            return node
         is_own = self._marks.is_readable(element)
-        attributes = self._sets(found.attributes, element, PARAMS)
-        utilization = self._sets(found.utilization, element, UTILIZATION)
+        attributes = self._sets(node.attributes, element, PARAMS)
+        utilization = self._sets(node.utilization, element, UTILIZATION)
         if not (is_own or attributes or utilization):
             return None
-        bare = Node(id=found.id, number=found.number)
+        bare = Node(id=node.id, number=node.number)
         if is_own:
-            bare = replace(found, comments=(), layout=(), unknown=None)
+            bare = replace(node, comments=(), layout=(), unknown=None)
         return replace(bare, attributes=attributes, utilization=utilization)
 
-    def _properties(self, found: Properties, element: Element) -> Properties | None:
+    def _properties(self, properties: Properties, element: Element) -> Properties | None:
         if self._marks.is_whole(element):
-            return found
-        seen = self._set(found.set, element)
-        return None if seen is None else replace(found, comments=(), unknown=None, set=seen)
+            return properties
+        seen = self._set(properties.set, element)
+        return None if seen is None else replace(properties, comments=(), unknown=None, set=seen)
 
-    def _topology(self, found: Topology, element: Element) -> Topology | None:
+    def _topology(self, topology: Topology, element: Element) -> Topology | None:
         if self._marks.is_whole(element):
-            return found
-        pairs = zip(found.levels, element.children, strict=False)
+            return topology
+        pairs = zip(topology.levels, element.children, strict=False)
         levels = tuple(level for level, child in pairs if self._marks.is_whole(child))
         return Topology(levels=levels) if levels else None
 
@@ -172,33 +174,33 @@ class Reader:
         pairs = zip(sets, owner.all(tag), strict=False)
         return tuple(seen for one, element in pairs if (seen := self._set(one, element)) is not None)
 
-    def _set(self, found: AttributeSet, element: Element) -> AttributeSet | None:
+    def _set(self, attribute_set: AttributeSet, element: Element) -> AttributeSet | None:
         """A set with hidden rules is hidden too, as its values would otherwise appear to apply always."""
         if self._marks.is_whole(element):
-            return found
+            return attribute_set
         is_own = self._marks.is_readable(element)
-        if found.id_ref is not None or not all(self._marks.is_whole(rule) for rule in element.all(RULE)):
+        if attribute_set.id_ref is not None or not all(self._marks.is_whole(rule) for rule in element.all(RULE)):
             return None
-        written = zip(found.pairs, element.all("nvpair"), strict=False)
+        written = zip(attribute_set.pairs, element.all("nvpair"), strict=False)
         pairs = tuple(pair for pair, child in written if self._marks.is_readable(child))
         if not is_own and not pairs:
             return None
-        return replace(found, pairs=pairs, score=found.score if is_own else None)
+        return replace(attribute_set, pairs=pairs, score=attribute_set.score if is_own else None)
 
 
-def _contained(found: Resource) -> tuple[ResourceId, ...]:
-    match found:
+def _contained(resource: Resource) -> tuple[ResourceId, ...]:
+    match resource:
         case Group():
-            return found.members
+            return resource.members
         case Clone():
-            return (found.child,)
+            return (resource.child,)
         case Bundle():
-            return () if found.child is None else (found.child,)
+            return () if resource.child is None else (resource.child,)
         case _:
             return ()
 
 
-def _has_sets(found: Primitive | Template | Group | Clone) -> bool:
-    if found.params or found.meta:
+def _has_sets(resource: Primitive | Template | Group | Clone) -> bool:
+    if resource.params or resource.meta:
         return True
-    return isinstance(found, Primitive | Template) and bool(found.utilization or found.operations)
+    return isinstance(resource, Primitive | Template) and bool(resource.utilization or resource.operations)

@@ -18,140 +18,140 @@ LEVELS: Final = range(1, 10)
 _NUMBERS: Final = ("replicas", "replicas-per-host", "promoted-max", "masters")
 
 
-def check_bundle(findings: Findings, found: Bundle) -> None:
+def check_bundle(findings: Findings, bundle: Bundle) -> None:
     """Check that there is an image, that numbers are valid, and that the network settings fit."""
-    options = dict(found.options)
+    options = dict(bundle.options)
     if not options.get("image"):
-        findings.error(found, "missing-image", f"{found.id}: the bundle has no image", found.container, "image=NAME")
+        findings.error(bundle, "missing-image", f"{bundle.id}: the bundle has no image", bundle.container, "image=NAME")
     for name in _NUMBERS:
         value = options.get(name)
         if value is not None and not value.isdecimal():
-            message = f"{found.id}: {name}={value}, but {name} expects a whole number"
-            findings.error(found, "bad-value", message, value)
+            message = f"{bundle.id}: {name}={value}, but {name} expects a whole number"
+            findings.error(bundle, "bad-value", message, value)
     if options.get("replicas") == "0":
-        findings.objection(found, "bad-value", f"{found.id}: replicas=0, but at least 1 is required", "replicas=0")
-    _check_mappings(findings, found)
-    network = dict(found.network or ())
-    if found.child is not None and not (network.get("ip-range-start") or network.get("control-port")):
+        findings.objection(bundle, "bad-value", f"{bundle.id}: replicas=0, but at least 1 is required", "replicas=0")
+    _check_mappings(findings, bundle)
+    network = dict(bundle.network or ())
+    if bundle.child is not None and not (network.get("ip-range-start") or network.get("control-port")):
         message = (
-            f"{found.id}: the cluster reaches '{found.child}' over the network, but the bundle has no address or port"
+            f"{bundle.id}: the cluster reaches '{bundle.child}' over the network, but the bundle has no address or port"
         )
         hint = "add network ip-range-start=ADDRESS or control-port=PORT"
-        findings.objection(found, "missing-network", message, found.child, hint)
+        findings.objection(bundle, "missing-network", message, bundle.child, hint)
 
 
-def _check_mappings(findings: Findings, found: Bundle) -> None:
+def _check_mappings(findings: Findings, bundle: Bundle) -> None:
     """A port mapping needs a port or a range; a storage mapping needs a directory of the host and one in containers."""
-    for port in found.ports:
+    for port in bundle.ports:
         if (port.port is None) == (port.range is None) or (port.internal_port is not None and port.port is None):
-            message = f"{found.id}: a port-mapping needs either a port (with an optional internal-port) or a range"
-            findings.error(found, "bad-mapping", message, port.id or "port-mapping")
-    for storage in found.storage:
+            message = f"{bundle.id}: a port-mapping needs either a port (with an optional internal-port) or a range"
+            findings.error(bundle, "bad-mapping", message, port.id or "port-mapping")
+    for storage in bundle.storage:
         if (storage.source_dir is None) == (storage.source_dir_root is None) or storage.target_dir is None:
-            message = f"{found.id}: a storage-mapping needs a target-dir and either a source-dir or a source-dir-root"
-            findings.error(found, "bad-mapping", message, storage.id or "storage-mapping")
+            message = f"{bundle.id}: a storage-mapping needs a target-dir and either a source-dir or a source-dir-root"
+            findings.error(bundle, "bad-mapping", message, storage.id or "storage-mapping")
 
 
-def check_tag(findings: Findings, found: Tag) -> None:
+def check_tag(findings: Findings, tag: Tag) -> None:
     """Check that tagged objects exist."""
-    for member in found.members:
-        if member == found.id:
-            findings.error(found, "self-reference", f"{found.id}: the tag contains itself", member)
+    for member in tag.members:
+        if member == tag.id:
+            findings.error(tag, "self-reference", f"{tag.id}: the tag contains itself", member)
         elif not findings.has(member):
             hint = suggest(member, (o.id for o in findings.cib.objects))
-            findings.objection(found, "unknown-object", f"{found.id}: no object '{member}'", member, hint)
+            findings.objection(tag, "unknown-object", f"{tag.id}: no object '{member}'", member, hint)
 
 
-def check_topology(findings: Findings, found: Topology) -> None:
+def check_topology(findings: Findings, topology: Topology) -> None:
     """Check that targets and devices exist, and that the levels of a target have different, valid numbers."""
     seen: set[tuple[str | None, ...]] = set()
     unknown: set[str] = set()
-    for level in found.levels:
+    for level in topology.levels:
         if level.target is not None and not (findings.has_node(level.target) or level.target in unknown):
             unknown.add(level.target)
-            _tell_target(findings, found, level.target)
+            _tell_target(findings, topology, level.target)
         if level.pattern is not None:
-            check_pattern(findings, found, level.pattern)
+            check_pattern(findings, topology, level.pattern)
         if len(set(level.devices)) < len(level.devices):
             message = f"fencing level {level.index}: a device is listed twice"
-            findings.objection(found, "duplicate-device", message, level.devices[0])
+            findings.objection(topology, "duplicate-device", message, level.devices[0])
         for device in level.devices:
             if device not in unknown and not findings.is_device(device):
                 unknown.add(device)
-                _tell_device(findings, found, device)
+                _tell_device(findings, topology, device)
         if not level.index.isdecimal() or int(level.index) not in LEVELS:
             message = f"fencing level '{level.index}': use a number from {LEVELS.start} to {LEVELS.stop - 1}"
-            findings.error(found, "bad-value", message, level.index)
+            findings.error(topology, "bad-value", message, level.index)
         key = (level.target, level.pattern, level.attribute, level.value, level.index)
         if key in seen:
             target = level.target or level.pattern or f"{level.attribute}={level.value}"
             findings.error(
-                found, "duplicate-level", f"{target} has two fencing levels with the number {level.index}", target
+                topology, "duplicate-level", f"{target} has two fencing levels with the number {level.index}", target
             )
         seen.add(key)
 
 
-def _tell_target(findings: Findings, found: Topology, node: str) -> None:
+def _tell_target(findings: Findings, topology: Topology, node: str) -> None:
     """A level for a node that does not exist leaves another node without this device. (A file may name no nodes.)"""
     if not findings.cib.nodes:
-        findings.unknown_node(found, node)
+        findings.unknown_node(topology, node)
         return
     hint = suggest(node, (n.id for n in findings.cib.nodes))
-    findings.objection(found, "unknown-node", f"fencing levels: no node '{node}'", node, hint)
+    findings.objection(topology, "unknown-node", f"fencing levels: no node '{node}'", node, hint)
 
 
-def _tell_device(findings: Findings, found: Topology, device: str) -> None:
+def _tell_device(findings: Findings, topology: Topology, device: str) -> None:
     if device in findings.objects:
-        findings.objection(found, "no-device", f"fencing levels: '{device}' is not a fencing device", device)
+        findings.objection(topology, "no-device", f"fencing levels: '{device}' is not a fencing device", device)
         return
     hint = suggest(device, (r.id for r in findings.cib.resources))
-    findings.objection(found, "unknown-device", f"fencing levels: no fencing device '{device}'", device, hint)
+    findings.objection(topology, "unknown-device", f"fencing levels: no fencing device '{device}'", device, hint)
 
 
-def check_alert(findings: Findings, found: Alert) -> None:
+def check_alert(findings: Findings, alert: Alert) -> None:
     """Check that the alert has a program, and no recipient twice."""
-    if not found.path:
-        findings.error(found, "missing-path", f"{found.id}: the alert has no program")
-    elif not found.path.startswith("/"):
-        message = f"{found.id}: '{found.path}' is not an absolute path"
-        findings.objection(found, "relative-path", message, found.path, "for example /usr/share/…")
-    for pair in pairs_of((*found.meta, *(one for recipient in found.recipients for one in recipient.meta))):
+    if not alert.path:
+        findings.error(alert, "missing-path", f"{alert.id}: the alert has no program")
+    elif not alert.path.startswith("/"):
+        message = f"{alert.id}: '{alert.path}' is not an absolute path"
+        findings.objection(alert, "relative-path", message, alert.path, "for example /usr/share/…")
+    for pair in pairs_of((*alert.meta, *(one for recipient in alert.recipients for one in recipient.meta))):
         if pair.name == "timeout" and pair.value is not None and parse_duration(pair.value) is None:
-            message = f"{found.id}: timeout={pair.value}, but timeout expects a time such as 10s"
-            findings.objection(found, "bad-value", message, pair.value)
-    values = [recipient.value for recipient in found.recipients]
+            message = f"{alert.id}: timeout={pair.value}, but timeout expects a time such as 10s"
+            findings.objection(alert, "bad-value", message, pair.value)
+    values = [recipient.value for recipient in alert.recipients]
     for value in {value for value in values if values.count(value) > 1}:
         findings.warning(
-            found, "duplicate-recipient", f"{found.id}: the recipient '{value}' is listed more than once", value
+            alert, "duplicate-recipient", f"{alert.id}: the recipient '{value}' is listed more than once", value
         )
 
 
-def check_role(findings: Findings, found: AclRole) -> None:
+def check_role(findings: Findings, role: AclRole) -> None:
     """Check that each right selects exactly one thing, and that it exists."""
-    for permission in found.permissions:
+    for permission in role.permissions:
         if not _is_sound(permission):
-            message = f"{found.id}: a right needs exactly one of an XPath, a reference and an element type"
-            findings.error(found, "bad-right", message, permission.right)
+            message = f"{role.id}: a right needs exactly one of an XPath, a reference and an element type"
+            findings.error(role, "bad-right", message, permission.right)
         if permission.xpath is not None:
-            _check_xpath(findings, found, permission.xpath)
+            _check_xpath(findings, role, permission.xpath)
         reference = permission.reference
         if reference is not None and not findings.has(reference):
             hint = suggest(reference, (o.id for o in findings.cib.objects))
-            message = f"{found.id}: no object '{reference}'"
-            findings.objection(found, "unknown-object", message, reference, hint)
+            message = f"{role.id}: no object '{reference}'"
+            findings.objection(role, "unknown-object", message, reference, hint)
 
 
-def _check_xpath(findings: Findings, found: AclRole, xpath: str) -> None:
+def _check_xpath(findings: Findings, role: AclRole, xpath: str) -> None:
     """Check that hashell supports the XPath, and that the values in it are quoted."""
     try:
         paths = parse_xpath(xpath)
     except XPathRefused as refused:
         hint = "use a path with tests of attributes, for example //primitive[@id='ID']/meta_attributes"
-        findings.error(found, "bad-xpath", f"{found.id}: xpath '{xpath}', {refused}", xpath, hint)
+        findings.error(role, "bad-xpath", f"{role.id}: xpath '{xpath}', {refused}", xpath, hint)
         return
     for word in unquoted_words(paths):
-        message = f"{found.id}: xpath '{xpath}' selects nothing, because '{word}' is not quoted"
-        findings.warning(found, "idle-right", message, xpath, f"put '{word}' in quotes")
+        message = f"{role.id}: xpath '{xpath}' selects nothing, because '{word}' is not quoted"
+        findings.warning(role, "idle-right", message, xpath, f"put '{word}' in quotes")
 
 
 def _is_sound(permission: Permission) -> bool:
@@ -160,9 +160,9 @@ def _is_sound(permission: Permission) -> bool:
     return is_one and (permission.attribute is None or permission.object_type is not None)
 
 
-def check_acl_target(findings: Findings, found: AclTarget) -> None:
+def check_acl_target(findings: Findings, target: AclTarget) -> None:
     """Check that the roles of a user or group exist."""
-    for role in found.roles:
+    for role in target.roles:
         if not isinstance(findings.objects.get(role), AclRole):
             known = (o.id for o in findings.cib.objects if isinstance(o, AclRole))
-            findings.error(found, "unknown-acl-role", f"{found.id}: no role '{role}'", role, suggest(role, known))
+            findings.error(target, "unknown-acl-role", f"{target.id}: no role '{role}'", role, suggest(role, known))

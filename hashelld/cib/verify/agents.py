@@ -203,6 +203,6 @@ def _advised_timeout_ms(metadata: Metadata, operation: Operation) -> tuple[int, 
 
 
 def _finding(
-    severity: Severity, code: str, message: str, found: Resource, word: str = "", hint: str = ""
+    severity: Severity, code: str, message: str, resource: Resource, word: str = "", hint: str = ""
 ) -> Diagnostic:
-    return Diagnostic(severity, code, message, hint=hint, object=found.id, word=word)
+    return Diagnostic(severity, code, message, hint=hint, object=resource.id, word=word)

@@ -84,214 +84,218 @@ class _Checks:
         self.findings = findings
         self._members: dict[str, str] = {}
 
-    def check(self, found: Object) -> None:
+    def check(self, item: Object) -> None:
         """Run all checks for an object."""
-        is_legal = is_account(found.id) if isinstance(found, AclTarget) else is_id(found.id)
-        if not isinstance(found, Node | Unmodelled) and not is_legal:
-            self.findings.error(found, "bad-id", f"'{found.id}' is not a valid id", hint="use letters, digits, _ . -")
-        self._check_sets(found)
-        self._check_unknown(found)
-        for part, name in references_in(found):
-            self.findings.check_reference(found, part, name)
-        match found:
+        is_legal = is_account(item.id) if isinstance(item, AclTarget) else is_id(item.id)
+        if not isinstance(item, Node | Unmodelled) and not is_legal:
+            self.findings.error(item, "bad-id", f"'{item.id}' is not a valid id", hint="use letters, digits, _ . -")
+        self._check_sets(item)
+        self._check_unknown(item)
+        for part, name in references_in(item):
+            self.findings.check_reference(item, part, name)
+        match item:
             case Node():
-                self._check_options(found, pairs_of(found.attributes), node_attribute)
-                self._check_utilization(found)
+                self._check_options(item, pairs_of(item.attributes), node_attribute)
+                self._check_utilization(item)
             case Primitive() | Template():
-                self._check_primitive(found)
+                self._check_primitive(item)
             case Group() | Clone() | Bundle():
-                self._check_container(found)
+                self._check_container(item)
             case Location() | Colocation() | Order() | TicketConstraint():
-                check_constraint(self.findings, found)
+                check_constraint(self.findings, item)
             case Properties():
-                self._check_properties(found)
+                self._check_properties(item)
             case _:
-                self._check_administration(found)
+                self._check_administration(item)
 
-    def _check_administration(self, found: Object) -> None:
-        match found:
+    def _check_administration(self, item: Object) -> None:
+        match item:
             case Tag():
-                check_tag(self.findings, found)
+                check_tag(self.findings, item)
             case Topology():
-                check_topology(self.findings, found)
+                check_topology(self.findings, item)
             case Alert():
-                check_alert(self.findings, found)
+                check_alert(self.findings, item)
             case AclRole():
-                check_role(self.findings, found)
+                check_role(self.findings, item)
             case AclTarget():
-                check_acl_target(self.findings, found)
+                check_acl_target(self.findings, item)
             case _:
                 pass
 
-    def _check_sets(self, found: Object) -> None:
-        for section in sections_of(found):
+    def _check_sets(self, item: Object) -> None:
+        for section in sections_of(item):
             for attribute_set in section.sets:
                 score = attribute_set.score
                 if score is not None and parse_score(score) is None:
-                    message = f"{found.id}: '{score}' is not a score"
-                    self.findings.error(found, "bad-score", message, f"{score}:", "use a whole number or inf")
-                check_rules(self.findings, found, attribute_set.rules)
+                    message = f"{item.id}: '{score}' is not a score"
+                    self.findings.error(item, "bad-score", message, f"{score}:", "use a whole number or inf")
+                check_rules(self.findings, item, attribute_set.rules)
 
-    def _check_unknown(self, found: Object) -> None:
+    def _check_unknown(self, item: Object) -> None:
         """Object to XML that the model does not know. It is kept, but has no effect."""
-        if isinstance(found, Unmodelled) and found.section in ("resources", "constraints"):
-            tag = _TAG.match(found.xml)
-            message = f"<{tag[1] if tag else found.id}> among the {found.section} is unknown and would have no effect"
-            self.findings.objection(found, "unknown-xml", message)
-        unknown = getattr(found, "unknown", None)
+        if isinstance(item, Unmodelled) and item.section in ("resources", "constraints"):
+            tag = _TAG.match(item.xml)
+            message = f"<{tag[1] if tag else item.id}> among the {item.section} is unknown and would have no effect"
+            self.findings.objection(item, "unknown-xml", message)
+        unknown = getattr(item, "unknown", None)
         if isinstance(unknown, Unknown):
             tags = (tag[1] for child in unknown.children if (tag := _TAG.match(child)) is not None)
             for name in (*(name for name, _ in unknown.attributes), *tags):
-                message = f"{found.id}: '{name}' is unknown and would have no effect"
-                self.findings.objection(found, "unknown-xml", message, name)
+                message = f"{item.id}: '{name}' is unknown and would have no effect"
+                self.findings.objection(item, "unknown-xml", message, name)
 
-    def _check_utilization(self, found: Node | Primitive | Template) -> None:
-        for pair in pairs_of(found.utilization):
+    def _check_utilization(self, owner: Node | Primitive | Template) -> None:
+        for pair in pairs_of(owner.utilization):
             if pair.id_ref is None and _WHOLE.match(pair.value or "") is None:
-                message = f"{found.id}: {pair.name}={pair.value or ''}, but utilization expects a whole number"
-                self.findings.objection(found, "bad-value", message, pair.value or pair.name)
+                message = f"{owner.id}: {pair.name}={pair.value or ''}, but utilization expects a whole number"
+                self.findings.objection(owner, "bad-value", message, pair.value or pair.name)
 
-    def _check_primitive(self, found: Primitive | Template) -> None:
-        self._check_options(found, pairs_of(found.meta), meta_attribute, META_ATTRIBUTES)
-        if isinstance(found, Primitive):
+    def _check_primitive(self, primitive: Primitive | Template) -> None:
+        self._check_options(primitive, pairs_of(primitive.meta), meta_attribute, META_ATTRIBUTES)
+        if isinstance(primitive, Primitive):
             objects = self.findings.objects
-            if found.template is not None and not isinstance(objects.get(found.template), Template):
+            if primitive.template is not None and not isinstance(objects.get(primitive.template), Template):
                 known = (o.id for o in self.findings.cib.objects if isinstance(o, Template))
-                message = f"{found.id}: no resource template '{found.template}'"
-                hint = suggest(found.template, known)
-                self.findings.error(found, "unknown-template", message, found.template, hint)
-            elif found.agent is None and found.template is None:
-                self.findings.error(found, "no-agent", f"{found.id} has no agent")
-        self._check_operations(found)
-        self._check_utilization(found)
+                message = f"{primitive.id}: no resource template '{primitive.template}'"
+                hint = suggest(primitive.template, known)
+                self.findings.error(primitive, "unknown-template", message, primitive.template, hint)
+            elif primitive.agent is None and primitive.template is None:
+                self.findings.error(primitive, "no-agent", f"{primitive.id} has no agent")
+        self._check_operations(primitive)
+        self._check_utilization(primitive)
 
-    def _check_operations(self, found: Primitive | Template) -> None:
+    def _check_operations(self, primitive: Primitive | Template) -> None:
         seen: dict[tuple[str, int], Operation] = {}
-        for operation in found.operations:
+        for operation in primitive.operations:
             if operation.id_ref is not None:
                 continue
-            self._check_options(found, operation.options, operation_attribute, OPERATION_ATTRIBUTES, operation.name)
+            self._check_options(primitive, operation.options, operation_attribute, OPERATION_ATTRIBUTES, operation.name)
             interval = operation.interval_ms
             written = operation.option("interval") or "0"
-            self._check_misspelt(found, operation)
+            self._check_misspelt(primitive, operation)
             if operation.name == "monitor" and parse_duration(written) == 0:
-                message = f"{found.id}: a monitor with interval {written} never runs"
+                message = f"{primitive.id}: a monitor with interval {written} never runs"
                 hint = "set an interval, for example 10s"
-                self.findings.warning(found, "idle-monitor", message, "monitor", hint)
+                self.findings.warning(primitive, "idle-monitor", message, "monitor", hint)
             elif operation.name in ("start", "stop", "promote", "demote") and interval:
-                message = f"{found.id}: {operation.name} cannot recur, so its interval must be 0"
-                self.findings.warning(found, "bad-interval", message, f"interval={written}")
+                message = f"{primitive.id}: {operation.name} cannot recur, so its interval must be 0"
+                self.findings.warning(primitive, "bad-interval", message, f"interval={written}")
             key = (operation.name, interval)
             if key in seen:
-                message = f"{found.id}: two {operation.name} operations with the same interval {written}"
+                message = f"{primitive.id}: two {operation.name} operations with the same interval {written}"
                 hint = "use different intervals" if interval else "remove one"
-                self.findings.warning(found, "equal-intervals", message, f"interval={written}", hint)
+                self.findings.warning(primitive, "equal-intervals", message, f"interval={written}", hint)
             seen[key] = operation
 
-    def _check_misspelt(self, found: Object, operation: Operation) -> None:
+    def _check_misspelt(self, item: Object, operation: Operation) -> None:
         """Warn about a parameter of an operation that looks like a misspelt option."""
         for pair in pairs_of(operation.params):
             hint = suggest(pair.name, OPERATION_OPTIONS) if pair.name else ""
             if hint:
-                message = f"{found.id} {operation.name}: '{pair.name}' is not an option, so it is passed to the agent"
-                self.findings.warning(found, "unknown-option", message, pair.name, hint)
+                message = f"{item.id} {operation.name}: '{pair.name}' is not an option, so it is passed to the agent"
+                self.findings.warning(item, "unknown-option", message, pair.name, hint)
 
     def _check_options(
         self,
-        found: Object,
+        item: Object,
         pairs: Iterable[NvPair],
         lookup: Lookup,
         known: tuple[Option, ...] = (),
         within: str = "",
     ) -> None:
         """Check values against their options. If `known` is given, warn about names that are not in it."""
-        where = f"{found.id} {within}".strip()
+        where = f"{item.id} {within}".strip()
         for pair in pairs:
             option = lookup(pair.name)
             if option is None:
                 if known and pair.name:
                     hint = suggest(pair.name, (o.name for o in known))
                     message = f"{where}: unknown option '{pair.name}'"
-                    is_misspelt = isinstance(found, Properties) and bool(hint)
+                    is_misspelt = isinstance(item, Properties) and bool(hint)
                     tell = self.findings.objection if is_misspelt else self.findings.warning
-                    tell(found, "unknown-option", message, pair.name, hint)
+                    tell(item, "unknown-option", message, pair.name, hint)
                 continue
             if option.deprecated:
                 message = f"{where}: '{pair.name}' is deprecated"
-                self.findings.warning(found, "deprecated", message, pair.name, option.deprecated)
+                self.findings.warning(item, "deprecated", message, pair.name, option.deprecated)
             if pair.value is None and pair.id_ref is None:
                 message = f"{where}: {pair.name} has no value"
-                self.findings.objection(found, "missing-value", message, pair.name, f"{pair.name}=…")
+                self.findings.objection(item, "missing-value", message, pair.name, f"{pair.name}=…")
             objection = option.objection(pair.value) if pair.value is not None else None
             if objection is not None:
                 message = f"{where}: {pair.name}={pair.value}, but {pair.name} {objection}"
                 hint = suggest(pair.value or "", option.values)
-                self.findings.error(found, "bad-value", message, pair.value or pair.name, hint)
+                self.findings.error(item, "bad-value", message, pair.value or pair.name, hint)
 
-    def _check_container(self, found: Group | Clone | Bundle) -> None:
-        self._check_options(found, pairs_of(found.meta), meta_attribute, META_ATTRIBUTES)
-        if isinstance(found, Bundle):
-            check_bundle(self.findings, found)
-        if isinstance(found, Clone):
-            self._check_copies(found)
-        self._check_misplaced(found)
-        members = children_of(found)
-        if isinstance(found, Group) and not members:
-            self.findings.error(found, "empty-group", f"the group {found.id} is empty", hint="delete it")
+    def _check_container(self, collective: Group | Clone | Bundle) -> None:
+        self._check_options(collective, pairs_of(collective.meta), meta_attribute, META_ATTRIBUTES)
+        if isinstance(collective, Bundle):
+            check_bundle(self.findings, collective)
+        if isinstance(collective, Clone):
+            self._check_copies(collective)
+        self._check_misplaced(collective)
+        members = children_of(collective)
+        if isinstance(collective, Group) and not members:
+            self.findings.error(collective, "empty-group", f"the group {collective.id} is empty", hint="delete it")
         for member in members:
-            self._check_member(found, member)
+            self._check_member(collective, member)
         if len(set(members)) < len(members):
-            self.findings.error(found, "duplicate-member", f"{found.id} lists a member twice")
+            self.findings.error(collective, "duplicate-member", f"{collective.id} lists a member twice")
 
-    def _check_misplaced(self, found: Group | Clone | Bundle) -> None:
+    def _check_misplaced(self, collective: Group | Clone | Bundle) -> None:
         """Warn about options in `params`, where they are parameters of the resources inside."""
-        for pair in pairs_of(found.params):
+        for pair in pairs_of(collective.params):
             if pair.name and meta_attribute(pair.name) is not None:
-                message = f"{found.id}: {pair.name} has no effect in params"
-                self.findings.warning(found, "misplaced-option", message, pair.name, f"meta {pair.name}={pair.value}")
+                message = f"{collective.id}: {pair.name} has no effect in params"
+                self.findings.warning(
+                    collective, "misplaced-option", message, pair.name, f"meta {pair.name}={pair.value}"
+                )
 
-    def _check_copies(self, found: Clone) -> None:
+    def _check_copies(self, clone: Clone) -> None:
         """Check the numbers of copies, and that the agents support them: only OCF agents can be unique or promoted."""
-        for pair in pairs_of(found.meta):
+        for pair in pairs_of(clone.meta):
             option = meta_attribute(pair.name)
             if option is not None and option.name in _COUNTS and (pair.value or "").startswith("-"):
-                message = f"{found.id}: {pair.name}={pair.value}, but the number of copies cannot be negative"
-                self.findings.objection(found, "bad-value", message, pair.value or "")
-        inner = self.findings.objects.get(found.child)
-        members = children_of(inner) if isinstance(inner, Group) else (found.child,)
-        is_unique = parse_boolean(value_of(found.meta, "globally-unique") or "") is True
-        wanted = "be promotable" if self.findings.may_be_promoted(found.id) else "have globally unique instances"
+                message = f"{clone.id}: {pair.name}={pair.value}, but the number of copies cannot be negative"
+                self.findings.objection(clone, "bad-value", message, pair.value or "")
+        inner = self.findings.objects.get(clone.child)
+        members = children_of(inner) if isinstance(inner, Group) else (clone.child,)
+        is_unique = parse_boolean(value_of(clone.meta, "globally-unique") or "") is True
+        wanted = "be promotable" if self.findings.may_be_promoted(clone.id) else "have globally unique instances"
         for member in members if is_unique or wanted == "be promotable" else ():
             child = self.findings.objects.get(member)
             agent = getattr(child, "agent", None)
             if agent is not None and agent.standard not in ("ocf", ""):
-                message = f"{found.id}: '{member}' has an agent of the class {agent.standard}, which cannot {wanted}"
-                self.findings.objection(found, "not-ocf", message, found.child)
+                message = f"{clone.id}: '{member}' has an agent of the class {agent.standard}, which cannot {wanted}"
+                self.findings.objection(clone, "not-ocf", message, clone.child)
 
-    def _check_member(self, found: Group | Clone | Bundle, member: str) -> None:
+    def _check_member(self, collective: Group | Clone | Bundle, member: str) -> None:
         child = self.findings.objects.get(member)
-        allowed = Primitive | Group if isinstance(found, Clone) else Primitive
+        allowed = Primitive | Group if isinstance(collective, Clone) else Primitive
         if child is None:
-            self.findings.unknown_resource(found, member)
+            self.findings.unknown_resource(collective, member)
         elif not isinstance(child, allowed):
-            wanted = "a primitive or group" if isinstance(found, Clone) else "a primitive"
-            self.findings.error(found, "bad-member", f"{found.id}: '{member}' is not {wanted}", member)
-        elif isinstance(found, Group) and getattr(child, "agent", None) == REMOTE:
-            message = f"{found.id}: '{member}' connects to a remote node, so it cannot be in a group"
-            self.findings.error(found, "remote-resource", message, member)
-        owner = self._members.setdefault(member, found.id)
-        if owner != found.id:
-            message = f"'{member}' is in both '{owner}' and '{found.id}'"
-            self.findings.error(found, "child-in-use", message, member)
+            wanted = "a primitive or group" if isinstance(collective, Clone) else "a primitive"
+            self.findings.error(collective, "bad-member", f"{collective.id}: '{member}' is not {wanted}", member)
+        elif isinstance(collective, Group) and getattr(child, "agent", None) == REMOTE:
+            message = f"{collective.id}: '{member}' connects to a remote node, so it cannot be in a group"
+            self.findings.error(collective, "remote-resource", message, member)
+        owner = self._members.setdefault(member, collective.id)
+        if owner != collective.id:
+            message = f"'{member}' is in both '{owner}' and '{collective.id}'"
+            self.findings.error(collective, "child-in-use", message, member)
 
-    def _check_properties(self, found: Properties) -> None:
-        if found.kind not in KNOWN:
-            self.findings.error(found, "bad-kind", f"{found.id}: '{found.kind}' is not a valid kind of property set")
+    def _check_properties(self, properties: Properties) -> None:
+        if properties.kind not in KNOWN:
+            self.findings.error(
+                properties, "bad-kind", f"{properties.id}: '{properties.kind}' is not a valid kind of property set"
+            )
             return
-        lookup, known = KNOWN[found.kind]
-        self._check_options(found, found.set.pairs, lookup, known if is_closed(found) else ())
-        if found.kind == PROPERTY and not found.set.rules:
-            self._check_other_names(found)
+        lookup, known = KNOWN[properties.kind]
+        self._check_options(properties, properties.set.pairs, lookup, known if is_closed(properties) else ())
+        if properties.kind == PROPERTY and not properties.set.rules:
+            self._check_other_names(properties)
 
     def _check_other_names(self, holder: Properties) -> None:
         """Warn if a property has another value under a name that wins."""

@@ -27,19 +27,22 @@ def check_contradictions(findings: Findings) -> None:
                 findings.objection(found, "contradiction", message, hint="remove one of them, or use a finite score")
 
 
-def _absolutes(found: Constraint) -> Iterator[tuple[Hashable, bool]]:
+def _absolutes(constraint: Constraint) -> Iterator[tuple[Hashable, bool]]:
     """The placements that a constraint unconditionally requires (True) or forbids (False)."""
-    is_passing = found.id.startswith(_PASSING) or bool(found.lifetime)
-    if is_passing or not isinstance(found, Location | Colocation):
+    is_passing = constraint.id.startswith(_PASSING) or bool(constraint.lifetime)
+    if is_passing or not isinstance(constraint, Location | Colocation):
         return
-    score = parse_score(found.score or "")
+    score = parse_score(constraint.score or "")
     if score is None or abs(score) < INFINITY:
         return
-    if isinstance(found, Location):
-        if found.resource is not None and found.node is not None:
-            yield (found.resource, found.node, _role(found.role)), score > 0
-    elif found.resource is not None and found.with_resource is not None and not found.options:
-        one, other = (found.resource, _role(found.role)), (found.with_resource, _role(found.with_role))
+    if isinstance(constraint, Location):
+        if constraint.resource is not None and constraint.node is not None:
+            yield (constraint.resource, constraint.node, _role(constraint.role)), score > 0
+    elif constraint.resource is not None and constraint.with_resource is not None and not constraint.options:
+        one, other = (
+            (constraint.resource, _role(constraint.role)),
+            (constraint.with_resource, _role(constraint.with_role)),
+        )
         yield frozenset((one, other)), score > 0
 
 

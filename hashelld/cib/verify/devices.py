@@ -51,11 +51,11 @@ def check_devices(cib: Cib, metadata_of: Callable[[Agent], Metadata | None]) -> 
             )
 
 
-def _check_word(found: Primitive, word: str | None) -> Iterator[Diagnostic]:
+def _check_word(primitive: Primitive, word: str | None) -> Iterator[Diagnostic]:
     if word is not None and word.lower() not in HOST_CHECKS:
-        message = f"{found.id}: pcmk_host_check={word}: with this value, the device fences no node"
+        message = f"{primitive.id}: pcmk_host_check={word}: with this value, the device fences no node"
         hint = suggest(word, HOST_CHECKS) or f"use one of {', '.join(HOST_CHECKS)}"
-        yield Diagnostic(Severity.OBJECTION, "bad-value", message, hint=hint, object=found.id, word=word)
+        yield Diagnostic(Severity.OBJECTION, "bad-value", message, hint=hint, object=primitive.id, word=word)
 
 
 def _is_vague(agent: Agent, metadata: Metadata, given: frozenset[str]) -> bool:

@@ -67,71 +67,71 @@ class Findings:
         """Is there an object with this name, of any kind?"""
         return any(key in self.objects for key in candidate_keys(name))
 
-    def error(self, found: Object | None, code: str, message: str, word: str = "", hint: str = "") -> None:
+    def error(self, item: Object | None, code: str, message: str, word: str = "", hint: str = "") -> None:
         """Add an error, which prevents a commit. `word` is the word to point at in the object's statement."""
-        self._add(Severity.ERROR, found, code, message, word, hint)
+        self._add(Severity.ERROR, item, code, message, word, hint)
 
-    def objection(self, found: Object, code: str, message: str, word: str = "", hint: str = "") -> None:
+    def objection(self, item: Object, code: str, message: str, word: str = "", hint: str = "") -> None:
         """Add an objection, which prevents a commit unless it is forced."""
-        self._add(Severity.OBJECTION, found, code, message, word, hint)
+        self._add(Severity.OBJECTION, item, code, message, word, hint)
 
-    def warning(self, found: Object | None, code: str, message: str, word: str = "", hint: str = "") -> None:
+    def warning(self, item: Object | None, code: str, message: str, word: str = "", hint: str = "") -> None:
         """Add a warning."""
-        self._add(Severity.WARNING, found, code, message, word, hint)
+        self._add(Severity.WARNING, item, code, message, word, hint)
 
-    def _add(self, severity: Severity, found: Object | None, code: str, message: str, word: str, hint: str) -> None:
-        owner = "" if found is None else key_of(found)
+    def _add(self, severity: Severity, item: Object | None, code: str, message: str, word: str, hint: str) -> None:
+        owner = "" if item is None else key_of(item)
         self.found.append(Diagnostic(severity, code, message, hint=hint, object=owner, word=word))
 
-    def unknown_resource(self, found: Object, resource: str) -> None:
+    def unknown_resource(self, item: Object, resource: str) -> None:
         """Report a reference to a resource that does not exist."""
         hint = suggest(resource, (r.id for r in self.cib.resources))
-        message = f"{found.id}: no resource '{resource}' in this configuration"
-        self.error(found, "unknown-resource", message, resource, hint)
+        message = f"{item.id}: no resource '{resource}' in this configuration"
+        self.error(item, "unknown-resource", message, resource, hint)
 
-    def unknown_node(self, found: Object, node: str) -> None:
+    def unknown_node(self, item: Object, node: str) -> None:
         """Warn about a node that is not configured. It may still join."""
         hint = suggest(node, (n.id for n in self.cib.nodes))
-        self.warning(found, "unknown-node", f"{found.id}: no node '{node}'", node, hint)
+        self.warning(item, "unknown-node", f"{item.id}: no node '{node}'", node, hint)
 
-    def check_reference(self, found: Object, part: Part, name: str) -> None:
+    def check_reference(self, item: Object, part: Part, name: str) -> None:
         """Check that a part to which an object refers exists."""
         known = self._parts[part]
         if name not in known:
-            message = f"{found.id} refers to the {part.value} '{name}', which does not exist"
-            self.error(found, "unknown-reference", message, name, suggest(name, known))
+            message = f"{item.id} refers to the {part.value} '{name}', which does not exist"
+            self.error(item, "unknown-reference", message, name, suggest(name, known))
 
-    def check_word(self, found: Object, word: str | None, known: tuple[str, ...], what: str) -> None:
+    def check_word(self, item: Object, word: str | None, known: tuple[str, ...], what: str) -> None:
         """Check that a word (unless None) is a known one. `what` is its name in the finding's code."""
         if word is not None and word not in known:
-            message = f"{found.id}: '{word}' is not a valid {what.replace('-', ' ')}"
-            self.error(found, f"unknown-{what}", message, word, suggest(word, known))
+            message = f"{item.id}: '{word}' is not a valid {what.replace('-', ' ')}"
+            self.error(item, f"unknown-{what}", message, word, suggest(word, known))
 
-    def check_score(self, found: Object, text: str | None) -> None:
+    def check_score(self, item: Object, text: str | None) -> None:
         """Check that a score (unless None) is valid."""
         if text is not None and parse_score(text) is None:
-            message = f"{found.id}: '{text}' is not a score"
-            self.error(found, "bad-score", message, f"{text}:", "use a whole number, inf or -inf")
+            message = f"{item.id}: '{text}' is not a score"
+            self.error(item, "bad-score", message, f"{text}:", "use a whole number, inf or -inf")
 
-    def check_roles(self, found: Object, roles: Iterable[str | None]) -> None:
+    def check_roles(self, item: Object, roles: Iterable[str | None]) -> None:
         """Check that roles (unless None) are valid."""
         for role in roles:
             if role is not None and role not in ROLES:
-                self.error(found, "unknown-role", f"{found.id}: '{role}' is not a role", role, suggest(role, ROLES))
+                self.error(item, "unknown-role", f"{item.id}: '{role}' is not a role", role, suggest(role, ROLES))
 
 
-def _nodes_of(found: Object) -> Iterator[str]:
+def _nodes_of(item: Object) -> Iterator[str]:
     """The names of the remote, guest and bundle nodes that a resource defines."""
-    match found:
+    match item:
         case Primitive():
-            if found.agent == REMOTE:
-                yield found.id
-            guest = value_of(found.meta, "remote-node")
+            if item.agent == REMOTE:
+                yield item.id
+            guest = value_of(item.meta, "remote-node")
             if guest is not None:
                 yield guest
         case Bundle():
-            options = dict(found.options)
+            options = dict(item.options)
             count = options.get("replicas") or options.get("promoted-max") or "1"
-            yield from (f"{found.id}-{at}" for at in range(int(count) if count.isdecimal() else 0))
+            yield from (f"{item.id}-{at}" for at in range(int(count) if count.isdecimal() else 0))
         case _:
             return

@@ -33,19 +33,19 @@ def check_ids(findings: Findings) -> None:
             _claim(findings, numbers, found.number or found.id, found)
 
 
-def _claim(findings: Findings, owners: dict[str, Object], name: str, found: Object) -> None:
+def _claim(findings: Findings, owners: dict[str, Object], name: str, item: Object) -> None:
     owner = owners.get(name)
-    owners.setdefault(name, found)
+    owners.setdefault(name, item)
     if owner is not None:
-        where = "in the same object" if owner is found else f"by '{owner.id}'"
-        message = f"{found.id}: the id '{name}' is already used {where}"
-        findings.error(found, "duplicate-id", message, name, "each id can be used only once in a configuration")
+        where = "in the same object" if owner is item else f"by '{owner.id}'"
+        message = f"{item.id}: the id '{name}' is already used {where}"
+        findings.error(item, "duplicate-id", message, name, "each id can be used only once in a configuration")
 
 
-def _inside(found: msgspec.Struct) -> Iterator[str]:
+def _inside(struct: msgspec.Struct) -> Iterator[str]:
     """The ids that the user chose for the parts of an object."""
-    for field in found.__struct_fields__:
-        value = getattr(found, field)
+    for field in struct.__struct_fields__:
+        value = getattr(struct, field)
         if isinstance(value, msgspec.Struct):
             yield from _of_part(value)
         elif isinstance(value, tuple):

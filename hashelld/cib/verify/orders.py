@@ -51,18 +51,18 @@ def _walk(findings: Findings, later: dict[Step, list[tuple[Step, Object]]], firs
             trail.append(iter(later.get(step, ())))
 
 
-def _pairs(found: Object) -> Iterator[tuple[Step, Step]]:
+def _pairs(item: Object) -> Iterator[tuple[Step, Step]]:
     """Pairs of steps: the first must be done before the second."""
-    if isinstance(found, Group):
-        yield from pairwise((member, _START) for member in found.members)
-    if not isinstance(found, Order) or found.kind not in (None, "Mandatory"):
+    if isinstance(item, Group):
+        yield from pairwise((member, _START) for member in item.members)
+    if not isinstance(item, Order) or item.kind not in (None, "Mandatory"):
         return
-    if found.first is not None and found.then is not None:
-        first = (found.first, found.first_action or _START)
-        yield first, (found.then, found.then_action or found.first_action or _START)
+    if item.first is not None and item.then is not None:
+        first = (item.first, item.first_action or _START)
+        yield first, (item.then, item.then_action or item.first_action or _START)
         return
     before: tuple[Step, ...] = ()
-    for one in found.sets:
+    for one in item.sets:
         steps = tuple((member, one.action or _START) for member in one.members)
         is_sequence = one.sequential is not False
         if is_sequence:

@@ -208,17 +208,15 @@ def _read_role(reading: Reading, element: Element) -> AclRole:
     return AclRole(id=name, description=element.get("description"), permissions=tuple(permissions))
 
 
-def written_acl(naming: Naming, found: AclRole | AclTarget) -> Element:
+def written_acl(naming: Naming, acl: AclRole | AclTarget) -> Element:
     """Write a child of `<acls>`."""
-    if isinstance(found, AclTarget):
-        roles = [Element("role", {ID: role}) for role in found.roles]
-        return Element(
-            "acl_group" if found.is_group else "acl_target", filled({ID: found.id, "name": found.name}), 0, roles
-        )
+    if isinstance(acl, AclTarget):
+        roles = [Element("role", {ID: role}) for role in acl.roles]
+        return Element("acl_group" if acl.is_group else "acl_target", filled({ID: acl.id, "name": acl.name}), 0, roles)
     children = []
-    for permission in found.permissions:
+    for permission in acl.permissions:
         attributes: dict[str, str | None] = {
-            ID: naming.name(permission.id, f"{found.id}-{permission.right}"),
+            ID: naming.name(permission.id, f"{acl.id}-{permission.right}"),
             "kind": permission.right,
             "xpath": permission.xpath,
             "reference": permission.reference,
@@ -227,4 +225,4 @@ def written_acl(naming: Naming, found: AclRole | AclTarget) -> Element:
             "description": permission.description,
         }
         children.append(Element(_PERMISSION, filled(attributes)))
-    return Element("acl_role", filled({ID: found.id, "description": found.description}), children=children)
+    return Element("acl_role", filled({ID: acl.id, "description": acl.description}), children=children)

@@ -181,37 +181,49 @@ _TAG_OF: Final[dict[type[Constraint], str]] = {
 }
 
 
-def written_constraint(naming: Naming, found: Constraint) -> Element:
+def written_constraint(naming: Naming, constraint: Constraint) -> Element:
     """Write a constraint."""
-    children = [_written_set(naming, one, found.id) for one in found.sets]
-    if found.lifetime:
-        rules = written_rules(naming, found.lifetime, f"{found.id}-{LIFETIME}")
+    children = [_written_set(naming, one, constraint.id) for one in constraint.sets]
+    if constraint.lifetime:
+        rules = written_rules(naming, constraint.lifetime, f"{constraint.id}-{LIFETIME}")
         children.append(Element(LIFETIME, {}, children=rules))
-    attributes: dict[str, str | None] = {ID: found.id}
-    match found:
+    attributes: dict[str, str | None] = {ID: constraint.id}
+    match constraint:
         case Location():
-            attributes |= {"rsc": found.resource, "rsc-pattern": found.pattern, "role": found.role}
-            attributes |= {**dict(found.options), "score": written_score(found.score), "node": found.node}
-            children = [*children, *written_rules(naming, found.rules, found.id)]
+            attributes |= {"rsc": constraint.resource, "rsc-pattern": constraint.pattern, "role": constraint.role}
+            attributes |= {
+                **dict(constraint.options),
+                "score": written_score(constraint.score),
+                "node": constraint.node,
+            }
+            children = [*children, *written_rules(naming, constraint.rules, constraint.id)]
         case Colocation():
-            attributes |= {"score": written_score(found.score), "rsc": found.resource, "rsc-role": found.role}
-            attributes |= {"with-rsc": found.with_resource, "with-rsc-role": found.with_role, **dict(found.options)}
+            attributes |= {
+                "score": written_score(constraint.score),
+                "rsc": constraint.resource,
+                "rsc-role": constraint.role,
+            }
+            attributes |= {
+                "with-rsc": constraint.with_resource,
+                "with-rsc-role": constraint.with_role,
+                **dict(constraint.options),
+            }
         case Order():
-            attributes |= {"kind": found.kind, "first": found.first, "first-action": found.first_action}
-            attributes |= {"then": found.then, "then-action": found.then_action}
-            attributes |= {"symmetrical": _BOOLEANS[found.symmetrical], **dict(found.options)}
+            attributes |= {"kind": constraint.kind, "first": constraint.first, "first-action": constraint.first_action}
+            attributes |= {"then": constraint.then, "then-action": constraint.then_action}
+            attributes |= {"symmetrical": _BOOLEANS[constraint.symmetrical], **dict(constraint.options)}
         case TicketConstraint():
-            attributes |= {"ticket": found.ticket, "rsc": found.resource, "rsc-role": found.role}
-            attributes |= {"loss-policy": found.loss_policy, **dict(found.options)}
-    return Element(_TAG_OF[type(found)], filled(attributes), children=children)
+            attributes |= {"ticket": constraint.ticket, "rsc": constraint.resource, "rsc-role": constraint.role}
+            attributes |= {"loss-policy": constraint.loss_policy, **dict(constraint.options)}
+    return Element(_TAG_OF[type(constraint)], filled(attributes), children=children)
 
 
-def _written_set(naming: Naming, found: ResourceSet, owner: str) -> Element:
-    if found.id_ref is not None:
-        return Element(SET, {ID_REF: found.id_ref})
-    attributes: dict[str, str | None] = {ID: naming.name(found.id, owner)}
-    attributes |= {"sequential": _BOOLEANS[found.sequential], "require-all": _BOOLEANS[found.require_all]}
-    attributes |= {"ordering": found.ordering, "role": found.role, "action": found.action}
-    attributes |= {"score": written_score(found.score), "kind": found.kind}
-    members = [Element(MEMBER, {ID: member}) for member in found.members]
+def _written_set(naming: Naming, resource_set: ResourceSet, owner: str) -> Element:
+    if resource_set.id_ref is not None:
+        return Element(SET, {ID_REF: resource_set.id_ref})
+    attributes: dict[str, str | None] = {ID: naming.name(resource_set.id, owner)}
+    attributes |= {"sequential": _BOOLEANS[resource_set.sequential], "require-all": _BOOLEANS[resource_set.require_all]}
+    attributes |= {"ordering": resource_set.ordering, "role": resource_set.role, "action": resource_set.action}
+    attributes |= {"score": written_score(resource_set.score), "kind": resource_set.kind}
+    members = [Element(MEMBER, {ID: member}) for member in resource_set.members]
     return Element(SET, filled(attributes), children=members)

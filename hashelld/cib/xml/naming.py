@@ -26,10 +26,10 @@ def _candidate(generated: str, at: int) -> str:
     return generated if at == 0 else f"{generated}-{at - 1}"
 
 
-def ids_in(found: msgspec.Struct) -> Iterator[str]:
+def ids_in(struct: msgspec.Struct) -> Iterator[str]:
     """All ids in an object, including those in parts that are kept as XML."""
-    for field in found.__struct_fields__:
-        value = getattr(found, field)
+    for field in struct.__struct_fields__:
+        value = getattr(struct, field)
         if isinstance(value, str):
             if field in (ID, "number"):
                 yield value

@@ -70,13 +70,13 @@ def _with_comments(section: Element) -> list[Element]:
     return children
 
 
-def _commented(found: Object, element: Element) -> Object:
+def _commented(item: Object, element: Element) -> Object:
     """The object with its comments, as lines that begin with `#`."""
-    if not element.comments or isinstance(found, Unmodelled):
-        return found
+    if not element.comments or isinstance(item, Unmodelled):
+        return item
     lines = [line.strip() for _, text in element.comments for line in text.splitlines()]
     marked = tuple([line if line.startswith("#") else f"# {line}" for line in lines if line])
-    return msgspec.structs.replace(found, comments=marked)
+    return msgspec.structs.replace(item, comments=marked)
 
 
 class _Sections:
@@ -129,13 +129,13 @@ class _Sections:
         elif section.children or section.attributes:
             self.add(Unmodelled(id=section.tag, section=section.tag, xml=text_of(section).rstrip("\n")), section)
 
-    def add(self, found: Object, element: Element) -> None:
+    def add(self, item: Object, element: Element) -> None:
         """Add an object. Its id must not be in use."""
-        lines = self._lines[type(found) if isinstance(found, Node | AclTarget) else object]
-        if found.id in lines:
-            element.refuse(f"the id '{found.id}' is already used on line {lines[found.id]}")
-        lines[found.id] = element.line
-        self.objects.append(_commented(found, element))
+        lines = self._lines[type(item) if isinstance(item, Node | AclTarget) else object]
+        if item.id in lines:
+            element.refuse(f"the id '{item.id}' is already used on line {lines[item.id]}")
+        lines[item.id] = element.line
+        self.objects.append(_commented(item, element))
 
     def _properties(self, tag: str, kind: str, element: Element) -> bool:
         if element.tag != tag:

@@ -268,88 +268,88 @@ def written_node(naming: Naming, node: Node) -> Element:
     return Element("node", filled(attributes), children=list(arranged(node.layout, sections)))
 
 
-def written_resource(naming: Naming, found: Resource, known: Mapping[str, Resource], finish: Finish) -> Element:
+def written_resource(naming: Naming, resource: Resource, known: Mapping[str, Resource], finish: Finish) -> Element:
     """Write a resource with its content. `finish` adds comments and XML that the model does not know."""
-    children = list(arranged(found.layout, _written_sections(naming, found)))
-    tag, attributes = _written_head(found)
+    children = list(arranged(resource.layout, _written_sections(naming, resource)))
+    tag, attributes = _written_head(resource)
     members: tuple[ResourceId, ...] = ()
-    match found:
+    match resource:
         case Bundle():
-            children += _written_container(naming, found)
-            members = () if found.child is None else (found.child,)
+            children += _written_container(naming, resource)
+            members = () if resource.child is None else (resource.child,)
         case Group():
-            members = found.members
+            members = resource.members
         case Clone():
-            members = (found.child,)
+            members = (resource.child,)
         case Primitive() | Template():
             pass
     # Only a clone may contain a group. This also prevents endless recursion.
-    kinds = Primitive | Group if isinstance(found, Clone) else Primitive
+    kinds = Primitive | Group if isinstance(resource, Clone) else Primitive
     inner = [child for member in members if isinstance(child := known.get(member), kinds)]
     children += [written_resource(naming, child, known, finish) for child in inner]
-    return finish(Element(tag, attributes, children=children), found)
+    return finish(Element(tag, attributes, children=children), resource)
 
 
 Finish = Callable[[Element, Resource], Element]
 
 
-def _written_sections(naming: Naming, found: Resource) -> dict[str, list[Element]]:
+def _written_sections(naming: Naming, resource: Resource) -> dict[str, list[Element]]:
     sections = {
-        SECTIONS[PARAMS]: written_sets(naming, PARAMS, found.id, found.params),
-        SECTIONS[META]: written_sets(naming, META, found.id, found.meta),
+        SECTIONS[PARAMS]: written_sets(naming, PARAMS, resource.id, resource.params),
+        SECTIONS[META]: written_sets(naming, META, resource.id, resource.meta),
     }
-    if isinstance(found, Primitive | Template):
-        sections[SECTIONS[UTILIZATION]] = written_sets(naming, UTILIZATION, found.id, found.utilization)
+    if isinstance(resource, Primitive | Template):
+        sections[SECTIONS[UTILIZATION]] = written_sets(naming, UTILIZATION, resource.id, resource.utilization)
         sections[SECTIONS[OPERATIONS]] = written_operations(
-            naming, found.id, found.operations, found.operations_id, found.operations_ref
+            naming, resource.id, resource.operations, resource.operations_id, resource.operations_ref
         )
     return sections
 
 
-def _written_head(found: Resource) -> tuple[str, dict[str, str]]:
-    attributes: dict[str, str | None] = {ID: found.id}
-    if isinstance(found, Primitive | Template):
-        if isinstance(found, Primitive):
-            attributes["template"] = found.template
-        if found.agent is not None:
-            attributes["class"] = found.agent.standard
-            attributes["provider"] = found.agent.provider or None
-            attributes["type"] = found.agent.type
-    attributes["description"] = found.description
-    tag = "master" if isinstance(found, Clone) and found.is_master else type(found).__name__.lower()
+def _written_head(resource: Resource) -> tuple[str, dict[str, str]]:
+    attributes: dict[str, str | None] = {ID: resource.id}
+    if isinstance(resource, Primitive | Template):
+        if isinstance(resource, Primitive):
+            attributes["template"] = resource.template
+        if resource.agent is not None:
+            attributes["class"] = resource.agent.standard
+            attributes["provider"] = resource.agent.provider or None
+            attributes["type"] = resource.agent.type
+    attributes["description"] = resource.description
+    tag = "master" if isinstance(resource, Clone) and resource.is_master else type(resource).__name__.lower()
     return tag, filled(attributes)
 
 
-def _written_container(naming: Naming, found: Bundle) -> list[Element]:
-    children = [Element(found.container, dict(found.options))]
-    if found.network is not None or found.ports:
+def _written_container(naming: Naming, bundle: Bundle) -> list[Element]:
+    children = [Element(bundle.container, dict(bundle.options))]
+    if bundle.network is not None or bundle.ports:
         ports = [
             _written_mapping(
                 "port-mapping",
                 port.order,
                 {
-                    ID: naming.name(port.id, f"{found.id}_port_mapping"),
+                    ID: naming.name(port.id, f"{bundle.id}_port_mapping"),
                     "port": port.port,
                     "internal-port": port.internal_port,
                     "range": port.range,
                 },
             )
-            for port in found.ports
+            for port in bundle.ports
         ]
-        children.append(Element("network", dict(found.network or ()), children=ports))
+        children.append(Element("network", dict(bundle.network or ()), children=ports))
     mappings = [
         _written_mapping(
             "storage-mapping",
             mapping.order,
             {
-                ID: naming.name(mapping.id, f"{found.id}_storage_mapping"),
+                ID: naming.name(mapping.id, f"{bundle.id}_storage_mapping"),
                 "source-dir": mapping.source_dir,
                 "source-dir-root": mapping.source_dir_root,
                 "target-dir": mapping.target_dir,
                 "options": mapping.options,
             },
         )
-        for mapping in found.storage
+        for mapping in bundle.storage
     ]
     if mappings:
         children.append(Element("storage", {}, children=mappings))

@@ -83,22 +83,22 @@ def written_sets(naming: Naming, tag: str, owner: str, sets: tuple[AttributeSet,
     return [_written_set(naming, tag, f"{owner}-{tag}", found) for found in sets]
 
 
-def _written_set(naming: Naming, tag: str, generated: str, found: AttributeSet) -> Element:
-    ref = found.id_ref
-    attributes = {ID: naming.name(found.id, generated)} if ref is None else {ID_REF: ref}
-    return written_set(naming, tag, attributes, found)
+def _written_set(naming: Naming, tag: str, generated: str, attribute_set: AttributeSet) -> Element:
+    ref = attribute_set.id_ref
+    attributes = {ID: naming.name(attribute_set.id, generated)} if ref is None else {ID_REF: ref}
+    return written_set(naming, tag, attributes, attribute_set)
 
 
-def written_set(naming: Naming, tag: str, attributes: dict[str, str], found: AttributeSet) -> Element:
+def written_set(naming: Naming, tag: str, attributes: dict[str, str], attribute_set: AttributeSet) -> Element:
     """Write a set whose id (or reference) is already in `attributes`."""
-    score = written_score(found.score)
+    score = written_score(attribute_set.score)
     if score is not None:
         attributes["score"] = score
-    if found.id_ref is not None:
+    if attribute_set.id_ref is not None:
         return Element(tag, attributes)
     set_id = attributes[ID]
     children: list[Element] = []
-    for pair in found.pairs:
+    for pair in attribute_set.pairs:
         if pair.id_ref is not None:
             nvpair = {ID_REF: pair.id_ref} if not pair.name else {ID_REF: pair.id_ref, "name": pair.name}
         else:
@@ -107,7 +107,7 @@ def written_set(naming: Naming, tag: str, attributes: dict[str, str], found: Att
             nvpair["value"] = pair.value
         children.append(Element("nvpair", nvpair))
     # Rules come first in the set, but the ids of pairs are generated first.
-    return Element(tag, attributes, children=[*written_rules(naming, found.rules, set_id), *children])
+    return Element(tag, attributes, children=[*written_rules(naming, attribute_set.rules, set_id), *children])
 
 
 class Operations:

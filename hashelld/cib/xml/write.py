@@ -61,35 +61,35 @@ class _Writer:
             elif isinstance(found, Clone | Bundle) and found.child is not None:
                 self._contained.add(found.child)
 
-    def add(self, found: Object) -> None:
+    def add(self, item: Object) -> None:
         """Add an object to its section."""
-        match found:
+        match item:
             case Properties():
-                self.section("crm_config" if found.kind == PROPERTY else found.kind).append(self._properties(found))
+                self.section("crm_config" if item.kind == PROPERTY else item.kind).append(self._properties(item))
             case Node():
-                self.section("nodes").append(_completed(written_node(self._naming, found), found, found.unknown))
+                self.section("nodes").append(_completed(written_node(self._naming, item), item, item.unknown))
             case Primitive() | Group() | Clone() | Bundle() | Template():
-                if found.id not in self._contained:
-                    self.section("resources").append(self._resource(found))
+                if item.id not in self._contained:
+                    self.section("resources").append(self._resource(item))
             case Location() | Colocation() | Order() | TicketConstraint():
-                element = written_constraint(self._naming, found)
-                self.section(_CONSTRAINTS).append(_completed(element, found, found.unknown))
+                element = written_constraint(self._naming, item)
+                self.section(_CONSTRAINTS).append(_completed(element, item, item.unknown))
             case _:
-                self._administration(found)
+                self._administration(item)
 
-    def _administration(self, found: Tag | Topology | Alert | AclRole | AclTarget | Unmodelled) -> None:
-        match found:
+    def _administration(self, item: Tag | Topology | Alert | AclRole | AclTarget | Unmodelled) -> None:
+        match item:
             case Tag():
-                self.section("tags").append(_completed(written_tag(found), found))
+                self.section("tags").append(_completed(written_tag(item), item))
             case Topology():
-                self.section(_TOPOLOGY).extend(written_levels(self._naming, found))
-                _completed(self.sections[_TOPOLOGY], found)
+                self.section(_TOPOLOGY).extend(written_levels(self._naming, item))
+                _completed(self.sections[_TOPOLOGY], item)
             case Alert():
-                self.section("alerts").append(_completed(written_alert(self._naming, found), found, found.unknown))
+                self.section("alerts").append(_completed(written_alert(self._naming, item), item, item.unknown))
             case AclRole() | AclTarget():
-                self.section("acls").append(_completed(written_acl(self._naming, found), found))
+                self.section("acls").append(_completed(written_acl(self._naming, item), item))
             case Unmodelled():
-                self._unmodelled(found)
+                self._unmodelled(item)
 
     def section(self, tag: str) -> list[Element]:
         """The children of a section. The section is created if it is missing."""
@@ -98,29 +98,29 @@ class _Writer:
             found.children = []
         return found.children
 
-    def _resource(self, found: Resource) -> Element:
-        return written_resource(self._naming, found, self._resources, _finished)
+    def _resource(self, resource: Resource) -> Element:
+        return written_resource(self._naming, resource, self._resources, _finished)
 
-    def _properties(self, found: Properties) -> Element:
-        tag = META if found.kind in (RSC_DEFAULTS, OP_DEFAULTS) else "cluster_property_set"
-        attributes = {ID: found.id} if found.set.id_ref is None else {ID_REF: found.set.id_ref}
-        return _completed(written_set(self._naming, tag, attributes, found.set), found, found.unknown)
+    def _properties(self, properties: Properties) -> Element:
+        tag = META if properties.kind in (RSC_DEFAULTS, OP_DEFAULTS) else "cluster_property_set"
+        attributes = {ID: properties.id} if properties.set.id_ref is None else {ID_REF: properties.set.id_ref}
+        return _completed(written_set(self._naming, tag, attributes, properties.set), properties, properties.unknown)
 
-    def _unmodelled(self, found: Unmodelled) -> None:
-        element = _parsed(found.xml)
-        if element.tag == found.section:
+    def _unmodelled(self, unmodelled: Unmodelled) -> None:
+        element = _parsed(unmodelled.xml)
+        if element.tag == unmodelled.section:
             self.sections[element.tag] = element
         else:
-            self.section(found.section).append(element)
+            self.section(unmodelled.section).append(element)
 
 
-def _finished(element: Element, found: Resource) -> Element:
-    return _completed(element, found, found.unknown)
+def _finished(element: Element, resource: Resource) -> Element:
+    return _completed(element, resource, resource.unknown)
 
 
-def _completed(element: Element, found: Written, unknown: Unknown | None = None) -> Element:
+def _completed(element: Element, item: Written, unknown: Unknown | None = None) -> Element:
     """Add the object's comments, and the XML that the model does not know, to its element."""
-    element.comments = [(0, comment) for comment in found.comments]
+    element.comments = [(0, comment) for comment in item.comments]
     if unknown is not None:
         element.attributes.update(unknown.attributes)
         element.children = [*element.children, *(_parsed(child) for child in unknown.children)]

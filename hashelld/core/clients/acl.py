@@ -108,14 +108,14 @@ def judged(cib: Cib, author: Author, request: MakeCommit) -> MakeCommit:
     return msgspec.structs.replace(request, edits=permitted(cib, request.edits, rights))
 
 
-def told_objections(before: Cib, after: Cib, author: Author, found: Sequence[Diagnostic]) -> tuple[str, ...]:
+def told_objections(before: Cib, after: Cib, author: Author, diagnostics: Sequence[Diagnostic]) -> tuple[str, ...]:
     """What is wrong with the result of a commit, without telling anything that the user may not see."""
     rights = rights_for(before, author)
     if rights.reads_all:
-        return tuple(one.message for one in found)
+        return tuple(one.message for one in diagnostics)
     shown = {key_of(one) for one in visible(after, rights).objects}
     hidden = "the change would break something that you are not permitted to see"
-    return tuple(dict.fromkeys(one.message if one.object in shown else hidden for one in found))
+    return tuple(dict.fromkeys(one.message if one.object in shown else hidden for one in diagnostics))
 
 
 class AclCheck:

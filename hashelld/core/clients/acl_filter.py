@@ -137,11 +137,11 @@ def _excerpt(cib: Cib, keys: frozenset[str]) -> Cib:
     return Cib(tuple(_trimmed(found, wanted) for key, found in known.items() if key in wanted))
 
 
-def _trimmed(found: Object, wanted: set[str]) -> Object:
+def _trimmed(item: Object, wanted: set[str]) -> Object:
     """A group of which only the visible members are left."""
-    if not isinstance(found, Group) or all(member in wanted for member in found.members):
-        return found
-    return msgspec.structs.replace(found, members=tuple(member for member in found.members if member in wanted))
+    if not isinstance(item, Group) or all(member in wanted for member in item.members):
+        return item
+    return msgspec.structs.replace(item, members=tuple(member for member in item.members if member in wanted))
 
 
 def _below(known: dict[str, Object], key: str, seen: set[str]) -> set[str]:
@@ -156,8 +156,8 @@ def _below(known: dict[str, Object], key: str, seen: set[str]) -> set[str]:
     return below
 
 
-def _children(found: Object) -> tuple[str, ...]:
-    match found:
+def _children(item: Object) -> tuple[str, ...]:
+    match item:
         case Group(members=members):
             return members
         case Clone(child=child) | Bundle(child=child) if child is not None:

@@ -203,25 +203,25 @@ class _Teller:
                 if step.flags & RUNNABLE or (task == "stop" and node.is_unclean):
                     found.append((item.id, node.id))
 
-    def _tell(self, item: Item, task: str, found: _Round) -> None:
+    def _tell(self, item: Item, task: str, round_: _Round) -> None:
         if task in _DOWN:
             if item.stage is not Stage.STOPPED:
-                self._tell_before_end(item, task, found)
+                self._tell_before_end(item, task, round_)
         elif item.next is not Stage.STOPPED and item.home is not None:
-            self._tell_of_start(item, task, found)
+            self._tell_of_start(item, task, round_)
 
-    def _tell_before_end(self, item: Item, task: str, found: _Round) -> None:
+    def _tell_before_end(self, item: Item, task: str, round_: _Round) -> None:
         """Before a stop or demotion, all active instances are notified; after it, those that remain."""
         stop = _last(self._graph, item, "stop")
         for at in item.active:
             if stop is not None and stop.is_pseudo and _is_gone(self._situation.nodes[at]):
                 continue
-            self._notify(item, at, "pre", task, found)
+            self._notify(item, at, "pre", task, round_)
             if task == "demote" or stop is None or stop.flags & OPTIONAL:
-                self._notify(item, at, "post", task, found)
-                _delay_monitors(self._graph, item, found.event("confirmed-post"))
+                self._notify(item, at, "post", task, round_)
+                _delay_monitors(self._graph, item, round_.event("confirmed-post"))
 
-    def _tell_of_start(self, item: Item, task: str, found: _Round) -> None:
+    def _tell_of_start(self, item: Item, task: str, round_: _Round) -> None:
         """Before a start or promotion, the active instances are notified; after it, all."""
         home = item.home
         assert home is not None
@@ -229,12 +229,12 @@ class _Teller:
         if start is not None and start.node is not None and self._is_cut_off(start.node):
             return
         if task != "start" or start is None or start.flags & OPTIONAL:
-            self._notify(item, home, "pre", task, found)
-        self._notify(item, home, "post", task, found)
-        _delay_monitors(self._graph, item, found.event("confirmed-post"))
+            self._notify(item, home, "pre", task, round_)
+        self._notify(item, home, "post", task, round_)
+        _delay_monitors(self._graph, item, round_.event("confirmed-post"))
 
-    def _notify(self, item: Item, node: int, kind: str, task: str, found: _Round) -> None:
-        after, before = found.event(kind), found.event(f"confirmed-{kind}")
+    def _notify(self, item: Item, node: int, kind: str, task: str, round_: _Round) -> None:
+        after, before = round_.event(kind), round_.event(f"confirmed-{kind}")
         _operation(self._situation, self._graph, item, node, kind, task, after, before)
 
     def _is_cut_off(self, node: int) -> bool:

@@ -203,15 +203,15 @@ class Changes:
     def _covered(self, item: Item, op: Op | None, node: int) -> dict[str, str]:
         return covered_now(self._situation, item, op, node)
 
-    def _is_only_secret(self, item: Item, found: dict[str, str], node: int, result: ActionResult) -> bool:
+    def _is_only_secret(self, item: Item, current: dict[str, str], node: int, result: ActionResult) -> bool:
         """Do only passwords differ? A CIB in a file often comes without them."""
-        if not result.secure_digest or result.digest == all_digest(found):
+        if not result.secure_digest or result.digest == all_digest(current):
             return False
         given = parameters(self._situation, item, node)
         secrets = result.secure_params or SECRETS
         is_fencing = item.is_device
         return result.secure_digest == secure_digest(
-            found, given, secure_params=secrets, version=result.version, is_fencing=is_fencing
+            current, given, secure_params=secrets, version=result.version, is_fencing=is_fencing
         )
 
     def _restart(self, item: Item) -> None:
@@ -230,13 +230,13 @@ class Changes:
         self._maker.step(item, "reload-agent", node, is_required=True).reason = _DEFINITION
 
 
-def _is_restart_digest(result: ActionResult, found: dict[str, str]) -> bool:
+def _is_restart_digest(result: ActionResult, parameters: dict[str, str]) -> bool:
     """Is it the same for the purpose of a restart? A history that names no parameters means either all or none."""
     if not result.restart_digest:
         return True
     if result.restart_params.strip():
-        return result.restart_digest == restart_digest(found, result.restart_params)
-    return result.restart_digest in {restart_digest(found, None), restart_digest(found, "")}
+        return result.restart_digest == restart_digest(parameters, result.restart_params)
+    return result.restart_digest in {restart_digest(parameters, None), restart_digest(parameters, "")}
 
 
 def _since_start(results: list[ActionResult]) -> list[ActionResult]:

@@ -228,8 +228,8 @@ def _compares_params(rule: Rule) -> bool:
     )
 
 
-def _submatch(found: tuple[str, ...], number: int) -> str:
-    return found[number] if number < len(found) else ""
+def _submatch(groups: tuple[str, ...], number: int) -> str:
+    return groups[number] if number < len(groups) else ""
 
 
 def _promote(item: Item, name: str, nodes: dict[int, Score]) -> None:

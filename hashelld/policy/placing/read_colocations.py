@@ -112,18 +112,18 @@ class _Reader:
             for (name, role), found in zip(ends, covered, strict=True)
         )
 
-    def _within(self, found: ResourceSet) -> None:
-        score = self._score if found.score is None else score_of(found.score, 0)
-        if found.sequential is False or not score:
+    def _within(self, resource_set: ResourceSet) -> None:
+        score = self._score if resource_set.score is None else score_of(resource_set.score, 0)
+        if resource_set.sequential is False or not score:
             return
-        members = members_of(self._situation, found)
+        members = members_of(self._situation, resource_set)
         if score > 0:
             for before, after in pairwise(members):
-                self._tie(after, before, found.role, found.role, score)
+                self._tie(after, before, resource_set.role, resource_set.role, score)
             return
         for at, member in enumerate(members):
             for earlier in members[:at]:
-                self._tie(member, earlier, found.role, found.role, score)
+                self._tie(member, earlier, resource_set.role, resource_set.role, score)
 
     def _between(self, dependents: ResourceSet, primaries: ResourceSet) -> None:
         left = members_of(self._situation, dependents)

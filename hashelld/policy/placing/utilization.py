@@ -103,34 +103,34 @@ def _company(item: Item) -> list[Item]:
     return list(found.values())
 
 
-def _gather(item: Item, origin: Item, found: dict[int, Item]) -> None:
-    if item.index in found:
+def _gather(item: Item, origin: Item, items: dict[int, Item]) -> None:
+    if item.index in items:
         return
     if item.kind is Kind.GROUP and (item.is_collocated or (item.parent is not None and item.parent.kind is Kind.CLONE)):
-        found[item.index] = item
+        items[item.index] = item
         for member in item.children:
-            _gather(member, origin, found)
-        _follow(item, origin, found)
+            _gather(member, origin, items)
+        _follow(item, origin, items)
         return
-    found[item.index] = item
-    _follow(item, origin, found)
+    items[item.index] = item
+    _follow(item, origin, items)
     parent = item.parent
     if parent is None:
         return
     is_end = parent.kind is Kind.GROUP and item in {parent.children[0], parent.children[-1]}
     if is_end or parent.kind is Kind.CLONE:
-        _follow(parent, origin, found)
+        _follow(parent, origin, items)
 
 
-def _follow(item: Item, origin: Item, found: dict[int, Item]) -> None:
+def _follow(item: Item, origin: Item, items: dict[int, Item]) -> None:
     for tie in item.ties_with:
         if tie.primary is not origin and tie.score >= INFINITY and applies_in_advance(tie, item, tie.primary):
-            _gather(tie.primary, origin, found)
+            _gather(tie.primary, origin, items)
     for tie in item.ties_of:
         if tie.dependent is origin or (item.kind is Kind.CLONE and tie.dependent.kind is not Kind.CLONE):
             continue
         if tie.score >= INFINITY and applies_in_advance(tie, tie.dependent, item):
-            _gather(tie.dependent, origin, found)
+            _gather(tie.dependent, origin, items)
 
 
 def sort_by_scores(situation: Situation, colocations: Colocations) -> list[Item]:

@@ -273,11 +273,11 @@ class Builder:
         template = self._templates.get(child.template) if child.template else None
         return [child.agent or (None if template is None else template.agent)]
 
-    def _unfences(self, found: Resource) -> bool:
-        if not isinstance(found, Primitive) or not self.situation.view.can_unfence:
+    def _unfences(self, resource: Resource) -> bool:
+        if not isinstance(resource, Primitive) or not self.situation.view.can_unfence:
             return False
-        agent = self._agents(found)[0]
+        agent = self._agents(resource)[0]
         if agent is None or agent.standard != DEVICE:
             return False
         is_fabric = agent.type in self.situation.view.fabric and not self.situation.view.feature_set
-        return is_fabric or is_unfencing(value_of(found.meta, PROVIDES))
+        return is_fabric or is_unfencing(value_of(resource.meta, PROVIDES))

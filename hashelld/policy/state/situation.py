@@ -146,10 +146,10 @@ def stands_for(situation: Situation, name: str) -> tuple[str, ...] | None:
     return None
 
 
-def members_of(situation: Situation, found: ResourceSet) -> list[Item]:
+def members_of(situation: Situation, resource_set: ResourceSet) -> list[Item]:
     """The items of a resource set, with tags and templates expanded; unknown names are left out."""
     items: list[Item] = []
-    for name in found.members:
+    for name in resource_set.members:
         for member in stands_for(situation, name) or (name,):
             item = situation.named(member)
             if item is not None:

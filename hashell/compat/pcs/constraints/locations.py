@@ -100,8 +100,8 @@ def _made(
     )
 
 
-def _put(cib: Cib, found: Location) -> Cib:
-    return apply(cib, (Put(found),))
+def _put(cib: Cib, location: Location) -> Cib:
+    return apply(cib, (Put(location),))
 
 
 def _without_same(cib: Cib, resource: ResourceId | None, pattern: str | None, node: str) -> Cib:
@@ -206,13 +206,13 @@ def _plain(rule: Rule) -> Rule:
     return replace(rule, id=None, conditions=conditions, operator=operator)
 
 
-def _says_the_same(found: Location, resource: ResourceId | None, pattern: str | None, rule: Rule) -> bool:
-    return (found.resource, found.pattern) == (resource, pattern) and _plain(rule) in map(_plain, found.rules)
+def _says_the_same(location: Location, resource: ResourceId | None, pattern: str | None, rule: Rule) -> bool:
+    return (location.resource, location.pattern) == (resource, pattern) and _plain(rule) in map(_plain, location.rules)
 
 
-def rules_of(found: Location) -> list[tuple[str, Rule]]:
+def rules_of(location: Location) -> list[tuple[str, Rule]]:
     """The rules of a location, with their ids as they stand in the XML."""
-    return [(rule.id or generated_id(f"{found.id}-rule", at), rule) for at, rule in enumerate(found.rules)]
+    return [(rule.id or generated_id(f"{location.id}-rule", at), rule) for at, rule in enumerate(location.rules)]
 
 
 def rule_add(job: Job) -> Changed:

@@ -63,9 +63,9 @@ class _Reader:
                 found = Rule(conditions=(self._inner(found), self._inner(following)), operator=operator)
         return found
 
-    def _inner(self, found: Condition) -> Condition:
+    def _inner(self, condition: Condition) -> Condition:
         """A condition inside a rule. Another rule there has no score that counts, but pcs writes one."""
-        return replace(found, score="0") if isinstance(found, Rule) else found
+        return replace(condition, score="0") if isinstance(condition, Rule) else condition
 
     def condition(self) -> Condition:
         word = self.next()

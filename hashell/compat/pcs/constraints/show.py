@@ -73,9 +73,9 @@ def order(job: Job) -> Changed | Shown:
     return relations.order(job) if job.words else orders(job)
 
 
-def _location_lines(job: Job, found: list[Location], *, is_by_node: bool) -> list[str]:
+def _location_lines(job: Job, locations: list[Location], *, is_by_node: bool) -> list[str]:
     lines: list[str] = []
-    plain = [one for one in found if not one.rules]
+    plain = [one for one in locations if not one.rules]
     titles = ("Allowed to run:", "Not allowed to run:") if is_by_node else ("Enabled on:", "Disabled on:")
     for title, is_wanted in zip(titles, (True, False), strict=True):
         same = [one for one in plain if ((parse_score(one.score or "0") or 0) >= 0) is is_wanted]
@@ -84,7 +84,7 @@ def _location_lines(job: Job, found: list[Location], *, is_by_node: bool) -> lis
             role = f" (role:{one.role})" if one.role else ""
             what = f"Resource: {one.resource or one.pattern}" if is_by_node else f"Node: {one.node}"
             lines.append(f"  {what} (score:{score_text(one.score)}){role}{_id(job, one.id)}")
-    for one in found:
+    for one in locations:
         if one.rules:
             lines.append(f"Constraint: {one.id}")
             for name, rule in added.rules_of(one):
@@ -92,23 +92,23 @@ def _location_lines(job: Job, found: list[Location], *, is_by_node: bool) -> lis
     return lines
 
 
-def _set(job: Job, owner: Constraint, at: int, found: ResourceSet) -> str:
+def _set(job: Job, owner: Constraint, at: int, resource_set: ResourceSet) -> str:
     options = {
-        "action": found.action,
-        "require-all": None if found.require_all is None else str(found.require_all).lower(),
-        "role": found.role,
-        "sequential": None if found.sequential is None else str(found.sequential).lower(),
+        "action": resource_set.action,
+        "require-all": None if resource_set.require_all is None else str(resource_set.require_all).lower(),
+        "role": resource_set.role,
+        "sequential": None if resource_set.sequential is None else str(resource_set.sequential).lower(),
     }
     given = [f"{name}={value}" for name, value in options.items() if value]
-    return " ".join(("set", *found.members, *given)) + _id(job, found.id or f"{owner.id}-{at}")
+    return " ".join(("set", *resource_set.members, *given)) + _id(job, resource_set.id or f"{owner.id}-{at}")
 
 
-def _with_sets(job: Job, title: str, found: Iterable[Constraint], plain: Callable[[Constraint], str]) -> Shown:
+def _with_sets(job: Job, title: str, constraints: Iterable[Constraint], plain: Callable[[Constraint], str]) -> Shown:
     if job.words:
         raise PcsUsage
-    found = list(found)
-    lines = [title, *(f"  {plain(one)}{_id(job, one.id)}" for one in found if not one.sets)]
-    in_sets = [one for one in found if one.sets]
+    constraints = list(constraints)
+    lines = [title, *(f"  {plain(one)}{_id(job, one.id)}" for one in constraints if not one.sets)]
+    in_sets = [one for one in constraints if one.sets]
     lines += ["  Resource Sets:"] if in_sets else []
     for one in in_sets:
         sets = " ".join(_set(job, one, at, each) for at, each in enumerate(one.sets))
@@ -117,15 +117,15 @@ def _with_sets(job: Job, title: str, found: Iterable[Constraint], plain: Callabl
     return Shown("\n".join(lines))
 
 
-def _options(found: Constraint) -> str:
-    match found:
+def _options(constraint: Constraint) -> str:
+    match constraint:
         case Order():
-            symmetrical = None if found.symmetrical is None else str(found.symmetrical).lower()
-            given = {"kind": found.kind, "symmetrical": symmetrical}
+            symmetrical = None if constraint.symmetrical is None else str(constraint.symmetrical).lower()
+            given = {"kind": constraint.kind, "symmetrical": symmetrical}
         case Colocation():
-            given = {"score": score_text(found.score)}
+            given = {"score": score_text(constraint.score)}
         case TicketConstraint():
-            given = {"loss-policy": found.loss_policy, "ticket": found.ticket}
+            given = {"loss-policy": constraint.loss_policy, "ticket": constraint.ticket}
         case _:
             given = {}
     return " ".join(f"{name}={value}" for name, value in given.items() if value)

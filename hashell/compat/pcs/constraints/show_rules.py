@@ -32,29 +32,29 @@ def _inside(rule: Rule, name: str, *, has_ids: bool) -> list[str]:
     return lines
 
 
-def expression(found: Condition) -> str:
+def expression(condition: Condition) -> str:
     """One condition, in the words with which it is typed."""
-    match found:
+    match condition:
         case Rule():
-            return f" {found.operator or 'and'} ".join(
-                f"({expression(one)})" if isinstance(one, Rule) else expression(one) for one in found.conditions
+            return f" {condition.operator or 'and'} ".join(
+                f"({expression(one)})" if isinstance(one, Rule) else expression(one) for one in condition.conditions
             )
         case AttributeTest(operation="defined" | "not_defined"):
-            return f"{found.operation} {found.attribute}"
+            return f"{condition.operation} {condition.attribute}"
         case AttributeTest():
-            return " ".join(filter(None, (found.attribute, found.operation, found.type, found.value)))
+            return " ".join(filter(None, (condition.attribute, condition.operation, condition.type, condition.value)))
         case DateTest(spec=DateSpan() as spec):
             return f"date-spec {_fields(spec)}"
         case DateTest(duration=DateSpan() as duration):
-            return f"date in_range {found.start or ''} to duration {_fields(duration)}"
+            return f"date in_range {condition.start or ''} to duration {_fields(duration)}"
         case DateTest(operation="in_range"):
-            return " ".join(filter(None, ("date in_range", found.start, "to", found.end)))
+            return " ".join(filter(None, ("date in_range", condition.start, "to", condition.end)))
         case DateTest():
-            return f"date {found.operation} {found.start or found.end}"
+            return f"date {condition.operation} {condition.start or condition.end}"
         case ResourceTest():
-            return f"resource {found.standard or ''}:{found.provider or ''}:{found.type or ''}"
+            return f"resource {condition.standard or ''}:{condition.provider or ''}:{condition.type or ''}"
         case OperationTest():
-            return f"op {found.name}" + (f" interval={found.interval}" if found.interval else "")
+            return f"op {condition.name}" + (f" interval={condition.interval}" if condition.interval else "")
 
 
 def _fields(span: DateSpan) -> str:

@@ -172,9 +172,9 @@ def operation(resource: str, options: Options, taken: Iterable[str] = ()) -> Ope
     )
 
 
-def id_of(resource: str, found: Operation) -> str:
+def id_of(resource: str, operation: Operation) -> str:
     """The id of an operation, as it stands in the XML."""
-    return found.id or f"{resource}-{found.name}-{found.option('interval') or '0'}"
+    return operation.id or f"{resource}-{operation.name}-{operation.option('interval') or '0'}"
 
 
 def owner_of(cib: Cib, operation_id: str) -> tuple[Primitive, Operation] | None:

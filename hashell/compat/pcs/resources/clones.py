@@ -60,19 +60,19 @@ def _cloned(job: Job, keyword: str) -> Changed:
 def _followed(cib: Cib, name: str, clone_id: ResourceId) -> Cib:
     """The constraints of the resource are now those of its clone; tickets and sets of resources stay as they are."""
 
-    def end(found: ResourceId | None) -> ResourceId | None:
-        return clone_id if found == name else found
+    def end(resource_id: ResourceId | None) -> ResourceId | None:
+        return clone_id if resource_id == name else resource_id
 
-    def moved(found: Object) -> Object:
-        match found:
+    def moved(item: Object) -> Object:
+        match item:
             case Location():
-                return replace(found, resource=end(found.resource))
+                return replace(item, resource=end(item.resource))
             case Colocation():
-                return replace(found, resource=end(found.resource), with_resource=end(found.with_resource))
+                return replace(item, resource=end(item.resource), with_resource=end(item.with_resource))
             case Order():
-                return replace(found, first=end(found.first), then=end(found.then))
+                return replace(item, first=end(item.first), then=end(item.then))
             case _:
-                return found
+                return item
 
     return Cib(tuple(map(moved, cib.objects)))
 

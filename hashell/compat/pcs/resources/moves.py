@@ -72,9 +72,9 @@ def ban(job: Job) -> Reply:
     return _with(job, found, node, is_ban=True)
 
 
-def _on_cluster(verb: str, found: AnyResource, node: str, lifetime: str, keep: str = "") -> Reply:
+def _on_cluster(verb: str, resource: AnyResource, node: str, lifetime: str, keep: str = "") -> Reply:
     for_ = ("for", lifetime) if lifetime else ()
-    return own("resource", verb, found.id, node, *for_, keep)
+    return own("resource", verb, resource.id, node, *for_, keep)
 
 
 def _refuse_without(node: str, verb: str) -> None:
@@ -82,17 +82,17 @@ def _refuse_without(node: str, verb: str) -> None:
         raise PcsRefused(f"You must specify a node when {'moving' if verb == 'move' else 'banning'} a stopped resource")
 
 
-def _with(job: Job, found: AnyResource, node: str, *, is_ban: bool) -> Changed:
+def _with(job: Job, resource: AnyResource, node: str, *, is_ban: bool) -> Changed:
     """The constraint. A ban on the target goes, because the resource could not move there."""
-    name = f"{CLI_BAN}{found.id}-on-{node}" if is_ban else f"{CLI_PREFER}{found.id}"
+    name = f"{CLI_BAN}{resource.id}-on-{node}" if is_ban else f"{CLI_PREFER}{resource.id}"
     made = Location(
         id=ConstraintId(name),
-        resource=found.id,
+        resource=resource.id,
         node=NodeId(node),
         role=_role(job),
         score=f"-{INFINITY}" if is_ban else INFINITY,
     )
-    others = () if is_ban else leftovers_of(job.cib, found.id)
+    others = () if is_ban else leftovers_of(job.cib, resource.id)
     same = (one for one in others if one.id != name and node_of(one) == node)
     return Changed(apply(job.cib, (*(Delete(one.id) for one in same), Put(made))))
 

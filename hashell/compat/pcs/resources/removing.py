@@ -26,53 +26,53 @@ def without(cib: Cib, gone: Gone) -> Cib:
     return Cib(tuple(found for found in kept if found is not None))
 
 
-def _left(found: Object, gone: Gone) -> Object | None:
-    match found:
+def _left(item: Object, gone: Gone) -> Object | None:
+    match item:
         case Location() | Colocation() | Order() | TicketConstraint():
-            return _constraint(found, gone)
+            return _constraint(item, gone)
         case Group() | Tag():
-            members = tuple(one for one in found.members if one not in gone)
-            return found if members == found.members else replace(found, members=members) if members else None
-        case Bundle() if found.child in gone:
-            return replace(found, child=None)
+            members = tuple(one for one in item.members if one not in gone)
+            return item if members == item.members else replace(item, members=members) if members else None
+        case Bundle() if item.child in gone:
+            return replace(item, child=None)
         case Topology():
-            return _topology(found, gone)
+            return _topology(item, gone)
         case AclRole():
-            return replace(found, permissions=tuple(p for p in found.permissions if p.reference not in gone))
+            return replace(item, permissions=tuple(p for p in item.permissions if p.reference not in gone))
         case AclTarget():
-            return replace(found, roles=tuple(role for role in found.roles if role not in gone))
+            return replace(item, roles=tuple(role for role in item.roles if role not in gone))
         case _:
-            return found
+            return item
 
 
-def _constraint(found: Constraint, gone: Gone) -> Object | None:
-    if _ends(found) & gone:
+def _constraint(constraint: Constraint, gone: Gone) -> Object | None:
+    if _ends(constraint) & gone:
         return None
-    if not found.sets:
-        return found
-    sets = tuple(one for one in (_shrunk(one, gone) for one in found.sets) if one is not None)
-    return replace(found, sets=sets) if sets else None
+    if not constraint.sets:
+        return constraint
+    sets = tuple(one for one in (_shrunk(one, gone) for one in constraint.sets) if one is not None)
+    return replace(constraint, sets=sets) if sets else None
 
 
-def _ends(found: Constraint) -> frozenset[str | None]:
-    match found:
+def _ends(constraint: Constraint) -> frozenset[str | None]:
+    match constraint:
         case Location() | TicketConstraint():
-            return frozenset({found.resource})
+            return frozenset({constraint.resource})
         case Colocation():
-            return frozenset({found.resource, found.with_resource})
+            return frozenset({constraint.resource, constraint.with_resource})
         case Order():
-            return frozenset({found.first, found.then})
+            return frozenset({constraint.first, constraint.then})
 
 
-def _shrunk(found: ResourceSet, gone: Gone) -> ResourceSet | None:
-    members = tuple(one for one in found.members if one not in gone)
-    return replace(found, members=members) if members or found.id_ref else None
+def _shrunk(resource_set: ResourceSet, gone: Gone) -> ResourceSet | None:
+    members = tuple(one for one in resource_set.members if one not in gone)
+    return replace(resource_set, members=members) if members or resource_set.id_ref else None
 
 
-def _topology(found: Topology, gone: Gone) -> Topology | None:
-    shrunk = [replace(one, devices=tuple(d for d in one.devices if d not in gone)) for one in found.levels]
+def _topology(topology: Topology, gone: Gone) -> Topology | None:
+    shrunk = [replace(one, devices=tuple(d for d in one.devices if d not in gone)) for one in topology.levels]
     levels = tuple(one for one in shrunk if one.devices)
-    return replace(found, levels=levels) if levels else None
+    return replace(topology, levels=levels) if levels else None
 
 
 def doomed_with(cib: Cib, name: str) -> Gone:

@@ -50,11 +50,11 @@ def enable(job: Job) -> Changed:
     return Changed(_with_meta(job.cib, names, _ROLE, ""))
 
 
-def _to_enable(cib: Cib, found: AnyResource) -> list[str]:
-    owner = cib.parent_of(found.id)
+def _to_enable(cib: Cib, resource: AnyResource) -> list[str]:
+    owner = cib.parent_of(resource.id)
     around = [owner.id] if isinstance(owner, Clone | Bundle) else []
-    inside = [found.child] if isinstance(found, Clone | Bundle) and found.child else []
-    return [found.id, *around, *inside]
+    inside = [resource.child] if isinstance(resource, Clone | Bundle) and resource.child else []
+    return [resource.id, *around, *inside]
 
 
 def unmanage(job: Job) -> Changed:
@@ -82,18 +82,18 @@ def manage(job: Job) -> Changed:
     )
 
 
-def _around(cib: Cib, found: AnyResource) -> list[str]:
+def _around(cib: Cib, resource: AnyResource) -> list[str]:
     """The containers in which a resource can be unmanaged as well."""
-    owner = cib.parent_of(found.id)
-    clone = clone_of(cib, found.id)
-    names = [found.id, *((owner.id,) if owner is not None else ()), *((clone.id,) if clone is not None else ())]
-    if isinstance(found, Clone | Bundle) and isinstance(cib.find(found.child or ""), Group):
-        names.append(found.child or "")
+    owner = cib.parent_of(resource.id)
+    clone = clone_of(cib, resource.id)
+    names = [resource.id, *((owner.id,) if owner is not None else ()), *((clone.id,) if clone is not None else ())]
+    if isinstance(resource, Clone | Bundle) and isinstance(cib.find(resource.child or ""), Group):
+        names.append(resource.child or "")
     return names
 
 
-def _has_no_monitor(found: Primitive) -> bool:
-    monitors = [one for one in found.operations if one.name == "monitor"]
+def _has_no_monitor(primitive: Primitive) -> bool:
+    monitors = [one for one in primitive.operations if one.name == "monitor"]
     return bool(monitors) and all((one.option("enabled") or "true").lower() in ("false", "0") for one in monitors)
 
 
@@ -105,8 +105,8 @@ def _monitored(cib: Cib, inside: list[Primitive], *, is_on: bool) -> Cib:
     return cib
 
 
-def _enabled(found: Operation, *, is_on: bool) -> Operation:
-    if found.name != "monitor":
-        return found
-    options = tuple(pair for pair in found.options if pair.name != "enabled")
-    return replace(found, options=options if is_on else (*options, NvPair("enabled", "false")))
+def _enabled(operation: Operation, *, is_on: bool) -> Operation:
+    if operation.name != "monitor":
+        return operation
+    options = tuple(pair for pair in operation.options if pair.name != "enabled")
+    return replace(operation, options=options if is_on else (*options, NvPair("enabled", "false")))

@@ -29,9 +29,9 @@ def with_values(sets: tuple[AttributeSet, ...], values: Mapping[str, str]) -> tu
     return sets
 
 
-def put(cib: Cib, found: Object) -> Cib:
+def put(cib: Cib, item: Object) -> Cib:
     """The configuration with this object in the place of the old one."""
-    return apply(cib, (Put(found),))
+    return apply(cib, (Put(item),))
 
 
 def without(job: Job, kind: type[Alert | Tag], word: str) -> Changed:
@@ -80,25 +80,25 @@ def update(job: Job) -> Changed:
     return Changed(put(job.cib, changed))
 
 
-def _refuse_emptied(job: Job, known: Metadata | None, found: Primitive, emptied: list[str], kind: str) -> None:
+def _refuse_emptied(job: Job, known: Metadata | None, primitive: Primitive, emptied: list[str], kind: str) -> None:
     """A required parameter can be changed, but not taken out."""
     if known is None or not emptied or job.is_forced:
         return
-    left = {pair.name: pair.value or "" for one in found.params for pair in one.pairs if pair.name not in emptied}
+    left = {pair.name: pair.value or "" for one in primitive.params for pair in one.pairs if pair.name not in emptied}
     needed = [one for one in agents.missing(known, left, is_fencing=kind == "stonith") if one in emptied]
     if needed:
         raise PcsRefused(*(f"required {kind} option '{one}' is missing, use --force to override" for one in needed))
 
 
-def _operations(found: Primitive, typed: list[actions.Options]) -> tuple[Operation, ...]:
+def _operations(primitive: Primitive, typed: list[actions.Options]) -> tuple[Operation, ...]:
     """The operations; each typed one takes the place of the first of its name (and of its role, if it has one)."""
-    operations = list(found.operations)
+    operations = list(primitive.operations)
     for one in typed:
         at = _place(operations, one)
         others = [other for i, other in enumerate(operations) if i != at]
-        taken = [actions.id_of(found.id, other) for other in others]
-        made = actions.operation(found.id, one, taken)
-        _refuse_equal(found, others, made)
+        taken = [actions.id_of(primitive.id, other) for other in others]
+        made = actions.operation(primitive.id, one, taken)
+        _refuse_equal(primitive, others, made)
         if at is None:
             operations.append(made)
         else:
@@ -170,26 +170,30 @@ def operation_add(job: Job) -> Changed:
     return Changed(put(job.cib, replace(found, operations=(*found.operations, made))))
 
 
-def _refuse_equal(found: Primitive, others: Iterable[Operation], made: Operation) -> None:
+def _refuse_equal(primitive: Primitive, others: Iterable[Operation], made: Operation) -> None:
     """Two operations of the same name cannot have the same interval."""
     equal = [one for one in others if (one.name, one.interval_ms) == (made.name, made.interval_ms)]
     if equal:
         listed = "\n".join(_described(one) for one in equal)
         interval = equal[0].option("interval")
-        raise PcsRefused(f"operation {made.name} with interval {interval} already specified for {found.id}:\n{listed}")
+        raise PcsRefused(
+            f"operation {made.name} with interval {interval} already specified for {primitive.id}:\n{listed}"
+        )
 
 
-def _refuse_second(job: Job, found: Primitive, made: Operation) -> None:
-    _refuse_equal(found, found.operations, made)
-    same = [one for one in found.operations if (one.name, one.option("role")) == (made.name, made.option("role"))]
+def _refuse_second(job: Job, primitive: Primitive, made: Operation) -> None:
+    _refuse_equal(primitive, primitive.operations, made)
+    same = [one for one in primitive.operations if (one.name, one.option("role")) == (made.name, made.option("role"))]
     if same and not job.is_forced:
         listed = "\n".join(_described(one) for one in same)
-        raise PcsRefused(f"operation {made.name} already specified for {found.id}, use --force to override:\n{listed}")
+        raise PcsRefused(
+            f"operation {made.name} already specified for {primitive.id}, use --force to override:\n{listed}"
+        )
 
 
-def _described(found: Operation) -> str:
-    options = " ".join(f"{pair.name}={pair.value}" for pair in found.options)
-    return f"{found.name} {options} ({found.id or ''})"
+def _described(operation: Operation) -> str:
+    options = " ".join(f"{pair.name}={pair.value}" for pair in operation.options)
+    return f"{operation.name} {options} ({operation.id or ''})"
 
 
 def operation_remove(job: Job) -> Changed:
@@ -214,17 +218,17 @@ def operation_remove(job: Job) -> Changed:
     return Changed(put(job.cib, replace(found, operations=kept)))
 
 
-def _has(found: Operation, wanted: Mapping[str, str]) -> bool:
-    return all(found.option(name) == value for name, value in wanted.items())
+def _has(operation: Operation, wanted: Mapping[str, str]) -> bool:
+    return all(operation.option(name) == value for name, value in wanted.items())
 
 
-def members(cib: Cib, found: AnyResource) -> list[Primitive]:
+def members(cib: Cib, resource: AnyResource) -> list[Primitive]:
     """The primitives in a resource, or the resource itself."""
-    match found:
+    match resource:
         case Primitive():
-            return [found]
+            return [resource]
         case Group():
-            return [one for name in found.members if isinstance(one := cib.find(name), Primitive)]
+            return [one for name in resource.members if isinstance(one := cib.find(name), Primitive)]
         case _:
-            child = resource_in(cib, found.child or "")
+            child = resource_in(cib, resource.child or "")
             return [] if child is None else members(cib, child)

@@ -84,10 +84,10 @@ def _taken_options(element: Element, changes: Changes) -> dict[str, str]:
     return found
 
 
-def _note(found: dict[str, str], old: str, value: str, line: int, changes: Changes, *, is_meta: bool = False) -> None:
+def _note(values: dict[str, str], old: str, value: str, line: int, changes: Changes, *, is_meta: bool = False) -> None:
     name = old.replace("_", "-")
     if value != _UNSET:
-        found.setdefault(name, (canonical_role(value) or value) if name == "target-role" else value)
+        values.setdefault(name, (canonical_role(value) or value) if name == "target-role" else value)
     if name != old or not is_meta:
         changes.add(line, "options of resources are now meta attributes with hyphens, such as target-role")
 

@@ -138,8 +138,8 @@ def _upgrade_element(element: Element) -> None:
         element.children = [Element("expression", {"attribute": "#uname", "operation": "defined"}, element.line)]
 
 
-def _unwrapped(found: Element) -> Iterator[Element]:
-    for child in found.children:
+def _unwrapped(element: Element) -> Iterator[Element]:
+    for child in element.children:
         if child.tag == _WRAPPER:
             yield from _unwrapped(child)
         else:
