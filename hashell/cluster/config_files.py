@@ -20,6 +20,7 @@ from hashell.errors import Refused
 from hashell.files import install_file, make_folder, replace_file
 from hashell.settings import SOCKET_DEFAULT
 from hashell.views.layout import one_line
+from hashelld.model.wording import by_count, listed
 
 
 if TYPE_CHECKING:
@@ -246,7 +247,8 @@ def write_all(files: Mapping[Path, tuple[bytes, int]], *, replaces: bool) -> lis
     """
     there = [str(path) for path in files if path.exists()]
     if there and not replaces:
-        raise Refused(f"{' and '.join(there)} already exists. Nothing was written; --force replaces it.")
+        exist, them = by_count(len(there), "exists", "exist"), by_count(len(there), "it", "them")
+        raise Refused(f"{listed(there)} already {exist}. Nothing was written; --force replaces {them}.")
     for path, (content, mode) in files.items():
         make_folder(path.parent)
         if mode == 0o644:

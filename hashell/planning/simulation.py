@@ -21,6 +21,7 @@ from hashelld.cib.xml.status import view_of
 from hashelld.cib.xml.tree import Element, XmlRefused
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.text import XML
+from hashelld.model.wording import counted
 from hashelld.policy.active import plain_name
 from hashelld.policy.graph import Transition
 from hashelld.policy.plan import plan
@@ -122,7 +123,7 @@ def _about(view: ClusterView) -> str:
     ]
     moment = time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime(view.now_ms // 1000))
     parts = (
-        f"{online} node{'s' * (online != 1)} online",
+        f"{counted(online, 'node')} online",
         ", ".join(rest),
         "quorum" if view.has_quorum else "no quorum",
         moment,

@@ -62,7 +62,7 @@ def restart_digest(parameters: Mapping[str, str], restart_params: str | None) ->
 
 
 def secure_digest(
-    parameters: Mapping[str, str],
+    all_params: Mapping[str, str],
     params: Mapping[str, str],
     *,
     secure_params: str = SECRETS,
@@ -75,8 +75,8 @@ def secure_digest(
     3.16.0 cover only the resource's own `params`, without those that are not passed to fence agents.
     """
     if version and compare_versions(version, "3.16.0") < 0:
-        parameters = {n: v for n, v in params.items() if _is_covered(n) and not (is_fencing and _FENCING.fullmatch(n))}
-    return all_digest({name: value for name, value in parameters.items() if f" {name} " not in secure_params})
+        all_params = {n: v for n, v in params.items() if _is_covered(n) and not (is_fencing and _FENCING.fullmatch(n))}
+    return all_digest({name: value for name, value in all_params.items() if f" {name} " not in secure_params})
 
 
 def _is_covered(name: str) -> bool:

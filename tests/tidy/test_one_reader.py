@@ -110,3 +110,22 @@ def test_the_labels_of_the_status_are_not_parsed():
         r"\.(container|note)\.(startswith|endswith|partition)\(|['\"] (not )?in \w+\.(container|note)\b"
     )
     assert [module.file for module in modules("hashell") if parsing.search(module.text)] == []
+
+
+PLURAL_BY_HAND = re.compile(r"""['"]s['"] (?:if|\*) |else ['"]s['"]|['"](?:is|are)['"] if """)
+
+
+def test_plurals_are_made_in_one_place():
+    wrong = [
+        module.at(number, "makes a plural by hand; use hashelld.model.wording")
+        for module in modules()
+        for number, line in enumerate(module.text.splitlines(), 1)
+        if PLURAL_BY_HAND.search(line)
+    ]
+    assert not wrong, "\n".join(wrong)
+
+
+def test_local_times_are_written_in_one_place():
+    assert [module.name for module in modules() if re.search(r"strftime\(.*localtime\(", module.text)] == [
+        "hashell.views.times"
+    ]

@@ -17,6 +17,7 @@ from hashell.migration.live.stacks import Stack
 from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
 from hashelld.cib.document import Cib
+from hashelld.model.wording import stated
 
 
 LOOK_S: Final = 0.3
@@ -148,7 +149,7 @@ def missing(seen: Snapshot, names: tuple[str, ...], places: dict[str, list[str]]
     """What is not as it should be; empty if all is."""
     away = [name for name in names if name not in seen.online]
     if away:
-        return f"{', '.join(away)} is not online"
+        return stated(away, "is not online")
     if not seen.has_quorum or seen.phase != "idle":
         return "it is not idle" if seen.has_quorum else "there is no quorum"
     if places is None:

@@ -19,6 +19,7 @@ from hashelld.core.quorum.electorate import with_joined
 from hashelld.core.quorum.votes import is_joint_quorum, is_shrinking, without
 from hashelld.core.state import NodeState
 from hashelld.model.ids import NO_VERSION, Millis, NodeId, Version
+from hashelld.model.wording import stated
 from hashelld.wire.log import Electorate, ElectorateChange
 
 
@@ -56,7 +57,7 @@ class Voters:
         votes = {name: count for name, count in state.electorate.votes.items() if name not in gone}
         if not self._can_settle(votes):
             return False
-        self._change_votes(votes, f"{' '.join(sorted(gone))} was deleted from the configuration", wall_ms)
+        self._change_votes(votes, stated(sorted(gone), "was deleted from the configuration"), wall_ms)
         return True
 
     def _remove_forgetful(self, wall_ms: int) -> bool:
@@ -114,7 +115,7 @@ class Voters:
         gone = frozenset(node for node in self._losses() if now >= self._loss_ends_ms(node))
         after = without(self._state.electorate, gone, self.sound) if gone else None
         if after is not None:
-            self._order(after, f"last_man_standing: {' '.join(sorted(gone))} is gone", wall_ms)
+            self._order(after, f"last_man_standing: {stated(sorted(gone), 'is gone')}", wall_ms)
 
     def deadline(self, now: Millis) -> Millis | None:
         """When a node loses its vote because time has passed."""

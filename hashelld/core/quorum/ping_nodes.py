@@ -14,6 +14,7 @@ from typing import Final
 from hashelld.core.effects import Effect, Ping
 from hashelld.core.settings import PingSettings
 from hashelld.model.ids import Millis
+from hashelld.model.wording import by_count
 
 
 TRIES: Final = 3
@@ -116,7 +117,7 @@ class PingNodes:
         silent = [name for name, is_heard in answering.items() if not is_heard]
         if not silent or self._settings is None:
             return ()
-        who = f"ping node{'s' * (len(silent) > 1)} {', '.join(silent)}: no answer"
+        who = f"{by_count(len(silent), 'ping node')} {', '.join(silent)}: no answer"
         if len(answering) - len(silent) >= self._settings.require:
             return (who,)
         return (f"{who}; if this node loses the others, it will not take over",)

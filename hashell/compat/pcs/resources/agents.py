@@ -10,6 +10,7 @@ from hashell.compat.pcs.refusal import PcsRefused
 from hashell.compat.pcs.resources.actions import unknown_options
 from hashelld.model.metadata import AdvisedAction, Metadata
 from hashelld.model.resource import Agent
+from hashelld.model.wording import by_count
 
 
 _UNIT_ACTIONS: Final = (
@@ -103,9 +104,8 @@ def check_parameters(job: Job, known: Metadata | None, given: Mapping[str, str],
     needed = missing(known, given, is_fencing=is_fencing) if is_new else []
     if needed:
         listed = ", ".join(f"'{name}'" for name in needed)
-        many = len(needed) > 1
-        wrong.append(f"required {kind} option{'s' if many else ''} {listed} {'are' if many else 'is'} missing, use "
-                     "--force to override")  # fmt: skip
+        options, verb = by_count(len(needed), "option"), by_count(len(needed), "is", "are")
+        wrong.append(f"required {kind} {options} {listed} {verb} missing, use --force to override")
     if wrong:
         raise PcsRefused(*wrong)
 

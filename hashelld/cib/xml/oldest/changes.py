@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
+from hashelld.model.wording import by_count
+
 
 LINES_MAX: Final = 8
 """At most this many lines are named for one kind of change."""
@@ -33,4 +35,4 @@ def _place(lines: list[int]) -> str:
         return ""
     named = ", ".join(map(str, lines[:LINES_MAX]))
     more = f" and {len(lines) - LINES_MAX} more" if len(lines) > LINES_MAX else ""
-    return f"line{'s' * (len(lines) > 1)} {named}{more}: "
+    return f"{by_count(len(lines), 'line')} {named}{more}: "
