@@ -34,8 +34,7 @@ from hashelld.io.store import FILE_NAME
 from hashelld.io.world import StartFailed, World
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.client import PROTOCOL, Ask, Done, GetStatus
-from hashelld.wire.codec import decode_tell, encode_ask
-from tests.io.build import CLOCK, configs, content, envelope, script
+from tests.io.build import CLOCK, configs, content, decode_tell, encode_ask, envelope, script
 
 
 Answer = Callable[[Event], list[Effect]]
