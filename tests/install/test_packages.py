@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from hashell.packaging.debian import FILES, VENDORED
 from hashelld.config.file import load
 from tests.e2e.harness import ROOT
 from tests.install.debian import Debian
@@ -34,6 +35,15 @@ def test_every_man_page_and_completion_is_installed() -> None:
     completions = {f"completions/{path.name}" for path in ROOT.glob("completions/*")}
     assert {source: target for source, target in shared.items() if source.startswith("man/")} == pages
     assert completions <= shared.keys()
+
+
+def test_the_debian_package_has_every_dependency() -> None:
+    """It depends on Debian's package of each library, or contains the library."""
+    needed = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["dependencies"]
+    control = (FILES / "control").read_text()
+    for name, _, version in (requirement.partition(">=") for requirement in needed):
+        package = "python3-zmq" if name == "pyzmq" else f"python3-{name.replace('_', '-')}"
+        assert name in VENDORED or f"{package} (>= {version})" in control, name
 
 
 def test_the_example_of_the_debian_package_is_valid() -> None:

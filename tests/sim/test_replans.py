@@ -54,6 +54,7 @@ def test_more_seeds(seed: int) -> None:
     check(seed, 2 + seed % 3)
 
 
+@pytest.mark.seeds
 @pytest.mark.parametrize(
     ("guard", "words", "nodes"),
     [

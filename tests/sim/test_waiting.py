@@ -57,7 +57,7 @@ def test_wait_reports_a_stop_that_fails(world: SimWorld) -> None:
     for host in world.hosts.values():
         host.agents.broken |= {("beta", "stop"), ("*", "reboot"), ("*", "off")}
     with pytest.raises((Failed, TimedOut), match="beta"):
-        say(world, "resource stop beta --wait=20s")
+        say(world, "resource stop beta --wait=2s")  # Real seconds, in which the cluster runs for minutes.
 
 
 def test_wait_ends_at_its_time_limit(world: SimWorld) -> None:

@@ -1,0 +1,34 @@
+"""The short run touches every part, has one real fail-over, and needs nothing that may not be installed."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+from pathlib import PurePath
+
+import pytest
+
+from tests.tidy.sources import ROOT
+
+
+WITH_REAL_PEERS = {
+    *("tests/e2e", "tests/e2e/agents", "tests/e2e/released"),
+    *("tests/web/browser",),
+}
+"""The folders of which every test needs real daemons, a browser or the repository's history."""
+
+
+def collected(*options: str) -> list[str]:
+    command = [sys.executable, "-m", "pytest", "--collect-only", "-q", *options]
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False, timeout=600)
+    return [line for line in done.stdout.splitlines() if line.startswith("tests/")]
+
+
+@pytest.mark.seeds
+def test_the_short_run() -> None:
+    short = collected("--short")
+    folders = {str(path.parent.relative_to(ROOT)) for path in (ROOT / "tests").rglob("test_*.py")}
+    assert folders - {str(PurePath(test.partition("::")[0]).parent) for test in short} == WITH_REAL_PEERS
+    assert collected("--short", "-m", "slow or needs") == [
+        "tests/shell/commands/test_demo.py::test_the_failover_script"
+    ]
