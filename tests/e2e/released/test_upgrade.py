@@ -198,5 +198,6 @@ def is_at_work(process: Path, daemon: Daemon) -> bool:
     """Is this folder of /proc a running agent of the daemon? A process that has ended has no environment."""
     with suppress(OSError):
         variables = (process / "environ").read_bytes().split(b"\0")
-        return f"HA_RSCTMP={daemon.folder}/state".encode() in variables and b"OCF_RESKEY_op_sleep=600" in variables
+        is_ours = any(variable.startswith(f"HA_RSCTMP={daemon.folder}/state".encode()) for variable in variables)
+        return is_ours and b"OCF_RESKEY_op_sleep=600" in variables
     return False
