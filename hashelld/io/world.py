@@ -194,7 +194,7 @@ class World:
                 self.exit = effect
 
     def is_cut_off(self) -> bool:
-        """Is this node cut off from its peers for a drill?"""
+        """Is this node cut off from its peers for a crash test?"""
         return self.clock.now() < self._cut_off_until_ms
 
     def read_keys(self) -> None:
