@@ -10,18 +10,28 @@ import os
 import subprocess
 import sys
 import time
+from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from xml.etree import ElementTree as ET
 
 import msgspec
+
+from tests.sizes import Part
 
 
 ROOT = Path(__file__).resolve().parents[1]
 FOLDERS = ("hashelld", "hashell", "tests")
 WORKERS = 2
-"""So many steps or tests run side by side. Of the slow tests, only one runs at a time (tests/conftest.py)."""
+"""So many steps or tests run side by side."""
 ENVIRONMENT = {name: value for name, value in os.environ.items() if name != "PYTHONDONTWRITEBYTECODE"}
 """Without bytecode, every worker and every program that a test starts would compile the source again."""
+REPORTS = ROOT / "build" / "tests"
+"""The result and the duration of each test of the last full run."""
+RESULTS = {"failure": "failed", "error": "errors", "skipped": "skipped"}
+"""The elements of a report, and the words for them."""
+NOTHING_TO_RUN = 5
+"""An exit code of pytest."""
 
 
 class Step(msgspec.Struct, frozen=True):
@@ -44,7 +54,6 @@ STEPS = (
 
 def main(argv: list[str]) -> int:
     options = parsed(argv)
-    tests = ("pytest", "-n", str(WORKERS), *["--short"] * (not options.all), *["-m", "not slow"] * options.quick)
     failed = []
     if options.fix:
         for step in STEPS:
@@ -54,15 +63,59 @@ def main(argv: list[str]) -> int:
     with ThreadPoolExecutor(WORKERS) as pool:
         results = pool.map(lambda step: run(step.name, step.check), STEPS)
         failed += [step.name for step, is_passed in zip(STEPS, results, strict=True) if not is_passed]
-    if options.fix:
-        say("tests: rewrite expected outputs")
-        failed += ["tests: rewrite expected outputs"] * (watched((*tests, "--rewrite")) != 0)
+    tests = ("pytest", "-n", str(WORKERS), *["-m", "not slow"] * options.quick)
+    run_tests = run_all_tests if options.all else run_short_selection
+    if options.fix and not run_tests((*tests, "--rewrite")):
+        failed.append("tests: rewrite expected outputs")
     if failed:
         say(f"FAILED: {', '.join(failed)}")
-    say("all tests" if options.all else "tests: the short selection (--all runs every test)")
-    # Nothing is printed after pytest's own last line.
-    is_passed = watched(tests) == 0
-    return 0 if is_passed and not failed else 1
+    # Nothing is printed after the line that counts the tests.
+    return 0 if run_tests(tests) and not failed else 1
+
+
+def run_short_selection(tests: tuple[str, ...]) -> bool:
+    say("tests: the short selection (--all runs every test)")
+    return module((*tests, "--short"), output=None).returncode == 0
+
+
+def run_all_tests(tests: tuple[str, ...]) -> bool:
+    """First the quick tests. Then the slow ones, while those in virtual time use the processor time that is left."""
+    began = time.monotonic()
+    REPORTS.mkdir(parents=True, exist_ok=True)
+
+    def run_part(part: Part, *options: str, is_beside: bool = False) -> bool:
+        report_of(part).unlink(missing_ok=True)
+        arguments = (*tests, "--part", part, f"--junitxml={report_of(part)}", *options)
+        done = module(arguments, output=subprocess.PIPE if is_beside else None, is_nice=is_beside)
+        outputs.append(done.stdout or "")
+        return done.returncode == 0 or (done.returncode == NOTHING_TO_RUN and "not slow" in tests)
+
+    outputs: list[str] = []
+    say("quick tests")
+    results = [run_part(Part.QUICK)]
+    say("slow tests, and beside them the tests in virtual time")
+    with ThreadPoolExecutor(1) as pool:
+        virtual = pool.submit(run_part, Part.VIRTUAL, is_beside=True)
+        results.append(run_part(Part.SLOW, "--dist", "loadgroup", "--no-loadscope-reorder"))
+        say("tests in virtual time")
+        results.append(virtual.result())
+    sys.stdout.write("".join(outputs))
+    say("all tests")
+    print(f" {total()} in {time.monotonic() - began:.2f}s ".center(80, "="), flush=True)
+    return all(results)
+
+
+def report_of(part: Part) -> Path:
+    return REPORTS / f"{part}.xml"
+
+
+def total() -> str:
+    """The results of all parts, as pytest counts those of one run."""
+    counts = Counter[str]()
+    for report in filter(Path.exists, map(report_of, Part)):
+        for case in ET.parse(report).iter("testcase"):
+            counts[next((word for tag, word in RESULTS.items() if case.find(tag) is not None), "passed")] += 1
+    return ", ".join(f"{counts[word]} {word}" for word in ("failed", "passed", "skipped", "errors") if counts[word])
 
 
 def parsed(argv: list[str]) -> argparse.Namespace:
@@ -84,15 +137,12 @@ def run(name: str, arguments: tuple[str, ...]) -> bool:
     return done.returncode == 0
 
 
-def watched(arguments: tuple[str, ...]) -> int:
-    """Run a long step, which shows its own progress, and return its exit code."""
-    return module(arguments, output=None).returncode
-
-
-def module(arguments: tuple[str, ...], output: int | None) -> subprocess.CompletedProcess[str]:
+def module(
+    arguments: tuple[str, ...], output: int | None, *, is_nice: bool = False
+) -> subprocess.CompletedProcess[str]:
     """Run `python -m ARGUMENTS…` in the project's root, with this interpreter."""
     errors = None if output is None else subprocess.STDOUT
-    command = [sys.executable, "-m", *arguments]
+    command = [*["nice", "-n", "15"] * is_nice, sys.executable, "-m", *arguments]
     return subprocess.run(command, cwd=ROOT, env=ENVIRONMENT, stdout=output, stderr=errors, text=True, check=False)
 
 

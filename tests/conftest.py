@@ -2,10 +2,7 @@
 
 from __future__ import annotations
 
-import fcntl
 import signal
-from collections.abc import Generator
-from pathlib import Path
 
 import pytest
 from hypothesis import HealthCheck, settings
@@ -13,12 +10,13 @@ from hypothesis import HealthCheck, settings
 from hashell.start import collect_less_often
 from tests import isolation
 from tests.needs import missing
-from tests.sizes import short_run
+from tests.sizes import Part, group_of, part_of, rank_of, short_run
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--rewrite", action="store_true", help="write golden files anew instead of comparing with them")
     parser.addoption("--short", action="store_true", help="run only the short selection (tests/sizes.py)")
+    parser.addoption("--part", choices=[part.value for part in Part], help="run only this part of all tests")
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -31,27 +29,19 @@ def pytest_configure(config: pytest.Config) -> None:
     config.pluginmanager.register(isolation)
 
 
-def is_slow(item: pytest.Item) -> bool:
-    return item.get_closest_marker("slow") is not None
+def pytest_itemcollected(item: pytest.Item) -> None:
+    if part_of(item) is Part.SLOW:
+        item.add_marker(pytest.mark.xdist_group(group_of(item)))
 
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Select the tests, and put the slow ones last."""
-    if config.getoption("--short"):
-        selected = dict.fromkeys(short_run(items))
-        config.hook.pytest_deselected(items=[item for item in items if item not in selected])
-        items[:] = selected
-    items.sort(key=is_slow)
-
-
-@pytest.hookimpl(wrapper=True, tryfirst=True)
-def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object]:
-    """Workers run slow tests one at a time, since clusters in real time share the machine."""
-    with Path(__file__).open() as lock:
-        if is_slow(item):
-            fcntl.flock(lock, fcntl.LOCK_EX)
-        return (yield)
+    """Select the tests, and put them in order."""
+    part = config.getoption("--part")
+    sized = short_run(items) if config.getoption("--short") else items
+    selected = {item for item in sized if part in (None, part_of(item))}
+    config.hook.pytest_deselected(items=[item for item in items if item not in selected])
+    items[:] = sorted((item for item in items if item in selected), key=rank_of)
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:
