@@ -175,19 +175,25 @@ class OfflineClient:
 
     def _stamp(self) -> tuple[int, ...] | None:
         """Identifies the file's content; None if the file changed so recently that it could change again unnoticed."""
-        try:
-            found = os.stat(self._path)  # noqa: PTH116 - as above
-        except FileNotFoundError:
+        found = self._stat()
+        if found is None:
             return None
         is_settled = time.time_ns() - found.st_mtime_ns > SETTLED_NS
         return (found.st_ino, found.st_size, found.st_mtime_ns, found.st_ctime_ns) if is_settled else None
 
     def _version(self) -> Version:
         """The time of the last change: it increases, and shows whether somebody else wrote the file."""
+        state = self._stat()
+        return Version(NO_EPOCH, 0 if state is None else state.st_mtime_ns)
+
+    def _stat(self) -> os.stat_result | None:
+        """None if there is no such file yet."""
         try:
-            return Version(NO_EPOCH, os.stat(self._path).st_mtime_ns)  # noqa: PTH116 - as above
+            return os.stat(self._path)  # noqa: PTH116 - pathlib would cost start-up time
         except FileNotFoundError:
-            return Version(NO_EPOCH, 0)
+            return None
+        except OSError as error:
+            raise Refused(f"{self._path}: {error.strerror}") from None
 
     def _parsed(self, text: str) -> tuple[Cib, Element | None]:
         """The configuration in a text, with the XML tree if it is XML.

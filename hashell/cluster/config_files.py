@@ -245,7 +245,7 @@ def write_all(files: Mapping[Path, tuple[bytes, int]], *, replaces: bool) -> lis
 
     Returns those that were there before. A file of mode 0644 is the user's; any other is a secret or a program.
     """
-    there = [str(path) for path in files if path.exists()]
+    there = [str(path) for path in files if os.path.exists(path)]  # noqa: PTH110 - Path.exists may raise
     if there and not replaces:
         exist, them = by_count(len(there), "exists", "exist"), by_count(len(there), "it", "them")
         raise Refused(f"{listed(there)} already {exist}. Nothing was written; --force replaces {them}.")

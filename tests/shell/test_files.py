@@ -256,7 +256,8 @@ def test_in_a_shared_folder_the_link_of_another_user_is_not_followed(name: str, 
     link.symlink_to(old)
     os.lchown(link, OTHER, OTHER)
     tmp_path.chmod(0o1777)
-    with pytest.raises(Refused, match="another user"):
+    # With fs.protected_symlinks, the kernel refuses a command that reads the file first.
+    with pytest.raises(Refused, match=r"another user|Permission denied"):
         FOLLOWING[name](link)
     assert old.read_text() == OLD
 
