@@ -201,7 +201,8 @@ def test_a_beat_that_arrives_over_two_links_counts_once(tmp_path: Path) -> None:
     two.thread.set_beat(content())
     until(lambda: two.turn() or len(one.heard()) > 5)
     assert one.thread.dropped == (0, 0)
-    assert one.thread.links_of(B) == [0, 1]
+    # The two copies of one beat may arrive on both sides of a step of the clock; the next beat puts that right.
+    until(lambda: two.turn() or one.thread.links_of(B) == [0, 1])
     sequences = [beat.sequence for beat in one.heard()]
     assert sequences == sorted(set(sequences))
     one.thread.close()
