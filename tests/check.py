@@ -97,7 +97,7 @@ def run_all_tests(tests: tuple[str, ...]) -> bool:
     with ThreadPoolExecutor(1) as pool:
         virtual = pool.submit(run_part, Part.VIRTUAL, is_beside=True)
         results.append(run_part(Part.SLOW, "--dist", "loadgroup", "--no-loadscope-reorder"))
-        say("tests in virtual time")
+        say("waiting for the rest of the tests in virtual time, for some minutes; their output follows")
         results.append(virtual.result())
     sys.stdout.write("".join(outputs))
     say("all tests")
