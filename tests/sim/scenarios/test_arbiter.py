@@ -8,6 +8,7 @@ from hashelld.model.ids import NodeId
 from hashelld.wire.client import FenceNode, Refused
 from tests.sim.configuration import with_attribute
 from tests.sim.modes import WINDOW_MS, Mode
+from tests.sim.scenarios.quorum_steps import power_off, power_on
 from tests.sim.scenarios.steps import (
     finish,
     ids_of,
@@ -25,18 +26,6 @@ from tests.sim.world import SimWorld
 
 ARBITER = "n3"
 """The arbiter of a cluster with two other nodes."""
-
-
-def power_off(world: SimWorld, *names: str) -> None:
-    for name in names:
-        world.host(name).is_wanted = False
-        world.host(name).power_cut()
-
-
-def power_on(world: SimWorld, *names: str) -> None:
-    for name in names:
-        world.host(name).is_wanted = True
-        world.host(name).boot()
 
 
 def led_by(world: SimWorld, *names: str, within_ms: int = 15_000) -> None:
