@@ -138,7 +138,8 @@ def outcome_of(
                     break
             progress.update(_NO_RESULT)
             patience.rest()
-    raise TimedOut(f"{lost} It is unknown whether the commit {commit_id} was made.") from lost
+    advice = f"The result of commit {commit_id} is unknown. Check history log before you repeat the change."
+    raise TimedOut(f"{lost}\n  {advice}") from lost
 
 
 def _is_not_done(answer: wire.Answer) -> bool:
