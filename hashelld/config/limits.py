@@ -34,6 +34,8 @@ DATAGRAMS_PER_TURN_MAX: Final = 256
 INBOX_MAX: Final = 10_000
 MESSAGES_PER_TURN_MAX: Final = 256
 CLIENT_REQUESTS_PER_TURN_MAX: Final = 128
+TURN_SHARE_MS: Final = 10
+"""How long the loop handles the events of one source before it looks at the others."""
 WALL_JUMP_MS: Final = 1_000
 DROPS_REPORTED_EVERY_MS: Final = 1_000
 MEMORY_RETURNED_EVERY_MS: Final = 5_000

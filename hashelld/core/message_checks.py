@@ -58,6 +58,11 @@ class MessageChecks:
             self._state.send(envelope.sender, Refusal(reason))
         return reason
 
+    def is_stale(self, now: Millis, event: MessageHeard) -> bool:
+        """Does the message name a beat of this node that is too old, or unknown?"""
+        deadline_ms = MESSAGE_DEADLINE_FACTOR * self._state.settings.deadtime_ms
+        return event.beat_sent_ms is None or now - event.beat_sent_ms > deadline_ms
+
     def _reason(self, now: Millis, event: MessageHeard) -> str | None:
         state, envelope = self._state, event.envelope
         own = state.cluster
@@ -74,8 +79,7 @@ class MessageChecks:
         is_pulse = isinstance(envelope.body, Pulse)
         if incarnation == envelope.sender_incarnation and envelope.sequence <= sequence and not is_pulse:
             return "out of sequence"
-        deadline_ms = MESSAGE_DEADLINE_FACTOR * state.settings.deadtime_ms
-        if event.beat_sent_ms is None or now - event.beat_sent_ms > deadline_ms:
+        if self.is_stale(now, event):
             return "stale"
         if number_of(envelope) > state.highest + NUMBER_AHEAD_MAX:
             return "implausible epoch"

@@ -43,6 +43,8 @@ if TYPE_CHECKING:
     from hashelld.core.requests.shells import Requests
 
 
+CATCH_UP_MS: Final = 20
+"""How long the DC puts off planning after a late message: longer than it needs to read one."""
 _OF_DC: Final = (Append, Install, JoinRequest, Order, ResultHeard, Picture, LeaveGranted, Handover, EndYourself)
 """In an epoch, only its own node sends these."""
 
@@ -94,6 +96,7 @@ class Messages:
             return
         if isinstance(body, Join | Status) and body.status.node != peer:
             return  # Every node reports for itself.
+        self._catch_up(now, dc, event)
         match body:
             case Appended():
                 dc.nodes.replication.on_appended(now, peer, body)
@@ -111,6 +114,14 @@ class Messages:
                 self._requests.on_forwarded_here(now, peer, ticket, author, request)
             case _:
                 pass
+
+    def _catch_up(self, now: Millis, dc: Dc, event: MessageHeard) -> None:
+        """After a message that is older than `deadtime`, read the next ones before making a plan.
+
+        A DC that has fallen behind would otherwise plan for each failed action, until all that it reads is stale.
+        """
+        if event.beat_sent_ms is not None and now - event.beat_sent_ms > self._machines.state.settings.deadtime_ms:
+            dc.controller.rest_until(now + CATCH_UP_MS)
 
     def _on_message_to_member(self, now: Millis, event: MessageHeard) -> None:  # noqa: C901, PLR0912 - a case a message
         peer, epoch, body = event.envelope.sender, event.envelope.epoch, event.envelope.body

@@ -96,8 +96,8 @@ class Node:
         self._turn_ms = now
         self.state.ping_nodes.set_time(now)
         self._take(now, event)
-        if isinstance(event, BeatsHeard) and not self.state.membership.has_news and now < self._due_ms:
-            return self.state.take()  # An ordinary beat: only time has passed.
+        if now < self._due_ms and self._changed_nothing(now, event):
+            return self.state.take()
         self._settle(now)
         self._due_ms = self._next_due_ms(now)
         return self.state.take()
@@ -105,6 +105,16 @@ class Node:
     def deadline(self) -> Millis | None:
         """When `Woken` is due at the latest. The loop turns at least twice in a deadtime, or it counts as blocked."""
         return None if self.machines.member.goodbye is Goodbye.GRANTED else self._due_ms
+
+    def _changed_nothing(self, now: Millis, event: Event) -> bool:
+        """Was it an ordinary beat, or a message that is dropped as stale?
+
+        A DC that has fallen behind must drop stale messages faster than its members repeat them. Otherwise it never
+        reaches a fresh one, and takes the members for lost.
+        """
+        if isinstance(event, MessageHeard):
+            return self.machines.message_checks.is_stale(now, event)
+        return isinstance(event, BeatsHeard) and not self.state.membership.has_news
 
     def _next_due_ms(self, now: Millis) -> Millis:
         machines, state = self.machines, self.state

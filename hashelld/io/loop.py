@@ -4,12 +4,18 @@ from __future__ import annotations
 
 import signal
 from collections.abc import Callable, Iterator
-from typing import Protocol
+from typing import Literal, Protocol
 
 import zmq
 
 from hashelld.config.file import to_settings
-from hashelld.config.limits import DROPS_NOTED_EVERY_MS, DROPS_REPORTED_EVERY_MS, MEMORY_RETURNED_EVERY_MS, WALL_JUMP_MS
+from hashelld.config.limits import (
+    DROPS_NOTED_EVERY_MS,
+    DROPS_REPORTED_EVERY_MS,
+    MEMORY_RETURNED_EVERY_MS,
+    TURN_SHARE_MS,
+    WALL_JUMP_MS,
+)
 from hashelld.config.values import DaemonConfig
 from hashelld.core.effects import Effect, Persist, Stored
 from hashelld.core.events import (
@@ -38,6 +44,8 @@ from hashelld.wire.drops import Dropped
 
 Ready = frozenset[Opened | int]
 """Sockets and file descriptors that can be read."""
+Source = Literal["agents", "peers", "clients"]
+"""Where many events can arrive at once."""
 
 
 class Machine(Protocol):
@@ -57,13 +65,18 @@ MakeMachine = Callable[[Millis, Settings, Stored, Draw], Machine]
 
 
 class Loop:
-    """Handles events one by one. It turns at least three times in `deadtime`, because beats stop if it does not."""
+    """Handles events one by one. It turns at least three times in `deadtime`, because beats stop if it does not.
+
+    Each source gets only a share of a turn, and the rest of its events wait for the next one. Otherwise a DC that is
+    busy with the results of its own agents would leave its peers' messages unread, and take those peers for lost.
+    """
 
     def __init__(self, world: World, machine: Machine) -> None:
         self._world = world
         self._machine = machine
         self._clock = world.clock
         self._outbox = Outbox()
+        self._backlog: dict[Source, Iterator[Event]] = {}
         self._idle_ms = world.config.deadtime_ms // 3
         self._turned_ms = self._clock.now()
         self._offset_ms = self._clock.offset_ms()
@@ -114,6 +127,8 @@ class Loop:
         return self._world.exit.code
 
     def _timeout(self) -> int:
+        if self._backlog:
+            return 0
         now = self._clock.now()
         dues = (self._machine.deadline(), self._world.processes.deadline(), now + self._idle_ms)
         return max(0, min(due for due in dues if due is not None) - now)
@@ -150,17 +165,36 @@ class Loop:
             world.gatekeeper.on_ready()
         world.processes.on_time(now)
         if self._agents in ready:
-            yield from world.processes.on_ready(now)
+            # Read now, even behind a backlog: an agent that has ended in time must not run into its timeout.
+            self._backlog["agents"] = iter([*self._backlog.get("agents", ()), *world.processes.on_ready(now)])
+        yield from self._share_of("agents")
         if world.pings.fileno() in ready:
             yield from world.pings.on_ready()
         if world.peers.socket in ready:
-            for envelope in world.peers.receive():
-                if not world.is_cut_off():
-                    yield MessageHeard(envelope, world.beats.sent_ms(envelope.beat))
+            self._backlog.setdefault("peers", self._messages())
+        yield from self._share_of("peers")
         if world.peers.monitor in ready:
             world.peers.watch(now)
         if world.clients.socket in ready or world.clients.monitor in ready:
-            yield from world.clients.receive(now)
+            self._backlog.setdefault("clients", world.clients.receive(now))
+        yield from self._share_of("clients")
+
+    def _messages(self) -> Iterator[MessageHeard]:
+        world = self._world
+        for envelope in world.peers.receive():
+            if not world.is_cut_off():
+                yield MessageHeard(envelope, world.beats.sent_ms(envelope.beat))
+
+    def _share_of(self, source: Source) -> Iterator[Event]:
+        """The events of a source for this turn: at least one, and more until handling them has taken its share."""
+        if source not in self._backlog:
+            return
+        ends_ms = self._clock.now() + TURN_SHARE_MS
+        for event in self._backlog[source]:
+            yield event
+            if self._clock.now() >= ends_ms:
+                return
+        del self._backlog[source]
 
     def _on_event(self, event: Event) -> None:
         if isinstance(event, Persisted | StoreFailed):

@@ -9,12 +9,14 @@ import sqlite3
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
+from contextlib import closing
 from pathlib import Path
 
 import msgspec
 import pytest
 import zmq
 
+from hashelld.config.limits import TURN_SHARE_MS
 from hashelld.config.values import DaemonConfig
 from hashelld.core.effects import Announce, Effect, Exit, KillAgent, Note, Persist, Reply, RunAgent, Send, SetBeat
 from hashelld.core.events import (
@@ -28,13 +30,14 @@ from hashelld.core.events import (
     StoreFailed,
     Woken,
 )
+from hashelld.io.clock import Clock
 from hashelld.io.logs import Log
 from hashelld.io.loop import Loop
 from hashelld.io.store import FILE_NAME
 from hashelld.io.world import StartFailed, World
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.client import PROTOCOL, Ask, Done, GetStatus
-from tests.io.build import CLOCK, configs, content, decode_tell, encode_ask, envelope, script
+from tests.io.build import CLOCK, WITHIN_MS, configs, content, decode_tell, encode_ask, envelope, script, until
 
 
 Answer = Callable[[Event], list[Effect]]
@@ -85,6 +88,12 @@ def ends_at(kind: type[Event]) -> Answer:
     return lambda event: [END] if isinstance(event, kind) else []
 
 
+def await_agents() -> None:
+    """Wait until all agents have ended, and leave their results to the loop."""
+    for child in Path(f"/proc/self/task/{os.getpid()}/children").read_text().split():
+        os.waitid(os.P_PID, int(child), os.WEXITED | os.WNOWAIT)
+
+
 @pytest.fixture
 def config(tmp_path: Path) -> DaemonConfig:
     return configs(tmp_path, ("a",))[0]
@@ -124,8 +133,7 @@ def test_beats_are_handled_between_other_events(config: DaemonConfig, tmp_path: 
 
     def answer(event: Event) -> list[Effect]:
         if isinstance(event, ClockSet):
-            for child in Path(f"/proc/self/task/{os.getpid()}/children").read_text().split():
-                os.waitid(os.P_PID, int(child), os.WEXITED | os.WNOWAIT)
+            await_agents()
         if isinstance(event, AgentEnded):
             world.inbox.put(BeatsHeard(()))
         return [END] if event == BeatsHeard(()) and kinds().count(AgentEnded) == 3 else []
@@ -141,6 +149,56 @@ def test_beats_are_handled_between_other_events(config: DaemonConfig, tmp_path: 
     finally:
         world.close()
     assert kinds() == [AgentEnded, BeatsHeard] * 3
+
+
+class SlowClock(Clock):
+    """A clock that the machine moves forward, as if it needed a long time for an event."""
+
+    def __init__(self) -> None:
+        self.spent_ms = 0
+
+    def now(self) -> Millis:
+        return super().now() + self.spent_ms
+
+
+def test_a_busy_loop_serves_agents_peers_and_shells_in_turn(tmp_path: Path) -> None:
+    """Three events of each kind wait, and each takes a whole share of a turn."""
+    one_config, two_config = configs(tmp_path, ("a", "b"))
+    log, clock = Log(CLOCK.wall_ms, handle=os.open(os.devnull, os.O_WRONLY)), SlowClock()
+    one, two = World(one_config, clock, log), World(two_config, CLOCK, log)
+    kinds = (AgentEnded, MessageHeard, ClientAsked)
+
+    def handled() -> list[Event]:
+        return [event for event in machine.events if isinstance(event, kinds)]
+
+    def answer(event: Event) -> list[Effect]:
+        if isinstance(event, ClockSet):
+            await_agents()
+        if isinstance(event, AgentEnded):  # The next message and the next request may still be on their way.
+            assert one.peers.socket.poll(WITHIN_MS)
+            assert one.clients.socket.poll(WITHIN_MS)
+        if isinstance(event, kinds):
+            clock.spent_ms += TURN_SHARE_MS
+        return [END] if len(handled()) == 9 else []
+
+    def has_message() -> bool:
+        one.gatekeeper.on_ready()
+        if not one.peers.socket.poll(0):
+            two.carry_out([Send(envelope("b", "a"))] * 3)
+        return bool(one.peers.socket.poll(0))
+
+    machine = Recorder([RunAgent(run=run, argv=("/bin/true",), timeout_ms=5_000) for run in range(3)], answer)
+    with closing(one), closing(two), zmq.Context() as context, context.socket(zmq.DEALER) as shell:
+        one.start()
+        two.start()
+        shell.connect(f"ipc://{one_config.socket}")
+        for ticket in range(3):
+            shell.send(encode_ask(Ask(PROTOCOL, ticket, GetStatus())))
+        until(has_message)
+        assert one.clients.socket.poll(WITHIN_MS)
+        Loop(one, machine).run()
+    assert [type(event) for event in handled()] == [*kinds] * 3
+    assert [event.ticket for event in handled() if isinstance(event, ClientAsked)] == [0, 1, 2]
 
 
 def test_effects_after_a_write_wait_until_it_is_done(config: DaemonConfig) -> None:

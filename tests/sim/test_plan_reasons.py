@@ -1,11 +1,15 @@
-"""The controller knows why it made its newest plan."""
+"""When the controller makes a plan, and that it knows why it made the newest one."""
 
 from __future__ import annotations
 
 from hashelld.cib.edit import Put
 from hashelld.core.dc.controller import Controller
+from hashelld.core.events import MessageHeard, Woken
 from hashelld.wire.client import Cleanup, FenceNode
+from hashelld.wire.peer import Envelope
 from tests.sim.configuration import primitive
+from tests.sim.machines.agents import Running
+from tests.sim.machines.network import MESSAGES
 from tests.sim.scenarios.steps import pair, settled
 from tests.sim.world import SimWorld
 
@@ -62,3 +66,43 @@ def test_a_cleanup_is_a_reason() -> None:
     world = settled(3)
     world.ask(world.dc(), Cleanup())
     await_plan(world, "a cleanup was requested")
+
+
+def test_a_dc_that_reads_many_failures_late_plans_once_for_all_of_them() -> None:
+    world = settled(3)
+    dc, member = pair(world)
+    controller = controller_of(world)
+    names = [f"new{at}" for at in range(8)]
+    agents = world.host(member).agents
+    agents.running |= dict.fromkeys(names, Running.YES)
+    agents.broken |= {(name, "monitor") for name in names}
+    agents.slow_ms |= {(name, "monitor"): 100 for name in names}
+    world.committed(dc, *(Put(primitive(name)) for name in names))
+    world.cut_way(member, dc, [MESSAGES])
+    world.run(world.deadtime_ms + 300)
+    before = controller.transition_number
+    world.heal()
+    world.until(lambda: controller.transition_number > before, 100, "a plan")
+    results = controller.nodes.statuses[world.host(member).name].operations
+    assert {result.resource for result in results if result.is_failed} == set(names)
+    assert controller.transition_number == before + 1
+    assert not controller.nodes.needs_plan
+
+
+def test_a_stale_message_is_dropped_without_any_other_work() -> None:
+    """The plan that is due shows whether the node did all that it does after other events."""
+    world = settled(3)
+    dc, member = pair(world)
+    sent: list[Envelope] = []
+    world.network.ears.append(sent.append)
+    world.committed(member, Put(primitive("new")))
+    world.run(5_000)
+    old = next(envelope for envelope in sent if (envelope.sender, envelope.receiver) == (member, dc))
+    daemon, controller = world.daemon(dc), controller_of(world)
+    daemon.take(Woken())
+    before = controller.transition_number
+    controller.nodes.replan("a change")
+    daemon.take(MessageHeard(old, daemon.heartbeats.sent_ms(old.beat)))
+    assert controller.transition_number == before
+    daemon.take(Woken())
+    assert controller.transition_number == before + 1

@@ -246,7 +246,7 @@ class Controller:
 
     def rest_until(self, moment: Millis) -> None:
         """Make no plan before this time."""
-        self._plan_after_ms = moment
+        self._plan_after_ms = max(self._plan_after_ms, moment)
 
     @property
     def newest_call(self) -> int:
