@@ -43,8 +43,6 @@ if TYPE_CHECKING:
     from hashelld.core.requests.shells import Requests
 
 
-CATCH_UP_MS: Final = 20
-"""How long the DC puts off planning after a late message: longer than it needs to read one."""
 _OF_DC: Final = (Append, Install, JoinRequest, Order, ResultHeard, Picture, LeaveGranted, Handover, EndYourself)
 """In an epoch, only its own node sends these."""
 
@@ -62,6 +60,7 @@ class Messages:
     def on_message(self, now: Millis, event: MessageHeard) -> None:  # noqa: C901 - one case a message
         """Check a message, then handle it."""
         envelope = event.envelope
+        self._notice_delay(now, event)
         reason = self._machines.message_checks.refusal(now, event)
         if reason is not None:
             self._machines.state.note("peer.refused", peer=envelope.sender, reason=reason)
@@ -89,6 +88,14 @@ class Messages:
                     self._on_message_to_dc(now, self._role.dc, event)
                 self._on_message_to_member(now, event)
 
+    def _notice_delay(self, now: Millis, event: MessageHeard) -> None:
+        """A DC is behind if it reads the message of a connected peer later than `deadtime`, even a stale one."""
+        dc, state = self._role.dc, self._machines.state
+        if dc is None or event.beat_sent_ms is None or not state.membership.is_heard(event.envelope.sender):
+            return
+        if now - event.beat_sent_ms > state.settings.deadtime_ms:
+            dc.controller.catch_up()
+
     def _on_message_to_dc(self, now: Millis, dc: Dc, event: MessageHeard) -> None:
         peer, body = event.envelope.sender, event.envelope.body
         if event.envelope.epoch > dc.nodes.replication.epoch:
@@ -96,7 +103,6 @@ class Messages:
             return
         if isinstance(body, Join | Status) and body.status.node != peer:
             return  # Every node reports for itself.
-        self._catch_up(now, dc, event)
         match body:
             case Appended():
                 dc.nodes.replication.on_appended(now, peer, body)
@@ -114,14 +120,6 @@ class Messages:
                 self._requests.on_forwarded_here(now, peer, ticket, author, request)
             case _:
                 pass
-
-    def _catch_up(self, now: Millis, dc: Dc, event: MessageHeard) -> None:
-        """After a message that is older than `deadtime`, read the next ones before making a plan.
-
-        A DC that has fallen behind would otherwise plan for each failed action, until all that it reads is stale.
-        """
-        if event.beat_sent_ms is not None and now - event.beat_sent_ms > self._machines.state.settings.deadtime_ms:
-            dc.controller.rest_until(now + CATCH_UP_MS)
 
     def _on_message_to_member(self, now: Millis, event: MessageHeard) -> None:  # noqa: C901, PLR0912 - a case a message
         peer, epoch, body = event.envelope.sender, event.envelope.epoch, event.envelope.body

@@ -68,7 +68,7 @@ def test_a_cleanup_is_a_reason() -> None:
     await_plan(world, "a cleanup was requested")
 
 
-def test_a_dc_that_reads_many_failures_late_plans_once_for_all_of_them() -> None:
+def test_a_dc_that_reads_many_failures_late_does_not_plan_for_each() -> None:
     world = settled(3)
     dc, member = pair(world)
     controller = controller_of(world)
@@ -82,27 +82,44 @@ def test_a_dc_that_reads_many_failures_late_plans_once_for_all_of_them() -> None
     world.run(world.deadtime_ms + 300)
     before = controller.transition_number
     world.heal()
-    world.until(lambda: controller.transition_number > before, 100, "a plan")
+    world.run(100)
     results = controller.nodes.statuses[world.host(member).name].operations
     assert {result.resource for result in results if result.is_failed} == set(names)
     assert controller.transition_number == before + 1
-    assert not controller.nodes.needs_plan
+    world.until(lambda: controller.transition_number > before + 1, world.deadtime_ms, "a plan for the other failures")
 
 
-def test_a_stale_message_is_dropped_without_any_other_work() -> None:
-    """The plan that is due shows whether the node did all that it does after other events."""
-    world = settled(3)
+def stale_message(world: SimWorld) -> MessageHeard:
+    """A message of a member to the DC that was sent seconds ago."""
     dc, member = pair(world)
     sent: list[Envelope] = []
     world.network.ears.append(sent.append)
     world.committed(member, Put(primitive("new")))
     world.run(5_000)
     old = next(envelope for envelope in sent if (envelope.sender, envelope.receiver) == (member, dc))
-    daemon, controller = world.daemon(dc), controller_of(world)
+    return MessageHeard(old, world.daemon(dc).heartbeats.sent_ms(old.beat))
+
+
+def test_stale_messages_make_plans_rare_but_never_prevent_them() -> None:
+    world = settled(3)
+    stale, daemon, controller = stale_message(world), world.daemon(world.dc()), controller_of(world)
+    before = controller.transition_number
+    for _ in range(3 * world.deadtime_ms // 10 - 1):
+        daemon.take(stale)
+        controller.nodes.replan("a change")
+        daemon.take(Woken())
+        world.run(10)
+    assert controller.transition_number == before + 3
+
+
+def test_a_stale_message_is_dropped_without_any_other_work() -> None:
+    """The plan that is due shows whether the node did all that it does after other events."""
+    world = settled(3)
+    stale, daemon, controller = stale_message(world), world.daemon(world.dc()), controller_of(world)
     daemon.take(Woken())
     before = controller.transition_number
     controller.nodes.replan("a change")
-    daemon.take(MessageHeard(old, daemon.heartbeats.sent_ms(old.beat)))
+    daemon.take(stale)
     assert controller.transition_number == before
     daemon.take(Woken())
     assert controller.transition_number == before + 1

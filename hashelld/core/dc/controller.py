@@ -75,6 +75,8 @@ class Controller:
         self.orders = cluster_nodes.orders
         self._entries: dict[int, tuple[int, int]] = {}
         """Serial of an ordered entry -> (transition number, index) of the action that waits for it."""
+        self._planned_ms: Millis | None = None
+        """When the newest plan was made."""
         self._plan_after_ms: Millis = 0
         """No new plan before this time, whatever changes."""
         self._wake_wall_ms: int | None = None
@@ -248,6 +250,15 @@ class Controller:
         """Make no plan before this time."""
         self._plan_after_ms = max(self._plan_after_ms, moment)
 
+    def catch_up(self) -> None:
+        """This DC is behind with its messages: leave time to read them between the newest plan and the next one.
+
+        With a plan for each failed action, it would fall behind until all messages are stale. The pause counts from the
+        newest plan, so that no number of late messages can prevent the next one.
+        """
+        if self._planned_ms is not None:
+            self.rest_until(self._planned_ms + self._state.settings.again_ms)
+
     @property
     def newest_call(self) -> int:
         """The number of the newest order."""
@@ -311,7 +322,7 @@ class Controller:
 
     def _plan(self, now: Millis, wall_ms: int, *, is_leaving: bool) -> None:
         self.plan_reasons = self.nodes.take_replan_reasons()
-        self._has_news = False
+        self._has_news, self._planned_ms = False, now
         view = self.nodes.view(now, wall_ms, self._lrm.status(), is_leaving=is_leaving)
         view = msgspec.structs.replace(view, nodes=tuple(map(self.orders.shown, view.nodes)))
         transition = self._planner.plan(view)
