@@ -10,7 +10,7 @@ ROWS: Final = r"""
   Check the cluster for a monitoring system such as Nagios, Icinga or Checkmk.
 - demo hashell.commands.demo
   Try a cluster of three nodes on this machine, without root.
-- events hashell.commands.mon
+- events hashell.commands.events
   Show the latest events: commits, changes of the voters, nodes that left; newest last.
 - metrics hashell.commands.metrics
   Print metrics for Prometheus, or serve them over HTTP.

@@ -42,6 +42,7 @@ LEVELS: Final[dict[str, Level]] = {
             "hashell.commands.check",
             "hashell.commands.metrics",
             "hashell.commands.mon",
+            "hashell.commands.events",
             "hashell.web.command",
             "hashell.commands.simulate",
             "hashell.commands.demo",

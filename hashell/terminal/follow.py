@@ -47,6 +47,10 @@ class News:
         self._before = _report(session)
         self._seen = _newest(session) if seen is None else seen
 
+    def latest(self, session: Session, limit: int) -> list[Event]:
+        """The newest events that happened before, oldest first."""
+        return from_log(_entries(session))[-limit:]
+
     def fresh(self, session: Session) -> list[Event]:
         """New entries of the log, then the differences in the status."""
         entries = [e for e in _entries(session) if self._seen is None or e.version > self._seen]

@@ -2,6 +2,9 @@
 
 The DC notices incidents (core.dc.recorder) and sends them to the other nodes with the state of the cluster. A node
 whose copy still differs after a while sends its own copy to the DC, which merges it and sends back what was missing.
+
+An acknowledgement is a record of its own beside its incident, with only such fields as every release knows. So older
+daemons store it and pass it on unchanged, and any node can write one, even without a DC.
 """
 
 from __future__ import annotations
@@ -11,9 +14,11 @@ from collections.abc import Iterable
 from hashlib import blake2b
 from typing import Final
 
+from msgspec.structs import replace
+
 from hashelld.core.effects import Record
 from hashelld.model.ids import Millis
-from hashelld.model.incident import Incident
+from hashelld.model.incident import ACKNOWLEDGEMENT, Incident
 
 
 OF_A_KIND_MAX: Final = 300
@@ -49,10 +54,42 @@ class Incidents:
         """Every incident, oldest first."""
         return tuple(sorted(self._known.values(), key=_age))
 
+    def shown(self) -> tuple[Incident, ...]:
+        """Every incident as shells see it, with who has acknowledged it; oldest first."""
+        return tuple(self._with_acknowledgement(one) for one in self.all() if one.kind != ACKNOWLEDGEMENT)
+
     def recent(self, wall_ms: int) -> tuple[Incident, ...]:
-        """The newest ones that are not over, or ended in the last day, oldest first."""
+        """Those that are not over, or ended in the last day, as shells see them; oldest first.
+
+        If they are too many, those that need the least attention are left out: planned, acknowledged or old ones.
+        """
         since_ms = wall_ms - RECENT_MS
-        return tuple(one for one in self.all() if not one.is_over or one.ended_ms >= since_ms)[-RECENT_MAX:]
+        found = [one for one in self.shown() if not one.is_over or one.ended_ms >= since_ms]
+        found.sort(key=lambda one: (not one.is_over, not (one.is_planned or one.acknowledged_by)))
+        return tuple(sorted(found[-RECENT_MAX:], key=_age))
+
+    def acknowledgement(self, incident: Incident, user: str, wall_ms: int) -> Incident:
+        """The record that a user has taken note of an incident. It begins with the incident, to be dropped with it."""
+        name = _acknowledgement_id(incident)
+        known = self._known.get(name)
+        return Incident(
+            id=name,
+            kind=ACKNOWLEDGEMENT,
+            at_ms=incident.at_ms,
+            ended_ms=max(wall_ms, incident.ended_ms),
+            revision=0 if known is None else known.revision + 1,
+            resource=incident.resource,
+            node=incident.node,
+            reason=f"{incident.kind} acknowledged by {user}",
+            by=user,
+            times=incident.times,
+        )
+
+    def _with_acknowledgement(self, incident: Incident) -> Incident:
+        """An acknowledgement does not hold for an incident that has happened again since."""
+        found = self._known.get(_acknowledgement_id(incident))
+        is_valid = found is not None and incident.is_over and found.times >= incident.times
+        return replace(incident, acknowledged_by=found.by) if found is not None and is_valid else incident
 
     def lasting(self) -> tuple[Incident, ...]:
         """The incidents that are not over, oldest first."""
@@ -128,3 +165,7 @@ class Comparison:
 
 def _age(one: Incident) -> tuple[int, str]:
     return one.at_ms, one.id
+
+
+def _acknowledgement_id(incident: Incident) -> str:
+    return f"{ACKNOWLEDGEMENT}.{incident.id}"

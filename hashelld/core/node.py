@@ -378,5 +378,5 @@ class Node:
         if content != self._beat:
             self._beat = content
             state.emit(SetBeat(content))
-        seen = (self.role.summary, self.machines.tokens.revoked)
+        seen = (self.role.summary, self.machines.tokens.revoked, state.incidents.digest)
         self.machines.clients.tell(now, seen, state.log.acknowledged)

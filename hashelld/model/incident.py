@@ -24,6 +24,9 @@ KINDS: Final[dict[str, str]] = {
 }
 """The kinds of incidents, with their descriptions. A newer daemon may report others."""
 
+ACKNOWLEDGEMENT: Final = "acknowledgement"
+"""Not an incident, but the record that a user has taken note of one. Shells see it as `Incident.acknowledged_by`."""
+
 # What became of an incident: `Incident.outcome`.
 RESTARTED: Final = "restarted"
 """The resource was started again on the same node; or the lost node's daemon was."""
@@ -83,11 +86,22 @@ class Incident(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """The node on which the resource was started after that."""
     times: int = 1
     """How many times in a row it happened like this."""
+    is_planned: bool = False
+    """An outage that a user or the configuration asked for: by standby, a move, a clean leave, a restart."""
+    service: str = ""
+    """The group that contains the resource; empty if there is none, or an older daemon answers."""
+    acknowledged_by: str = ""
+    """The user who has taken note of it after it was over."""
 
     @property
     def is_over(self) -> bool:
         """Is it no longer going on?"""
         return self.ended_ms > 0
+
+    @property
+    def subject(self) -> str:
+        """What people count it for: the group of its resource, the resource, or its node."""
+        return self.service or self.resource or self.node
 
     @property
     def rank(self) -> tuple[int, int, str, str, int, int]:

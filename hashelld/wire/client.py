@@ -13,6 +13,7 @@ from hashelld.wire.access_tokens import TokenAnswer, TokenRequest
 from hashelld.wire.drops import Dropped
 from hashelld.wire.log import Author
 from hashelld.wire.unknown import Unknown
+from hashelld.wire.work import Replanning, Takeover, UnderWay
 
 
 PROTOCOL = 1
@@ -135,6 +136,15 @@ class Isolate(msgspec.Struct, frozen=True, tag="isolate"):
     """Between `ISOLATION_MS_MIN` and `ISOLATION_MS_MAX`."""
 
 
+class Acknowledge(msgspec.Struct, frozen=True, tag="acknowledge"):
+    """A user has taken note of these incidents, which are over. Answer: `Done`.
+
+    Send it only if `StatusIs.can_acknowledge`: an older daemon cannot decode it.
+    """
+
+    ids: tuple[str, ...]
+
+
 class Subscribe(msgspec.Struct, frozen=True, tag="subscribe"):
     """Send `Changed` whenever the status or the configuration changes, until the connection ends."""
 
@@ -149,6 +159,7 @@ Request = (
     | Cleanup
     | FenceNode
     | Isolate
+    | Acknowledge
     | Subscribe
     | SetAttribute
     | SetTicket
@@ -273,6 +284,12 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     """The nodes on which it is not known what is running; None: not reported (by an older daemon, or for a file)."""
     in_flight: tuple[str, ...] = ()
     """Labels of the actions that the DC has ordered and that have not ended yet."""
+    under_way: tuple[UnderWay, ...] = ()
+    """The operations of resources among them, as values. An older daemon or DC reports only `in_flight`."""
+    takeovers: tuple[Takeover, ...] = ()
+    """The lost nodes whose resources wait before they are started elsewhere."""
+    replanning: Replanning | None = None
+    """Set while plans are replaced again and again before they are carried out."""
     pending: int = 0
     """How many actions of the current transition have not begun."""
     blocked: tuple[str, ...] = ()
@@ -281,6 +298,8 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     """The latest fencing actions of this DC, or of this node if there is no DC. The newest comes last."""
     incidents: tuple[Incident, ...] = ()
     """The incidents that are not over or ended in the last day, the oldest first."""
+    can_acknowledge: bool = False
+    """The answering daemon takes `Acknowledge`."""
     notices: tuple[str, ...] = ()
     """Warnings: `history lost`, a hashelld.toml that disagrees with the electorate, missing privileges…"""
     watchdog: WatchdogStatus | None = None

@@ -25,6 +25,7 @@ from hashelld.model.ids import ResourceId
 from hashelld.model.resource import Bundle, Clone, Group, Primitive
 from hashelld.wire.access_tokens import ListTokens, MakeToken, RevokeToken, UseToken
 from hashelld.wire.client import (
+    Acknowledge,
     AgentAsk,
     Answer,
     AskCommit,
@@ -75,6 +76,7 @@ PERMISSIONS: Final[dict[type, Permission]] = {
     UseToken: Permission.NONE,
     MakeCommit: Permission.WRITE,
     Cleanup: Permission.OPERATE,
+    Acknowledge: Permission.OPERATE,
     FenceNode: Permission.OPERATE,
     SetAttribute: Permission.OPERATE,
     SetTicket: Permission.UNLIMITED,
@@ -168,6 +170,8 @@ def _operation_refusal(cib: Cib, rights: Rights, request: Request) -> Refused | 
             if is_all and may_clean_up(rights, nodes or tuple(one.id for one in cib.nodes), names):
                 return None
             what = f"the status of {resource or 'all resources'} on {node or 'all nodes'}"
+        case Acknowledge():
+            return _operation_refusal(cib, rights, Cleanup())
         case SetAttribute(node=node, name=name):
             if may_set_attribute(rights, node, name):
                 return None

@@ -14,6 +14,7 @@ from hashelld.core.state import NodeState
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.access_tokens import ListTokens, MakeToken, RevokeToken, UseToken
 from hashelld.wire.client import (
+    Acknowledge,
     AgentAsk,
     Answer,
     AskCommit,
@@ -124,7 +125,7 @@ class Clients:
             case GetCib(serial=serial):
                 return self._configuration(serial)
             case GetHistory(limit=limit, with_incidents=with_incidents):
-                incidents = self._state.incidents.all() if with_incidents else None
+                incidents = self._state.incidents.shown() if with_incidents else None
                 return HistoryIs(history(self._state, min(limit, HISTORY_MAX)), incidents)
             case AskCommit(id=commit_id):
                 applied = self._state.log.applied
@@ -143,6 +144,7 @@ class Clients:
                 | GetLog()
                 | AgentAsk()
                 | Isolate()
+                | Acknowledge()
                 | MakeToken()
                 | UseToken()
                 | ListTokens()

@@ -62,6 +62,10 @@ class IncidentLog:
         self._take(copy, is_first=False)
         self._news |= {incident.id: incident for incident in self._state.incidents.missing(copy)}
 
+    def on_acknowledgements(self, records: tuple[Incident, ...]) -> None:
+        """A user on this node has acknowledged incidents."""
+        self._take(records, is_first=False)
+
     def _take(self, incidents: Iterable[Incident], *, is_first: bool) -> None:
         record = self._state.incidents.merge(incidents, is_first=is_first)
         if record is None:

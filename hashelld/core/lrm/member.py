@@ -193,6 +193,15 @@ class Member:
         if self._comparison.is_due(now, is_equal=digest in ("", incidents.digest)) and dc is not None:
             self._state.send(dc, Status(self._lrm.status(), incidents.all()))
 
+    def on_acknowledgements(self, records: tuple[Incident, ...]) -> None:
+        """A user on this node has acknowledged incidents: the DC need not wait to hear of it."""
+        record = self._state.incidents.merge(records)
+        if record is None:
+            return
+        self._state.emit(record)
+        if self.dc not in (None, self._state.node):
+            self._state.send(self.joined.node, Status(self._lrm.status(), self._state.incidents.all()))
+
     # -- time
 
     def on_time(self, now: Millis) -> None:

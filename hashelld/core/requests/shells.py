@@ -14,10 +14,12 @@ from hashelld.core.requests.status import status_of
 from hashelld.model.history import read_fail_count_name
 from hashelld.model.ids import Millis, NodeId
 from hashelld.model.score import parse_score
+from hashelld.model.wording import counted
 from hashelld.wire.access_tokens import ListTokens, MakeToken, RevokeToken, UseToken
 from hashelld.wire.client import (
     ISOLATION_MS_MAX,
     ISOLATION_MS_MIN,
+    Acknowledge,
     AgentAsk,
     AgentTold,
     Answer,
@@ -120,6 +122,8 @@ class Requests:
                 return status_of(self._machines, now)
             case Isolate():
                 return self._isolate(now, event.author, request)
+            case Acknowledge():
+                return self._acknowledge(now, event.author, request)
             case ForceStart():
                 origin = Origin(event.ticket, event.client)
                 return self._machines.force.on_request(now, event.author, request, origin, self._machines.role.heard)
@@ -164,6 +168,25 @@ class Requests:
         self._machines.state.emit(CutOff(now + request.for_ms))
         return Done(f"{self._machines.state.node} is cut off for {request.for_ms} ms")
 
+    def _acknowledge(self, now: Millis, author: Author, request: Acknowledge) -> Answer:
+        """Write the acknowledgements here. They reach the other nodes as incidents do, also after a split."""
+        machines, state = self._machines, self._machines.state
+        known = {one.id: one for one in state.incidents.shown()}
+        for name in request.ids:
+            if name not in known:
+                return Refused("invalid", f"there is no incident '{name}'")
+            if not known[name].is_over:
+                return Refused("invalid", f"the incident '{name}' is not over, so it cannot be acknowledged yet")
+        fresh = [known[name] for name in dict.fromkeys(request.ids) if not known[name].acknowledged_by]
+        records = tuple(state.incidents.acknowledgement(one, author.user, now + state.wall_offset_ms) for one in fresh)
+        if machines.role.dc is not None:
+            machines.role.dc.recorder.incident_log.on_acknowledgements(records)
+        else:
+            machines.member.on_acknowledgements(records)
+        text = f"acknowledged {counted(len(fresh), 'incident')}"
+        self._note(author, text)
+        return Done(text)
+
     def _forward(self, event: ClientAsked, to: NodeId, request: Request) -> None:
         self._machines.clients.forward(event.client, event.ticket, to, event.author, request)
 
@@ -207,6 +230,7 @@ class Requests:
                 | AgentAsk()
                 | GetLog()
                 | Isolate()
+                | Acknowledge()
                 | ForceStart()
                 | MakeToken()
                 | UseToken()

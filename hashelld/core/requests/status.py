@@ -102,6 +102,7 @@ def status_of(machines: Machines, now: Millis) -> StatusIs:
         fencing=summary.fencing or machines.fencer.in_progress(),
         fenced=fenced,
         incidents=state.incidents.recent(now + state.wall_offset_ms),
+        can_acknowledge=True,
         notices=(
             *state.notices.values(),
             *state.ping_nodes.notices(now),

@@ -19,6 +19,7 @@ from hashelld.wire.access_tokens import ListTokens, MakeToken, RevokeToken, UseT
 from hashelld.wire.client import (
     ISOLATION_MS_MAX,
     ISOLATION_MS_MIN,
+    Acknowledge,
     AgentAsk,
     AskCommit,
     Changed,
@@ -57,6 +58,7 @@ EVERY_REQUEST: dict[type, Request] = {
     AskCommit: AskCommit("m"),
     GetHistory: GetHistory(),
     FenceNode: FenceNode(N1),
+    Acknowledge: Acknowledge(()),
     Isolate: Isolate(1_000),
     SetAttribute: SetAttribute(node=N1, name="a", value="1"),
     SetTicket: SetTicket(ticket="a", is_granted=True),

@@ -1,0 +1,70 @@
+"""What the cluster is doing or waiting for, as the status reports it. Times are by the answering node's wall clock."""
+
+from typing import Final
+
+import msgspec
+
+from hashelld.model.ids import NodeId
+
+
+# What a takeover waits for: `Takeover.waits_for`.
+TAKEOVER_DELAY: Final = "takeover-delay"
+FENCING_DELAY: Final = "fencing-delay"
+FENCING: Final = "fencing"
+WATCHDOG: Final = "watchdog"
+RESTART_GRACE: Final = "restart-grace"
+QUORUM_DISK: Final = "quorum-disk"
+ELECTION: Final = "election"
+CONFIRMATION: Final = "confirmation"
+
+_WAITS: Final = {
+    TAKEOVER_DELAY: "takeover_delay",
+    FENCING_DELAY: "the delay before its fencing",
+    FENCING: "its fencing",
+    WATCHDOG: "its watchdog to reset it",
+    RESTART_GRACE: "its daemon to restart",
+    QUORUM_DISK: "the vote of the quorum disk",
+    ELECTION: "the election of a DC",
+    CONFIRMATION: "a user to confirm that it is off",
+}
+
+
+class Takeover(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
+    """A lost node whose resources are not started elsewhere yet."""
+
+    node: NodeId
+    waits_for: str
+    """One of the constants above. A newer daemon may report others."""
+    due_ms: int = 0
+    """When this wait ends; 0 if no time ends it, or the time is not known. Another wait may follow."""
+
+    @property
+    def awaited(self) -> str:
+        """What is waited for, in words that follow `waits for`."""
+        return _WAITS.get(self.waits_for, self.waits_for)
+
+
+class UnderWay(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
+    """An operation of a resource that was ordered and has not ended."""
+
+    resource: str
+    """The resource instance."""
+    operation: str
+    node: NodeId
+    interval_ms: int = 0
+    """0 for a probe, and for all that is not a recurring monitor."""
+    began_ms: int = 0
+    """0: not known."""
+    timeout_ms: int = 0
+    """0: not known."""
+
+
+class Replanning(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
+    """Plans are replaced again and again before they are carried out."""
+
+    times: int
+    """How many plans in a row were replaced."""
+    since_ms: int
+    """When the first of them was replaced."""
+    reasons: tuple[str, ...] = ()
+    """What changed, in words, the most frequent first: `attributes changed on node2`."""
