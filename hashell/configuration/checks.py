@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Sequence
 import msgspec
 
 from hashell.configuration.secret_references import findings
-from hashell.errors import Refused
+from hashell.errors import Refused, Unreachable
 from hashell.grammar.secrecy import secrets_of
 from hashell.session import Session
 from hashelld.cib.document import OP_DEFAULTS, Cib, Properties
@@ -15,6 +15,7 @@ from hashelld.cib.edit import Edit, EditRefused
 from hashelld.cib.lang.diagnostic import Diagnostic, errors, render
 from hashelld.cib.lang.lower import Resolver, default_agent, locate
 from hashelld.cib.lang.tree import Statement
+from hashelld.cib.resources import is_device
 from hashelld.cib.verify.configuration import verify
 from hashelld.model.resource import Agent, Clone, Primitive, Template
 
@@ -73,8 +74,8 @@ def _first_line(diagnostics: Sequence[Diagnostic], origin: Origin) -> int:
 
 def check_change(session: Session, before: Cib, after: Cib) -> Checked:
     """Check `after`: only what is new since `before` counts. Another program may have written an error before."""
-    known = {(found.code, found.message) for found in verify(before)}
-    found = verify(after)
+    known = {(found.code, found.message) for found in (*verify(before), *_fencing_findings(session, before))}
+    found = [*verify(after), *_fencing_findings(session, after)]
     old = {o.id: o for o in before.objects}
     changed = {o.id for o in after.objects if old.get(o.id) != o}
     agents = _agent_findings(session, after, _concerned(after, changed), _clones(after) & changed)
@@ -88,7 +89,7 @@ def check_change(session: Session, before: Cib, after: Cib) -> Checked:
 
 def check_all(session: Session, cib: Cib) -> Checked:
     """Check a whole configuration: all errors, objections and warnings."""
-    found = verify(cib)
+    found = [*verify(cib), *_fencing_findings(session, cib)]
     all_: set[str] = {p.id for p in cib.resources if isinstance(p, Primitive | Template)}
     agents = _agent_findings(session, cib, all_, _clones(cib))
     both = (*found, *agents, *_secret_findings(session, cib))
@@ -97,6 +98,19 @@ def check_all(session: Session, cib: Cib) -> Checked:
         objections=[d for d in both if d.is_objection],
         warnings=[d for d in both if d.is_warning],
     )
+
+
+def _fencing_findings(session: Session, cib: Cib) -> list[Diagnostic]:
+    """The nodes that no device can fence, and the names in host lists that are no nodes."""
+    if not any(is_device(cib, resource) for resource in cib.resources):
+        return []  # The rules of the fencer need not be loaded.
+    from hashelld.takeover.coverage import coverage_warnings
+
+    try:
+        status = session.status()
+    except Unreachable:  # A draft can be checked while the cluster is away.
+        status = None
+    return list(coverage_warnings(cib, status))
 
 
 def _secret_findings(session: Session, cib: Cib) -> list[Diagnostic]:

@@ -12,6 +12,7 @@ from hashell.graphs.transition import transition_graph
 from hashell.outcomes import Listing, Outcome, Simulated, Simulation
 from hashell.planning.assumptions import Assumptions
 from hashell.planning.preview import active, planned
+from hashell.planning.unfenced import without_fencing
 from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.opening import opened
@@ -20,12 +21,14 @@ from hashelld.cib.xml.read import read_configuration
 from hashelld.cib.xml.status import view_of
 from hashelld.cib.xml.tree import Element, XmlRefused
 from hashelld.model.action import Action, ActionKind
+from hashelld.model.ids import NodeId
 from hashelld.model.text import XML
 from hashelld.model.wording import counted
 from hashelld.policy.active import plain_name
 from hashelld.policy.graph import Transition
 from hashelld.policy.plan import plan
 from hashelld.policy.simulate import execute, without_departures
+from hashelld.takeover.coverage import Cover, Coverage
 
 
 def run(session: Session, files: tuple[str, ...], assumptions: Assumptions, picture: str | None) -> Outcome:
@@ -36,7 +39,9 @@ def run(session: Session, files: tuple[str, ...], assumptions: Assumptions, pict
         name = session.client.name
         view = session.view()
         assumed = assumptions.of(view)
-        found = [simulated(name, assumed.apply(view), assumed)]
+        is_live = session.client.has_cluster or bool(session.shadow)
+        unfenceable = Coverage(view.cib, session.status()).unfenceable() if is_live else ()
+        found = [simulated(name, assumed.apply(view), assumed, unfenceable=unfenceable)]
     else:
         is_brief = session.options.json and picture is None
         found = [_of_file(path, assumptions, is_brief=is_brief) for path in files]
@@ -75,21 +80,29 @@ def _recorded(text: str) -> tuple[ClusterView, tuple[str, ...]]:
     return view_of(found.root, found.cib, time.time_ns() // 1_000_000), (*found.notes, *left_out)
 
 
-def simulated(name: str, view: ClusterView, assumed: Assumptions | None = None, *, is_brief: bool = False) -> Simulated:
+def simulated(
+    name: str,
+    view: ClusterView,
+    assumed: Assumptions | None = None,
+    *,
+    is_brief: bool = False,
+    unfenceable: tuple[Cover, ...] = (),
+) -> Simulated:
     """Plan for a view and carry the plan out; if actions are made to fail, also plan what the cluster does then.
 
-    With `is_brief` the result has actions and edges, but no plans.
+    With `is_brief` the result has actions and edges, but no plans. `unfenceable` nodes are not fenced.
     """
     assumed = assumed or Assumptions()
-    transition = plan(view)
+    transition = without_fencing(plan(view), unfenceable)
     done = execute(view, without_departures(transition), assumed.failures)
     plans = [] if is_brief else [planned(transition, active(view))]
     if done.failed and not is_brief:
-        plans.append(planned(plan(done.view), active(done.view)))
+        plans.append(planned(without_fencing(plan(done.view), unfenceable), active(done.view)))
     real = [at for at, action in enumerate(transition.actions) if action.kind is not ActionKind.PSEUDO]
     kept = set(real)
     return Simulated(
         file=name,
+        notes=tuple(f"{cover.text}; {cover.advice}" for cover in unfenceable if _is_unclean(view, cover.node)),
         about="" if is_brief else _about(view),
         placement=active(done.view),
         actions=tuple(_label(view, transition.actions[at]) for at in real),
@@ -102,6 +115,11 @@ def simulated(name: str, view: ClusterView, assumed: Assumptions | None = None, 
         skipped=tuple(transition.actions[at].label for at in done.skipped if at in kept),
         missed=tuple(sorted(assumed.failures.keys() - {action.label for action in transition.actions})),
     )
+
+
+def _is_unclean(view: ClusterView, name: NodeId) -> bool:
+    node = view.node(name)
+    return node is not None and node.unclean
 
 
 def _label(view: ClusterView, action: Action) -> str:

@@ -6,20 +6,14 @@ from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
 from hashelld.core.settings import Settings
 from hashelld.model.ids import Millis
+from hashelld.takeover.watchdog import fenced_after_ms
 
 
 def self_fence_ms(cib: Cib, settings: Settings) -> Millis | None:
-    """After so long, a lost node counts as fenced by its watchdog; None: it does not. `stonith-watchdog-timeout`:
-
-    a negative value means twice the watchdog's timeout, a smaller one is refused. However short the property is, a node
-    that may still be stopping its resources never counts as off.
-    """
-    given_ms = properties(cib).watchdog_timeout_ms
-    if settings.watchdog is None or settings.ended_ms is None or not properties(cib).has_fencing:
+    """After so long, a lost node counts as fenced by its watchdog; None: it does not."""
+    if settings.watchdog is None or settings.ended_ms is None:
         return None
-    least_ms = 2 * settings.watchdog.timeout_ms
-    wanted_ms = least_ms if given_ms < 0 else given_ms
-    return max(wanted_ms, settings.ended_ms) if wanted_ms >= least_ms else None
+    return fenced_after_ms(cib, settings.watchdog.timeout_ms, settings.ended_ms)
 
 
 def unsafe_reasons(cib: Cib, *, two_node: bool, settings: Settings) -> tuple[str, ...]:

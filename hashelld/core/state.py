@@ -16,9 +16,9 @@ from hashelld.core.log_events import MESSAGES
 from hashelld.core.membership.presence import Membership, Presence
 from hashelld.core.off_nodes import OffNodes
 from hashelld.core.quorum.ping_nodes import PingNodes, Reach
-from hashelld.core.quorum.votes import holds_most, is_joint_quorum, is_quorum
 from hashelld.core.settings import Settings
 from hashelld.model.ids import NO_EPOCH, NO_INCARNATION, NO_VERSION, Epoch, Incarnation, Millis, NodeId, Version
+from hashelld.takeover.votes import holds_most, is_joint_quorum, is_quorum
 from hashelld.wire.client import Answer
 from hashelld.wire.log import Checkpoint, Electorate, Entry
 from hashelld.wire.peer import Body, Envelope, Pulse

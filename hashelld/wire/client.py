@@ -12,6 +12,7 @@ from hashelld.model.incident import Incident
 from hashelld.wire.access_tokens import TokenAnswer, TokenRequest
 from hashelld.wire.drops import Dropped
 from hashelld.wire.log import Author
+from hashelld.wire.setup import Setup
 from hashelld.wire.unknown import Unknown
 from hashelld.wire.work import Replanning, Takeover, UnderWay
 
@@ -310,6 +311,8 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     daemon_version: str = ""
     may_change: bool = True
     """May the user who asked change anything? Access rights (enable-acl) can forbid it."""
+    setup: Setup | None = None
+    """None if it is not reported: by an older daemon, or for a file."""
     view: ClusterView | None = None
     """Further input for the policy, if it needs any. Its configuration and nodes are left empty."""
 

@@ -12,12 +12,12 @@ import pytest
 
 from hashelld.agents.fence import fencing, invocation
 from hashelld.agents.kinds import Invocation
-from hashelld.core.fencing.devices import Device, path_devices
-from hashelld.core.fencing.hosts import Caller
 from hashelld.model.abilities import abilities_of
 from hashelld.model.ids import NodeId
 from hashelld.model.metadata import parse_metadata
 from hashelld.model.resource import Primitive
+from hashelld.takeover.devices import Device, path_devices
+from hashelld.takeover.hosts import Caller
 from hashelld.wire.client import AgentAsk, AgentTold
 from tests.agents.build import Around, action, agent
 from tests.core.alone import ROOT, Alone

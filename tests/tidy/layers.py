@@ -31,6 +31,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("io",),
         ("config",),
         ("core",),
+        ("takeover",),
         ("agents", "policy", "wire"),
         ("cib",),
         ("model",),
@@ -56,7 +57,15 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
 `hashell` and `hashelld` themselves (version and docstring) import nothing; every part may import them.
 """
 
-LIBRARY = ("hashelld.model", "hashelld.cib", "hashelld.wire", "hashelld.policy", "hashelld.agents", "hashelld.config")
+LIBRARY = (
+    "hashelld.model",
+    "hashelld.cib",
+    "hashelld.wire",
+    "hashelld.policy",
+    "hashelld.agents",
+    "hashelld.takeover",
+    "hashelld.config",
+)
 """The parts of the daemon that the shell may use."""
 
 THIRD_PARTIES: dict[str, tuple[str, ...]] = {
@@ -70,7 +79,15 @@ THIRD_PARTIES: dict[str, tuple[str, ...]] = {
 }
 """Each library, and the parts that may import it."""
 
-PURE = ("hashelld.model", "hashelld.cib", "hashelld.wire", "hashelld.policy", "hashelld.agents", "hashelld.core")
+PURE = (
+    "hashelld.model",
+    "hashelld.cib",
+    "hashelld.wire",
+    "hashelld.policy",
+    "hashelld.agents",
+    "hashelld.takeover",
+    "hashelld.core",
+)
 """Packages without IO: time, randomness and messages are arguments."""
 
 TABLES = (

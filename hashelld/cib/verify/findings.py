@@ -29,7 +29,7 @@ class Findings:
         self.objects: dict[str, Object] = {}
         self._parents: dict[str, str] = {}
         self._parts = known_parts(cib)
-        self._remote_nodes = frozenset(name for found in cib.objects for name in _nodes_of(found))
+        self._remote_nodes = remote_nodes_of(cib)
         for found in cib.objects:
             key = key_of(found)
             if key in self.objects:
@@ -118,6 +118,11 @@ class Findings:
         for role in roles:
             if role is not None and role not in ROLES:
                 self.error(item, "unknown-role", f"{item.id}: '{role}' is not a role", role, suggest(role, ROLES))
+
+
+def remote_nodes_of(cib: Cib) -> frozenset[str]:
+    """The names of all remote, guest and bundle nodes."""
+    return frozenset(name for found in cib.objects for name in _nodes_of(found))
 
 
 def _nodes_of(item: Object) -> Iterator[str]:

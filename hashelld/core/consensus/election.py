@@ -24,9 +24,9 @@ from typing import Final
 
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.events import DiskFailed, DiskRead
-from hashelld.core.quorum.votes import waits_for_all
 from hashelld.core.state import NodeState
 from hashelld.model.ids import NO_VERSION, Millis, NodeId
+from hashelld.takeover.votes import waits_for_all
 from hashelld.wire.peer import Handover, PreVote, PreVoteAnswer, Vote, VoteAnswer
 
 

@@ -22,10 +22,10 @@ from typing import Final
 from hashelld.core.consensus.disk_sectors import Sectors
 from hashelld.core.effects import DiskRound, Persist
 from hashelld.core.events import DiskFailed, DiskRead
-from hashelld.core.quorum.votes import arbiter_of
 from hashelld.core.state import NodeState
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import NO_VERSION, Epoch, Millis, NodeId, Version
+from hashelld.takeover.votes import arbiter_of
 from hashelld.wire.log import DISK
 from hashelld.wire.sector import COPIES, DiskHeader, Sector
 

@@ -31,9 +31,9 @@ from hashelld.cib.edit import apply
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.effects import Persist
 from hashelld.core.log import Log, advance
-from hashelld.core.quorum.votes import is_quorum
 from hashelld.core.state import NodeState
 from hashelld.model.ids import NO_VERSION, Epoch, Millis, NodeId, Version
+from hashelld.takeover.votes import is_quorum
 from hashelld.wire.log import Barrier, Change, Checkpoint, Commit, ElectorateChange, Entry, Founding
 from hashelld.wire.peer import Append, Appended, Install
 

@@ -24,7 +24,6 @@ import msgspec
 
 from hashelld.cib.properties import properties
 from hashelld.core.effects import Effect
-from hashelld.core.fencing.devices import leaves_running
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.fencing.requests import FencingDone
 from hashelld.core.log import TAKEOVER_DELAY
@@ -32,6 +31,7 @@ from hashelld.core.membership.presence import Presence
 from hashelld.core.quorum.ping_nodes import Reach
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Incarnation, Millis, NodeId
+from hashelld.takeover.devices import leaves_running
 
 
 RETRY_MS: Final = 5_000

@@ -17,9 +17,9 @@ import msgspec
 from hashelld.cib.document import Cib
 from hashelld.cib.view import NodeView
 from hashelld.core.fencing.agents import FenceAgents
-from hashelld.core.fencing.devices import Device, path_devices, protecting
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Incarnation, NodeId, ResourceId
+from hashelld.takeover.devices import Device, path_devices, protecting
 from hashelld.wire.log import Path, PathState
 
 

@@ -30,10 +30,10 @@ from hashelld.core.fencing.agents import FenceAgents
 from hashelld.core.fencing.watchdog import counts_on_watchdogs
 from hashelld.core.log import TAKEOVER_DELAY
 from hashelld.core.membership.presence import Presence
-from hashelld.core.quorum.votes import is_quorum
 from hashelld.core.state import NodeState
 from hashelld.model.history import ActionResult, NodeStatus
 from hashelld.model.ids import Incarnation, Millis, NodeId, Version
+from hashelld.takeover.votes import is_quorum
 from hashelld.wire.log import (
     Change,
     Commit,

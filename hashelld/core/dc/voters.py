@@ -16,10 +16,10 @@ from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.log import members_of
 from hashelld.core.quorum.electorate import with_joined
-from hashelld.core.quorum.votes import is_joint_quorum, is_shrinking, without
 from hashelld.core.state import NodeState
 from hashelld.model.ids import NO_VERSION, Millis, NodeId, Version
 from hashelld.model.wording import stated
+from hashelld.takeover.votes import is_joint_quorum, is_shrinking, without
 from hashelld.wire.log import Electorate, ElectorateChange
 
 

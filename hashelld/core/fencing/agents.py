@@ -15,12 +15,12 @@ from hashelld.agents.kinds import AgentRefused
 from hashelld.cib.document import Cib
 from hashelld.core.effects import RunAgent
 from hashelld.core.events import AgentEnded
-from hashelld.core.fencing.hosts import Caller, assume
 from hashelld.core.settings import Settings
 from hashelld.model.abilities import Abilities, abilities_of
 from hashelld.model.device import FABRIC
 from hashelld.model.metadata import MetadataRefused, parse_metadata
 from hashelld.model.resource import Agent, Primitive, Template
+from hashelld.takeover.hosts import Caller, assume
 
 
 READ_TIMEOUT_MS: Final = 5_000

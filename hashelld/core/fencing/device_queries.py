@@ -13,10 +13,10 @@ import msgspec
 from hashelld.agents.fence import STATUS_OFF, STATUS_ON
 from hashelld.agents.outlet import listed_in
 from hashelld.core.events import AgentEnded
-from hashelld.core.fencing.devices import Device
-from hashelld.core.fencing.hosts import Check
 from hashelld.core.fencing.requests import LIST_AGE_MAX_MS, Request, why_failed
 from hashelld.model.ids import Millis
+from hashelld.takeover.devices import Device
+from hashelld.takeover.hosts import Check
 
 
 class Answer(msgspec.Struct, frozen=True):

@@ -10,9 +10,9 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from hashelld.cib.document import Cib
-from hashelld.core.fencing.devices import Device
 from hashelld.core.fencing.requests import BACK, REPLACED, FencingDone, Key, Request
 from hashelld.model.ids import NodeId
+from hashelld.takeover.devices import Device
 
 
 @dataclass(slots=True, frozen=True)

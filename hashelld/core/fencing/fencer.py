@@ -27,7 +27,6 @@ from hashelld.core.effects import Effect, KillAgent, Note, RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.core.fencing.agents import FenceAgents
 from hashelld.core.fencing.device_queries import Answer, Questions
-from hashelld.core.fencing.devices import Device, levels_for, steps_of, why_none
 from hashelld.core.fencing.early import Early, EarlyRequests
 from hashelld.core.fencing.history import History
 from hashelld.core.fencing.requests import (
@@ -40,10 +39,11 @@ from hashelld.core.fencing.requests import (
     Stage,
     why_failed,
 )
-from hashelld.core.fencing.topology import chosen_levels
 from hashelld.core.fencing.watchdog import NO_DEVICE, WatchdogFencing
 from hashelld.core.settings import Settings
 from hashelld.model.ids import Incarnation, Millis, NodeId
+from hashelld.takeover.devices import Device, levels_for, steps_of, why_none
+from hashelld.takeover.topology import chosen_levels
 
 
 Draw = Callable[[Millis], Millis]

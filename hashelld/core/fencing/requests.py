@@ -18,12 +18,12 @@ from hashelld.agents.fence import fencing, listing, reason_of
 from hashelld.agents.kinds import Invocation
 from hashelld.core.effects import Note
 from hashelld.core.events import AgentEnded
-from hashelld.core.fencing.devices import Device, Level, Step
-from hashelld.core.fencing.hosts import Check
 from hashelld.core.log_events import MESSAGES
 from hashelld.core.settings import Settings
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId
+from hashelld.takeover.devices import Device, Level, Step
+from hashelld.takeover.hosts import Check
 
 
 LOST_QUORUM: Final = "lost quorum"

@@ -17,15 +17,10 @@ from hashelld.core.settings import Settings
 from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.ids import Millis
 from hashelld.model.resource import Primitive
+from hashelld.takeover.watchdog import AT_ONCE, STOPPING
 from hashelld.wire.client import Refused
 
 
-AT_ONCE: Final = frozenset({"suicide", "fence"})
-"""With these policies, a watchdog and fencing, a node that is cut off resets itself, and does not wait for stops."""
-STOPPING: Final = frozenset({"stop", *AT_ONCE})
-"""With these policies, nothing keeps running on a node without quorum. Only then does a node tell others that they may
-count on its watchdog; with any other policy, they would take over what it still runs.
-"""
 _NAMED_MAX: Final = 3
 
 

@@ -10,10 +10,10 @@ import msgspec
 
 from hashelld.cib.document import Cib
 from hashelld.core.log import members_of
-from hashelld.core.quorum.votes import is_joint_quorum, is_shrinking, votes_of
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import counted
+from hashelld.takeover.votes import is_joint_quorum, is_shrinking, votes_of
 from hashelld.wire.client import ChangeQuorum
 from hashelld.wire.log import HIGHEST, LOWEST, Checkpoint, Electorate
 

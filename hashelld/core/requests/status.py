@@ -19,11 +19,11 @@ from hashelld.core.fencing.watchdog_options import remarks
 from hashelld.core.membership.presence import Presence
 from hashelld.core.properties import self_fence_ms, unsafe_reasons
 from hashelld.core.quorum.electorate import awaited, disagreements, is_pair_without_mode
-from hashelld.core.quorum.votes import NOBODY, Verdict, judge, quorum_status
 from hashelld.core.requests.unknown import nodes_of, unknown_of
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import NO_INCARNATION, Millis, NodeId, ResourceId
 from hashelld.model.resource import Primitive, value_of
+from hashelld.takeover.votes import NOBODY, Verdict, judge, quorum_status
 from hashelld.wire.client import Fenced, LinkStatus, StatusIs, WatchdogStatus
 from hashelld.wire.drops import Dropped
 

@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Final
 
 from hashelld.cib.properties import properties
 from hashelld.core.effects import Arm
-from hashelld.core.fencing.watchdog_options import AT_ONCE, STOPPING
 from hashelld.model.ids import Millis
+from hashelld.takeover.watchdog import AT_ONCE, stops_without_quorum
 
 
 if TYPE_CHECKING:
@@ -40,9 +40,7 @@ class SelfFencing:
         """Is this node certain to run nothing some time (`Settings.ended_ms`) after it has lost its quorum?"""
         if not self._state.is_armed:
             return False  # Without a watchdog, the configuration need not be searched at every turn.
-        cib = self._state.log.cib
-        is_stopping = properties(cib).no_quorum_policy in STOPPING and not properties(cib).is_in_maintenance
-        return is_stopping and not self._machines.claim.is_possible
+        return stops_without_quorum(self._state.log.cib) and not self._machines.claim.is_possible
 
     def on_time(self, now: Millis) -> None:
         """Keep the watchdog quiet, or let it reset this node."""

@@ -8,7 +8,6 @@ from pathlib import PurePath
 from hashelld.cib.document import Cib, Properties
 from hashelld.core.effects import KillAgent, RunAgent
 from hashelld.core.events import AgentEnded
-from hashelld.core.fencing.devices import Device
 from hashelld.core.fencing.fencer import Fencer, StonithOutput
 from hashelld.core.fencing.requests import LOST_QUORUM, FencingDone
 from hashelld.core.settings import Settings
@@ -16,6 +15,7 @@ from hashelld.model.administration import FencingLevel, Topology
 from hashelld.model.ids import Incarnation, NodeId, ResourceId
 from hashelld.model.node import Node
 from hashelld.model.resource import Agent, AttributeSet, NvPair, Primitive, Template
+from hashelld.takeover.devices import Device
 from hashelld.wire.log import Electorate
 
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from hashelld.core.effects import Ping
 from hashelld.core.quorum.ping_nodes import PingNodes, Reach
-from hashelld.core.quorum.votes import holds_most
 from hashelld.core.settings import PingSettings
 from hashelld.model.ids import Millis, NodeId
+from hashelld.takeover.votes import holds_most
 from hashelld.wire.log import Electorate
 
 

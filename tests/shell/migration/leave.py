@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from hashell.client.port import Ended
 from hashell.outcomes import Message
 from hashelld.config.file import parse
-from hashelld.core.quorum.votes import modes
+from hashelld.takeover.votes import modes
 from hashelld.wire.client import QuorumStatus
 from tests.shell.memory import Shell
 

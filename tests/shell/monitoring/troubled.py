@@ -16,8 +16,8 @@ from hashell.demo.cluster import Watcher, configuration
 from hashell.demo.nodes import DemoCluster, free_ports
 from hashell.monitoring.exporter import Exporter
 from hashell.session import Session
-from hashelld.core.quorum.votes import modes
 from hashelld.model.ids import NodeId
+from hashelld.takeover.votes import modes
 from hashelld.wire.client import Done, SetAttribute
 from hashelld.wire.log import Electorate
 from tests.shell.memory import MemoryClient

@@ -6,7 +6,6 @@ import pytest
 
 from hashelld.model.ids import NO_VERSION, Epoch, NodeId
 from hashelld.wire.log import DISK
-from tests.core.quorum.matrix import DISK_SCHEME, Row, rows
 from tests.sim.machines.qdisk import INTERVAL_MS, UUID, Path
 from tests.sim.modes import WINDOW_MS, Mode
 from tests.sim.scenarios.qdisk_steps import LATER_MS, acknowledged, disk_of, elected, with_disk
@@ -24,6 +23,7 @@ from tests.sim.scenarios.steps import (
     was_acknowledged,
 )
 from tests.sim.world import SimWorld
+from tests.takeover.matrix import DISK_SCHEME, Row, rows
 
 
 def disk_rows() -> list[Row]:

@@ -6,7 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from hashelld.core.quorum.votes import (
+from hashelld.model.ids import NodeId
+from hashelld.takeover.votes import (
     Decision,
     Rule,
     is_joint_quorum,
@@ -19,7 +20,6 @@ from hashelld.core.quorum.votes import (
     waits_for_all,
     without,
 )
-from hashelld.model.ids import NodeId
 from hashelld.wire.log import HIGHEST, LOWEST, Electorate
 
 

@@ -72,7 +72,7 @@ def reach_of(agent: Agent, abilities: Abilities, parameters: Mapping[str, str], 
     """How a device reaches the target; None if it cannot fence it."""
     word = parameters.get("pcmk_host_check", "").strip().lower()
     plugs = host_map(parameters.get("pcmk_host_map", ""))
-    known = _listed(agent, parameters) | plugs.keys()
+    known = named_hosts(agent, parameters)
     plug = plugs.get(target.lower(), target)
     if word == "none":
         return Reach(plug)
@@ -92,13 +92,14 @@ def reach_of(agent: Agent, abilities: Abilities, parameters: Mapping[str, str], 
     return Reach(plug, checks, is_guess)
 
 
-def _listed(agent: Agent, parameters: Mapping[str, str]) -> frozenset[str]:
-    """The nodes that the configuration lists, in lower case."""
-    hosts = _SEPARATORS.split(parameters.get("pcmk_host_list", "").strip())
+def named_hosts(agent: Agent, parameters: Mapping[str, str]) -> dict[str, str]:
+    """The nodes that the configuration lists, in lower case, each with the parameter that names it."""
+    lists = ["pcmk_host_list"]
     if not agent.type.startswith("fence_"):
         # These plug-ins fence the nodes that they are configured for, whatever name they are given.
-        hosts += _SEPARATORS.split(parameters.get("hostlist", parameters.get("hostname", "")).strip())
-    return frozenset(host.lower() for host in hosts if host)
+        lists.append("hostlist" if "hostlist" in parameters else "hostname")
+    hosts = {host.lower(): name for name in lists for host in _SEPARATORS.split(parameters.get(name, "")) if host}
+    return hosts | dict.fromkeys(host_map(parameters.get("pcmk_host_map", "")), "pcmk_host_map")
 
 
 def is_banned(cib: Cib, device: ResourceId, node: NodeId) -> bool:

@@ -22,14 +22,15 @@ from hashelld.agents.fence import can_do, does_fence, tells_status
 from hashelld.agents.outlet import host_map
 from hashelld.cib.document import RSC_DEFAULTS, Cib, Object, Properties
 from hashelld.cib.properties import properties
-from hashelld.core.fencing.hosts import Caller, Check, Reach, is_banned, reach_of
-from hashelld.core.fencing.topology import chosen_levels
+from hashelld.cib.resources import is_device
 from hashelld.model.abilities import Abilities
 from hashelld.model.device import ASKS_CLUSTER, FENCING_DEVICE, PROVIDES, is_unfencing
 from hashelld.model.duration import parse_duration
 from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.model.resource import Agent, AttributeSet, Primitive, Template
 from hashelld.model.score import parse_score
+from hashelld.takeover.hosts import Caller, Check, Reach, is_banned, reach_of
+from hashelld.takeover.topology import chosen_levels
 
 
 TRIES_DEFAULT: Final = 2
@@ -37,6 +38,20 @@ TRIES_MAX: Final = 100
 AT_ONCE_DEFAULT: Final = 1
 MAP_PATH: Final = "corosync_cmap_path"
 _ANY: Final = Caller()
+
+
+class Configured(msgspec.Struct, frozen=True):
+    """A fencing resource with its effective settings."""
+
+    id: ResourceId
+    agent: Agent
+    parameters: dict[str, str]
+    meta: dict[str, str]
+
+    @property
+    def is_stopped(self) -> bool:
+        """Is it taken out of use?"""
+        return self.meta.get("target-role", "").lower() == "stopped"
 
 
 class Device(msgspec.Struct, frozen=True, kw_only=True):
@@ -115,6 +130,10 @@ def steps_of(level: Level, operation: str) -> tuple[Step, ...]:
 
 def protecting(cib: Cib) -> frozenset[ResourceId]:
     """The devices that resources name as their own: each cuts a node off from these resources only."""
+    return cib.derived(_protecting)
+
+
+def _protecting(cib: Cib) -> frozenset[ResourceId]:
     holders = [*(resource.meta for resource in cib.resources), *((o.set,) for o in cib.objects if _is_rsc_defaults(o))]
     pairs = (pair for sets in holders for attribute_set in sets for pair in attribute_set.pairs)
     return frozenset(ResourceId(pair.value) for pair in pairs if pair.name == FENCING_DEVICE and pair.value)
@@ -175,12 +194,10 @@ def _devices_for(cib: Cib, target: NodeId, caller: Caller) -> list[tuple[int, De
     """Every device that can fence the target, as far as the configuration tells, with its priority."""
     own = protecting(cib)
     devices: list[tuple[int, Device]] = []
-    for resource in cib.resources:
-        if not isinstance(resource, Primitive):
+    for resource in configured_devices(cib):
+        if resource.is_stopped:
             continue
-        agent, params, meta = _resolved(cib, resource)
-        if agent is None or agent.standard != "stonith" or meta.get("target-role", "").lower() == "stopped":
-            continue
+        agent, params, meta = resource.agent, resource.parameters, resource.meta
         abilities = caller.abilities_of(agent)
         reach = reach_of(agent, abilities, params, target)
         if reach is not None:
@@ -189,6 +206,16 @@ def _devices_for(cib: Cib, target: NodeId, caller: Caller) -> list[tuple[int, De
             device = _device(cib, resource.id, agent, abilities, params, reach, target, is_fabric=is_fabric)
             devices.append((priority, device))
     return devices
+
+
+def configured_devices(cib: Cib) -> tuple[Configured, ...]:
+    """All fencing resources, also those that are stopped."""
+    return cib.derived(_configured_devices)
+
+
+def _configured_devices(cib: Cib) -> tuple[Configured, ...]:
+    resolved = ((r.id, *_resolved(cib, r)) for r in cib.resources if isinstance(r, Primitive) and is_device(cib, r))
+    return tuple(Configured(name, agent, params, meta) for name, agent, params, meta in resolved if agent is not None)
 
 
 def _resolved(cib: Cib, primitive: Primitive) -> tuple[Agent | None, dict[str, str], dict[str, str]]:

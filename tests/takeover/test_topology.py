@@ -5,12 +5,12 @@ from __future__ import annotations
 import msgspec
 import pytest
 
-from hashelld.core.fencing.devices import levels_for, path_devices, protecting
-from hashelld.core.fencing.topology import chosen_levels
 from hashelld.model.administration import FencingLevel, Topology
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
 from hashelld.model.resource import Agent
+from hashelld.takeover.devices import levels_for, path_devices, protecting
+from hashelld.takeover.topology import chosen_levels
 from tests.core.fencing.fencing_rig import FIRST, SECOND, TARGET, Rig, attributes, cib, device, level
 
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from hashelld.core.quorum.votes import Decision, holds_most, judge
 from hashelld.model.ids import NodeId
+from hashelld.takeover.votes import Decision, holds_most, judge
 from hashelld.wire.log import DISK, LOWEST, Electorate
-from tests.core.quorum.matrix import DISK_SCHEME, FENCED, PING, TIE_BREAKER, UNFENCED, Row, rows
+from tests.takeover.matrix import DISK_SCHEME, FENCED, PING, TIE_BREAKER, UNFENCED, Row, rows
 
 
 ARBITER = NodeId(DISK + "uuid")

@@ -5,8 +5,6 @@ from __future__ import annotations
 import pytest
 
 from hashelld.cib.document import Cib
-from hashelld.core.fencing.devices import levels_for, why_none
-from hashelld.core.fencing.hosts import Caller, Check, Reach, reach_of
 from hashelld.model.abilities import ASSUMED, PLUGIN, Abilities, abilities_of
 from hashelld.model.administration import Topology
 from hashelld.model.constraint import Location
@@ -14,6 +12,8 @@ from hashelld.model.ids import ConstraintId, NodeId, ResourceId
 from hashelld.model.metadata import parse_metadata
 from hashelld.model.resource import Agent
 from hashelld.model.rule import AttributeTest, Rule
+from hashelld.takeover.devices import levels_for, why_none
+from hashelld.takeover.hosts import Caller, Check, Reach, reach_of
 from tests.core.fencing.fencing_rig import FENCE_X, TARGET, asked_device, cib, described, level
 
 

@@ -6,9 +6,9 @@ import msgspec
 import pytest
 
 from hashelld.cib.document import Cib
-from hashelld.core.fencing.devices import Device, levels_for, steps_of
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import Agent, AttributeSet, NvPair, Primitive, Template
+from hashelld.takeover.devices import Device, levels_for, steps_of
 from tests.core.fencing.fencing_rig import FENCE_X, TARGET, attributes, cib, device
 
 

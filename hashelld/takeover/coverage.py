@@ -1,0 +1,220 @@
+"""Which nodes can be fenced, and by what. The answer comes from the rules by which the fencer chooses its devices.
+
+A device without a host list is asked when it is needed. Whether it knows a node is not known before, and is no alarm.
+Pacemaker differs in one point: a node calls only the devices that may run on it. hashelld calls any from any node.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from enum import Enum
+from typing import Final
+
+import msgspec
+
+from hashelld.cib.document import Cib
+from hashelld.cib.lang.diagnostic import Diagnostic, Severity, suggest
+from hashelld.cib.properties import properties
+from hashelld.cib.resources import stopped_by
+from hashelld.cib.verify.findings import remote_nodes_of
+from hashelld.model.abilities import Abilities
+from hashelld.model.ids import Millis, NodeId, ResourceId
+from hashelld.model.resource import Agent
+from hashelld.model.wording import listed, stated
+from hashelld.takeover.devices import Level, configured_devices, levels_for
+from hashelld.takeover.hosts import Caller, assume, named_hosts, reach_of
+from hashelld.takeover.topology import chosen_levels
+from hashelld.takeover.watchdog import fenced_after_ms, stops_without_quorum
+from hashelld.wire.client import StatusIs
+
+
+_ADD_POWER: Final = "add a device that switches the node off"
+
+
+class Means(Enum):
+    """What would fence a node."""
+
+    DEVICE = "device"
+    ASKED = "asked"
+    """Only devices that have to be asked whether they know the node."""
+    WATCHDOG = "watchdog"
+    NONE = "none"
+
+
+class Cover(msgspec.Struct, frozen=True, kw_only=True):
+    """How one node would be fenced."""
+
+    node: NodeId
+    means: Means
+    levels: tuple[Level, ...] = ()
+    """The levels that would be tried, in this order."""
+    watchdog_ms: Millis = 0
+    """How long its watchdog is waited for."""
+    why: str = ""
+    """Why nothing can fence it."""
+    advice: str = ""
+
+    @property
+    def text(self) -> str:
+        """That nothing can fence the node, and why."""
+        return f"no device can fence {self.node}: {self.why}"
+
+
+class Stranger(msgspec.Struct, frozen=True, kw_only=True):
+    """A name in the host list or host map of a device that is no node."""
+
+    device: ResourceId
+    parameter: str
+    name: str
+    advice: str
+
+    @property
+    def text(self) -> str:
+        """What is wrong."""
+        return f"{self.device}: {self.name} in {self.parameter} is not a node"
+
+
+class Coverage:
+    """The fencing of a configuration, which may be a draft. The status tells what the configuration does not."""
+
+    def __init__(self, cib: Cib, status: StatusIs | None = None) -> None:
+        self._cib = cib
+        self._status = status
+        self._is_pacemaker = status is not None and status.view is not None and bool(status.view.feature_set)
+        self._is_pair = status is not None and status.quorum.two_node and not self._is_pacemaker
+        self._arbiter = None if status is None else status.quorum.arbiter
+        self._agents = {} if status is None or status.setup is None else status.setup.agents
+        self._hosts: dict[ResourceId, frozenset[NodeId]] | None = None
+        configured = (node.id for node in cib.nodes if node.kind in (None, "member"))
+        reported = () if status is None else (node.node for node in status.nodes if not node.is_remote)
+        self.nodes = tuple(node for node in dict.fromkeys((*configured, *reported)) if node != self._arbiter)
+        """The nodes that run resources, and so have to be fenced."""
+
+    def unfenceable(self) -> tuple[Cover, ...]:
+        """The nodes that nothing can fence. There are none if fencing is off, or if there is only one node."""
+        if not properties(self._cib).has_fencing or len(self.nodes) < 2:
+            return ()
+        return tuple(cover for cover in map(self.of, self.nodes) if cover.means is Means.NONE)
+
+    def strangers(self) -> tuple[Stranger, ...]:
+        """The names in host lists and host maps that are no nodes."""
+        devices = configured_devices(self._cib)
+        if not devices or not self.nodes:
+            return ()
+        reported = () if self._status is None else (node.node for node in self._status.nodes)
+        others = (*(node.id for node in self._cib.nodes), *remote_nodes_of(self._cib), self._arbiter or "")
+        known = {name.lower() for name in (*reported, *others)}
+        found = []
+        for device in devices:
+            hosts = named_hosts(device.agent, device.parameters)
+            left = [node for node in self.nodes if node.lower() not in hosts]
+            for name, parameter in hosts.items():
+                if name not in known:
+                    advice = suggest(name, left) or f"the nodes are {listed(self.nodes)}"
+                    found.append(Stranger(device=device.id, parameter=parameter, name=name, advice=advice))
+        return tuple(found)
+
+    def of(self, target: NodeId, broken: frozenset[str] = frozenset(), off: frozenset[NodeId] = frozenset()) -> Cover:
+        """How a node would be fenced if the `broken` devices fail, and the nodes that are `off` cannot call any."""
+        callers = [node for node in self.nodes if node != target and node not in off] or [NodeId("")]
+        configured = self._levels(target, callers)
+        callable_ = [level for level in configured if not self._uncallable(level, callers)]
+        levels = tuple(level for level in callable_ if not any(device.id in broken for device in level))
+        if levels:
+            is_listed = any(not any(device.checks or device.is_guess for device in level) for level in levels)
+            return Cover(node=target, means=Means.DEVICE if is_listed else Means.ASKED, levels=levels)
+        if callable_:
+            failed = dict.fromkeys(device.id for level in callable_ for device in level if device.id in broken)
+            why, advice = stated(failed, "has failed"), f"repair it, then run resource cleanup {next(iter(failed))}"
+        elif (watchdog_ms := self._watchdog_ms(target)) is not None:
+            return Cover(node=target, means=Means.WATCHDOG, watchdog_ms=watchdog_ms)
+        elif configured:
+            device = self._uncallable(configured[0], callers)
+            why, advice = f"{device} may not run on any other node that is online", f"allow {device} on another node"
+        else:
+            why, advice = self._why_none(target, callers[0])
+        return Cover(node=target, means=Means.NONE, why=why, advice=advice)
+
+    def _abilities(self, agent: Agent) -> Abilities:
+        return self._agents.get(agent.type) or assume(agent)
+
+    def _levels(self, target: NodeId, callers: list[NodeId]) -> tuple[Level, ...]:
+        """Any of the callers may be the DC by then, so the one counts that can use the fewest devices."""
+        if self._is_pacemaker:
+            levels = levels_for(self._cib, target)
+            return tuple(level for level in levels if not any(stopped_by(self._cib, one.id) for one in level))
+        reaches = (
+            reach_of(one.agent, self._abilities(one.agent), one.parameters, target)
+            for one in configured_devices(self._cib)
+        )
+        differ = any(reach is not None and reach.is_guess for reach in reaches)
+        asked = (Caller(node, self._abilities) for node in (callers if differ else callers[:1]))
+        return min((levels_for(self._cib, target, caller, has_to_end=self._is_pair) for caller in asked), key=len)
+
+    def _uncallable(self, level: Level, callers: list[NodeId]) -> str:
+        """A device of the level that none of these nodes may call; empty if there is none."""
+        if not self._is_pacemaker:
+            return ""
+        if self._hosts is None:
+            assert self._status is not None
+            self._hosts = _allowed_nodes(self._cib, self._status)
+        return next((one.id for one in level if self._hosts.get(one.id, frozenset(callers)).isdisjoint(callers)), "")
+
+    def _watchdog_ms(self, target: NodeId) -> Millis | None:
+        """After so long the node counts as fenced by its watchdog; None if it never does."""
+        cib, status = self._cib, self._status
+        if status is None or status.watchdog is None:
+            return abs(properties(cib).watchdog_timeout_ms) or None
+        watchdog = status.watchdog
+        if not watchdog.timeout_ms or self._is_pair or chosen_levels(cib, target) is not None:
+            return None
+        ended_ms = watchdog.fenced_after_ms if status.setup is None else status.setup.timers.ended_ms
+        return fenced_after_ms(cib, watchdog.timeout_ms, ended_ms or 0) if stops_without_quorum(cib) else None
+
+    def _why_none(self, target: NodeId, caller: NodeId) -> tuple[str, str]:
+        """Why no level is left for a node, and what to do."""
+        cib, devices = self._cib, configured_devices(self._cib)
+        mine = [one for one in devices if reach_of(one.agent, self._abilities(one.agent), one.parameters, target)]
+        if self._is_pair and levels_for(cib, target, Caller(caller, self._abilities)):
+            return "its devices only cut off its storage, which is not enough with two_node", _ADD_POWER
+        if chosen_levels(cib, target) is not None:
+            why = "each of its fencing levels has a device that is missing, stopped, or for other nodes"
+            return why, "correct fencing_topology, or the devices in it"
+        if not devices:
+            return "there is no fencing device", "configure a stonith: primitive"
+        if not mine:
+            return "it is in no host list", f"add {target} to the pcmk_host_list of the device that can switch it off"
+        started = [one.id for one in mine if not one.is_stopped and not stopped_by(cib, one.id)]
+        if not started:
+            return stated((one.id for one in mine), "is stopped"), f"run resource start {mine[0].id}"
+        if any(not named_hosts(one.agent, one.parameters) for one in mine) and len(started) > 1:
+            return f"nothing tells which of {listed(started)} is its device", "set pcmk_host_list in each"
+        return stated(started, "does not switch it off"), _ADD_POWER
+
+
+def _allowed_nodes(cib: Cib, status: StatusIs) -> dict[ResourceId, frozenset[NodeId]]:
+    """The nodes on which location constraints allow each device. Pacemaker registers it only there."""
+    from hashelld.policy.placing.location_scores import apply_locations
+    from hashelld.policy.state.expand import expand
+
+    assert status.view is not None
+    view = msgspec.structs.replace(status.view, cib=cib, nodes=status.nodes)
+    situation = expand(view)
+    apply_locations(situation)
+    allowed: dict[ResourceId, frozenset[NodeId]] = {}
+    for item in situation.primitives():
+        if item.is_device:
+            nodes = (node.id for node in situation.nodes if item.table.score(node.index) >= 0)
+            allowed[ResourceId(item.history_id)] = frozenset(nodes)
+    return allowed
+
+
+def coverage_warnings(cib: Cib, status: StatusIs | None) -> Iterator[Diagnostic]:
+    """The warnings of `verify`. That there is no device at all is reported with the configuration's own errors."""
+    devices = configured_devices(cib)
+    coverage = Coverage(cib, status)
+    for one in coverage.strangers():
+        yield Diagnostic(Severity.WARNING, "unknown-host", one.text, hint=one.advice, object=one.device, word=one.name)
+    for cover in coverage.unfenceable() if devices else ():
+        message = f"{cover.text}; if it is lost, its resources do not start elsewhere"
+        yield Diagnostic(Severity.WARNING, "unfenceable-node", message, hint=cover.advice)

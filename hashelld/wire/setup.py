@@ -1,0 +1,49 @@
+"""What a node reports of its voters, timers, links and fencing agents, so that a shell can foresee a takeover."""
+
+import msgspec
+
+from hashelld.model.abilities import Abilities
+from hashelld.model.ids import Millis, NodeId
+from hashelld.wire.log import Electorate
+
+
+class Timers(msgspec.Struct, frozen=True, kw_only=True):
+    """The times that pass between the loss of a node and the takeover."""
+
+    keepalive_ms: Millis = 0
+    deadtime_ms: Millis = 0
+    """A silent node counts as lost after this time. For corosync: `token`."""
+    takeover_ms: Millis = 0
+    """Without fencing, the resources of a lost node start elsewhere after this time."""
+    election_ms: Millis = 0
+    """About how long it takes to choose a new DC."""
+    membership_ms: Millis = 0
+    """How long the others take to agree that a node is lost. For corosync: `consensus`."""
+    ended_ms: Millis | None = None
+    """With a watchdog: so long after its loss, a node runs nothing any more."""
+    disk_ms: Millis = 0
+    """After so long, the quorum disk gives the vote of a lost DC to another node."""
+
+
+class Link(msgspec.Struct, frozen=True, kw_only=True):
+    """One of the networks between the nodes, as the answering node sees it."""
+
+    address: str
+    """The answering node's own address in it."""
+    peers: tuple[NodeId, ...] = ()
+    """The peers that have an address in it."""
+    silent: tuple[NodeId, ...] = ()
+    """Those of them that are heard over another link, but not over this one."""
+
+
+class Setup(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
+    """What decides about a takeover, besides the configuration."""
+
+    electorate: Electorate
+    timers: Timers
+    links: tuple[Link, ...] = ()
+    pings: dict[str, tuple[str, ...]] = {}
+    """The addresses of each ping node or group."""
+    pings_required: int = 0
+    agents: dict[str, Abilities] = {}
+    """What the configured fencing agents can do, by their types, as far as their metadata was read."""

@@ -1,0 +1,49 @@
+"""`verify`, `commit` and `simulate` know which nodes no device can fence."""
+
+from __future__ import annotations
+
+from hashell.options import Options
+from hashell.outcomes import Simulation
+from hashell.views.as_json import to_json
+from tests.shell.memory import WEB, Shell
+
+
+DEVICE = 'primitive pw stonith:fence_dummy params pcmk_host_list="node1 node2 nod3"'
+FENCED = WEB.replace("stonith-enabled=false", "stonith-enabled=true").replace("100: node1", "100: node3") + DEVICE
+FORCED = Options(force=True)
+
+
+def said(shell: Shell, line: str) -> str:
+    return to_json(shell.run(line)).decode()
+
+
+def test_a_commit_warns_of_a_misspelt_host_and_then_of_the_node_without_a_device() -> None:
+    shell = Shell(options=FORCED)
+    first = said(shell, f"configure {DEVICE}")
+    assert "pw: nod3 in pcmk_host_list is not a node" in first
+    assert "did you mean 'node3'?" in first
+    assert "no device can fence" not in first
+    assert "no device can fence node3: it is in no host list" in said(shell, "configure property stonith-enabled=true")
+    assert "no device can fence" not in said(shell, "configure property batch-limit=3")
+
+
+def test_verify_names_the_misspelt_host_and_the_node_without_a_device() -> None:
+    text = said(Shell(FENCED, options=FORCED), "configure verify")
+    assert "nod3 in pcmk_host_list is not a node" in text
+    assert "no device can fence node3" in text
+
+
+def test_simulate_does_not_fence_a_node_that_no_device_can_fence() -> None:
+    shell = Shell(FENCED)
+    outcome = shell.run("simulate --node-fail node3")
+    assert isinstance(outcome, Simulation)
+    (one,) = outcome.files
+    assert not [label for label in one.actions if "node3" in label or label.startswith("web_")]
+    assert ("web", "node3", "Started") in one.placement
+    assert [(b.resource, b.reason) for b in one.blocked] == [
+        ("web", "no device can fence node3: it is in no host list")
+    ]
+    other = shell.run("simulate --node-fail node2")
+    assert isinstance(other, Simulation)
+    assert not other.files[0].blocked
+    assert "node2" not in {node for _, node, _ in other.files[0].placement}
