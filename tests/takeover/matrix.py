@@ -6,7 +6,7 @@ import csv
 from pathlib import Path
 
 
-MATRIX = Path(__file__).parents[2] / "cases" / "arbitration" / "matrix.tsv"
+MATRIX = Path(__file__).parents[1] / "cases" / "arbitration" / "matrix.tsv"
 UNFENCED, FENCED, TIE_BREAKER = "two_node(no fencing)", "two_node+fencing", "auto_tie_breaker lowest"
 PING = "hashell ping"
 DISK_SCHEME = "hashell disk"

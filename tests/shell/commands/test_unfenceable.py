@@ -2,15 +2,27 @@
 
 from __future__ import annotations
 
-from hashell.options import Options
 from hashell.outcomes import Simulation
+from hashell.session import Session
 from hashell.views.as_json import to_json
-from tests.shell.memory import WEB, Shell
+from hashelld.model.metadata import Metadata
+from hashelld.model.resource import Agent
+from tests.shell.memory import WEB, Shell, TestAgents
 
 
 DEVICE = 'primitive pw stonith:fence_dummy params pcmk_host_list="node1 node2 nod3"'
 FENCED = WEB.replace("stonith-enabled=false", "stonith-enabled=true").replace("100: node1", "100: node3") + DEVICE
-FORCED = Options(force=True)
+
+
+class WithDevice(TestAgents):
+    def metadata(self, agent: Agent | str) -> Metadata | None:
+        return Metadata(agent="fence_dummy") if str(agent) == "stonith:fence_dummy" else super().metadata(agent)
+
+
+def shell_of(text: str) -> Shell:
+    shell = Shell(text)
+    shell.session = Session(shell.client, agents=WithDevice())
+    return shell
 
 
 def said(shell: Shell, line: str) -> str:
@@ -18,7 +30,7 @@ def said(shell: Shell, line: str) -> str:
 
 
 def test_a_commit_warns_of_a_misspelt_host_and_then_of_the_node_without_a_device() -> None:
-    shell = Shell(options=FORCED)
+    shell = shell_of(WEB)
     first = said(shell, f"configure {DEVICE}")
     assert "pw: nod3 in pcmk_host_list is not a node" in first
     assert "did you mean 'node3'?" in first
@@ -28,7 +40,7 @@ def test_a_commit_warns_of_a_misspelt_host_and_then_of_the_node_without_a_device
 
 
 def test_verify_names_the_misspelt_host_and_the_node_without_a_device() -> None:
-    text = said(Shell(FENCED, options=FORCED), "configure verify")
+    text = said(shell_of(FENCED), "configure verify")
     assert "nod3 in pcmk_host_list is not a node" in text
     assert "no device can fence node3" in text
 
