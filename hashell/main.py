@@ -157,8 +157,9 @@ def _run(argv: list[str]) -> int:
         return 0
     if "help" in arguments.flags and not arguments.words:
         from hashell.grammar.helptext import usage_help
+        from hashell.views.render import show
 
-        sys.stdout.write(usage_help() + "\n")
+        show(usage_help(), sys.stdout, is_tty=sys.stdout.isatty())
         return 0
     values = arguments.values
     back_end = choose(os.environ, cib=values.get("cib"), socket=values.get("socket"), cluster=values.get("cluster"))

@@ -58,6 +58,22 @@ class Listing(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag
     language: str = "crm"
 
 
+class HelpPart(msgspec.Struct, frozen=True, kw_only=True):
+    """A part of a help: sentences, lines to type, or names with their meanings."""
+
+    title: str = ""
+    text: str = ""
+    is_typed: bool = False
+    """The text is a usage or examples, and its lines stay as they are."""
+    rows: tuple[tuple[str, str], ...] = ()
+
+
+class Help(Listing, frozen=True, kw_only=True, tag="listing"):
+    """A help. Pipes and programs get it as a listing of plain text; a terminal draws its parts."""
+
+    parts: tuple[HelpPart, ...] = ()
+
+
 UNKNOWN: Final = "Unknown"
 """The role of a resource that may be running or not."""
 
@@ -187,6 +203,35 @@ class Why(msgspec.Struct, frozen=True, tag="why"):
     explanation: Explanation
 
 
+class Branch(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
+    """A resource, or a ticket, in a tree of dependencies."""
+
+    name: str
+    container: str = ""
+    """For people: "group of cache and queue", "clone of db"."""
+    state: str = ""
+    """For people: "Started on node1"."""
+    nodes: tuple[str, ...] = ()
+    """The nodes on which it is active."""
+    relation: str = ""
+    """How it is related to the resource above it: "web runs with vip and starts after it"."""
+    constraints: tuple[str, ...] = ()
+    """The constraints that say so."""
+    needs: tuple[Branch, ...] = ()
+    needed_by: tuple[Branch, ...] = ()
+    is_repeated: bool = False
+    """Its branches stand where it appears first."""
+    has_more: bool = False
+    """Its branches are left out, because the tree is too deep."""
+
+
+class Dependencies(msgspec.Struct, frozen=True, kw_only=True, tag="tree"):
+    """What a resource needs and what needs it; without `resource`, all resources with what needs them."""
+
+    resource: str = ""
+    trees: tuple[Branch, ...]
+
+
 class Simulated(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """The simulation of one CIB: the actions, their dependencies, and where resources run afterwards."""
 
@@ -271,4 +316,4 @@ class Candidate(msgspec.Struct, frozen=True):
     description: str = ""
 
 
-Outcome = Message | Table | Incidents | Listing | StatusReport | Planned | Why | Simulation | Checked
+Outcome = Message | Table | Incidents | Listing | StatusReport | Planned | Why | Dependencies | Simulation | Checked

@@ -10,7 +10,7 @@ from hashell.errors import Refused
 from hashell.grammar.bind import Call, Target, call_of
 from hashell.grammar.registry import EVERYWHERE
 from hashell.options import Options
-from hashell.outcomes import Checked, Listing, Message, Outcome, Simulation
+from hashell.outcomes import Checked, Message, Outcome, Simulation
 from hashell.session import Session
 from hashelld.wire.client import StatusIs
 
@@ -46,7 +46,7 @@ def run_line(session: Session, line: str, status: StatusIs | None = None) -> Ran
     if "--help" in wanted.common:
         from hashell.grammar.helptext import command_help
 
-        return Ran(Listing(text=command_help(wanted.command, session.options.width), language="text"))
+        return Ran(command_help(wanted.command, session.options.width))
     before = session.options
     session.options = _with(before, wanted.common)
     session.options.wait_ms = wanted.wait_ms or before.wait_ms

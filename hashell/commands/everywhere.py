@@ -8,12 +8,12 @@ from typing import Annotated
 from hashell.errors import Usage
 from hashell.grammar.bind import names_at
 from hashell.grammar.elsewhere import aliased, elsewhere
-from hashell.grammar.helptext import aligned, command_help, level_help
+from hashell.grammar.helptext import command_help, help_of, level_help
 from hashell.grammar.kinds import Kind
 from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import EVERYWHERE, LEVELS, command, commands_of, exact_command
 from hashell.grammar.scope import Scope
-from hashell.outcomes import Candidate, Listing, Message, Outcome
+from hashell.outcomes import Candidate, HelpPart, Message, Outcome
 from hashell.session import Session
 
 
@@ -87,17 +87,16 @@ def show_help(session: Session, topic: Topic = "", word: Topic = "") -> Outcome:
     """
     width = session.options.width
     if not word and (not topic or (topic in LEVELS and topic != EVERYWHERE)):
-        return Listing(text=level_help(topic or session.level, width), language="text")
+        return level_help(topic or session.level, width)
     wanted, where = (word, topic) if word else (topic, session.level)
     exact = exact_command(where, wanted)
     if exact is not None:
-        return Listing(text=command_help(exact, width), language="text")
+        return command_help(exact, width)
     names = names_at(where, is_below=bool(word)) if where in LEVELS else {}
     target = names.get(wanted)
     if target is None:
         return _of_another_level(wanted, where, names, width)
-    text = level_help(target.level, width) if target.command is None else command_help(target.command, width)
-    return Listing(text=text, language="text")
+    return level_help(target.level, width) if target.command is None else command_help(target.command, width)
 
 
 def _of_another_level(wanted: str, where: str, names: Iterable[str], width: int) -> Outcome:
@@ -108,11 +107,9 @@ def _of_another_level(wanted: str, where: str, names: Iterable[str], width: int)
         raise Usage(f"no help for '{wanted}'{f' ({hint})' if hint else ''}; try: help {where}".rstrip())
     found = [exact_command(level, name) for level, _, name in (path.rpartition(" ") for path in paths)]
     if len(found) == 1 and found[0] is not None:
-        return Listing(text=command_help(found[0], width), language="text")
-    rows = [(f"help {one.path}", one.summary) for one in found if one is not None]
-    return Listing(
-        text="\n".join((f"Several levels have a command '{wanted}':", *aligned(rows, width))), language="text"
-    )
+        return command_help(found[0], width)
+    rows = tuple((f"help {one.path}", one.summary) for one in found if one is not None)
+    return help_of((HelpPart(title=f"Several levels have a command '{wanted}'", rows=rows),), width)
 
 
 def _columns(names: list[str], width: int = 80) -> str:

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import Final
 
 from hashell.grammar.bind import COMMON
 from hashell.grammar.registry import EVERYWHERE, LEVELS, Command, Parameter, summaries
 from hashell.grammar.syntax import SYNTAX, syntax_of, words_of
 from hashell.grammar.words import split
+from hashell.outcomes import Help, HelpPart
 
 
 WIDTH: Final = 80
@@ -18,27 +19,30 @@ _CLAUSES: Final = frozenset({"params", "meta", "op", "network", "primitive"})
 """A long example is preferably broken before one of these words, or before an option."""
 
 
-def command_help(command: Command, width: int = WIDTH) -> str:
+def command_help(command: Command, width: int = WIDTH) -> Help:
     """The help of a command: usage, description, words, options and examples."""
-    parts = [_usage(command, width), _wrapped(command.summary, width)]
-    parts.extend(_wrapped(paragraph, width) for paragraph in command.details.split("\n\n") if paragraph)
+    parts = [HelpPart(text=_usage(command, width), is_typed=True), HelpPart(text=command.summary)]
+    parts.extend(HelpPart(text=paragraph) for paragraph in command.details.split("\n\n"))
     words = [row for one in command.positionals for row in _explained(one)]
-    if is_statement(command):
-        words = words_of(command.name)
-    for title, rows in (("Words", words), ("Options", [row for one in command.options for row in _explained(one)])):
-        lines = aligned(rows, width)
-        if lines:
-            parts.append("\n".join((f"{title}:", *lines)))
+    parts.append(HelpPart(title="Words", rows=tuple(words_of(command.name) if is_statement(command) else words)))
+    parts.append(HelpPart(title="Options", rows=tuple(row for one in command.options for row in _explained(one))))
     if command.aliases:
-        parts.append(f"Also: {', '.join(command.aliases)}")
+        parts.append(HelpPart(text=f"Also: {', '.join(command.aliases)}"))
     if command.is_exact:
-        parts.append(
-            _wrapped("This command interrupts or deletes something, so its name cannot be abbreviated.", width)
-        )
-    if command.examples:
-        lines = [f"  {line}" for one in command.examples for line in continued(one, width - 2)]
-        parts.append("\n".join(("Examples:", *lines)))
-    return "\n\n".join(parts)
+        parts.append(HelpPart(text="This command interrupts or deletes something, so its name cannot be abbreviated."))
+    examples = "\n".join(f"  {line}" for one in command.examples for line in continued(one, width - 2))
+    return help_of((*parts, HelpPart(title="Examples", text=examples, is_typed=True)), width)
+
+
+def help_of(parts: Iterable[HelpPart], width: int = WIDTH) -> Help:
+    """The help of these parts, with its plain text. Empty parts are left out."""
+    filled = tuple(part for part in parts if part.text or part.rows)
+    return Help(text="\n\n".join(_plain(part, width) for part in filled), language="text", parts=filled)
+
+
+def _plain(part: HelpPart, width: int) -> str:
+    lines = aligned(part.rows, width) or [part.text if part.is_typed else _wrapped(part.text, width)]
+    return "\n".join((f"{part.title}:", *lines) if part.title else lines)
 
 
 def is_statement(command: Command) -> bool:
@@ -46,23 +50,24 @@ def is_statement(command: Command) -> bool:
     return command.level == "configure" and command.name in SYNTAX
 
 
-def level_help(level: str, width: int = WIDTH) -> str:
+def level_help(level: str, width: int = WIDTH) -> Help:
     """The help of a level: its commands."""
-    parts = [_wrapped(f"{level}: {LEVELS[level].help}", width) if level else "hashell: commands at the top"]
-    if not level:
-        levels = [(name, known.help) for name, known in LEVELS.items() if name not in ("", EVERYWHERE)]
-        parts.append("\n".join(("Levels:", *aligned(levels, width))))
-    for title, listed in (("Commands:", summaries(level)), ("Everywhere:", summaries(EVERYWHERE))):
-        lines = aligned(sorted(listed.items()), width)
-        if lines:
-            parts.append("\n".join((title, *lines)))
-    parts.append(_wrapped("For details: help COMMAND, or help LEVEL COMMAND for a command of another level.", width))
-    return "\n\n".join(parts)
+    parts = (
+        HelpPart(text=f"{level}: {LEVELS[level].help}" if level else "hashell: commands at the top"),
+        HelpPart(title="Levels", rows=() if level else _levels()),
+        HelpPart(title="Commands", rows=tuple(sorted(summaries(level).items()))),
+        HelpPart(title="Everywhere", rows=tuple(sorted(summaries(EVERYWHERE).items()))),
+        HelpPart(text="For details: help COMMAND, or help LEVEL COMMAND for a command of another level."),
+    )
+    return help_of(parts, width)
 
 
-def usage_help() -> str:
-    """The text of `hashell --help`."""
-    levels = [(name, known.help) for name, known in LEVELS.items() if name not in ("", EVERYWHERE)]
+def _levels() -> tuple[tuple[str, str], ...]:
+    return tuple((name, known.help) for name, known in LEVELS.items() if name not in ("", EVERYWHERE))
+
+
+def usage_help() -> Help:
+    """The help of `hashell --help`."""
     options = [
         ("--socket PATH", "the socket of hashelld (environment: HASHELL_SOCKET)"),
         ("--cluster KIND", "hashelld or pacemaker (environment: HASHELL_CLUSTER; default: what runs here)"),
@@ -84,14 +89,14 @@ def usage_help() -> str:
         ("3", "no cluster answers"),
         ("4", "timed out, or the result is unknown"),
     ]
-    return "\n\n".join(
+    return help_of(
         (
-            "usage: hashell [OPTION …] [LEVEL COMMAND …]",
-            "Without a command, hashell starts its prompt.",
-            "\n".join(("Options:", *aligned(options))),
-            "\n".join(("Levels:", *aligned(levels))),
-            "\n".join(("Exit status:", *aligned(status))),
-            "List all commands: hashell help. Explain one: hashell help LEVEL COMMAND.",
+            HelpPart(text="usage: hashell [OPTION …] [LEVEL COMMAND …]", is_typed=True),
+            HelpPart(text="Without a command, hashell starts its prompt."),
+            HelpPart(title="Options", rows=tuple(options)),
+            HelpPart(title="Levels", rows=_levels()),
+            HelpPart(title="Exit status", rows=tuple(status)),
+            HelpPart(text="List all commands: hashell help. Explain one: hashell help LEVEL COMMAND."),
         )
     )
 
@@ -141,7 +146,7 @@ def _explained(parameter: Parameter) -> list[tuple[str, str]]:
     return [(word, meaning or COMMON.get(word, "")) for word, meaning in parameter.explained()]
 
 
-def aligned(rows: list[tuple[str, str]], width: int = WIDTH) -> list[str]:
+def aligned(rows: Sequence[tuple[str, str]], width: int = WIDTH) -> list[str]:
     """Names with their descriptions, which are wrapped beside them."""
     column = max((len(name) for name, _ in rows), default=0)
     indent = " " * max(min(column + 4, width - _COLUMN_MIN), 4)

@@ -72,6 +72,8 @@ resource stop hashell.commands.resource.start_stop
   Stop resources, and keep them stopped until `resource start`.
 resource trace hashell.commands.resource.trace
   Trace a shell agent: it logs every step of an operation (by default of start, monitor and stop).
+resource tree hashell.commands.resource.tree
+  Show what a resource needs and what needs it, as a tree.
 resource unmanage hashell.commands.resource.start_stop
   Do not manage resources: the cluster neither starts nor stops them.
 resource untrace hashell.commands.resource.trace

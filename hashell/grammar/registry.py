@@ -51,10 +51,11 @@ LEVELS: Final[dict[str, Level]] = {
         ),
     ),
     "resource": Level(
-        help="resources: start, stop, move, clean up",
+        help="start, stop, move and clean up what the cluster runs",
         modules=(
             "hashell.commands.resource.start_stop",
             "hashell.commands.resource.show",
+            "hashell.commands.resource.tree",
             "hashell.commands.resource.move",
             "hashell.commands.resource.failures",
             "hashell.commands.resource.parameters",
@@ -64,7 +65,7 @@ LEVELS: Final[dict[str, Level]] = {
         aliases=("rsc",),
     ),
     "node": Level(
-        help="nodes: standby, maintenance, fencing, attributes",
+        help="standby, maintenance, fencing and attributes of the machines",
         modules=(
             "hashell.commands.node.standby",
             "hashell.commands.node.show",
@@ -91,7 +92,7 @@ LEVELS: Final[dict[str, Level]] = {
         aliases=("cf", "cfg"),
     ),
     "cluster": Level(
-        help="the cluster: create it, start daemons, quorum, run commands on all nodes",
+        help="set it up, start its daemons, quorum, run commands on all nodes",
         modules=(
             "hashell.commands.cluster.status",
             "hashell.commands.cluster.health",
@@ -108,7 +109,9 @@ LEVELS: Final[dict[str, Level]] = {
         ),
     ),
     "cib": Level(help="shadow configurations, to try changes", modules=("hashell.commands.cib",)),
-    "maintenance": Level(help="maintenance of the cluster or of resources", modules=("hashell.commands.maintenance",)),
+    "maintenance": Level(
+        help="let the cluster leave all or some resources alone", modules=("hashell.commands.maintenance",)
+    ),
     "history": Level(
         help="changes and their effects", modules=("hashell.commands.history", "hashell.commands.incidents")
     ),

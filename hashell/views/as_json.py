@@ -7,7 +7,7 @@ from typing import TypeAlias
 
 import msgspec
 
-from hashell.outcomes import Incidents, Outcome, Simulated, Simulation, Table
+from hashell.outcomes import Help, Incidents, Listing, Outcome, Simulated, Simulation, Table
 
 
 SCHEMA = 1
@@ -55,6 +55,8 @@ def plain(value: object) -> Json:
                 "rows": [dict(zip(value.columns, row, strict=True)) for row in value.rows],
                 "note": value.note,
             }
+        case Help():
+            return _struct(Listing(text=value.text, language=value.language))
         case Incidents():
             return {"type": "incidents", "incidents": plain(value.incidents)}
         case msgspec.Struct():

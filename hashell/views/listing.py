@@ -25,7 +25,11 @@ def render_listing(listing: Listing, theme: Theme) -> list[str]:
     text = listing.text.removesuffix("\n")
     if not theme.has_colour:
         return text.split("\n") if text else []
-    paint = {"crm": _crm, "diff": _diff, "xml": _xml}.get(listing.language, _plain)
+    if listing.language == "diff" and text:
+        from hashell.views.differences import painted_diff
+
+        return painted_diff(text.split("\n"), theme)
+    paint = {"crm": _crm, "xml": _xml}.get(listing.language, _plain)
     return [paint(clean(line), theme) for line in text.split("\n")] if text else []
 
 
@@ -36,14 +40,6 @@ def render_diff(diff: str, theme: Theme) -> list[str]:
 
 def _plain(line: str, theme: Theme) -> str:
     return theme.paint(line, Style.PLAIN)
-
-
-def _diff(line: str, theme: Theme) -> str:
-    if line.startswith(("---", "+++")):
-        return theme.paint(line, Style.HEADING)
-    if line.startswith("@@"):
-        return theme.paint(line, Style.KEYWORD)
-    return theme.paint(line, {"+": Style.ADDED, "-": Style.REMOVED}.get(line[:1], Style.PLAIN))
 
 
 def _xml(line: str, theme: Theme) -> str:

@@ -11,6 +11,8 @@ from typing import Final, TextIO
 
 from hashell.outcomes import (
     Checked,
+    Dependencies,
+    Help,
     Incidents,
     Listing,
     Message,
@@ -37,6 +39,8 @@ _VIEWS: Final = {
     Table: ("hashell.views.tables", "render_table"),
     Incidents: ("hashell.views.tables", "render_incidents"),
     Listing: ("hashell.views.listing", "render_listing"),
+    Help: ("hashell.views.help", "render_help"),
+    Dependencies: ("hashell.views.trees", "render_dependencies"),
     StatusReport: ("hashell.views.status", "render_status"),
     Planned: ("hashell.views.plan", "render_plan"),
     Why: ("hashell.views.why", "render_why"),

@@ -49,6 +49,7 @@ LINES: Final[dict[str, tuple[str, ...]]] = {
     "resource utilization": ("resource utilization web set memory 1",),
     "resource constraints": ("resource constraints web",),
     "resource operations": ("resource operations web",),
+    "resource tree": ("resource tree", "resource tree queue"),
     "resource scores": ("resource scores",),
     "resource trace": ("resource trace web",),
     "resource untrace": ("resource trace web", "resource untrace web"),

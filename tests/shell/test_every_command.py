@@ -16,6 +16,7 @@ from hashell.grammar.helptext import is_statement
 from hashell.grammar.registry import EVERYWHERE, Command, all_commands
 from hashell.outcomes import (
     Checked,
+    Dependencies,
     Incidents,
     Listing,
     Message,
@@ -42,6 +43,7 @@ TYPES: Final = {
     "status": StatusReport,
     "plan": Planned,
     "why": Why,
+    "tree": Dependencies,
     "check": Checked,
     "incidents": Incidents,
 }

@@ -25,7 +25,7 @@ def explain(line: str, scope: Scope, theme: Theme) -> list[str]:
     """The help for the end of this line."""
     words = split(line)
     if not words:
-        return level_help(scope.level, min(theme.width, 80)).split("\n")
+        return level_help(scope.level, min(theme.width, 80)).text.split("\n")
     lines = [*_command(line, words, scope, theme), *_parameter(line, words, scope, theme)]
     offered = complete(line, len(line), scope)
     if offered:

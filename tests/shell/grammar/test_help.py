@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from hashell.errors import Usage
 from hashell.grammar.elsewhere import _OTHER_SHELLS
-from hashell.grammar.registry import commands_of, exact_command
+from hashell.grammar.registry import EVERYWHERE, LEVELS, commands_of, exact_command
 from hashell.grammar.syntax import SYNTAX, syntax_of, words_of
 from hashell.outcomes import Listing
 from hashell.run import run_line
@@ -28,7 +30,7 @@ def help_of(line: str, level: str = "", width: int = 80) -> str:
         ("--help", "commands at the top"),
         ("-h", "commands at the top"),
         ("configure --help", "configure: edit"),
-        ("crm resource -h", "resource: resources"),
+        ("crm resource -h", "resource: start"),
         ("status --help", "usage: status"),
         ("resource start -h", "usage: resource start"),
         ("configure primitive -h", "usage: configure primitive ID AGENT"),
@@ -80,3 +82,10 @@ def test_the_examples_of_words_are_right():
 def test_help_fits(width):
     for line in ("help", "help primitive", "help location", "help resource move", "configure --help"):
         assert max(map(len, help_of(line, width=width).split("\n"))) <= width
+
+
+@pytest.mark.parametrize("level", sorted(LEVELS.keys() - {"", EVERYWHERE}))
+def test_the_help_of_a_level_names_it_once(level):
+    first = help_of(f"help {level}").partition("\n")[0]
+    assert len(re.findall(rf"\b{level}", first)) == 1
+    assert first.count(":") == 1

@@ -34,7 +34,7 @@ def test_examples_begin_with_their_command(one):
 
 def test_help_fits_a_terminal_of_80_columns():
     texts = [*map(command_help, EVERY), *map(level_help, LEVELS), usage_help()]
-    assert [line for text in texts for line in text.splitlines() if len(line) > WIDTH] == []
+    assert [line for page in texts for line in page.text.splitlines() if len(line) > WIDTH] == []
 
 
 def test_a_continued_example_is_still_the_same_command():
@@ -44,7 +44,7 @@ def test_a_continued_example_is_still_the_same_command():
 
 def test_help_shows_literal_words_as_they_are_typed():
     (demo,) = (one for one in EVERY if one.path == "demo")
-    assert command_help(demo).startswith("usage: demo [--script failover] [--as heartbeat|")
+    assert command_help(demo).text.startswith("usage: demo [--script failover] [--as heartbeat|")
 
 
 @pytest.mark.parametrize("level", LEVELS)
