@@ -200,7 +200,9 @@ class Session:
         if self._progress is None:
             from hashell.views.progress import progress_here
 
-            self._progress = progress_here(as_json=self.options.json, shows_waits=self.shows_waits)
+            self._progress = progress_here(
+                as_json=self.options.json, shows_waits=self.shows_waits, logs_steps=self.options.wait
+            )
         return self._progress
 
     @progress.setter

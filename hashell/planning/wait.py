@@ -2,25 +2,31 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import Final
 
 from msgspec.structs import replace
 
 from hashell.errors import TimedOut
+from hashell.planning.activity import ended, under_way
 from hashell.planning.failures import fresh_failures
 from hashell.retry import EventClock, NotYet, wait_until
 from hashell.session import Session
+from hashell.views.steps import fitting
 from hashelld.cib.properties import properties
 from hashelld.model.action import ActionKind
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import Version
+from hashelld.model.wording import counted
 from hashelld.policy.plan import plan
 from hashelld.wire.client import StatusIs
 
 
 QUIET_S: Final = 3.0
 """A DC that does nothing for so long will not do more, even if we would."""
+NAMED_MAX: Final = 8
+"""The message of a time-out names at most this many actions."""
+_WAITING: Final = "waiting until the cluster is idle"
 
 
 def settle(
@@ -37,35 +43,50 @@ def settle(
     limit_ms = session.options.wait_ms if timeout_ms is None else timeout_ms
     clock = EventClock(session.client)
     busy_at = clock.now()
+    before = session.before
+    seen_ms: dict[str, int] = {}
 
     def look() -> StatusIs | NotYet:
-        nonlocal busy_at
+        nonlocal busy_at, before, seen_ms
         session.forget()
         status, now = session.status(), clock.now()
+        before = before or status
+        seen_ms = {step.text: seen_ms.get(step.text, status.wall_ms) for step in under_way(status)}
         awaited = _awaited(session)
+        session.progress.steps(_headline(status, awaited), (*ended(before, status), *under_way(status, seen_ms)))
         if not (_is_idle(status, version) and not awaited and shows_change(status)):
             busy_at = now
         elif now - busy_at >= QUIET_S or not _left(session):
             return status
-        session.progress.update(f"waiting: {', '.join(status.in_flight or awaited) or status.phase}")
         return NotYet()
 
-    with session.progress.waiting("waiting until the cluster is idle"):
+    with session.progress.waiting(_WAITING):
         idle = wait_until(look, limit_ms / 1000, clock)
         if isinstance(idle, NotYet) and clock.now() - busy_at >= QUIET_S:
             idle = look()  # The quiet time ended during the last look, together with the limit.
     if isinstance(idle, NotYet):
-        raise TimedOut(f"The cluster is not idle after {format_duration(limit_ms)}: {_unfinished(session)}.")
+        raise TimedOut(f"The cluster is not idle after {format_duration(limit_ms)}: {_unfinished(session, seen_ms)}.")
     session.committed = None  # The command has waited for it.
     return idle
 
 
-def _unfinished(session: Session) -> str:
+def _headline(status: StatusIs, awaited: tuple[str, ...]) -> str:
+    """What is waited for, apart from the actions that run."""
+    takeovers = (f"the takeover from {one.node} waits for {one.awaited}" for one in status.takeovers)
+    if reason := next(iter((*takeovers, *awaited)), ""):
+        return f"waiting: {reason}"
+    if not status.dc:
+        return "waiting for a DC"
+    return f"{_WAITING}, {counted(status.pending, 'action')} to come" if status.pending else _WAITING
+
+
+def _unfinished(session: Session, seen_ms: Mapping[str, int]) -> str:
     """What kept the cluster busy at the last look."""
     status = session.status()
     unclean = (f"{view.node} is not fenced yet" for view in status.nodes if view.unclean)
     failures, awaited = fresh_failures(session), _awaited(session)
-    doing = (*failures, *status.in_flight, *awaited, *unclean, *status.blocked, *status.fencing)
+    steps = (step.told for step in fitting(under_way(status, seen_ms), NAMED_MAX))
+    doing = (*failures, *steps, *awaited, *unclean, *status.blocked, *status.fencing)
     return ", ".join(doing) or f"its phase is {status.phase}"
 
 

@@ -5,13 +5,14 @@ from __future__ import annotations
 import os
 import sys
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Final, TextIO
 
 from hashell.outcomes import Outcome
 from hashell.views.layout import one_line, pad, paragraph
 from hashell.views.render import render, theme_of
+from hashell.views.steps import Step, StepState
 from hashell.views.theme import Style
 
 
@@ -21,25 +22,34 @@ if TYPE_CHECKING:
 
 COLUMN: Final = 9
 PLAIN_LENGTH_MAX: Final = 70
+LOGGED_AFTER_MS: Final = 1_000
+"""Without a terminal, an action gets lines only if it takes this long: quick commands stay quiet in scripts."""
+LOGGED_EVERY_MS: Final = 10_000
 
 
-def progress_here(*, as_json: bool, shows_waits: bool) -> Progress:
+def progress_here(*, as_json: bool, shows_waits: bool, logs_steps: bool = False) -> Progress:
     """The progress on this program's streams. With --json, standard output is kept free for the result.
 
     Waits are shown only if standard error is a terminal. With --json, before a pipe (whose reader may be a pager) and
-    on a dumb terminal, they get no spinner.
+    on a dumb terminal, they get no spinner. With `logs_steps`, a file or pipe gets a line for each slow action.
     """
     terminal = sys.stderr if shows_waits and sys.stderr.isatty() else None
     spins = not as_json and sys.stdout.isatty() and os.environ.get("TERM", "") not in ("", "dumb", "unknown")
-    return Progress(sys.stderr if as_json else sys.stdout, terminal, spins=spins)
+    log = sys.stderr if logs_steps and shows_waits and not as_json and not (terminal and spins) else None
+    return Progress(sys.stderr if as_json else sys.stdout, terminal, spins=spins, log=log)
 
 
 class Progress:
     """Writes steps and events to `stream`, with the time since the first line. Shows waits on `terminal`, if any."""
 
-    __slots__ = ("_begun_s", "_plain_width", "_spinner", "_spins", "_stream", "_terminal", "_theme")
+    __slots__ = ("_begun_s", "_log", "_logged", "_plain_width", "_spinner", "_spins", "_stream", "_terminal", "_theme")
 
-    def __init__(self, stream: TextIO, terminal: TextIO | None = None, *, spins: bool = False) -> None:
+    def __init__(
+        self, stream: TextIO, terminal: TextIO | None = None, *, spins: bool = False, log: TextIO | None = None
+    ) -> None:
+        self._log = log
+        self._logged: dict[tuple[str, StepState], int] = {}
+        """For each step in the log, in which period of `LOGGED_EVERY_MS` it was written last."""
         self._stream = stream
         self._theme = theme_of(stream, is_tty=stream.isatty())
         self._terminal = terminal
@@ -64,7 +74,7 @@ class Progress:
             try:
                 yield
             finally:
-                spinner.text = outer
+                spinner.text, spinner.steps = outer, ()
         else:
             from hashell.views.spinner import Spinner
 
@@ -85,6 +95,24 @@ class Progress:
             self._terminal.write(f"\r{line:<{self._plain_width}}")
             self._terminal.flush()
             self._plain_width = len(line)
+
+    def steps(self, text: str, steps: Sequence[Step]) -> None:
+        """Inside `waiting`, show the actions that run and those that have ended. `text` says what is waited for."""
+        if self._spinner is not None:
+            self._spinner.text, self._spinner.steps = text, steps
+        elif self._log is not None:
+            self._log.writelines(f"{step.told}\n" for step in steps if self._is_due(step))
+            self._log.flush()
+        else:
+            self.update(", ".join(step.told for step in steps if step.state is StepState.RUNNING) or text)
+
+    def _is_due(self, step: Step) -> bool:
+        """Does the log get a line for this step now?"""
+        key, elapsed_ms = (step.text, step.state), step.elapsed_ms or 0
+        if elapsed_ms < LOGGED_AFTER_MS or self._logged.get(key) == elapsed_ms // LOGGED_EVERY_MS:
+            return False
+        self._logged[key] = elapsed_ms // LOGGED_EVERY_MS
+        return True
 
     def heading(self, text: str) -> None:
         """The title of the next step, after an empty line."""

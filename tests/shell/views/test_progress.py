@@ -157,3 +157,23 @@ def test_a_dumb_terminal_and_json_get_no_spinner(tmp_path, kind, more, start):
     written = written_by(tmp_path, *WAIT, "2s", *more, kind=kind)
     assert written.startswith(start)
     assert "\x1b" not in written
+
+
+@pytest.mark.slow
+def test_actions_are_drawn_live_and_erased_at_the_end(terminal, tmp_path):
+    code = f"""{BEGIN}
+import signal
+from hashell.views.steps import Step, StepState
+progress.text("first")
+with progress.waiting("waiting"):
+    done = Step("stopped slow on node1", StepState.DONE, 300)
+    progress.steps("waiting", [done, Step("starting slow on node3", elapsed_ms=12_000, limit_ms=60_000)])
+    try:
+        while True: signal.pause()
+    except KeyboardInterrupt: pass
+"""
+    terminal.run([sys.executable, "-c", code], tmp_path)
+    terminal.await_text("|first\n|✓ stopped slow on node1 (0.3 s)\n|▸ starting slow on node3 (12 of 60 s)\n", " 0:01")
+    terminal.send("\x03")
+    assert terminal.end() == 0
+    assert terminal.text() == "|first\n"
