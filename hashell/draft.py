@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
 import msgspec
@@ -57,12 +58,13 @@ class Drafts:
     `applied` returns the cluster's configuration. `store` returns where drafts are saved at the moment, or None.
     """
 
-    __slots__ = ("_applied", "_current", "_redo", "_store", "_undo")
+    __slots__ = ("_applied", "_current", "_is_trial", "_redo", "_store", "_undo")
 
     def __init__(self, applied: Callable[[], wire.CibIs], store: Callable[[], DraftStore | None]) -> None:
         self._applied = applied
         self._store = store
         self._current: Draft | None = None
+        self._is_trial = False
         self._undo: list[Draft] = []
         self._redo: list[Draft] = []
 
@@ -93,6 +95,16 @@ class Drafts:
         self._redo.clear()
         return self._set(msgspec.structs.replace(before, cib=cib))
 
+    @contextmanager
+    def trial(self) -> Iterator[None]:
+        """Whatever happens to the draft in this block is taken back afterwards, and is not saved."""
+        before = self._current, [*self._undo], [*self._redo], self._is_trial
+        self._is_trial = True
+        try:
+            yield
+        finally:
+            self._current, self._undo, self._redo, self._is_trial = before
+
     def undo(self) -> Draft:
         """Undo the last change of the draft."""
         if not self._undo:
@@ -122,7 +134,7 @@ class Drafts:
 
     def discard(self) -> None:
         """Delete the draft and its saved copy."""
-        if self._current is not None and (store := self._store()) is not None:
+        if self._current is not None and not self._is_trial and (store := self._store()) is not None:
             store.drop()
         self.set_aside()
 
@@ -158,7 +170,7 @@ class Drafts:
     def _set(self, draft: Draft) -> Draft:
         """Every change is saved at once, so that a lost terminal loses nothing."""
         self._current = draft
-        if (store := self._store()) is not None:
+        if not self._is_trial and (store := self._store()) is not None:
             if draft.is_dirty:
                 store.save(draft.base, draft.original, draft.cib)
             else:

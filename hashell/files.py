@@ -19,6 +19,7 @@ import stat
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
+from contextvars import ContextVar
 from typing import Final
 
 from hashell.errors import Refused
@@ -35,6 +36,9 @@ _CANNOT_RENAME: Final = (errno.EACCES, errno.EPERM, errno.EROFS, errno.EBUSY)
 _ACL: Final = "system.posix_acl_access"
 
 FilePath = str | os.PathLike[str]
+
+_UNWRITTEN: Final[ContextVar[dict[str, bool] | None]] = ContextVar("unwritten", default=None)
+"""In a dry run: the paths that would have been made, and whether each is a file."""
 
 
 class NotWritten(Refused):
@@ -75,6 +79,22 @@ def name_of(path: str) -> str:
     return "standard input" if path == "-" else path
 
 
+@contextmanager
+def unwritten() -> Iterator[list[str]]:
+    """In this block, this thread writes no file and makes no folder. Afterwards the list has the files that it would.
+
+    What would fail for its place or its permissions raises `NotWritten` as usual.
+    """
+    paths: list[str] = []
+    held: dict[str, bool] = {}
+    before = _UNWRITTEN.set(held)
+    try:
+        yield paths
+    finally:
+        _UNWRITTEN.reset(before)
+        paths += (path for path, is_file in held.items() if is_file)
+
+
 def replace_file(path: FilePath, content: str | bytes, *, new_mode: int = 0o644, is_versioned: bool = False) -> None:
     """Replace a file of the user as a whole, or raise `NotWritten`. A new file gets `new_mode`, less the umask.
 
@@ -82,6 +102,8 @@ def replace_file(path: FilePath, content: str | bytes, *, new_mode: int = 0o644,
     """
     with _reported(path):
         target, old = _followed(os.fspath(path))
+        if _is_held(path, target, needs_folder=not _is_stream(old)):
+            return
         if _is_stream(old):
             _write_stream(target, _encoded(content))
         else:
@@ -97,6 +119,8 @@ def write_file(path: FilePath, content: str | bytes) -> None:
     with _reported(path):
         target, old = _followed(os.fspath(path))
         data = _encoded(content)
+        if _is_held(path, target, needs_folder=old is None):
+            return
         if _is_stream(old):
             _write_stream(target, data)
         elif old is not None and (old.st_nlink > 1 or old.st_uid != os.geteuid() or not os.access(target, os.W_OK)):
@@ -115,15 +139,22 @@ def install_file(path: FilePath, content: str | bytes, *, mode: int = PRIVATE, i
 
     A cache may be lost in a crash, so it does not wait for the disk.
     """
-    with _reported(path), _replacing(os.fspath(path), PRIVATE, syncs=not is_cache) as descriptor:
-        _write_all(descriptor, _encoded(content))
-        os.fchmod(descriptor, mode)
+    with _reported(path):
+        if (is_cache and _UNWRITTEN.get() is not None) or _is_held(path, path):
+            return
+        with _replacing(os.fspath(path), PRIVATE, syncs=not is_cache) as descriptor:
+            _write_all(descriptor, _encoded(content))
+            os.fchmod(descriptor, mode)
 
 
 def create_file(path: FilePath, content: str | bytes) -> bool:
     """Write a secret to a new file, or raise `NotWritten`. False if the name is taken, also by a dangling link."""
     with _reported(path):
         data = _encoded(content)
+        if os.path.lexists(path):
+            return False
+        if _is_held(path, path):
+            return True
         try:
             descriptor = os.open(path, _NEW, PRIVATE)
         except FileExistsError:
@@ -156,7 +187,14 @@ def prepare_log(path: FilePath) -> None:
 def make_folder(path: FilePath, mode: int = 0o777) -> None:
     """Create a folder and those above it if they are missing, or raise `NotWritten`."""
     with _reported(path):
-        os.makedirs(path, mode=mode, exist_ok=True)
+        if (held := _UNWRITTEN.get()) is None:
+            os.makedirs(path, mode=mode, exist_ok=True)
+        elif not os.path.isdir(path):
+            above = os.path.abspath(path)
+            while not os.path.lexists(above):
+                above = os.path.dirname(above)
+            _check_folder(above)
+            held[os.path.abspath(path)] = False
 
 
 def is_pipe_or_terminal(path: FilePath) -> bool:
@@ -167,6 +205,30 @@ def is_pipe_or_terminal(path: FilePath) -> bool:
     except OSError:
         return False
     return stat.S_ISFIFO(kind) or stat.S_ISCHR(kind) or _own_descriptor(target) is not None
+
+
+def _is_held(path: FilePath, target: FilePath, *, needs_folder: bool = True) -> bool:
+    """Is this a dry run? Then note the file, or raise the `OSError` that writing it would."""
+    held = _UNWRITTEN.get()
+    if held is None:
+        return False
+    folder = os.path.dirname(os.path.abspath(target))
+    if os.path.isdir(target) and not os.path.islink(target):
+        raise OSError(errno.EISDIR, os.strerror(errno.EISDIR))
+    if needs_folder and folder not in held:
+        _check_folder(folder)
+    elif not needs_folder and not os.access(target, os.W_OK):
+        raise OSError(errno.EACCES, os.strerror(errno.EACCES))
+    held[os.fspath(path)] = True
+    return True
+
+
+def _check_folder(folder: str) -> None:
+    """Raise the `OSError` that making a file in it would."""
+    if not stat.S_ISDIR(os.stat(folder).st_mode):
+        raise OSError(errno.ENOTDIR, os.strerror(errno.ENOTDIR))
+    if not os.access(folder, os.W_OK | os.X_OK):
+        raise OSError(errno.EACCES, os.strerror(errno.EACCES))
 
 
 @contextmanager

@@ -28,6 +28,7 @@ _FLAGS: Final = {
     "-y": "yes",
     "--force": "force",
     "-F": "force",
+    "--dry-run": "dry_run",
     "--show-secrets": "shows_secrets",
     "--version": "version",
     "--help": "help",
@@ -80,13 +81,20 @@ def parse(argv: list[str]) -> Arguments:
         else:
             raise Usage(f"unknown option {word}; hashell --help lists them")
     arguments.words = rest
-    if rest and "file" in arguments.values:
+    _check(arguments)
+    return arguments
+
+
+def _check(arguments: Arguments) -> None:
+    """Raise `Usage` for options that do not go together."""
+    if arguments.words and "file" in arguments.values:
         raise Usage("give a command or a script (-f), not both")
+    if "dry_run" in arguments.flags and not arguments.words:
+        raise Usage("--dry-run needs a command; in a script or at the prompt, write it after a command")
     if "cib" in arguments.values and "socket" in arguments.values:
         raise Usage("use --cib (a file) or --socket (a daemon), not both")
     if "cluster" in arguments.values and arguments.values.keys() & {"cib", "socket"}:
         raise Usage("use --cluster, --cib (a file) or --socket (a daemon of hashelld), not several of them")
-    return arguments
 
 
 def _is_time(text: str) -> bool:
@@ -214,7 +222,7 @@ def _session(arguments: Arguments, back_end: BackEnd) -> Session:
     from hashell.session import Session
 
     is_terminal = sys.stdout.isatty()
-    given = dict.fromkeys(arguments.flags & {"json", "yes", "force", "wait", "shows_secrets"}, True)
+    given = dict.fromkeys(arguments.flags & {"json", "yes", "force", "wait", "dry_run", "shows_secrets"}, True)
     options = Options(**{"shows_secrets": not is_terminal, "wait": os.environ.get("HASHELL_WAIT") == "on", **given})
     is_asked = sys.stdin.isatty() and is_terminal
     options.wait_ms = arguments.wait_ms or options.wait_ms
@@ -262,6 +270,8 @@ def _one_shot(session: Session, words: list[str], back_end: BackEnd) -> int:
     from hashell.run import run_line
 
     if len(words) == 1 and words[0] in LEVELS:
+        if session.options.dry_run:
+            raise Usage(f"--dry-run needs a command, and {words[0]} is a level")
         session.enter(words[0])
         return _prompt_or_script(session, back_end, commits=words[0] == "configure")
     ran = run_line(session, join(words))
@@ -281,6 +291,7 @@ def _script(session: Session, path: str, *, commits: bool = False) -> int:
     from hashelld.model.text import COMMANDS
 
     name = name_of(path)
+    session.options.is_script = True
     for number, statement in script(name, read_file(path, COMMANDS)):
         try:
             ran = run_line(session, statement)

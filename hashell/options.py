@@ -13,6 +13,12 @@ class Options(msgspec.Struct, kw_only=True):
     """Answer yes to all questions."""
     force: bool = False
     """Ignore objections, but not errors."""
+    dry_run: bool = False
+    """Change nothing, and tell what would happen."""
+    is_script: bool = False
+    """The commands come from a file or a program. They are not asked whether a service may run nowhere."""
+    tells_effects: bool = True
+    """Say what the cluster does after a change. Programs that answer as other clusters' commands do not."""
     wait: bool = False
     """After a change, wait until the cluster is idle."""
     wait_ms: int = 600_000

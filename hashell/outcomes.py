@@ -28,6 +28,8 @@ class Message(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag
     """The command worked, but it found a problem: the exit code is 1."""
     notes: tuple[str, ...] = ()
     """Printed to standard error as they are."""
+    effect: str = ""
+    """What the cluster does because of the command. Without a terminal, it is printed to standard error."""
 
 
 class Table(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="table"):
@@ -195,6 +197,18 @@ class Planned(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag
     """The earliest step of each action, from 1; 0 is for events that need no action."""
     unchanged: tuple[str, ...] = ()
     """Active resources that do not change."""
+    nowhere: tuple[str, ...] = ()
+    """Services that are running, and would not run any more because of the change; not those stopped by name."""
+    unpromoted: tuple[str, ...] = ()
+    """Services that would go on running, but without a promoted instance."""
+    deeds: tuple[str, ...] = ()
+    """What hashell itself would do besides a commit, such as "write /etc/hosts"."""
+    has_plan: bool = True
+    """False if the deeds do not concern what the cluster runs."""
+    errors: tuple[str, ...] = ()
+    """Why the draft cannot be committed."""
+    warnings: tuple[str, ...] = ()
+    """Printed to standard error."""
 
 
 class Why(msgspec.Struct, frozen=True, tag="why"):

@@ -6,6 +6,7 @@ from typing import cast
 
 import msgspec
 
+from hashell.changing.gate import Gate
 from hashell.errors import Refused
 from hashell.grammar.bind import Call, Target, call_of
 from hashell.grammar.registry import EVERYWHERE
@@ -16,6 +17,7 @@ from hashelld.wire.client import StatusIs
 
 
 CONFIGURE = "configure"
+DRY_RUN = "dry_run"
 
 
 class Ran(msgspec.Struct, frozen=True):
@@ -47,16 +49,33 @@ def run_line(session: Session, line: str, status: StatusIs | None = None) -> Ran
         from hashell.grammar.helptext import command_help
 
         return Ran(command_help(wanted.command, session.options.width))
-    before = session.options
+    before, outer = session.options, session.gate
     session.options = _with(before, wanted.common)
     session.options.wait_ms = wanted.wait_ms or before.wait_ms
     session.options.wait = session.options.wait or wanted.options.get("wait") is True
+    session.options.dry_run = before.dry_run or wanted.options.get(DRY_RUN) is True
     try:
-        outcome = _carry_out(session, wanted)
-        _wait(session)
-        return Ran(outcome, session.options.json)
+        return Ran(_through_gate(session, wanted), session.options.json)
     finally:
-        session.options = before
+        session.options, session.gate = before, outer
+
+
+def _through_gate(session: Session, call: Call) -> Outcome | None:
+    """Carry out a command so that all its changes pass the gate."""
+    is_dry = session.options.dry_run
+    gate = Gate()
+    session.gate = gate.admit
+    if not is_dry:
+        outcome = _carry_out(session, call)
+        _wait(session)
+        return gate.told(session, outcome)
+    from hashell.changing.dry_run import rehearse
+
+    session.options.wait = False
+    options = {name: value for name, value in call.options.items() if name not in (DRY_RUN, "wait")}
+    if call.command.has_own_dry_run:
+        options[DRY_RUN] = True
+    return rehearse(session, lambda: _carry_out(session, msgspec.structs.replace(call, options=options)))
 
 
 def _wait(session: Session) -> None:

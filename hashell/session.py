@@ -7,13 +7,14 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import TYPE_CHECKING, Final, NoReturn, TypeVar
 
 import msgspec
 
 from hashell import retry
 from hashell.draft import Conflicted, Draft, Drafts, Settled, Stayed, edited
 from hashell.errors import NoSuch, Refused, SignedOut, TimedOut, Usage
+from hashell.intent import Event, Intent, intent_of, is_change
 from hashell.options import Options, Window
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, touched
@@ -51,8 +52,11 @@ class Session:
         "committed",
         "draft_store",
         "drafts",
+        "gate",
+        "has_waited",
         "is_finished",
         "level",
+        "meant_to_stop",
         "on_leave",
         "options",
         "patience",
@@ -91,6 +95,12 @@ class Session:
         self.before: wire.StatusIs | None = None
         """The status before the commit, if its effect is waited for."""
         self.touched: frozenset[str] = frozenset()  # The objects that the current command names or has changed.
+        self.meant_to_stop: frozenset[str] = frozenset()
+        """The resources that the current command stops or demotes by name: the user is not asked about them."""
+        self.has_waited = False
+        """Has the current command waited until the cluster was idle?"""
+        self.gate: Callable[[Session, Intent], None] | None = None
+        """Sees each change of the current command before it is made."""
         self.is_finished = False
         self.window = Window()
         self.on_leave: Callable[[], bool] | None = None
@@ -109,6 +119,7 @@ class Session:
         self.command_line = command_line
         self._progress = None
         self.committed, self.before, self.touched = None, None, frozenset()
+        self.meant_to_stop, self.has_waited = frozenset(), False
         self.forget()
         self._status = status
 
@@ -121,6 +132,8 @@ class Session:
 
         Raises `Refused` if the cluster refuses, and `TimedOut` if the result is unknown.
         """
+        if is_change(request):
+            self._admit(intent_of(request))
         answer = retry.ask(self.client, request, timeout_ms, self.patience, lambda: self.progress)
         if isinstance(answer, wire.Refused):
             advice = ("Use --force to do it anyway.",) if answer.code == "objection" else ()
@@ -167,6 +180,10 @@ class Session:
             can_unfence=True,
         )
 
+    def applied_view(self) -> ClusterView:
+        """The same without the draft."""
+        return msgspec.structs.replace(self.view(), cib=self.applied().cib)
+
     def node_names(self) -> tuple[str, ...]:
         """The configured nodes, then others that the cluster reports."""
         names = (*(node.id for node in self.cib().nodes), *(node.node for node in self.status().nodes))
@@ -187,7 +204,16 @@ class Session:
 
     @property
     def programs(self) -> Programs:
-        """Runs other programs; its module is imported at first use."""
+        """Runs other programs. In a dry run, the command ends where it would start one."""
+        if not self.options.dry_run:
+            return self.probes
+        from hashell.client.held_programs import HeldPrograms
+
+        return HeldPrograms(self.probes, self._stop_before)
+
+    @property
+    def probes(self) -> Programs:
+        """Runs programs that change nothing, also in a dry run; its module is imported at first use."""
         if self._programs is None:
             from hashell.client.programs import LocalPrograms
 
@@ -209,12 +235,16 @@ class Session:
     def progress(self, progress: Progress) -> None:
         self._progress = progress
 
-    def use_shadow(self, name: str) -> None:
-        """Switch to a shadow, or back to the cluster (empty name). Refused while a draft has changes."""
+    def check_shadow(self, name: str) -> None:
+        """Raise `Refused` if the session cannot switch to this shadow: there is none, or a draft has changes."""
         if self.is_dirty:
             raise Refused("The draft has uncommitted changes: commit them, or discard them with refresh.")
         if name and (self.shadows is None or self.shadows.find(name) is None):
             raise NoSuch(f"There is no shadow '{name}'. List them with cib list, or create one with cib new.")
+
+    def use_shadow(self, name: str) -> None:
+        """Switch to a shadow, or back to the cluster (empty name)."""
+        self.check_shadow(name)
         self.discard()
         self.shadow = name
         self.client = self.shadows.client(name, self._live) if name and self.shadows is not None else self._live
@@ -227,7 +257,35 @@ class Session:
             raise Refused(f"hashelld answered {type(answer).__name__}: is it another version?")
         return answer
 
-    # Questions.
+    # Changes and questions.
+
+    def intend(
+        self,
+        *deeds: str,
+        edits: tuple[Edit, ...] = (),
+        requests: tuple[wire.Request, ...] = (),
+        events: tuple[Event, ...] = (),
+        question: str = "",
+    ) -> None:
+        """Tell all that the command is about to do (see `Intent`), after its checks. A dry run ends here.
+
+        This is needed for a change of several steps, and for one that is not a request, a file or the draft.
+        """
+        self._admit(
+            Intent(deeds=deeds, edits=edits, requests=requests, events=events, question=question, is_whole=True)
+        )
+
+    def _admit(self, intent: Intent) -> None:
+        if self.gate is not None:
+            self.gate(self, intent)
+        elif self.options.dry_run:
+            raise Refused("This is not possible with --dry-run. Nothing was done.")
+        elif intent.question:
+            self.confirm(intent.question)
+
+    def _stop_before(self, deed: str) -> NoReturn:
+        self.intend(deed)
+        raise AssertionError("a dry run ends at the gate")
 
     @property
     def is_interactive(self) -> bool:
@@ -236,7 +294,7 @@ class Session:
 
     def confirm(self, question: str) -> None:
         """Ask the user to confirm, and raise `Refused` if not. Without a terminal, `--yes` is required."""
-        if self.options.yes:
+        if self.options.yes or self.options.dry_run:
             return
         if self._ask_user is None:
             raise Refused(f"{question} Nothing was done. To agree, add --yes.")
@@ -281,6 +339,8 @@ class Session:
         """
         from hashelld.cib.diff import difference
 
+        if self.options.dry_run and (names := self.merge()):
+            raise Refused(f"Changed by others and in the draft: {' '.join(names)}. Use merge --mine or merge --theirs.")
         for _attempt in range(COMMIT_ATTEMPTS_MAX):
             draft = self.draft
             try:

@@ -13,7 +13,7 @@ from hashell.configuration.files import as_xml, from_xml
 from hashell.configuration.masking import shown_pair
 from hashell.errors import NoSuch, Refused, Usage
 from hashell.files import PRIVATE, read_file, replace_file
-from hashell.grammar.kinds import DryRun, Kind, Path, ShowSecrets, flag
+from hashell.grammar.kinds import Kind, Path, ShowSecrets, flag
 from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
@@ -41,7 +41,7 @@ ShadowName = Annotated[str, Kind(name="shadow", help="a shadow's name", offer=_o
 Empty = Annotated[bool, flag("start empty, not from the cluster's configuration")]
 
 
-@command(LEVEL, "new", examples=("cib new test", "cib new test --empty"))
+@command(LEVEL, "new", examples=("cib new test", "cib new test --empty"), changes=True)
 def cib_new(session: Session, shadow: str, *, empty: Empty = False) -> Outcome:
     """Copy the cluster's configuration into a shadow, and work on the shadow; --force replaces an existing one.
 
@@ -53,14 +53,16 @@ def cib_new(session: Session, shadow: str, *, empty: Empty = False) -> Outcome:
     return Message(text=f"Created the shadow {shadow}. You are working on it now.", data={"shadow": shadow})
 
 
-@command(LEVEL, "use", examples=("cib use test", "cib use"))
+@command(LEVEL, "use", examples=("cib use test", "cib use"), changes=True)
 def cib_use(session: Session, shadow: ShadowName = "") -> Outcome:
     """Switch to a shadow until this shell ends; without a name, switch back to the cluster.
 
     On the command line, --shadow NAME does it for one command: `hashell --shadow test configure show`.
     """
-    session.use_shadow(shadow)
     what = f"the shadow {shadow}" if shadow else "the cluster's configuration"
+    session.check_shadow(shadow)
+    session.intend(f"work on {what}")
+    session.use_shadow(shadow)
     return Message(text=f"You are working on {what} now.", data={"shadow": shadow})
 
 
@@ -101,8 +103,8 @@ def cib_preview(session: Session, shadow: ShadowName = "") -> Outcome:
     return _foreseen(session, name, saved)
 
 
-@command(LEVEL, "commit", examples=("cib commit", "cib commit test", "cib commit test --dry-run"))
-def cib_commit(session: Session, shadow: ShadowName = "", *, dry_run: DryRun = False) -> Outcome:
+@command(LEVEL, "commit", examples=("cib commit", "cib commit test", "cib commit test --dry-run"), changes=True)
+def cib_commit(session: Session, shadow: ShadowName = "") -> Outcome:
     """Commit a shadow: it becomes the cluster's configuration in one step. The shadow is kept.
 
     Changes that others committed since the shadow was created are kept. If both changed the same objects, the commit
@@ -123,8 +125,6 @@ def cib_commit(session: Session, shadow: ShadowName = "", *, dry_run: DryRun = F
     if not taken:
         return Message(text=f"Nothing to commit: {name} changes nothing.", data={"changed": False})
     warnings = check_change(session, live.cib, after).settle(is_forced=session.options.force)
-    if dry_run:
-        return _foreseen(session, name, replace(saved, cib=after))
     before = session.shadow
     session.use_shadow("")
     try:
@@ -145,8 +145,8 @@ def cib_reset(session: Session, shadow: ShadowName = "") -> Outcome:
     """Discard the changes of a shadow: it is a copy of the cluster's configuration again."""
     name, saved = _meant(session, shadow)
     live = session.live
-    if saved.cib not in (saved.original, live.cib):
-        session.confirm(f"Discard the changes in {name}?")
+    question = "" if saved.cib in (saved.original, live.cib) else f"Discard the changes in {name}?"
+    session.intend(f"make the shadow {name} a copy of the cluster's configuration again", question=question)
     made = replace(saved, base=live.version, original=live.cib, cib=live.cib, serial=saved.serial + 1)
     _shadows(session).put(name, made)
     return Message(text=f"{name} is the same as the cluster's configuration.", data={"shadow": name})
@@ -156,15 +156,18 @@ def cib_reset(session: Session, shadow: ShadowName = "") -> Outcome:
 def cib_delete(session: Session, shadow: ShadowName) -> Outcome:
     """Delete a shadow. If it is in use, the shell switches back to the cluster first."""
     name, saved = _meant(session, shadow)
-    if saved.cib not in (saved.original, session.live.cib):
-        session.confirm(f"Delete {name}? It has changes that were not committed.")
+    is_changed = saved.cib not in (saved.original, session.live.cib)
+    session.intend(
+        f"delete the shadow {name}" + (", with its uncommitted changes" if is_changed else ""),
+        question=f"Delete {name}? It has changes that were not committed." if is_changed else "",
+    )
     if session.shadow == name:
         session.use_shadow("")
     _shadows(session).remove(name)
     return Message(text=f"Deleted the shadow {name}.", data={"shadow": name})
 
 
-@command(LEVEL, "import", examples=("cib import cib.xml", "cib import saved.crm test"))
+@command(LEVEL, "import", examples=("cib import cib.xml", "cib import saved.crm test"), changes=True)
 def cib_import(session: Session, path: Path, shadow: str | None = None) -> Outcome:
     """Create a shadow from a file (CIB XML or the configure language), and work on it; it is named after the file.
 
@@ -180,7 +183,7 @@ def cib_import(session: Session, path: Path, shadow: str | None = None) -> Outco
     return Message(text=text, data={"shadow": name, "objects": len(made.objects)}, warnings=notes)
 
 
-@command(LEVEL, "export", examples=("cib export cib.xml", "cib export - test", "cib export all.crm"))
+@command(LEVEL, "export", examples=("cib export cib.xml", "cib export - test", "cib export all.crm"), changes=True)
 def cib_export(session: Session, path: Path, shadow: ShadowName = "") -> Outcome:
     """Save a shadow (by default the configuration in use) as CIB XML, or to a .crm file in the configure language."""
     cib = _meant(session, shadow)[1].cib if shadow else session.applied().cib
@@ -218,6 +221,8 @@ def _make(session: Session, name: str, saved: SavedDraft) -> None:
         raise Refused(f"The shadow '{name}' exists. Use it with: cib use {name}, or replace it with --force.")
     if session.is_dirty:
         raise Refused("The draft has uncommitted changes: commit them, or discard them with refresh.")
+    verb = "create" if shadows.find(name) is None else "replace"
+    session.intend(f"{verb} the shadow {name} with {counted(len(saved.cib.objects), 'object')}, and work on it")
     shadows.put(name, saved)
 
 

@@ -5,11 +5,10 @@ from __future__ import annotations
 from typing import Annotated
 
 from hashell.commands.configure.agents import PrimitiveRef
-from hashell.configuration.agents import made_of, meaning_of, perform
-from hashell.configuration.changes import carry_out_or_preview
-from hashell.configuration.objects import with_meta
+from hashell.configuration.agents import CHECKS, made_of, meaning_of, perform
+from hashell.configuration.objects import carry_out, with_meta
 from hashell.errors import Refused
-from hashell.grammar.kinds import DryRun, ResourceRef, Wait, choice
+from hashell.grammar.kinds import ResourceRef, Wait, choice
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.session import Session
@@ -38,32 +37,32 @@ Action = Annotated[
 @command(
     "maintenance", "on", examples=("maintenance on", "maintenance on web", "maintenance on --dry-run"), remote=True
 )
-def maintenance_on(session: Session, *resources: ResourceRef, wait: Wait = False, dry_run: DryRun = False) -> Outcome:
+def maintenance_on(session: Session, *resources: ResourceRef, wait: Wait = False) -> Outcome:
     """Put the whole cluster, or some resources, into maintenance: nothing is started, stopped or monitored."""
     cib = session.applied().cib
     if resources:
         edits = tuple(edit for name in resources for edit in with_meta(cib, name, "maintenance", "true"))
     else:
         edits = () if properties(cib).values.given(MAINTENANCE) == "true" else set_property(cib, MAINTENANCE, "true")
-    return _done(session, edits, resources, "in maintenance", wait=wait, dry_run=dry_run)
+    return _done(session, edits, resources, "in maintenance", wait=wait)
 
 
 @command("maintenance", "off", examples=("maintenance off", "maintenance off web"), remote=True)
-def maintenance_off(session: Session, *resources: ResourceRef, wait: Wait = False, dry_run: DryRun = False) -> Outcome:
+def maintenance_off(session: Session, *resources: ResourceRef, wait: Wait = False) -> Outcome:
     """End the maintenance of the whole cluster, or of some resources."""
     cib = session.applied().cib
     if resources:
         edits = tuple(edit for name in resources for edit in with_meta(cib, name, "maintenance", None))
     else:
         edits = unset_property(cib, MAINTENANCE) if is_set(cib, MAINTENANCE) else ()
-    return _done(session, edits, resources, "out of maintenance", wait=wait, dry_run=dry_run)
+    return _done(session, edits, resources, "out of maintenance", wait=wait)
 
 
-@command("maintenance", "action", examples=("maintenance action web monitor",))
+@command("maintenance", "action", examples=("maintenance action web monitor",), changes=True)
 def maintenance_action(session: Session, primitive: PrimitiveRef, action: Action) -> Outcome:
     """Run an operation of an agent by hand, on this machine; operations other than checks need maintenance first."""
     cib = session.applied().cib
-    is_harmless = action in ("monitor", "validate-all")
+    is_harmless = action in CHECKS
     containers = (primitive, *containers_of(cib, primitive))
     is_quiet = properties(cib).is_in_maintenance or any(
         pair.name == "maintenance" and parse_boolean(pair.value or "")
@@ -75,6 +74,7 @@ def maintenance_action(session: Session, primitive: PrimitiveRef, action: Action
     if not is_harmless and not is_quiet and not session.options.force:
         raise Refused(f"{primitive} is managed by the cluster: maintenance on {primitive}")
     agent, parameters = made_of(cib, primitive)
+    session.intend(f"run the operation {action} of {primitive} ({agent}) on this machine")
     code, said = perform(session, agent, action, primitive, parameters)
     answer = meaning_of(code)
     text = f"{action} of {primitive}: {answer}" + (f" ({said})" if said else "")
@@ -84,7 +84,7 @@ def maintenance_action(session: Session, primitive: PrimitiveRef, action: Action
 
 
 def _done(
-    session: Session, edits: tuple[Edit, ...], names: tuple[ResourceId, ...], state: str, *, wait: bool, dry_run: bool
+    session: Session, edits: tuple[Edit, ...], names: tuple[ResourceId, ...], state: str, *, wait: bool
 ) -> Outcome:
     text = stated(names or ("The cluster",), f"is {state}.")
-    return carry_out_or_preview(session, edits, text, wait=wait, dry_run=dry_run)
+    return carry_out(session, edits, text, wait=wait)

@@ -49,13 +49,13 @@ def options_show(session: Session, *names: OptionName) -> Outcome:
     return Table(columns=("option", "value", "from", "what"), rows=tuple(rows))
 
 
-@command(LEVEL, "set", examples=("options set editing vi", "options set editor nano"))
+@command(LEVEL, "set", examples=("options set editing vi", "options set editor nano"), changes=True)
 def options_set(session: Session, name: OptionName, value: OptionValue) -> Outcome:
     """Change a preference. At the prompt it applies until the shell ends, unless you `save` it."""
     return _set(session, name, value)
 
 
-@command(LEVEL, "save", examples=("options save",))
+@command(LEVEL, "save", examples=("options save",), changes=True)
 def options_save(session: Session) -> Outcome:
     """Save the preferences of this shell for future shells."""
     given = {name: os.environ.get(one.variable) for name, one in KNOWN.items()}
@@ -65,14 +65,15 @@ def options_save(session: Session) -> Outcome:
     return Message(text=f"Wrote {path}.", data={"path": path})
 
 
-@command(LEVEL, "reset", examples=("options reset", "options reset editor"))
+@command(LEVEL, "reset", examples=("options reset", "options reset editor"), changes=True)
 def options_reset(session: Session, *names: OptionName) -> Outcome:
     """Delete saved preferences (by default all): the defaults apply again."""
     path = _path()
     kept = read_settings(path)
+    if unknown := next((name for name in names if name not in KNOWN), None):
+        raise NoSuch(f"There is no option '{unknown}'. {did_you_mean(unknown, KNOWN)}".strip())
+    session.intend(f"delete {' '.join(names) or 'all preferences'} from {path}")
     for name in names or tuple(KNOWN):
-        if name not in KNOWN:
-            raise NoSuch(f"There is no option '{name}'. {did_you_mean(name, KNOWN)}".strip())
         if name in kept:
             del kept[name]
             os.environ.pop(KNOWN[name].variable, None)
@@ -80,38 +81,38 @@ def options_reset(session: Session, *names: OptionName) -> Outcome:
     return Message(text=f"Deleted: {' '.join(names) or 'all preferences'}.")
 
 
-@command(LEVEL, "editor", examples=("options editor nano",))
+@command(LEVEL, "editor", examples=("options editor nano",), changes=True)
 def options_editor(session: Session, program: Program) -> Outcome:
     """Choose the editor of `configure edit`."""
     return _set(session, "editor", program)
 
 
-@command(LEVEL, "pager", examples=("options pager 'less -R'",))
+@command(LEVEL, "pager", examples=("options pager 'less -R'",), changes=True)
 def options_pager(session: Session, program: Program) -> Outcome:
     """Choose the pager for long output; an empty name means none."""
     return _set(session, "pager", program)
 
 
-@command(LEVEL, "output", examples=("options output plain",))
+@command(LEVEL, "output", examples=("options output plain",), changes=True)
 def options_output(session: Session, colours: Output) -> Outcome:
     """Choose whether output is coloured."""
     return _set(session, "output", colours)
 
 
-@command(LEVEL, "wait", examples=("options wait on",))
+@command(LEVEL, "wait", examples=("options wait on",), changes=True)
 def options_wait(session: Session, state: OnOff) -> Outcome:
     """Choose whether every change waits until the cluster is idle, as with --wait."""
     session.options.wait = state
     return _set(session, "wait", "on" if session.options.wait else "off")
 
 
-@command(LEVEL, "sort-elements", aliases=("sort_elements",), examples=("options sort-elements on",))
+@command(LEVEL, "sort-elements", aliases=("sort_elements",), examples=("options sort-elements on",), changes=True)
 def options_sort_elements(session: Session, state: OnOff) -> Outcome:
     """Choose whether `configure show` sorts objects by kind and id, or keeps their order."""
     return _set(session, "sort-elements", "on" if state else "off")
 
 
-@command(LEVEL, "user", examples=("options user admin",))
+@command(LEVEL, "user", examples=("options user admin",), changes=True)
 def options_user(session: Session, name: UserName) -> Outcome:
     """Choose the ssh user for other nodes (`cluster run`, `copy`, `diff`); an empty name means your own."""
     return _set(session, "user", name)
@@ -123,6 +124,8 @@ def _set(session: Session, name: str, value: str) -> Message:
         raise NoSuch(f"There is no option '{name}'. {did_you_mean(name, KNOWN)}".strip())
     if known.values and value not in known.values:
         raise Usage(f"{name} is {' or '.join(known.values)}, not '{value}'")
+    where = "until this shell ends" if session.level == LEVEL else f"in {_path()}"
+    session.intend(f"set {name} to {value or 'nothing'} {where}")
     os.environ[known.variable] = known.written(value)
     if session.level == LEVEL:
         return Message(text=f"{name} is {value}; save keeps it.", data={"name": name, "value": value, "saved": False})

@@ -29,6 +29,7 @@ PcsWord = Annotated[str, Kind(name="line", help="a line of pcs, without pcs", of
         "pcs -f cib.xml resource disable web",
         "pcs resource help",
     ),
+    changes=True,
 )
 def pcs(session: Session, *line: PcsWord) -> Outcome:
     """Carry out a command line of pcs, and say what hashell's own command is.

@@ -67,7 +67,7 @@ Archive = Annotated[str, path("the archive to write (default: a new one in this 
 Lines = Annotated[int, number("how many lines of the log to include (default: 1000)")]
 
 
-@command("report", examples=("report", "report /tmp/web.tar.gz", "report --lines 200"))
+@command("report", examples=("report", "report /tmp/web.tar.gz", "report --lines 200"), changes=True)
 def report(session: Session, file: Archive | None = None, *, lines: Lines = 1_000) -> Outcome:
     """Create an archive for support: configuration, status, history, log and versions. Secrets are masked.
 

@@ -71,7 +71,7 @@ def script_verify(session: Session, script: ScriptName, *values: Value) -> Outco
     return Listing(text=told + text, language="crm")
 
 
-@command(LEVEL, "run", examples=("script run virtual-ip id=vip ip=10.0.0.9",))
+@command(LEVEL, "run", examples=("script run virtual-ip id=vip ip=10.0.0.9",), changes=True)
 def script_run(session: Session, script: ScriptName, *values: Value, wait: Wait = False) -> Outcome:
     """Run a script: its resources are added to the configuration in one commit."""
     _text, edits, warnings = _made(session, script, values)

@@ -33,6 +33,7 @@ _BY_NAME: Final = {one.name: one for one in PROGRAMS}
         "tools install /usr/local/sbin",
         "tools install ~/bin clustat clusvcadm",
     ),
+    changes=True,
 )
 def tools_install(session: Session, folder: Folder, *programs: Name, dry_run: OnlyTell = False) -> Outcome:
     """Write programs with the names of other clusters' commands into a folder; by default all that `tools list` shows.

@@ -19,4 +19,6 @@ def session_here(options: Options | None = None, ask_user: Callable[[str], bool]
     file = os.environ.get("CIB_file") or None  # noqa: SIM112 - Pacemaker's own name
     if file and not Path(file).exists():
         raise Refused(f"CIB_file names {file}, which does not exist.")
-    return Session(connect(choose(os.environ, cib=file)), options or Options(yes=True, wait=True), ask_user=ask_user)
+    options = options or Options(yes=True, wait=True)
+    options.tells_effects = False
+    return Session(connect(choose(os.environ, cib=file)), options, ask_user=ask_user)

@@ -29,6 +29,8 @@ def agent_of(name: str) -> Agent:
 DONE: Final = 0
 NOT_RUNNING: Final = 7
 PROMOTED: Final = 8
+CHECKS: Final = ("monitor", "validate-all")
+"""The operations that change nothing."""
 _MEANINGS: Final = {
     0: "done",
     1: "failed",
@@ -82,7 +84,7 @@ def perform(
     call = session.programs.agent_call(agent, operation, resource, parameters)
     if call is None:
         raise Refused(f"{agent} cannot be run by hand on this machine.")
-    ended = session.programs.run_agent(call)
+    ended = (session.probes if operation in CHECKS else session.programs).run_agent(call)
     return ended.code, cause_of(ended)
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from hashell.configuration.objects import UNCHANGED, carry_out
-from hashell.outcomes import Message, Outcome
+from hashell.outcomes import Message
 from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, apply
@@ -39,6 +39,8 @@ def replace_draft(session: Session, cib: Cib, text: str, *, origin: Origin | Non
     """Replace the draft by a document. Everything that a commit would object to is reported at once."""
     before = session.draft.cib
     if cib == before:
+        if session.options.dry_run:
+            session.intend()  # The preview says that nothing would happen.
         return Message(text=UNCHANGED, data={"changed": False})
     session.drafts.change(cib)
     if session.level != CONFIGURE:
@@ -85,19 +87,3 @@ def with_other_nodes(session: Session, before: Cib, after: Cib) -> Cib:
     members = {view.node for view in session.status().nodes} if named and has_cluster else set()
     others = (node for node in before.nodes if node.id not in named and (not named or node.id in members))
     return Cib((*others, *after.objects))
-
-
-def carry_out_or_preview(session: Session, edits: tuple[Edit, ...], text: str, *, wait: bool, dry_run: bool) -> Outcome:
-    """As `carry_out`; with `dry_run` nothing is changed, and the result is what the cluster would do."""
-    if not dry_run or not edits:
-        return carry_out(session, edits, text, wait=wait)
-    from hashell.configuration.dry_run import foresee_edits
-
-    return foresee_edits(session, edits)
-
-
-def foreseen(session: Session, after: Cib) -> Outcome:
-    """What the cluster would do if this were its configuration."""
-    from hashell.configuration.dry_run import foresee
-
-    return foresee(session, after)

@@ -50,6 +50,12 @@ class Checked:
             raise Refused(_shown(refusing, origin) + advice, line=_first_line(refusing, origin))
         return tuple(_shown([found], origin) for found in (*self.objections, *self.warnings))
 
+    def apart(self, *, is_forced: bool) -> tuple[tuple[str, ...], tuple[str, ...]]:
+        """The findings as texts: those that a commit would be refused for, and the others."""
+        refusing = self.errors if is_forced else [*self.errors, *self.objections]
+        others = [*self.objections, *self.warnings] if is_forced else self.warnings
+        return tuple(_shown([one], TYPED) for one in refusing), tuple(_shown([one], TYPED) for one in others)
+
     def foretold(self, origin: Origin = TYPED) -> tuple[str, ...]:
         """All findings as texts, for a user who keeps editing the draft; the last says whether it can be committed."""
         refusing = [*self.errors, *self.objections]
@@ -85,6 +91,15 @@ def check_change(session: Session, before: Cib, after: Cib) -> Checked:
         objections=[d for d in both if d.is_objection and (d.code, d.message) not in known],
         warnings=[d for d in both if d.is_warning and (d.code, d.message) not in known],
     )
+
+
+def check_commit(session: Session, before: Cib, after: Cib) -> tuple[str, ...]:
+    """The warnings about a commit; `Refused` if the cluster would refuse it. The cluster does not ask the agents."""
+    checked = check_change(session, before, after)
+    own = verify(after) if checked.objections and session.client.has_cluster else []
+    objections = [one for one in checked.objections if one in own]
+    warnings = [*(one for one in checked.objections if one not in own), *checked.warnings]
+    return Checked(checked.errors, objections, warnings).settle(is_forced=session.options.force)
 
 
 def check_all(session: Session, cib: Cib) -> Checked:

@@ -47,7 +47,7 @@ def _known(session: Session, agent: Agent, parameters: dict[str, str]) -> frozen
     configured = frozenset((*listed, *host_map(parameters.get("pcmk_host_map", ""))))
     if configured:
         return configured
-    ended = session.programs.run_agent(_call(agent, parameters, "list", ""))
+    ended = session.probes.run_agent(_call(agent, parameters, "list", ""))
     return listed_in(ended.out) if ended.code == 0 else None
 
 

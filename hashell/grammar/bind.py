@@ -26,6 +26,7 @@ COMMON: Final = {
 PROGRAMS: Final = ("hashell", "crm")
 WAIT: Final = "--wait"
 """The only option with an optional value: how long to wait at most."""
+DRY_RUN: Final = "--dry-run"
 HELP: Final = ("--help", "-h")
 _SHORT: Final = {"-h": "--help", "-y": "--yes", "-w": "--wait", "-F": "--force"}
 
@@ -184,7 +185,7 @@ class _Binder:
         )
 
     def _raw(self, parameter: Parameter) -> None:
-        """All further words, also those that look like options; only --json and --yes are hashell's own."""
+        """All further words, also those that look like options; only --json, --yes and --dry-run are hashell's own."""
         if len(self.words) == self.at + 1 and self.words[self.at].text in HELP:
             self.common.add(HELP[0])
             return
@@ -194,34 +195,30 @@ class _Binder:
             if self.words[self.at].text in ("--json", "--yes"):
                 self.common.add(self.words[self.at].text)
                 self.at += 1
+            elif self.command.changes and self.words[self.at].text.partition("=")[0] == DRY_RUN:
+                self._option(self.words[self.at])
             else:
                 self._positional(self.words[self.at], parameter)
 
     def _rest(self, first: Word) -> str:
-        """The rest of the line as typed, without common options at its end."""
-        words = self.words[self.at :]
-        while count := self._common_at_end(words):
-            name, _, given = words[-count].text.partition("=")
-            self.common.add(_SHORT.get(name, name))
-            if name == WAIT:
-                self._limit(words[-1], words[-1].text if count > 1 else given)
-            del words[-count:]
-            self.line = self.line[: words[-1].end]
-        return self.line[first.start : words[-1].end]
+        """The rest of the line as typed, with blanks in the place of options: the other words keep their columns."""
+        rest = self.line
+        while self.at < len(self.words):
+            word = self.words[self.at]
+            if not self._is_option_in_rest(word):
+                self.at += 1
+                continue
+            self._option(word)
+            end = self.words[self.at - 1].end
+            rest = rest[: word.start] + " " * (end - word.start) + rest[end:]
+        return rest[first.start : self.words[-1].end].rstrip()
 
-    def _common_at_end(self, words: list[Word]) -> int:
-        """How many of the last words are a common option that was typed without quotes."""
-
-        def is_plain(word: Word) -> bool:
-            return self.line[word.start : word.end] == word.text
-
-        if len(words) > 2 and words[-2].text == WAIT and is_plain(words[-2]) and is_time(words[-1].text):
-            return 2
-        name, equals, _ = words[-1].text.partition("=")
-        if name == "-h" and self.command.level == "configure":
-            return int(len(words) > 1)
-        is_option = name in COMMON and (not equals or name == WAIT)
-        return int(len(words) > 1 and is_option and is_plain(words[-1]))
+    def _is_option_in_rest(self, word: Word) -> bool:
+        """A word like --name is an option wherever it stands, unless it is in quotes or a value."""
+        if word.text == "-h":
+            return self.command.level == "configure" and word is self.words[-1]
+        is_value = self.words[self.at - 1].text == "="
+        return self.line.startswith("--", word.start) and word.text[2:3].isalpha() and not is_value
 
     def _limit(self, word: Word, given: str) -> None:
         """Take the time of --wait, if there is one."""
@@ -233,7 +230,9 @@ class _Binder:
     def _wait(self, word: Word, given: str) -> None:
         """Take --wait with its time. The next word is the time only if the command does not need it."""
         self.at += 1
-        is_free = not given and self.at < len(self.words) and all(one.is_optional for one in self.rest)
+        is_free = (
+            not given and self.at < len(self.words) and all(one.is_optional or one.kind.is_rest for one in self.rest)
+        )
         if is_free and is_time(self.words[self.at].text):
             word, given = self.words[self.at], self.words[self.at].text
             self.at += 1
@@ -291,7 +290,7 @@ class _Binder:
             return True
         self.at += 1
         if parameter.kind.is_flag:
-            if equals:
+            if equals and not (name == DRY_RUN and given.lower() in ("yes", "true", "on", "1")):
                 self._wrong(word, f"{name} takes no value")
             self.options[parameter.variable] = True
             return True

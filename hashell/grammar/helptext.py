@@ -78,6 +78,7 @@ def usage_help() -> Help:
         ("-F, --force", COMMON["--force"]),
         ("-y, --yes", COMMON["--yes"]),
         ("-w, --wait [TIME]", COMMON["--wait"]),
+        ("--dry-run", "change nothing, and show what the command would do"),
         ("--show-secrets", "show passwords on a terminal, too"),
         ("--version", "print the version"),
         ("-h, --help", "print this"),

@@ -15,7 +15,7 @@ from typing import Final, ParamSpec, TypeVar, cast
 import msgspec
 
 from hashell.grammar.index import ROWS
-from hashell.grammar.kinds import Integer, Kind, Word
+from hashell.grammar.kinds import DRY_RUN, Integer, Kind, Word
 
 
 EVERYWHERE: Final = "*"
@@ -172,10 +172,13 @@ class Parameter(msgspec.Struct, frozen=True, kw_only=True):
         return [(self.placeholder, meaning)] if meaning else []
 
 
+_DRY_RUN: Final = Parameter(name="dry-run", variable="dry_run", kind=DRY_RUN, is_optional=True, is_option=True)
+
+
 class Command:
     """One command: its level, names and function."""
 
-    __slots__ = ("_parameters", "aliases", "examples", "function", "is_exact", "is_remote", "level", "name")
+    __slots__ = ("_parameters", "aliases", "changes", "examples", "function", "is_exact", "is_remote", "level", "name")
 
     def __init__(
         self,
@@ -187,6 +190,7 @@ class Command:
         examples: tuple[str, ...],
         is_exact: bool,
         is_remote: bool = False,
+        changes: bool = False,
     ) -> None:
         self.level = level
         self.name = name
@@ -195,6 +199,8 @@ class Command:
         self.examples = examples
         self.is_exact = is_exact
         self.is_remote = is_remote
+        self.changes = changes
+        """Can it change the cluster, the draft, a file or a machine? Then it takes --dry-run."""
         self._parameters: tuple[Parameter, ...] | None = None
 
     @property
@@ -218,7 +224,14 @@ class Command:
         """The parameters, read from the function's signature at first use."""
         if self._parameters is None:
             self._parameters = tuple(_parameters(self.function))
+            if self.changes and not self.has_own_dry_run:
+                self._parameters += (_DRY_RUN,)
         return self._parameters
+
+    @property
+    def has_own_dry_run(self) -> bool:
+        """Does the function take `dry_run`, to show a preview of its own?"""
+        return _DRY_RUN.variable in self.function.__annotations__
 
     @property
     def positionals(self) -> tuple[Parameter, ...]:
@@ -252,8 +265,12 @@ def command(
     stops: bool = False,
     destroys: bool = False,
     remote: bool = False,
+    changes: bool = False,
 ) -> Callable[[Callable[P, R]], Callable[P, R]]:
     """Register a function as a command; `path` is its level and name, or only its name at the top.
+
+    With `changes` it can change the cluster, the draft, a file or a machine, and so takes --dry-run. `stops`,
+    `destroys` and `remote` imply that.
 
     With `stops` (it interrupts a service) or `destroys` (it deletes something) the command cannot be abbreviated.
 
@@ -274,6 +291,7 @@ def command(
             examples=examples,
             is_exact=stops or destroys,
             is_remote=remote,
+            changes=changes or stops or destroys or remote,
         )
         return function
 

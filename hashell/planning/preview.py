@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from msgspec.structs import replace
 
+from hashell.intent import Event
 from hashell.outcomes import Outcome, Planned, Why
 from hashell.planning.changes import Placement, changes_of, steps_of, untouched
 from hashell.session import Session
@@ -26,17 +29,24 @@ ROUNDS_MAX = 10
 
 def foresee(view: ClusterView, diff: str) -> Planned:
     """Everything that the cluster would do until it is idle, with the draft's difference."""
-    before = active(view)
+    return planned(until_idle(view)[0], active(view), diff)
+
+
+def until_idle(view: ClusterView, events: Sequence[Event] = ()) -> tuple[Transition, ClusterView]:
+    """All plans until the cluster is idle as one, and the view after them. Each event comes when it is idle."""
     actions: list[Action] = []
     first = transition = plan(view)
-    for _round in range(ROUNDS_MAX):
-        if not transition.actions:
-            break
-        _append(actions, transition)
-        view = carry_out(view, transition)
-        transition = plan(view)
-    whole = Transition(tuple(actions), transition.placement, transition.blocked, first.wake_ms)
-    return planned(whole, before, diff)
+    for event in (None, *events):
+        if event is not None:
+            view = event(view)
+            transition = plan(view)
+        for _round in range(ROUNDS_MAX):
+            if not transition.actions:
+                break
+            _append(actions, transition)
+            view = carry_out(view, transition)
+            transition = plan(view)
+    return Transition(tuple(actions), transition.placement, transition.blocked, first.wake_ms), view
 
 
 def planned(transition: Transition, before: Placement, diff: str = "") -> Planned:

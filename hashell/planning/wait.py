@@ -67,6 +67,7 @@ def settle(
     if isinstance(idle, NotYet):
         raise TimedOut(f"The cluster is not idle after {format_duration(limit_ms)}: {_unfinished(session, seen_ms)}.")
     session.committed = None  # The command has waited for it.
+    session.has_waited = True
     return idle
 
 

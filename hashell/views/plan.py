@@ -7,6 +7,7 @@ from typing import Final
 from hashell.outcomes import Change, Planned
 from hashell.views.layout import Cell, columns, one_line, paragraph
 from hashell.views.listing import render_diff
+from hashell.views.messages import fitted
 from hashell.views.theme import Style, Theme
 from hashelld.model.action import ActionKind
 from hashelld.model.wording import counted, times
@@ -28,11 +29,25 @@ NAMES_MAX: Final = 8
 
 
 def render_plan(planned: Planned, theme: Theme) -> list[str]:
-    """The changes in the configuration, then the actions, then the blocked actions."""
-    lines: list[str] = []
+    """The errors, what hashell does, the changes in the configuration, the actions, and the blocked actions."""
+    lines = _errors(planned, theme)
+    if planned.deeds:
+        deeds = (paragraph(theme, one_line(deed), indent="    ", first="  ") for deed in planned.deeds)
+        lines += [theme.paint("This would", Style.HEADING), *(line for deed in deeds for line in deed)]
+        if not planned.has_plan:
+            return lines
+        lines.append("")
     if planned.diff:
         lines += [theme.paint("Changes", Style.HEADING), *render_diff(planned.diff, theme), ""]
     return [*lines, *render_changes(planned, theme, "The cluster would"), *render_blocked(planned, theme)]
+
+
+def _errors(planned: Planned, theme: Theme) -> list[str]:
+    if not planned.errors:
+        return []
+    lines = [line for one in planned.errors for line in fitted(f"error: {one}", theme.width).split("\n")]
+    painted = [theme.paint(line, Style.BAD) for line in lines]
+    return [*painted, *paragraph(theme, "The draft cannot be committed like this, and the plan may be wrong."), ""]
 
 
 def render_changes(planned: Planned, theme: Theme, title: str) -> list[str]:

@@ -9,6 +9,8 @@ from collections.abc import Iterator, Mapping
 from importlib import import_module
 from typing import Final, TextIO
 
+from msgspec.structs import replace
+
 from hashell.outcomes import (
     Checked,
     Dependencies,
@@ -59,10 +61,17 @@ def render(outcome: Outcome, theme: Theme) -> list[str]:
 
 def show(outcome: Outcome, stream: TextIO, *, as_json: bool = False, is_tty: bool = False) -> None:
     """Write an outcome, and its warnings to standard error; an empty text writes nothing."""
-    if isinstance(outcome, Message):
+    aside = ""
+    if isinstance(outcome, Planned):
+        warn(outcome.warnings)
+    elif isinstance(outcome, Message):
         tell(*_warned(outcome.warnings), *outcome.notes)
+        if not is_tty and not as_json:  # Scripts read standard output, which has only the message.
+            aside, outcome = outcome.effect, replace(outcome, effect="")
     stream.write(written(outcome, theme_of(stream, is_tty=is_tty), as_json=as_json))
     stream.flush()
+    if aside:
+        tell(clean(aside))
 
 
 def tell(*messages: str) -> None:

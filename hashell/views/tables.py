@@ -8,8 +8,9 @@ from hashell.views.theme import Style, Theme
 
 
 def render_said(said: Message, theme: Theme) -> list[str]:
-    """The lines of the message, unchanged."""
-    return clean(said.text).split("\n") if said.text else []
+    """The lines of the message, unchanged; then what the cluster does."""
+    lines = clean(said.text).split("\n") if said.text else []
+    return [*lines, *paragraph(theme, clean(said.effect))] if said.effect else lines
 
 
 def render_table(table: Table, theme: Theme) -> list[str]:

@@ -13,13 +13,14 @@ from typing import Final
 
 import msgspec
 
+from hashell.changing import dry_run
 from hashell.client.port import Client
 from hashell.configuration.checks import check_change
-from hashell.configuration.dry_run import foresee
 from hashell.draft import edited
 from hashell.errors import HashellError, Refused, Usage
 from hashell.grammar.bind import Call, call_of
 from hashell.grammar.scope import AgentSource
+from hashell.intent import Intent
 from hashell.outcomes import Message, Outcome, Planned
 from hashell.planning import preview as planning
 from hashell.run import run_line
@@ -204,7 +205,7 @@ def _of_commit(
     session: Session, command: str, version: Version, after: Cib, warnings: tuple[str, ...] = ()
 ) -> Question:
     found = check_change(session, session.applied().cib, after).settle(is_forced=session.options.force)
-    planned = foresee(session, after)
+    planned = dry_run.preview(session, Intent(edits=difference(session.applied().cib, after)))
     return Question(command=command, changes=planned, warnings=(*warnings, *found), version=str(version))
 
 
@@ -213,7 +214,7 @@ def _text(outcome: Outcome | None) -> str:
     if outcome is None:
         return ""
     if isinstance(outcome, Message):
-        return "\n".join(part for part in (outcome.text, *outcome.warnings) if part)
+        return "\n".join(part for part in (outcome.text, outcome.effect, *outcome.warnings) if part)
     page = StringIO()
     show(outcome, page, as_json=False, is_tty=False)
     return page.getvalue().rstrip()

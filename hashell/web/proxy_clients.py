@@ -10,14 +10,12 @@ import msgspec
 from hashell.client.port import Client
 from hashell.draft import Conflicted
 from hashell.errors import Refused
+from hashell.intent import is_change
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import EditRefused, apply
 from hashelld.model.ids import NO_EPOCH, Version
 from hashelld.wire import client as wire
-
-
-_READS = (wire.GetCib, wire.GetStatus, wire.GetHistory, wire.GetLog, wire.AskCommit, wire.Subscribe)
 
 
 class Stopped(Exception):
@@ -102,8 +100,7 @@ class ReadOnlyClient(ProxyClient):
 
     def ask(self, request: wire.Request, timeout_ms: int = 10_000) -> wire.Answer:
         """The answer to a question; a change raises `Stopped`."""
-        is_question = isinstance(request, wire.ForceStart) and request.is_question
-        if not is_question and not isinstance(request, _READS):
+        if is_change(request):
             raise Stopped(request)
         return self.client.ask(request, timeout_ms)
 

@@ -55,13 +55,11 @@ class Commits:
 
     def make(self, request: wire.MakeCommit) -> wire.Answer:
         """Commit. If somebody else is faster, read, merge and try again."""
-        if secret := _unreadable_secret(request.edits):
-            return wire.Refused("invalid", f"Pacemaker cannot read {secret}. {SECRETS}")
         problem = ""
         for _attempt in range(ATTEMPTS_MAX):
             now = self._reader.read(BASE_S)
-            if not now.has_quorum and not request.force:
-                return wire.Refused("objection", WITHOUT_QUORUM)
+            if refused := refusal_of(request.edits, has_quorum=now.has_quorum, is_forced=request.force):
+                return refused
             after = self._reader.known.result(request, now.version, now.cib, "The cluster", keeps_errors=True)
             if isinstance(after, wire.Conflict):
                 return msgspec.structs.replace(after, by=author_of(now.root))
@@ -141,6 +139,13 @@ class Commits:
                 if now.version == sent.base and now.has_quorum == before.has_quorum and self._apply(sent) == cli.OK:
                     return cli.OK
         raise TimedOut(LOST)
+
+
+def refusal_of(edits: tuple[Edit, ...], *, has_quorum: bool, is_forced: bool) -> wire.Refused | None:
+    """Why these edits are not sent to Pacemaker at all."""
+    if secret := _unreadable_secret(edits):
+        return wire.Refused("invalid", f"Pacemaker cannot read {secret}. {SECRETS}")
+    return None if has_quorum or is_forced else wire.Refused("objection", WITHOUT_QUORUM)
 
 
 def _unreadable_secret(edits: tuple[Edit, ...]) -> str:

@@ -92,7 +92,7 @@ def cluster_export(
 
 def _origin(session: Session, folder: str) -> Origin:
     file = f"{folder}/{config_files.CONFIG_NAME}"
-    listed = session.programs.run(("ip", "-o", "address", "show")).out
+    listed = session.probes.run(("ip", "-o", "address", "show")).out
     words = [line.split() for line in listed.splitlines()]
     return read_origin(
         read_file(file, TOML),

@@ -55,6 +55,7 @@ DiskAction = Annotated[
         "cluster qdisk create /srv/shared/qdisk --nodes 4 --interval 1s --tko 8",
         "cluster qdisk dump /dev/disk/by-id/wwn-0x5000c500a1b2c3d4",
     ),
+    changes=True,
 )
 def cluster_qdisk(
     session: Session,
@@ -93,8 +94,12 @@ def _create(session: Session, path: FilePath, header: DiskHeader) -> Outcome:
     content = image(header)
     try:
         found = _begin(path, len(content))
-        if any(found) and not session.options.force:
-            session.confirm(f"{path} is not empty ({_called(found)}): overwrite it?")
+        path.absolute().parent.stat()
+        used = f"not empty ({_called(found)})" if any(found) else ""
+        session.intend(
+            f"write a quorum disk for {header.places} nodes to {path}" + (f", which is {used}" if used else ""),
+            question=f"{path} is {used}: overwrite it?" if used and not session.options.force else "",
+        )
         _write(path, content)
     except OSError as failure:
         raise Refused(f"{path}: {failure.strerror or failure}") from failure

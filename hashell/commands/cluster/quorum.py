@@ -210,7 +210,7 @@ def _changed(session: Session, wish: ChangeQuorum) -> Outcome:
 def _force_start(session: Session) -> Outcome:
     lost = session.expect(ForceStart(is_question=True), Done).text
     question = f"{lost}\nDo you vouch that they are off, and accept that what only they had stored is lost?"
-    session.confirm(question)
+    session.intend(f"go on without a quorum: {lost}", requests=(ForceStart(),), question=question)
     with session.progress.waiting("waiting for the forced start"):
         done = session.expect(ForceStart(), Done, FORCE_MS)
     return Message(text=done.text, data={"done": done.text})

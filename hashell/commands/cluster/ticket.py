@@ -49,12 +49,14 @@ def cluster_ticket(session: Session, action: Action | None = None, ticket: Ticke
         return Table(columns=("ticket", "state"), rows=rows, note="" if rows else "There are no tickets.")
     if ticket is None:
         raise Usage(f"cluster ticket {action} TICKET")
-    if action == "grant":
-        session.confirm(f"Grant {ticket}? If another site has it, both sites run its resources.")
-    elif action == "revoke":
-        session.confirm(f"Revoke {ticket}? Resources that need it are stopped, or whatever their loss-policy says.")
+    questions = {
+        "grant": f"Grant {ticket}? If another site has it, both sites run its resources.",
+        "revoke": f"Revoke {ticket}? Resources that need it are stopped, or whatever their loss-policy says.",
+    }
     is_granted = {"grant": True, "revoke": False}.get(action)
     is_standby = {"standby": True, "activate": False}.get(action)
-    session.expect(SetTicket(ticket=ticket, is_granted=is_granted, is_standby=is_standby), Done)
+    request = SetTicket(ticket=ticket, is_granted=is_granted, is_standby=is_standby)
+    session.intend(requests=(request,), question=questions.get(action, ""))
+    session.expect(request, Done)
     told = {"grant": "granted", "revoke": "revoked", "standby": "in standby", "activate": "active again"}[action]
     return Message(text=f"{ticket} is {told}.", data={"ticket": ticket, "state": told})

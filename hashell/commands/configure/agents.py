@@ -59,7 +59,7 @@ def configure_validate_all(session: Session, primitive: PrimitiveRef, *more: Pri
     )
 
 
-@command(CONFIGURE, "rsctest", examples=("configure rsctest web",))
+@command(CONFIGURE, "rsctest", examples=("configure rsctest web",), changes=True)
 def configure_rsctest(session: Session, primitive: PrimitiveRef, *more: PrimitiveRef) -> Outcome:
     """Try primitives on this machine, outside the cluster: monitor, start, monitor, stop, monitor.
 
@@ -74,6 +74,9 @@ def configure_rsctest(session: Session, primitive: PrimitiveRef, *more: Primitiv
         session.confirm(f"Start and stop {', '.join(started)} here, outside the cluster?")
     if busy:
         raise Refused(f"The cluster runs {', '.join(busy)}. Stop it first, or test a copy under another name.")
+    session.intend(
+        *(f"{'start, check and stop' if name in started else 'check'} {name} on this machine" for name in names),
+    )
     rows = tuple(row for name in names for row in _tried(session, cib, name))
     if any(row[3] == "WRONG" for row in rows):
         raise Refused("\n".join(" ".join(row) for row in rows))
@@ -85,6 +88,7 @@ def configure_rsctest(session: Session, primitive: PrimitiveRef, *more: Primitiv
     "default-timeouts",
     aliases=("default_timeouts",),
     examples=("configure default-timeouts web vip",),
+    changes=True,
 )
 def configure_default_timeouts(session: Session, primitive: PrimitiveRef, *more: PrimitiveRef) -> Outcome:
     """Set the timeouts that the agents advise.

@@ -5,9 +5,9 @@ from __future__ import annotations
 from hashell.configuration.changes import CONFIGURE
 from hashell.configuration.checks import Origin, check_all, check_change, refuse
 from hashell.configuration.masking import shown_pair
-from hashell.grammar.kinds import DryRun, ShowSecrets
+from hashell.grammar.kinds import ShowSecrets
 from hashell.grammar.registry import command
-from hashell.outcomes import Change, Listing, Message, Outcome, Planned
+from hashell.outcomes import Listing, Message, Outcome
 from hashell.session import Session
 from hashelld.cib.diff import unified
 from hashelld.cib.lang.format import format_cib
@@ -41,11 +41,18 @@ def configure_verify(session: Session) -> Outcome:
 @command(CONFIGURE, "preview", aliases=("simulate", "ptest"), examples=("configure preview",))
 def configure_preview(session: Session) -> Outcome:
     """Show what the cluster would do if the draft were committed, and why; nothing is changed."""
-    return _foreseen(session)
+    from hashell.changing.dry_run import preview_draft
+
+    return preview_draft(session)
 
 
-@command(CONFIGURE, "commit", examples=("configure commit", "configure commit --dry-run", "configure commit --wait"))
-def configure_commit(session: Session, *, dry_run: DryRun = False) -> Outcome:
+@command(
+    CONFIGURE,
+    "commit",
+    examples=("configure commit", "configure commit --dry-run", "configure commit --wait"),
+    changes=True,
+)
+def configure_commit(session: Session) -> Outcome:
     """Make the draft the cluster's configuration.
 
     The draft is checked first. With --force, objections of agents are ignored, but errors never are. Changes that
@@ -57,16 +64,11 @@ def configure_commit(session: Session, *, dry_run: DryRun = False) -> Outcome:
     if not draft.is_dirty:
         return Message(text="Nothing to commit: the draft changes nothing.", data={"changed": False})
     warnings = check_change(session, draft.original, draft.cib).settle(is_forced=session.options.force)
-    if dry_run:
-        return _foreseen(session)
-    planned = _foreseen(session) if session.is_interactive else None
     settled = session.commit_draft()
     more = (settled.warning,) if settled.warning else ()
-    does = [] if planned is None else [_sentence(change) for change in planned.changes]
-    told = f" The cluster now does: {'; '.join(does)}." if does else ""
     return Message(
-        text=f"Committed as version {settled.version}.{told}",
-        data={"changed": True, "version": str(settled.version), **({"actions": does} if does else {})},
+        text=f"Committed as version {settled.version}.",
+        data={"changed": True, "version": str(settled.version)},
         warnings=(*warnings, *more),
     )
 
@@ -74,17 +76,3 @@ def configure_commit(session: Session, *, dry_run: DryRun = False) -> Outcome:
 def _difference(session: Session, *, is_asked_for: bool = False) -> str:
     draft = session.draft
     return unified(*shown_pair(session, draft.original, draft.cib, is_asked_for=is_asked_for), "applied", "draft")
-
-
-def _foreseen(session: Session) -> Planned:
-    from hashell.planning.preview import foresee
-
-    return foresee(session.view(), _difference(session))
-
-
-def _sentence(change: Change) -> str:
-    """`move web from node1 to node2`, `start vip on node2`."""
-    where = f" on {', '.join(change.nodes)}" if change.nodes else ""
-    if change.to is not None:
-        where = f" from {', '.join(change.nodes)} to {change.to}"
-    return f"{change.verb}{' ' if change.resource else ''}{change.resource}{where}"

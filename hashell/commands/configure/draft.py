@@ -13,21 +13,21 @@ from hashell.session import Session
 from hashell.views.times import TO_THE_MINUTE, local_time
 
 
-@command(CONFIGURE, "undo", examples=("undo",))
+@command(CONFIGURE, "undo", examples=("undo",), changes=True)
 def configure_undo(session: Session) -> Outcome:
     """Undo the last change of the draft."""
     session.drafts.undo()
     return Message(text="Undone." + changes_left(session))
 
 
-@command(CONFIGURE, "redo", examples=("redo",))
+@command(CONFIGURE, "redo", examples=("redo",), changes=True)
 def configure_redo(session: Session) -> Outcome:
     """Redo the change that was undone last."""
     session.drafts.redo()
     return Message(text="Done again." + changes_left(session))
 
 
-@command(CONFIGURE, "refresh", examples=("refresh",))
+@command(CONFIGURE, "refresh", examples=("refresh",), changes=True)
 def configure_refresh(session: Session) -> Outcome:
     """Discard the draft, and start again from the cluster's configuration."""
     if session.is_dirty:
@@ -44,6 +44,7 @@ Theirs = Annotated[bool, flag("take the committed version of objects that both s
     CONFIGURE,
     "merge",
     examples=("configure merge", "configure merge --mine", "configure merge --theirs"),
+    changes=True,
 )
 def configure_merge(session: Session, *, mine: Mine = False, theirs: Theirs = False) -> Outcome:
     """Merge the draft with the changes that others have committed.
@@ -62,7 +63,7 @@ def configure_merge(session: Session, *, mine: Mine = False, theirs: Theirs = Fa
     return Message(text=f"Settled as {whose}: {names}.", data={"conflicts": list(clashes)})
 
 
-@command(CONFIGURE, "resume", examples=("resume",))
+@command(CONFIGURE, "resume", examples=("resume",), changes=True)
 def configure_resume(session: Session) -> Outcome:
     """Resume the draft that you left without a commit, in this shell or an earlier one."""
     if session.is_dirty:

@@ -25,7 +25,9 @@ from hashelld.cib.lang.lower import Mode, lower
 from hashelld.cib.lang.parse import parse_text
 
 
-@command(CONFIGURE, "edit", examples=("configure edit", "configure edit web vip", "configure edit changed"))
+@command(
+    CONFIGURE, "edit", examples=("configure edit", "configure edit web vip", "configure edit changed"), changes=True
+)
 def configure_edit(session: Session, *selection: Selector) -> Outcome:
     """Edit the configuration, or a selection of it, as text (or `xml`) in $EDITOR. Errors are shown in the editor."""
     from hashell.terminal.editor import edit_text
@@ -72,7 +74,9 @@ def take_text(session: Session, visible: Cib, text: str) -> Outcome:
 Program = Annotated[str, Kind(name="program", help="a command that reads the text and writes the changed text")]
 
 
-@command(CONFIGURE, "filter", examples=("configure filter 'sed s/8080/8081/' web", "configure filter cat xml"))
+@command(
+    CONFIGURE, "filter", examples=("configure filter 'sed s/8080/8081/' web", "configure filter cat xml"), changes=True
+)
 def configure_filter(session: Session, program: Program, *selection: Selector) -> Outcome:
     """Filter the configuration (or a selection, or `xml`) through a program, and put its output into the draft."""
     try:
@@ -84,7 +88,7 @@ def configure_filter(session: Session, program: Program, *selection: Selector) -
     chosen = selected(session, tuple(word for word in selection if word != "xml"))
     visible = part(session.draft.cib, chosen)
     text = as_xml(visible) if "xml" in selection else format_cib(visible)
-    ended = session.programs.run(words, text=text)
+    ended = session.probes.run(words, text=text)
     if ended.code != 0:
         reason = ended.err.strip() or f"it ended with status {ended.code}"
         raise Refused(f"{words[0]}: {reason}; nothing was changed.")

@@ -6,7 +6,7 @@ from typing import Annotated
 
 import msgspec
 
-from hashell.configuration.changes import CONFIGURE, foreseen, replace_draft, with_other_nodes
+from hashell.configuration.changes import CONFIGURE, replace_draft, with_other_nodes
 from hashell.configuration.files import LoadMode, as_xml, in_old_order, read_text
 from hashell.configuration.masking import shown_pair
 from hashell.configuration.selection import Selector, part, patterns_in, selected
@@ -29,6 +29,7 @@ Prune = Annotated[bool, flag("delete objects that are not in the file")]
     CONFIGURE,
     "apply",
     examples=("configure apply web.crm", "configure apply all.crm --prune", "configure apply web.crm --dry-run"),
+    changes=True,
 )
 def configure_apply(session: Session, path: Path, *, prune: Prune = False, dry_run: DryRun = False) -> Outcome:
     """Apply a file to the configuration, and report for each object whether it was changed.
@@ -77,8 +78,9 @@ def _word(is_changed: bool) -> str:  # noqa: FBT001 - the one thing that it says
         "configure load replace - < all.crm",
         "configure load replace cib.xml --dry-run",
     ),
+    changes=True,
 )
-def configure_load(session: Session, mode: LoadMode, path: Path, *, dry_run: DryRun = False) -> Outcome:
+def configure_load(session: Session, mode: LoadMode, path: Path) -> Outcome:
     """Read a file (- is standard input) in the configure language or as CIB XML.
 
     replace: the file is the whole configuration. update: objects of the file are added, or replace those with the same
@@ -89,8 +91,6 @@ def configure_load(session: Session, mode: LoadMode, path: Path, *, dry_run: Dry
     before = session.draft.cib
     loaded = read_text(session, path, mode)
     after = loaded.cib if mode == "update" else with_other_nodes(session, before, loaded.cib)
-    if dry_run:
-        return foreseen(session, after)
     done = f"Loaded {loaded.origin.name or path}: {counted(len(after.objects), 'object')}."
     said = replace_draft(session, after, done, origin=loaded.origin)
     return msgspec.structs.replace(said, warnings=(*loaded.warnings, *said.warnings))
@@ -100,6 +100,7 @@ def configure_load(session: Session, mode: LoadMode, path: Path, *, dry_run: Dry
     CONFIGURE,
     "save",
     examples=("configure save all.crm", "configure save cib.xml", "configure save web.crm related:web"),
+    changes=True,
 )
 def configure_save(session: Session, path: Path, *selection: Selector) -> Outcome:
     """Save the configuration, or a selection of it, to a file; - is standard output.

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from hashell.commands.history import ENTRIES_MAX, VersionRef
-from hashell.configuration.changes import CONFIGURE, foreseen, replace_draft, with_members
+from hashell.configuration.changes import CONFIGURE, replace_draft, with_members
 from hashell.configuration.masking import shown_pair
 from hashell.errors import Refused
-from hashell.grammar.kinds import DryRun
 from hashell.grammar.registry import command
 from hashell.outcomes import Outcome
 from hashell.session import Session
@@ -24,7 +23,7 @@ from hashelld.wire.client import CibIs, GetCib, GetHistory, HistoryIs
     examples=("configure rollback -2", "configure rollback 3.node1:17", "configure rollback 17 --dry-run"),
     remote=True,
 )
-def configure_rollback(session: Session, version: VersionRef, *, dry_run: DryRun = False) -> Outcome:
+def configure_rollback(session: Session, version: VersionRef) -> Outcome:
     """Make the configuration what it was at an earlier version; `history log` lists them, and -2 is the one before.
 
     The nodes of the cluster stay. With --dry-run nothing is changed, and the differences and their effect are shown.
@@ -37,8 +36,6 @@ def configure_rollback(session: Session, version: VersionRef, *, dry_run: DryRun
         raise Refused(f"The log is too short to tell what {what}. With --force, that stays as it is now.")
     left = tuple(o for o in session.live.cib.objects if o.id in unknown)
     after = with_members(session, session.draft.cib, apply(then, tuple(map(Put, left))))
-    if dry_run:
-        return foreseen(session, after)
     return replace_draft(session, after, f"The configuration is that of version {entries[at].version}.")
 
 
@@ -48,7 +45,7 @@ def configure_rollback(session: Session, version: VersionRef, *, dry_run: DryRun
     examples=("configure revert -1", "configure revert 3.node1:17", "configure revert 17 --dry-run"),
     remote=True,
 )
-def configure_revert(session: Session, version: VersionRef, *, dry_run: DryRun = False) -> Outcome:
+def configure_revert(session: Session, version: VersionRef) -> Outcome:
     """Take back one commit; `history log` lists them, and -1 is the newest. Later changes of other objects stay.
 
     This is refused if the same objects were changed again since. With --dry-run nothing is changed, and the differences
@@ -71,7 +68,7 @@ def configure_revert(session: Session, version: VersionRef, *, dry_run: DryRun =
     if conflicts:
         raise Refused(_changed_again(session, str(found), conflicts))
     reverted = apply(session.draft.cib, edits)
-    return foreseen(session, reverted) if dry_run else replace_draft(session, reverted, f"Took back version {found}.")
+    return replace_draft(session, reverted, f"Took back version {found}.")
 
 
 def _known(session: Session, serial: int) -> Cib | None:

@@ -60,7 +60,12 @@ def configure_show(
     return Listing(text=format_cib(cib, chosen, is_brief=not ids), language="crm")
 
 
-@command(CONFIGURE, "graph", examples=("configure graph", "configure graph cluster.svg", "configure graph cluster.dot"))
+@command(
+    CONFIGURE,
+    "graph",
+    examples=("configure graph", "configure graph cluster.svg", "configure graph cluster.dot"),
+    changes=True,
+)
 def configure_graph(session: Session, file: PictureFile | None = None) -> Outcome:
     """Show colocations, orders and preferred nodes as a graph: as text, or as a picture in a file.
 

@@ -31,11 +31,13 @@ def node_fence(session: Session, node: NodeRef, *, confirm: Confirm = False) -> 
     The cluster then tries again.
     """
     if confirm:
-        session.confirm(f"Is {node} really powered off? If it still runs, its resources will be active on two nodes.")
+        question = f"Is {node} really powered off? If it still runs, its resources will be active on two nodes."
     else:
-        session.confirm(f"Fence {node}? All resources that it runs are interrupted.")
+        question = f"Fence {node}? All resources that it runs are interrupted."
+    request = FenceNode(node, confirm=confirm)
+    session.intend(requests=(request,), question=question)
     before = session.status() if session.options.wait else None
-    done = session.expect(FenceNode(node, confirm=confirm), Done)
+    done = session.expect(request, Done)
     if before is not None and not confirm:
         by = await_off(session, node, before)
         text = f"{node} is off, by {by}." if by else f"{node} is off."

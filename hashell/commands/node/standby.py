@@ -6,10 +6,10 @@ from typing import Annotated
 
 from msgspec.structs import replace
 
-from hashell.configuration.changes import carry_out_or_preview
 from hashell.configuration.lifetimes import NodesFor, Wish, end_of, read_wish, with_timed, without_timed
+from hashell.configuration.objects import carry_out
 from hashell.errors import Usage
-from hashell.grammar.kinds import DryRun, NodeRef, Wait, flag
+from hashell.grammar.kinds import NodeRef, Wait, flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.session import Session
@@ -38,9 +38,7 @@ AllNodes = Annotated[bool, flag("every node of the cluster")]
     ),
     remote=True,
 )
-def node_standby(
-    session: Session, *nodes: NodesFor, all_: AllNodes = False, wait: Wait = False, dry_run: DryRun = False
-) -> Outcome:
+def node_standby(session: Session, *nodes: NodesFor, all_: AllNodes = False, wait: Wait = False) -> Outcome:
     """Put nodes into standby: their resources move to other nodes, or stop.
 
     Without names, the node whose daemon answers. `node online` (or off) ends the standby; with `for 30min` it ends by
@@ -49,19 +47,17 @@ def node_standby(
     """
     wish = _wish(session, nodes, is_all=all_)
     told = "online again" if wish.is_on is False else "in standby"
-    return _switch(session, wish, "standby", "on", told, wait=wait, dry_run=dry_run)
+    return _switch(session, wish, "standby", "on", told, wait=wait)
 
 
 @command("node", "online", examples=("node online node1", "node online --all"), remote=True)
-def node_online(
-    session: Session, *nodes: NodeRef, all_: AllNodes = False, wait: Wait = False, dry_run: DryRun = False
-) -> Outcome:
+def node_online(session: Session, *nodes: NodeRef, all_: AllNodes = False, wait: Wait = False) -> Outcome:
     """End the standby of nodes: they can run resources again.
 
     Without names, the node whose daemon answers.
     """
     wish = replace(_wish(session, nodes, is_all=all_), is_on=False)
-    return _switch(session, wish, "standby", "on", "online again", wait=wait, dry_run=dry_run)
+    return _switch(session, wish, "standby", "on", "online again", wait=wait)
 
 
 @command(
@@ -70,28 +66,24 @@ def node_online(
     examples=("node maintenance node1", "node maintenance node1 node2 for 2h", "node maintenance --all off"),
     remote=True,
 )
-def node_maintenance(
-    session: Session, *nodes: NodesFor, all_: AllNodes = False, wait: Wait = False, dry_run: DryRun = False
-) -> Outcome:
+def node_maintenance(session: Session, *nodes: NodesFor, all_: AllNodes = False, wait: Wait = False) -> Outcome:
     """Put nodes into maintenance: nothing is started, stopped or monitored there.
 
     Without names, the node whose daemon answers. `node ready` (or off) ends it; with `for 30min` it ends by itself.
     """
     wish = _wish(session, nodes, is_all=all_)
     told = "managed again" if wish.is_on is False else "in maintenance"
-    return _switch(session, wish, "maintenance", "true", told, wait=wait, dry_run=dry_run)
+    return _switch(session, wish, "maintenance", "true", told, wait=wait)
 
 
 @command("node", "ready", examples=("node ready node1", "node ready --all"), remote=True)
-def node_ready(
-    session: Session, *nodes: NodeRef, all_: AllNodes = False, wait: Wait = False, dry_run: DryRun = False
-) -> Outcome:
+def node_ready(session: Session, *nodes: NodeRef, all_: AllNodes = False, wait: Wait = False) -> Outcome:
     """End the maintenance of nodes.
 
     Without names, the node whose daemon answers.
     """
     wish = replace(_wish(session, nodes, is_all=all_), is_on=False)
-    return _switch(session, wish, "maintenance", "true", "managed again", wait=wait, dry_run=dry_run)
+    return _switch(session, wish, "maintenance", "true", "managed again", wait=wait)
 
 
 def _wish(session: Session, words: tuple[str, ...], *, is_all: bool) -> Wish:
@@ -109,20 +101,22 @@ def _wish(session: Session, words: tuple[str, ...], *, is_all: bool) -> Wish:
     return wish if wish.nodes else replace(wish, nodes=(here,))
 
 
-def _switch(session: Session, wish: Wish, name: str, value: str, told: str, *, wait: bool, dry_run: bool) -> Outcome:
+def _switch(session: Session, wish: Wish, name: str, value: str, told: str, *, wait: bool) -> Outcome:
     text = stated(wish.nodes, f"is {told}{wish.told}.")
     passing = _passing(session, wish, name)
     session.touched |= set(wish.nodes)
-    if wish.until_reboot and not dry_run:
+    if wish.until_reboot:
         return _set_passing(session, wish.nodes, name, value, text)
     cib = session.applied().cib
     edits = tuple(edit for node in wish.nodes for edit in _edits(session, cib, node, wish, name, value))
-    if passing and not edits and not dry_run:
+    if passing and not edits:
         return _set_passing(session, passing, name, None, text)
-    if not dry_run:
-        for node in passing:
-            session.expect(SetAttribute(node=node, name=name), Done)
-    return carry_out_or_preview(session, edits, text, wait=wait, dry_run=dry_run)
+    if passing:
+        requests = tuple(SetAttribute(node=node, name=name) for node in passing)
+        session.intend(edits=edits, requests=requests)
+        for request in requests:
+            session.expect(request, Done)
+    return carry_out(session, edits, text, wait=wait)
 
 
 def _set_passing(session: Session, nodes: tuple[NodeId, ...], name: str, value: str | None, text: str) -> Message:
@@ -133,8 +127,10 @@ def _set_passing(session: Session, nodes: tuple[NodeId, ...], name: str, value: 
         return all(view.status.attributes.get(name) == value for view in there)
 
     before = session.status()
-    for node in nodes:
-        session.expect(SetAttribute(node=node, name=name, value=value), Done)
+    requests = tuple(SetAttribute(node=node, name=name, value=value) for node in nodes)
+    session.intend(requests=requests)
+    for request in requests:
+        session.expect(request, Done)
     if session.options.wait and session.client.has_cluster:
         from hashell.planning.wait import settle
 

@@ -6,17 +6,16 @@ from typing import Annotated
 
 from msgspec.structs import replace
 
-from hashell.configuration.changes import carry_out_or_preview
 from hashell.configuration.lifetimes import NodeFor, Wish, end_of, read_wish, until
 from hashell.configuration.objects import CLI_BAN, CLI_PREFER, carry_out, leftovers_of, node_of, resource_of, settle
 from hashell.errors import Refused, Usage
-from hashell.grammar.kinds import DryRun, NodeRef, ResourceRef, Wait, flag
+from hashell.grammar.kinds import NodeRef, ResourceRef, Wait, flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.session import Session
 from hashell.status.overview import active_nodes, whereabouts
 from hashelld.cib.document import Cib
-from hashelld.cib.edit import Delete, Edit, Put
+from hashelld.cib.edit import Delete, Edit, Put, apply
 from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
 from hashelld.model.score import INFINITY, format_score
@@ -40,12 +39,7 @@ Keep = Annotated[bool, flag("do not wait; the constraint stays until: resource c
     remote=True,
 )
 def resource_move(
-    session: Session,
-    resource: ResourceRef,
-    *node: NodeFor,
-    keep: Keep = False,
-    wait: Wait = False,
-    dry_run: DryRun = False,
+    session: Session, resource: ResourceRef, *node: NodeFor, keep: Keep = False, wait: Wait = False
 ) -> Outcome:
     """Move a resource to a node, or (without a node) away from where it runs.
 
@@ -58,14 +52,15 @@ def resource_move(
     resource_of(cib, resource)
     wish = _one(session, node)
     if not wish.nodes:
-        return _ban(session, resource, wish, wait=wait, dry_run=dry_run)
+        return _ban(session, resource, wish, wait=wait)
     target = wish.nodes[0]
     if active_nodes(session, resource) == (target,):
         raise Refused(f"{resource} already runs on {target}.")
     edits = _bound(session, cib, resource, target, wish)
-    if keep or wish.for_ms or dry_run or not session.client.has_cluster:
+    if keep or wish.for_ms or not session.client.has_cluster:
         told = f"{resource} moves to {target} and stays there {_until(resource, wish)}"
-        return carry_out_or_preview(session, edits, told, wait=wait, dry_run=dry_run)
+        return carry_out(session, edits, told, wait=wait)
+    session.intend(edits=edits)
     said = carry_out(session, edits, "", wait=True)
     return _settled(session, resource, target, said)
 
@@ -77,26 +72,22 @@ def resource_move(
     examples=("resource ban web node1", "resource ban web", "resource ban web node1 for 30min"),
     remote=True,
 )
-def resource_ban(
-    session: Session, resource: ResourceRef, *node: NodeFor, wait: Wait = False, dry_run: DryRun = False
-) -> Outcome:
+def resource_ban(session: Session, resource: ResourceRef, *node: NodeFor, wait: Wait = False) -> Outcome:
     """Ban a resource from a node (by default where it runs) until `resource clear`, or for a time (`for 30min`)."""
     resource_of(session.applied().cib, resource)
-    return _ban(session, resource, _one(session, node), wait=wait, dry_run=dry_run)
+    return _ban(session, resource, _one(session, node), wait=wait)
 
 
 @command("resource", "clear", aliases=("unmove", "unmigrate", "unban"), examples=("resource clear web",), remote=True)
 def resource_clear(
-    session: Session, resource: ResourceRef, node: NodeRef | None = None, *, wait: Wait = False, dry_run: DryRun = False
+    session: Session, resource: ResourceRef, node: NodeRef | None = None, *, wait: Wait = False
 ) -> Outcome:
     """Delete the constraints that `move` and `ban` created."""
     found = leftovers_of(session.applied().cib, resource)
     gone = tuple(Delete(old.id) for old in found if node in (None, node_of(old)))
     if not gone:
         return Message(text=f"{resource} has no constraints of move or ban.", data={"changed": False})
-    return carry_out_or_preview(
-        session, gone, f"Removed {listed(tuple(edit.id for edit in gone))}.", wait=wait, dry_run=dry_run
-    )
+    return carry_out(session, gone, f"Removed {listed(tuple(edit.id for edit in gone))}.", wait=wait)
 
 
 def _one(session: Session, words: tuple[str, ...]) -> Wish:
@@ -118,7 +109,7 @@ def _bound(session: Session, cib: Cib, resource: ResourceId, node: NodeId, wish:
     return _replacing(session, cib, prefer, wish)
 
 
-def _ban(session: Session, resource: ResourceId, wish: Wish, *, wait: bool, dry_run: bool) -> Outcome:
+def _ban(session: Session, resource: ResourceId, wish: Wish, *, wait: bool) -> Outcome:
     nodes = wish.nodes or active_nodes(session, resource)
     if len(nodes) != 1:
         raise Refused(f"{resource} runs {whereabouts(session, resource)}: name the node.")
@@ -130,7 +121,7 @@ def _ban(session: Session, resource: ResourceId, wish: Wish, *, wait: bool, dry_
     )
     edits = _replacing(session, session.applied().cib, ban, wish)
     told = f"{resource} is banned from {nodes[0]} {_until(resource, wish)}"
-    return carry_out_or_preview(session, edits, told, wait=wait, dry_run=dry_run)
+    return carry_out(session, edits, told, wait=wait)
 
 
 def _replacing(session: Session, cib: Cib, made: Location, wish: Wish) -> tuple[Edit, ...]:
@@ -150,10 +141,9 @@ def _settled(session: Session, resource: ResourceId, target: NodeId, said: Messa
         text = f"{resource} is to move to {target}; now it runs {whereabouts(session, resource)}. {advice}"
         return Message(text=text, data={**data, "constraint": constraint}, warnings=said.warnings)
     gone = (Delete(constraint),)
-    from hashell.configuration.dry_run import foresee_edits
+    from hashell.planning.preview import foresee
 
-    planned = foresee_edits(session, gone)
-    if planned.changes:
+    if foresee(replace(session.view(), cib=apply(session.applied().cib, gone)), "").changes:
         text = f"{resource} runs on {target}. Without its constraint it would go elsewhere, so {advice}"
         return Message(text=text, data={**data, "constraint": constraint}, warnings=said.warnings)
     settled = session.commit(gone)

@@ -41,6 +41,7 @@ Verb = Annotated[
         "resource secret fence1 stash password",
         "resource secret fence1 unstash password",
     ),
+    changes=True,
 )
 def resource_secret(session: Session, primitive: PrimitiveRef, action: Verb, name: str | None = None) -> Outcome:
     """Keep a password or other secret in a file instead of the configuration, where it becomes secret:RESOURCE-NAME.

@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-from hashell.configuration.changes import carry_out_or_preview
+from msgspec.structs import replace
+
 from hashell.configuration.objects import carry_out, resource_of, settle, with_meta
 from hashell.errors import Failed, Refused
-from hashell.grammar.kinds import DryRun, OnOff, ResourceRef, Wait
+from hashell.grammar.kinds import OnOff, ResourceRef, Wait
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.session import Session
 from hashell.status.overview import instances, whereabouts
 from hashelld.cib.document import Cib
-from hashelld.cib.edit import Edit
+from hashelld.cib.edit import Edit, Put, apply
 from hashelld.cib.resources import containers_of, is_promotable, members_of
 from hashelld.model.ids import ResourceId
 from hashelld.model.resource import value_of
@@ -22,9 +23,7 @@ TARGET_ROLE = "target-role"
 
 
 @command("resource", "start", examples=("resource start web", "resource start web --wait"), remote=True)
-def resource_start(
-    session: Session, resource: ResourceRef, *more: ResourceRef, wait: Wait = False, dry_run: DryRun = False
-) -> Outcome:
+def resource_start(session: Session, resource: ResourceRef, *more: ResourceRef, wait: Wait = False) -> Outcome:
     """Start resources by setting their target-role. Members that were stopped one by one start, too."""
     cib = session.applied().cib
     session.touched |= {resource, *more}
@@ -40,31 +39,29 @@ def resource_start(
             which = f"{listed(sorted(stopped))}, which {by_count(len(stopped), 'is', 'are')} stopped"
             told += f" {name if more else 'It'} is part of {which}: resource start {min(stopped)}"
             break
-    return carry_out_or_preview(session, tuple(edits.values()), told, wait=wait, dry_run=dry_run)
+    return carry_out(session, tuple(edits.values()), told, wait=wait)
 
 
 @command("resource", "stop", stops=True, examples=("resource stop web", "resource stop web --wait"), remote=True)
-def resource_stop(
-    session: Session, resource: ResourceRef, *more: ResourceRef, wait: Wait = False, dry_run: DryRun = False
-) -> Outcome:
+def resource_stop(session: Session, resource: ResourceRef, *more: ResourceRef, wait: Wait = False) -> Outcome:
     """Stop resources, and keep them stopped until `resource start`."""
-    return _set_role(session, (resource, *more), "Stopped", "is to stop", wait=wait, dry_run=dry_run)
+    session.meant_to_stop = frozenset((resource, *more))
+    return _set_role(session, (resource, *more), "Stopped", "is to stop", wait=wait)
 
 
 @command("resource", "promote", examples=("resource promote db-clone",), remote=True)
-def resource_promote(
-    session: Session, resource: ResourceRef, *, wait: Wait = False, dry_run: DryRun = False
-) -> Outcome:
+def resource_promote(session: Session, resource: ResourceRef, *, wait: Wait = False) -> Outcome:
     """Allow a promotable clone to have promoted instances."""
     _check_promotable(session, resource)
-    return _set_role(session, (resource,), "Promoted", "is to be promoted", wait=wait, dry_run=dry_run)
+    return _set_role(session, (resource,), "Promoted", "is to be promoted", wait=wait)
 
 
 @command("resource", "demote", stops=True, examples=("resource demote db-clone",), remote=True)
-def resource_demote(session: Session, resource: ResourceRef, *, wait: Wait = False, dry_run: DryRun = False) -> Outcome:
+def resource_demote(session: Session, resource: ResourceRef, *, wait: Wait = False) -> Outcome:
     """Demote all instances of a promotable clone."""
     _check_promotable(session, resource)
-    return _set_role(session, (resource,), "Unpromoted", "is to be demoted", wait=wait, dry_run=dry_run)
+    session.meant_to_stop = frozenset((resource,))
+    return _set_role(session, (resource,), "Unpromoted", "is to be demoted", wait=wait)
 
 
 @command("resource", "restart", stops=True, examples=("resource restart web",), remote=True)
@@ -83,10 +80,16 @@ def resource_restart(session: Session, resource: ResourceRef) -> Outcome:
     if unmanaged := next((one for one in instances(session) if one.resource in parts and not one.is_managed), None):
         name = unmanaged.resource
         raise Refused(f"{name} is not managed, so the cluster would not stop it. To see why: resource why {name}")
+    stop = with_meta(cib, resource, TARGET_ROLE, "Stopped")
+    session.intend(
+        f"stop {resource}, wait until it is stopped, and start it again",
+        edits=(Put(resource_of(cib, resource)),),
+        events=(lambda view: replace(view, cib=apply(cib, stop)), lambda view: replace(view, cib=cib)),
+    )
     try:
         from hashell.status.failed_actions import troubles
 
-        carry_out(session, with_meta(cib, resource, TARGET_ROLE, "Stopped"), "", wait=True)
+        carry_out(session, stop, "", wait=True)
         if found := troubles(session):
             raise Failed("\n".join((f"{resource} was not restarted:", *found)))
     finally:
@@ -129,23 +132,14 @@ def _meta(cib: Cib, name: str, option: str) -> str | None:
     return value_of(resource_of(cib, name).meta, option)
 
 
-def _set_role(
-    session: Session, names: tuple[ResourceId, ...], role: str, told: str, *, wait: bool, dry_run: bool
-) -> Outcome:
+def _set_role(session: Session, names: tuple[ResourceId, ...], role: str, told: str, *, wait: bool) -> Outcome:
     session.touched |= set(names)
-    return _set_meta(session, names, TARGET_ROLE, role, told, wait=wait, dry_run=dry_run)
+    return _set_meta(session, names, TARGET_ROLE, role, told, wait=wait)
 
 
 def _set_meta(
-    session: Session,
-    names: tuple[ResourceId, ...],
-    option: str,
-    value: str | None,
-    told: str,
-    *,
-    wait: bool = False,
-    dry_run: bool = False,
+    session: Session, names: tuple[ResourceId, ...], option: str, value: str | None, told: str, *, wait: bool = False
 ) -> Outcome:
     cib = session.applied().cib
     edits = tuple(edit for name in names for edit in with_meta(cib, name, option, value))
-    return carry_out_or_preview(session, edits, stated(names, f"{told}."), wait=wait, dry_run=dry_run)
+    return carry_out(session, edits, stated(names, f"{told}."), wait=wait)

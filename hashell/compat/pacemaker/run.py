@@ -22,7 +22,8 @@ def run(socket: str, name: str, words: tuple[str, ...], file: str = "") -> Answe
 def _cluster_of(socket: str, file: str = "") -> Cluster:
     """The cluster of the daemon at this socket, or the CIB file if one is given."""
     if not file:
-        return LiveCluster(Session(OneShotClient(socket), Options(force=True, yes=True), shows_waits=True))
+        options = Options(force=True, yes=True, tells_effects=False)
+        return LiveCluster(Session(OneShotClient(socket), options, shows_waits=True))
     from hashell.compat.pacemaker.cib_file import CibFile
 
     return CibFile(file)

@@ -36,6 +36,7 @@ def run(session: Session, words: tuple[str, ...]) -> Outcome:
     line = parse(words)
     if "--help" in line.options or _HELP in line.words[1:2] or line.words[:1] == (_HELP,) or not line.words:
         return usage(tuple(word for word in line.words if word != _HELP)[:1])
+    session.options.is_script = True  # pcs does not ask either.
     path = line.options.get("-f")
     if path is None:
         return _carried_out(session, line)
@@ -56,7 +57,9 @@ def _on_file(session: Session, path: str, notes: list[str]) -> Session:
         return True
 
     ask_user = ask if session.is_interactive else None
-    return Session(client, session.options, ask_user=ask_user, agents=session.agents, programs=session.programs)
+    made = Session(client, session.options, ask_user=ask_user, agents=session.agents, programs=session.probes)
+    made.gate = session.gate
+    return made
 
 
 def _carried_out(session: Session, line: Line) -> Outcome:

@@ -73,17 +73,18 @@ class Nodes:
         if wrong:
             raise Refused("\n".join(wrong))
 
-    def hashell(self, stack: Stack, *words: str, text: str = "") -> str:
+    def hashell(self, stack: Stack, *words: str, text: str = "", only_reads: bool = False) -> str:
         """Run a command of the shell on one of the two clusters. Returns its output."""
         command = (sys.executable, "-m", "hashell", "--cluster", stack.name, *words)
-        ended = self._session.programs.run(command, text=text, timeout_s=COMMAND_S)
+        programs = self._session.probes if only_reads else self._session.programs
+        ended = programs.run(command, text=text, timeout_s=COMMAND_S)
         if ended.code != 0:
             raise Refused(f"{stack.title}: {error_of(ended).removeprefix('error: ')}")
         return ended.out
 
     def saved(self, stack: Stack) -> str:
         """The configuration of a cluster as XML."""
-        return self.hashell(stack, "configure", "save", "-", "xml")
+        return self.hashell(stack, "configure", "save", "-", "xml", only_reads=True)
 
     def configuration(self, stack: Stack) -> Cib | None:
         """The configuration of a cluster; None if it does not answer."""

@@ -75,9 +75,9 @@ def remarks(line: str, cursor: int, scope: Scope) -> tuple[Remark, ...]:
     name = call.command.name
     if call.command.level != CONFIGURE or name not in KEYWORDS or not call.arguments:
         return ()
-    head = words[target.used - 1]
-    found = _statement(name + line[head.end :], scope)
-    shift = head.end - len(name)
+    rest = str(call.arguments[0])  # Without options such as --wait.
+    found = _statement(f"{name} {rest}", scope)
+    shift = line.find(rest.partition(" ")[0], words[target.used - 1].end) - len(name) - 1
     return _sorted([_of_diagnostic(one, shift, line) for one in found], line, cursor, scope)
 
 

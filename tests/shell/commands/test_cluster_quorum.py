@@ -84,7 +84,8 @@ def test_force_start_warns_and_asks() -> None:
     done = said(shell, "cluster quorum force-start")
     assert done.text == "node1 goes on alone"
     assert shell.questions[0].startswith("node1 would vote alone.\nDo you vouch that")
-    assert shell.client.asked[-2:] == [ForceStart(is_question=True), ForceStart()]
+    asked = [request for request in shell.client.asked if isinstance(request, ForceStart)]
+    assert asked == [ForceStart(is_question=True), ForceStart()]
 
 
 def test_force_start_without_an_answer_does_nothing() -> None:

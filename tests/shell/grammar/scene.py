@@ -67,6 +67,8 @@ class FewAgents:
 class MemoryClient:
     """A cluster with one configuration. `answers` overrides the answers to a type of request, one after another."""
 
+    has_cluster = False
+
     def __init__(self, cib: Cib) -> None:
         self.cib = cib
         self.version = Version(Epoch(3, NodeId("node1")), 1)

@@ -68,8 +68,8 @@ def test_values_are_parsed_by_their_kinds():
 
 
 def test_the_rest_of_the_line_is_kept_as_typed():
-    found = call(define, "x  Dummy  params a='b  c' --what \"open")
-    assert found.arguments == ("x  Dummy  params a='b  c' --what \"open",)
+    found = call(define, "x  Dummy  params a='b  c' -what \"open")
+    assert found.arguments == ("x  Dummy  params a='b  c' -what \"open",)
 
 
 @pytest.mark.parametrize(
@@ -78,9 +78,10 @@ def test_the_rest_of_the_line_is_kept_as_typed():
         ("a b --force", "a b", {"--force"}),
         ("a  'b' --force --json  ", "a  'b'", {"--force", "--json"}),
         ("a '--force'", "a '--force'", set()),
-        ("a --force b", "a --force b", set()),
+        ("a --force b", "a         b", {"--force"}),
+        ("a x = --force", "a x = --force", set()),
         ("a x=--force", "a x=--force", set()),
-        ("a --nosuch", "a --nosuch", set()),
+        ("a <!-- b -->", "a <!-- b -->", set()),
     ],
 )
 def test_common_options_can_follow_the_rest(text, rest, common):

@@ -1,0 +1,71 @@
+"""Run a command with --dry-run: nothing is sent, written or started, and the outcome says what would have been."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from msgspec.structs import replace
+
+from hashell import files
+from hashell.changing.cautions import cautions
+from hashell.changing.refusals import refuse_impossible
+from hashell.changing.sentences import deed_of
+from hashell.configuration.checks import check_change, check_commit
+from hashell.configuration.masking import shown_pair
+from hashell.draft import edited
+from hashell.intent import Foreseen, Intent
+from hashell.outcomes import Outcome, Planned
+from hashell.planning.consequences import forecast
+from hashell.session import Session
+from hashelld.cib.diff import difference, unified
+from hashelld.cib.document import Cib
+from hashelld.policy.graph import Transition
+
+
+def rehearse(session: Session, call: Callable[[], Outcome | None]) -> Outcome | None:
+    """Call a command until its first change. The draft is as before afterwards, and no file is written.
+
+    A command that comes to its end without a change, such as one that only shows something, keeps its own outcome.
+    """
+    with session.drafts.trial(), files.unwritten() as paths:
+        drafted = session.drafts.cib
+        try:
+            outcome = call()
+        except Foreseen as foreseen:
+            outcome = foreseen.outcome
+        else:
+            if session.drafts.cib is not drafted and (before := drafted or session.applied().cib) != session.cib():
+                outcome = preview_draft(session, before)
+    if not paths:
+        return outcome
+    planned = outcome if isinstance(outcome, Planned) else Planned(transition=Transition(), has_plan=False)
+    return replace(planned, deeds=(*(f"write {path}" for path in paths), *planned.deeds))
+
+
+def preview(session: Session, intent: Intent) -> Planned:
+    """What a change would do. Raises `Refused` if the cluster would not take it."""
+    refuse_impossible(session, intent)
+    deeds = intent.deeds or tuple(map(deed_of, intent.requests))
+    if deeds and not intent.concerns_cluster:
+        return Planned(transition=Transition(), deeds=deeds, has_plan=False)
+    view = session.applied_view()
+    after = edited(view.cib, intent.edits)
+    warnings = check_commit(session, view.cib, after) if intent.edits else ()
+    found = forecast(view, intent, session.meant_to_stop)
+    is_draft = session.level == "configure" and session.is_dirty
+    diff = unified(*shown_pair(session, view.cib, after), "applied", "draft" if is_draft else "with this")
+    return replace(found.planned, diff=diff, deeds=deeds, warnings=(*warnings, *cautions(session, found)))
+
+
+def preview_draft(session: Session, before: Cib | None = None) -> Planned:
+    """What is wrong with the draft, and what the cluster would do if it were committed.
+
+    The difference is that to the cluster's configuration, or to the draft as it was `before`.
+    """
+    draft, view = session.draft, session.applied_view()
+    errors, warnings = check_change(session, draft.original, draft.cib).apart(is_forced=session.options.force)
+    found = forecast(view, Intent(edits=difference(view.cib, draft.cib)))
+    labels = ("applied", "draft") if before is None else ("draft", "with this")
+    diff = unified(*shown_pair(session, draft.original if before is None else before, draft.cib), *labels)
+    more = () if errors else cautions(session, found)
+    return replace(found.planned, diff=diff, errors=errors, warnings=(*warnings, *more))

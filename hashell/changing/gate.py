@@ -1,0 +1,97 @@
+"""The gate of one command. The session brings every change here before it is made, whether the command tells it or not.
+
+With --dry-run the command ends here, with a preview. Otherwise a user at a terminal is asked before a service would run
+nowhere, and the command's message then says what the cluster does.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from hashell.errors import HashellError
+from hashell.intent import Foreseen, Intent
+from hashell.outcomes import Message, Outcome
+from hashell.session import Session
+from hashelld.cib.view import ClusterView
+
+
+if TYPE_CHECKING:
+    from hashell.planning.consequences import Forecast
+
+
+class Gate:
+    """Sees the changes of one command."""
+
+    __slots__ = ("_forecast", "_is_told", "_seen")
+
+    def __init__(self) -> None:
+        self._seen: tuple[ClusterView, Intent, frozenset[str]] | None = None
+        """The first change that concerns the cluster, the view before it, and what the user stops by name."""
+        self._forecast: Forecast | None = None
+        self._is_told = False
+
+    def admit(self, session: Session, intent: Intent) -> None:
+        """Return if the change may be made. Raises `Foreseen` in a dry run, and `Refused` if the user says no."""
+        if session.options.dry_run:
+            from hashell.changing.dry_run import preview
+
+            raise Foreseen(preview(session, intent))
+        question = intent.question
+        if intent.concerns_cluster and not self._is_told and (view := _view(session)) is not None:
+            self._is_told = intent.is_whole
+            question = self._look(session, view, intent)
+        if question:
+            session.confirm(question)
+
+    def _look(self, session: Session, view: ClusterView, intent: Intent) -> str:
+        """Note a change, and return the question about it. If nobody is asked, the change does not wait for a plan."""
+        seen, found = (view, intent, session.meant_to_stop), None
+        if session.is_interactive and not (session.options.yes or session.options.is_script):
+            found = _forecast(*seen)
+        if self._seen is None:
+            self._seen, self._forecast = seen, found
+        if found is None:
+            return intent.question
+        from hashell.changing.sentences import losses
+
+        lost = losses(found.planned, "would")
+        return f"{lost} {intent.question or 'Do it anyway?'}" if lost else intent.question
+
+    def told(self, session: Session, outcome: Outcome | None) -> Outcome | None:
+        """The outcome of the command, with what the cluster does because of it."""
+        if self._seen is None or not isinstance(outcome, Message):
+            return outcome
+        found = self._forecast or _forecast(*self._seen)
+        if found is None:
+            return outcome
+        from hashell.changing.cautions import cautions
+        from hashell.changing.sentences import effect, facts
+
+        return replace(
+            outcome,
+            effect=effect(session, found),
+            data={**facts(found.planned), **outcome.data},
+            warnings=(*outcome.warnings, *cautions(session, found)),
+        )
+
+
+def _view(session: Session) -> ClusterView | None:
+    """The cluster as it is. None if no cluster acts on the change, or if it cannot be seen: that hinders no change."""
+    if not session.client.has_cluster or not session.options.tells_effects:
+        return None
+    try:
+        return session.applied_view()
+    except HashellError:
+        return None
+
+
+def _forecast(view: ClusterView, intent: Intent, meant_to_stop: frozenset[str]) -> Forecast | None:
+    """None if the edits do not fit the configuration any more; the cluster then says why."""
+    from hashell.planning.consequences import forecast
+
+    try:
+        return forecast(view, intent, meant_to_stop)
+    except HashellError:
+        return None

@@ -1,0 +1,125 @@
+"""A change and its consequences in words."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from typing import Final
+
+from hashell.errors import HashellError
+from hashell.grammar.secrecy import repeated
+from hashell.outcomes import Change, Planned
+from hashell.planning.changes import Placement
+from hashell.planning.consequences import Forecast
+from hashell.planning.preview import active
+from hashell.session import Session
+from hashelld.model.duration import format_duration
+from hashelld.model.history import read_fail_count_name
+from hashelld.model.ids import without_number
+from hashelld.model.wording import by_count, listed
+from hashelld.wire import client as wire
+
+
+NAMED_MAX: Final = 8
+"""A sentence names so many resources or changes, and counts the others."""
+
+
+def losses(planned: Planned, modal: str = "") -> str:
+    """`web and db would run nowhere.`, or without `modal`: `web runs nowhere.` Empty if no service is lost."""
+    parts = []
+    for names, one, several, rest in (
+        (planned.nowhere, "runs", "run", "nowhere"),
+        (planned.unpromoted, "has", "have", "no promoted instance"),
+    ):
+        if names:
+            verb = f"{modal} {several}" if modal else by_count(len(names), one, several)
+            parts.append(f"{_some(names)} {verb} {rest}.")
+    return " ".join(parts)
+
+
+def effect(session: Session, found: Forecast) -> str:
+    """What the cluster does after a change; after a wait, what it did. Only a terminal is told that this is nothing."""
+    changes = found.planned.changes
+    if not changes:
+        return "No resource starts, stops or moves." if session.is_interactive else ""
+    if session.has_waited and (surprise := _surprise(session, found)):
+        return surprise
+    told = f"The cluster {'did' if session.has_waited else 'now does'}: {actions(changes)}."
+    lost = losses(found.planned)
+    return f"{told} {'Now' if session.has_waited else 'Then'} {lost}" if lost else told
+
+
+def facts(planned: Planned) -> dict[str, object]:
+    """The same for programs."""
+    found = {
+        "actions": [_action(change, change.resource) for change in planned.changes],
+        "nowhere": list(planned.nowhere),
+        "unpromoted": list(planned.unpromoted),
+    }
+    return {name: values for name, values in found.items() if values}
+
+
+def actions(changes: Iterable[Change]) -> str:
+    """`stop db on node2; move vip and web from node1 to node2`."""
+    alike: dict[tuple[object, ...], list[Change]] = {}
+    for change in changes:
+        alike.setdefault((change.verb, change.nodes, change.to, bool(change.resource)), []).append(change)
+    told = [_action(same[0], _some([*dict.fromkeys(one.resource for one in same)])) for same in alike.values()]
+    return "; ".join(told[:NAMED_MAX]) + (f"; and {len(told) - NAMED_MAX} more" if len(told) > NAMED_MAX else "")
+
+
+def _action(change: Change, resources: str) -> str:
+    nodes = ", ".join(change.nodes)
+    if not resources:
+        return f"{change.verb} {nodes}"
+    return f"{change.verb} {resources} " + (f"on {nodes}" if change.to is None else f"from {nodes} to {change.to}")
+
+
+def _some(names: Sequence[str]) -> str:
+    return listed(names if len(names) <= NAMED_MAX else (*names[: NAMED_MAX - 1], f"{len(names) - NAMED_MAX + 1} more"))
+
+
+def _surprise(session: Session, found: Forecast) -> str:
+    """Where the resources of the plan are, if the cluster did something else than was planned; else empty."""
+    try:
+        now = active(session.applied_view())
+    except HashellError:
+        return "What the cluster did is not known: see status."
+    names = dict.fromkeys(without_number(change.resource) for change in found.planned.changes if change.resource)
+    places, planned = _places(now), _places(found.placement)
+    if all(places.get(name) == planned.get(name) for name in names):
+        return ""
+    told = [f"{name} runs on {listed(places[name])}" if name in places else f"{name} is stopped" for name in names]
+    return f"Now {'; '.join(told[:NAMED_MAX])}{'; for the others see status' if len(told) > NAMED_MAX else ''}."
+
+
+def _places(placement: Placement) -> dict[str, list[str]]:
+    found: dict[str, list[str]] = {}
+    for resource, node, role in placement:
+        found.setdefault(without_number(resource), []).append(f"{node} (promoted)" if role == "Promoted" else node)
+    return {name: sorted(nodes) for name, nodes in found.items()}
+
+
+def deed_of(request: wire.Request) -> str:
+    """What a request does, to follow "would"."""
+    match request:
+        case wire.Cleanup(resource=resource, node=node):
+            return f"clear the failures of {resource or 'all resources'} on {node or 'all nodes'}, and probe again"
+        case wire.FenceNode(node=node, confirm=confirm):
+            return f"tell the cluster that {node} is powered off" if confirm else f"have {node} fenced"
+        case wire.SetAttribute():
+            return _setting(request)
+        case wire.SetTicket(ticket=ticket, is_granted=None):
+            return f"{'begin' if request.is_standby else 'end'} the standby of the ticket {ticket}"
+        case wire.SetTicket(ticket=ticket):
+            return f"{'grant' if request.is_granted else 'revoke'} the ticket {ticket}"
+        case wire.Isolate(for_ms=for_ms):
+            return f"cut this node off for {format_duration(for_ms)}"
+        case _:
+            return f"send the request {request.__struct_config__.tag} to the cluster"
+
+
+def _setting(request: wire.SetAttribute) -> str:
+    if (failed := read_fail_count_name(request.name)) is not None:
+        return f"set the fail count of {failed[1]} of {failed[0]} on {request.node} to {request.value or 0}"
+    what = f"the transient attribute {request.name} of {request.node}"
+    return f"delete {what}" if request.value is None else f"set {what} to {repeated(request.name, request.value)}"
