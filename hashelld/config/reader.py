@@ -14,7 +14,15 @@ from hashelld.config.arbiters import PingTable, check_arbiter, ping_settings
 from hashelld.config.limits import LINKS_MAX, NODE_NAME_LENGTH_MAX, NODES_MAX, SOCKET_PATH_LENGTH_MAX, timing_problems
 from hashelld.config.problems import ConfigError, Lines, Problem
 from hashelld.config.quorum_disk import objections, take_disk
-from hashelld.config.tables import AgentsTable, ClusterTable, MemberTable, NodeTable, QuorumTable, WatchdogTable
+from hashelld.config.tables import (
+    AgentsTable,
+    ClusterTable,
+    LogTable,
+    MemberTable,
+    NodeTable,
+    QuorumTable,
+    WatchdogTable,
+)
 from hashelld.config.values import DaemonConfig, NodeEntry
 from hashelld.core.settings import OFF, PingSettings, Watchdog
 from hashelld.model.address import is_address
@@ -27,8 +35,8 @@ AUTO: Final = "auto"
 
 
 _ARBITERS: Final = frozenset({("quorum", "device"), ("quorum", "server")})
-_TABLES: Final = ("node", "cluster", "nodes", "quorum", "watchdog", "agents")
-_Table = TypeVar("_Table", NodeTable, ClusterTable, MemberTable, QuorumTable, WatchdogTable, AgentsTable, PingTable)
+_TABLES: Final = ("node", "cluster", "nodes", "quorum", "watchdog", "agents", "log")
+_Table = TypeVar("_Table", bound=msgspec.Struct)
 
 
 def _hint(word: str, known: Iterable[str]) -> str:
@@ -70,6 +78,7 @@ class Reader:
         quorum = self._table("quorum", 0, words, QuorumTable)
         watchdog = self._table("watchdog", 0, document.get("watchdog", {"mode": OFF}), WatchdogTable)
         agents = self._table("agents", 0, document.get("agents", {}), AgentsTable)
+        log = self._table("log", 0, document.get("log", {}), LogTable)
         members = self._members(document.get("nodes", []))
         self._stop_if_bad()
         assert node is not None
@@ -77,6 +86,7 @@ class Reader:
         assert quorum is not None
         assert watchdog is not None
         assert agents is not None
+        assert log is not None
         entries = self._entries(members, cluster)
         founding = self._electorate(entries, quorum)
         config = DaemonConfig(
@@ -100,6 +110,7 @@ class Reader:
             environment=agents.environment,
             ocf_root=agents.ocf_root,
             secrets=self._absolute(agents.secrets),
+            log_file=log.file and self._absolute(log.file),
         )
         self._check_values(config)
         for text in objections(config.disk, config.founding, config.takeover_delay_ms):

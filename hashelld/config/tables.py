@@ -73,3 +73,9 @@ class AgentsTable(msgspec.Struct):
     environment: dict[str, str] = {}
     ocf_root: str = "/usr/lib/ocf"
     secrets: str = SECRETS_DIR
+
+
+class LogTable(msgspec.Struct):
+    """[log]: where the log is written besides standard error."""
+
+    file: str = ""

@@ -44,6 +44,8 @@ class DaemonConfig(msgspec.Struct, frozen=True, kw_only=True):
     ocf_root: str
     secrets: str
     """The directory with the files that `secret:NAME` refers to."""
+    log_file: str = ""
+    """The file that gets the log in sentences; empty if there is none."""
 
     @property
     def own(self) -> NodeEntry:

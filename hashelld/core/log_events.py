@@ -1,4 +1,4 @@
-"""Every event that the daemon logs: its name, its level and its meaning in one line (see MESSAGES in the man page)."""
+"""Every event that the daemon logs: its name, its level and its meaning in one line."""
 
 from __future__ import annotations
 
@@ -14,16 +14,15 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
         "the daemon was blocked for longer than deadtime: it gives up the DC role and its orders",
     ),
     "node.leaving": (Level.INFO, "SIGTERM: the daemon leaves once its resources have moved or stopped"),
-    """this node was told to leave and cannot: a resource that is not managed runs on it""": (
-        Level.WARNING,
-        "this node was told to end and cannot: something that is not managed runs on it",
-    ),
+    "node.kept": (Level.WARNING, "this node was told to leave and cannot: a resource still runs on it"),
     "node.left": (Level.INFO, "the daemon left the cluster cleanly"),
     "node.store-failed": (Level.ERROR, "the disk failed: this node leaves the cluster"),
     "peer.alive": (Level.INFO, "this node hears a peer"),
     "peer.suspect": (Level.WARNING, "nothing was heard of a peer for warntime"),
     "peer.silent": (Level.WARNING, "a peer's daemon does not run, but its host answers"),
     "peer.lost": (Level.WARNING, "nothing was heard of a peer for deadtime"),
+    "peer.leaving": (Level.INFO, "a peer was told to leave: its resources move or stop first"),
+    "peer.left": (Level.INFO, "a peer left the cluster cleanly"),
     "peer.restarted": (Level.INFO, "a peer's daemon was restarted"),
     "peer.forgetful": (Level.WARNING, "a peer has lost stored data: it may not vote until it has the log again"),
     "peer.refused": (Level.DEBUG, "a message was refused: stale, repeated, or for another incarnation"),
@@ -83,6 +82,10 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     "plan.made": (Level.INFO, "a transition was planned"),
     "plan.done": (Level.INFO, "a transition is complete"),
     "plan.aborted": (Level.INFO, "a transition was aborted: the cluster changed, or an action failed"),
+    "takeover.begun": (Level.INFO, "a node begins to start a service that ran on another node"),
+    "takeover.done": (Level.INFO, "a service that ran on another node has started, with all its members"),
+    "failback.begun": (Level.INFO, "a node begins to start a service that was taken over from it"),
+    "failback.done": (Level.INFO, "a service that was taken over has started on its earlier node again"),
     "action.ordered": (Level.DEBUG, "an action was ordered"),
     "action.failed": (Level.WARNING, "an action failed"),
     "action.refused": (

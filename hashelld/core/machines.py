@@ -14,6 +14,7 @@ from hashelld.core.consensus.force_start import ForcedStart
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.consensus.replication import MemberReplication
 from hashelld.core.consensus.two_node import TwoNodeClaim
+from hashelld.core.dc.moves import Moves
 from hashelld.core.dc.role import DcRole
 from hashelld.core.effects import Stored
 from hashelld.core.fencing.fencer import Fencer
@@ -49,6 +50,10 @@ class Machines:
         self.stop_all = StopAll(state, self.lrm)
         self.member = Member(state, self.lrm, self.stop_all, self.member_replication)
         self.role = DcRole(now, state, disk, self.election, self.arbiter, self.clients)
+        self.moves = Moves(state, self._last_node)
+
+    def _last_node(self, name: str) -> NodeId | None:
+        return None if self.role.dc is None else self.role.dc.recorder.last_node(name)
 
     def _claim_delay_ms(self, now: Millis, peer: NodeId) -> Millis:
         cib, wall_ms = self.state.log.cib, now + self.state.wall_offset_ms

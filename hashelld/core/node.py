@@ -23,6 +23,7 @@ from hashelld.core.events import (
     DiskRead,
     DropsCounted,
     Event,
+    HeardBeat,
     KeysDiffer,
     MessageHeard,
     Persisted,
@@ -142,8 +143,7 @@ class Node:
         match event:
             case BeatsHeard(beats=beats):
                 for beat in beats:
-                    self._on_presence(now, state.membership.on_beat(now, beat))
-                    state.off_nodes.on_beat(beat)
+                    self._on_beat(now, beat)
             case PortRefused(peer=peer):
                 state.membership.on_refused(now, peer, has_left=state.off_nodes.has_left(peer))
             case MessageHeard():
@@ -180,15 +180,25 @@ class Node:
             case Woken():
                 pass
 
+    def _on_beat(self, now: Millis, beat: HeardBeat) -> None:
+        state = self.state
+        may_begin_leaving = beat.content.is_leaving and beat.sender not in state.membership.leaving
+        self._on_presence(now, state.membership.on_beat(now, beat))
+        state.off_nodes.on_beat(beat)
+        if may_begin_leaving and beat.sender in state.membership.leaving:
+            state.note("peer.leaving", peer=beat.sender)
+
     def _on_presence(self, now: Millis, changes: list[PresenceChanged]) -> None:
         state = self.state
         state.membership.has_news = state.membership.has_news or bool(changes)
         for change in changes:
             self.machines.alerts.on_presence(now, change)
             name = _PRESENCE_NOTES.get(change.after)
-            is_first = change.before is Presence.NEVER and change.after is Presence.SILENT
-            if name is not None and change.after is not change.before and not is_first:
-                state.note(name, peer=change.peer)
+            is_new = change.before is Presence.NEVER or change.is_new_incarnation
+            is_starting = is_new and change.after is Presence.SILENT
+            if name is not None and change.after is not change.before and not is_starting:
+                is_off = change.after is Presence.LOST and state.off_nodes.has_left(change.peer)
+                state.note(name, peer=change.peer, **({"is_off": True} if is_off else {}))
             if change.is_new_incarnation:
                 state.on_new_incarnation(change.peer)
                 if change.before is not Presence.NEVER:
@@ -340,7 +350,7 @@ class Node:
         machines.stop_all.end()
         state.accept(Epoch(state.promised, state.node))
         machines.disk.on_office(state.epoch)
-        dc = Dc(state, machines.disk, machines.lrm, machines.fencer, now)
+        dc = Dc(state, machines.disk, machines.lrm, machines.fencer, machines.moves, now)
         dc.controller.rest_until(machines.arbiter.plans_after_ms(now))
         machines.fencer.history.adopt(last_summary(self.role.summary).fenced)
         machines.member.on_own_office(dc.nodes.replication.epoch)

@@ -14,6 +14,7 @@ from hashelld.io import preload  # noqa: F401 - see there
 from hashelld.io.agents.files import read_file
 from hashelld.io.clock import Clock
 from hashelld.io.journald import Journald, leads_to_journal
+from hashelld.io.log_file import LogFile
 from hashelld.io.logs import Form, Log
 from hashelld.io.loop import run
 from hashelld.io.supervisor import supervised
@@ -31,8 +32,13 @@ def run_node(config: DaemonConfig, *, form: str, level: str) -> int:
     journald = Journald() if leads_to_journal(STDERR, os.environ.get("JOURNAL_STREAM", "")) else None
 
     def begin(watchdog: Watchdog) -> int:
-        log = Log(clock.wall_ms, form=Form(form), least=Level(level), journald=journald)
-        return run(config, partial(Node, read=read_file), log, watchdog)
+        file = LogFile(config.log_file) if config.log_file else None
+        log = Log(clock.wall_ms, form=Form(form), least=Level(level), journald=journald, file=file, node=config.node)
+        try:
+            return run(config, partial(Node, read=read_file), log, watchdog)
+        finally:
+            if file is not None:
+                file.close()
 
     if found is None:
         return begin(NO_WATCHDOG)

@@ -1,4 +1,4 @@
-"""Writes notes to stderr or the journal, one line each, in logfmt or JSON. Control characters are escaped."""
+"""Writes notes to stderr or the journal, and perhaps to a file: one line each, with control characters escaped."""
 
 from __future__ import annotations
 
@@ -14,7 +14,10 @@ import msgspec
 
 from hashelld.config.limits import LINE_BYTES_MAX, LINES_KEPT
 from hashelld.core.effects import Level, Note
+from hashelld.core.log_events import MESSAGES as CORE_MESSAGES
+from hashelld.core.log_sentences import sentence_of
 from hashelld.io.journald import Journald
+from hashelld.io.log_file import LogFile
 
 
 MESSAGES: Final[dict[str, tuple[Level, str]]] = {
@@ -38,10 +41,11 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
         Level.WARNING,
         "the system does not allow raw sockets: moved addresses are not announced by ARP",
     ),
+    "io.log-unwritten": (Level.WARNING, "the file in [log] of hashelld.toml cannot be written: its lines are lost"),
     "io.self-fence": (Level.ERROR, "the watchdog stops this node, for the given reason"),
     "io.exit": (Level.INFO, "the daemon exits"),
 }
-"""The log events of hashelld.io. Those of the core are in core.notes."""
+"""The log events of hashelld.io. Those of the core are in core.log_events."""
 
 
 class Form(Enum):
@@ -49,6 +53,7 @@ class Form(Enum):
 
     LOGFMT = "logfmt"
     JSON = "json"
+    TEXT = "text"
 
 
 _ORDER: Final = (Level.DEBUG, Level.INFO, Level.WARNING, Level.ERROR)
@@ -65,7 +70,12 @@ class Log:
         least: Level = Level.INFO,
         handle: int = 2,
         journald: Journald | None = None,
+        file: LogFile | None = None,
+        node: str = "",
     ) -> None:
+        self._file = file
+        self._file_failure = ""
+        self._origin = f"{node} hashelld[{os.getpid()}]".lstrip()
         self._wall_ms = wall_ms
         self._form = form
         self._least = _ORDER.index(least)
@@ -80,14 +90,29 @@ class Log:
         """Write one line. If stderr is closed or full, it is lost. The next line has the number of lost ones."""
         if _ORDER.index(note.level) < self._least:
             return
-        line = format_note(note, self._wall_ms(), self._form)[:LINE_BYTES_MAX]
+        self._to_stream(note)
+        if self._file is not None:
+            self._to_file(self._file, note)
+
+    def _to_file(self, file: LogFile, note: Note) -> None:
+        """Write a sentence, and tell the other log whenever the file begins to lose lines."""
+        failure = file.failure
+        if failure and failure != self._file_failure:
+            fields: dict[str, object] = {"file": file.path, "reason": failure}
+            self._to_stream(Note("io.log-unwritten", fields, MESSAGES["io.log-unwritten"][0]))
+        self._file_failure = failure
+        line = format_note(note, self._wall_ms(), Form.TEXT, self._origin)
+        file.add(line.encode(errors="replace")[:LINE_BYTES_MAX] + b"\n")
+
+    def _to_stream(self, note: Note) -> None:
+        line = format_note(note, self._wall_ms(), self._form, self._origin)[:LINE_BYTES_MAX]
         self._kept.append(line)
         if self._journald is None and not self._room.poll(0):
             self._lost += 1
             return
         if self._lost:
             note = Note(note.event, {**note.fields, "lines_lost": self._lost}, note.level)
-            line = format_note(note, self._wall_ms(), self._form)
+            line = format_note(note, self._wall_ms(), self._form, self._origin)
         try:
             if self._journald is not None:
                 self._journald.send(note, line[:LINE_BYTES_MAX])
@@ -103,8 +128,14 @@ class Log:
         return tuple(self._kept)[-limit:] if limit > 0 else ()
 
 
-def format_note(note: Note, wall_ms: int, form: Form = Form.LOGFMT) -> str:
-    """The line for a note, without the newline."""
+def format_note(note: Note, wall_ms: int, form: Form = Form.LOGFMT, origin: str = "hashelld") -> str:
+    """The line for a note, without the newline. A line of text has local time, and names its `origin`."""
+    if form is Form.TEXT:
+        local = time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(wall_ms // 1000)) + f".{wall_ms % 1000:03d}"
+        _, meaning = MESSAGES.get(note.event) or CORE_MESSAGES.get(note.event) or (note.level, "")
+        said = "".join(letter if letter.isprintable() else _escaped(letter) for letter in sentence_of(note, meaning))
+        lost = note.fields.get("lines_lost")
+        return f"{local} {origin}: {note.level.value}: {said}{f' Lines lost before this one: {lost}.' if lost else ''}"
     moment = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(wall_ms // 1000)) + f".{wall_ms % 1000:03d}Z"
     head: dict[str, object] = {"time": moment, "level": note.level.value, "event": note.event}
     fields = {**head, **note.fields}

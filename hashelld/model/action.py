@@ -27,6 +27,17 @@ class ActionKind(Enum):
     PSEUDO = "pseudo"  # Nothing to execute: stops on a fenced node, group and clone events.
 
 
+class Move(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
+    """An action starts a service that ran on another node, or a member of it. Only the logs use this."""
+
+    service: str
+    source: NodeId
+    is_back: bool = False
+    """The service returns to the node from which it was taken over."""
+    is_first: bool = False
+    is_last: bool = False
+
+
 class Action(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """One step. It may begin once every action in `after` (indexes into the transition) is done."""
 
@@ -51,6 +62,8 @@ class Action(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     reason: str = ""
     """Why the action is needed, for people: "node1 in standby", "monitor failed on node2"."""
     after: tuple[int, ...] = ()
+    move: Move | None = None
+    """The DC sets this when it orders the action; plans do not have it."""
 
     @property
     def label(self) -> str:

@@ -20,12 +20,14 @@ import msgspec
 
 from hashelld.cib.properties import properties
 from hashelld.core.dc.fencing import DcFencing
+from hashelld.core.dc.moves import Moves
 from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.dc.orders import Ordered, unsettled
 from hashelld.core.dc.summary import Phase, Summary
 from hashelld.core.dc.voters import Voters
 from hashelld.core.effects import Effect
 from hashelld.core.fencing.fencer import Fencer
+from hashelld.core.lrm.agent_log import move_notes
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.member import CLEANUP
 from hashelld.core.lrm.queues import OrderDone, OrderKey, StatusChanged
@@ -50,8 +52,11 @@ _LRM_KINDS: Final = frozenset({ActionKind.RESOURCE, ActionKind.CANCEL, ActionKin
 class Controller:
     """Makes the plans of one DC, and carries them out."""
 
-    def __init__(self, state: NodeState, cluster_nodes: ClusterNodes, voters: Voters, lrm: Lrm, fencer: Fencer) -> None:
+    def __init__(
+        self, state: NodeState, cluster_nodes: ClusterNodes, voters: Voters, lrm: Lrm, fencer: Fencer, moves: Moves
+    ) -> None:
         self._state = state
+        self._moves = moves
         self.nodes = cluster_nodes
         self._voters = voters
         self._lrm = lrm
@@ -153,6 +158,8 @@ class Controller:
             # The node's status may come later. Without the result, a plan would see neither the order nor its effect.
             self.nodes.merge_result(peer, result)
         is_ok = order.is_expected(result)
+        if is_ok and peer != self._state.node:  # This node's own resource manager logs its moves itself.
+            self._state.emit(*move_notes(order.action, is_done=True))
         if not is_ok and not is_finding(result):
             self._state.note("action.failed", action=order.action.label, rc=result.rc, reason=result.reason[:200])
         if order.index == _SWITCH:
@@ -402,13 +409,15 @@ class Controller:
                     given_up.on_done(order.index, ok=False)  # What depends on it belongs to this transition now.
                 order.index, order.transition = index, transition
                 return
-        call = self.orders.add(Ordered(index, transition, action, state.incarnation_of(action.node), now))
+        node, action = action.node, self._moves.marked(action)
+        call = self.orders.add(Ordered(index, transition, action, state.incarnation_of(node), now))
         state.note("action.ordered", action=action.label, reason=action.reason)
-        if action.node == state.node:
+        if node == state.node:
             key = OrderKey(self.nodes.replication.epoch, call)
             self.on_own(now, self._lrm.on_order(now, wall_ms, key, action))
         else:
-            state.send(action.node, Order(call, action))
+            state.emit(*move_notes(action, is_done=False))
+            state.send(node, Order(call, action))
 
     def order_switch(self, now: Millis, wall_ms: int, action: Action) -> None:
         """Have a node call one of its fabric devices; `DcFencing.on_switched` receives the result."""

@@ -19,6 +19,7 @@ from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.consensus.two_node import Confirmed
 from hashelld.core.dc.commits import Commits
 from hashelld.core.dc.controller import Controller
+from hashelld.core.dc.moves import Moves
 from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.dc.quorum_changes import QuorumChanges
 from hashelld.core.dc.recorder import Recorder
@@ -43,14 +44,16 @@ PICTURE_REFRESH_MS: Final = 2_000
 class Dc:
     """The parts of the DC's work. It is made at every election, and dropped when the node stops being DC."""
 
-    def __init__(self, state: NodeState, disk: QuorumDiskVote, lrm: Lrm, fencer: Fencer, now: Millis) -> None:
+    def __init__(
+        self, state: NodeState, disk: QuorumDiskVote, lrm: Lrm, fencer: Fencer, moves: Moves, now: Millis
+    ) -> None:
         self._state = state
         self._lrm = lrm
         self.nodes = ClusterNodes(state, disk, fencer.agents, now)
         self.commits = Commits(state, self.nodes.replication)
         self.voters = Voters(state, disk, self.nodes)
         self.quorum_changes = QuorumChanges(state, self.nodes, self.voters)
-        self.controller = Controller(state, self.nodes, self.voters, lrm, fencer)
+        self.controller = Controller(state, self.nodes, self.voters, lrm, fencer, moves)
         self.recorder = Recorder(state, fencer.history, self.controller.orders, self.controller.dc_fencing)
         self.views: tuple[NodeView, ...] = ()
         """The state of the nodes, as `tell` last computed it."""

@@ -42,7 +42,7 @@ class Ordered:
         """Does the order ask for this action, apart from its reason and from what it waits for in its transition?"""
         return (
             self.action.label == action.label
-            and msgspec.structs.replace(self.action, after=action.after, reason=action.reason) == action
+            and msgspec.structs.replace(self.action, after=action.after, reason=action.reason, move=None) == action
         )
 
     def is_expected(self, result: ActionResult) -> bool:

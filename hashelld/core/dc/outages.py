@@ -41,6 +41,15 @@ class Outages:
         """Is the service known to work on this node?"""
         return node in self._services[name].up
 
+    def last_node(self, name: str) -> NodeId | None:
+        """Where a service works, or worked before it was interrupted; None if it was not wanted, or is new."""
+        service = self._services[name]
+        if service.up:
+            return next(iter(service.up))
+        if service.gap is not None:
+            return service.gap.node
+        return next((incident.node for incident in self._lasting(OUTAGE, name)), None)
+
     def on_up(self, name: str, nature: Nature, node: NodeId, at_ms: int, *, is_migrated: bool, is_found: bool) -> None:
         """A service was started on a node, or found working there."""
         service = self._services[name]

@@ -71,6 +71,10 @@ class Recorder:
         self.has_presence_changed = True
         """A node may have been lost since `work` last looked at the nodes."""
 
+    def last_node(self, name: str) -> NodeId | None:
+        """Where a primitive works, or worked before it was interrupted."""
+        return self._outages.last_node(name)
+
     def remember(self, picture: tuple[NodeView, ...]) -> None:
         """Learn from the last DC's report where resources are working, without beginning any incident."""
         for view in picture:

@@ -179,6 +179,8 @@ class DcRole:
         for entry in entries:
             if isinstance(entry.change, Departure | Confirmation):
                 state.off_nodes.on_confirmed(now, entry.change.node)
+            if isinstance(entry.change, Departure) and state.off_nodes.has_left(entry.change.node):
+                state.note("peer.left", peer=entry.change.node)
             if isinstance(entry.change, ElectorateChange):
                 for node in entry.change.electorate.votes:
                     tail = state.log.applied

@@ -1,4 +1,4 @@
-"""What agents write with `ocf_log` goes into the daemon's log, with the resource and the node."""
+"""What the log says about agents: what they write with `ocf_log`, and that they take a service over."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from hashelld.agents.shims import LOG_PREFIX
 from hashelld.core.effects import Level, Note
 from hashelld.core.events import AgentEnded
 from hashelld.core.lrm.queues import Run
+from hashelld.model.action import Action
 
 
 LINES_MAX: Final = 20
@@ -30,6 +31,15 @@ def said(run: Run, event: AgentEnded) -> list[Note]:
         before, recurring.said = recurring.said, frozenset(lines)
         lines = [line for line in lines if line not in before]
     return [_note(run, line) for line in lines[-LINES_MAX:]]
+
+
+def move_notes(action: Action, *, is_done: bool) -> list[Note]:
+    """The note for an action that begins a move, or has completed one; none for other actions."""
+    move = action.move
+    if move is None or not (move.is_last if is_done else move.is_first):
+        return []
+    event = f"{'failback' if move.is_back else 'takeover'}.{'done' if is_done else 'begun'}"
+    return [Note(event, {"service": move.service, "node": action.node, "source": move.source})]
 
 
 def _note(run: Run, line: str) -> Note:

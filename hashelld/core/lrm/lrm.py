@@ -15,7 +15,7 @@ from hashelld.agents.kinds import AgentRefused, Exists, Read, read_nothing
 from hashelld.core.effects import KillAgent, Note, RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.core.log_events import MESSAGES
-from hashelld.core.lrm.agent_log import said
+from hashelld.core.lrm.agent_log import move_notes, said
 from hashelld.core.lrm.attributes import Attributes
 from hashelld.core.lrm.devices import StartedDevices
 from hashelld.core.lrm.history import Operation, OperationHistory
@@ -277,6 +277,7 @@ class Lrm:
         self._runs[queue.run] = run
         if action.operation in _CHANGING:
             self._history.put(result_of(run.began, 0, OpStatus.PENDING, OCF_OK))
+        self._out += move_notes(action, is_done=False)
         self._note("agent.begun", action, {})
         self._out.append(RunAgent.of(called, queue.run, action.label))
 
@@ -293,6 +294,8 @@ class Lrm:
                 self._history.take(job.action, result, wall_ms)
             if result.is_failed or job.recurring is None:
                 self._note("agent.failed" if result.is_failed else "agent.done", job.action, fields_of(result))
+            if not result.is_failed:
+                self._out += move_notes(job.action, is_done=True)
         if job.action.operation in MERELY_TOLD:
             result = as_heard(result)
         if job.key is not None:
@@ -388,7 +391,9 @@ class Lrm:
         return self._queues.setdefault(resource, Queue())
 
     def _note(self, event: str, action: Action, fields: dict[str, object]) -> None:
-        self._out.append(Note(event, {"action": action.label, **fields}, MESSAGES[event][0]))
+        operation = "probe" if action.operation == "monitor" and not action.interval_ms else action.operation
+        about: dict[str, object] = {"action": action.label, "resource": action.resource, "operation": operation}
+        self._out.append(Note(event, about | fields, MESSAGES[event][0]))
 
     def _flush(self) -> list[LrmOutput]:
         """What was collected; a changed status comes before the answers that depend on it."""

@@ -138,7 +138,9 @@ def test_commands_keep_their_names_and_options(released: Path) -> None:
 
 
 def test_log_events_keep_their_names(released: Path) -> None:
-    assert {*told_by(released, "-c", EVENTS.format(name_in(released, "hashelld.core.notes")))} <= MESSAGES.keys()
+    """The table of bba8365 has a sentence where node.kept belongs; no daemon has logged that as a name."""
+    names = told_by(released, "-c", EVENTS.format(name_in(released, "hashelld.core.notes")))
+    assert {"node.kept" if " " in name else name for name in names} <= MESSAGES.keys()
 
 
 def test_entry_points_keep_their_names_and_can_be_imported(released: Path) -> None:

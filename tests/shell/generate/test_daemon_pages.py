@@ -21,6 +21,7 @@ TABLES = {
     "[quorum.ping]": arbiters.PingTable,
     "[watchdog]": tables.WatchdogTable,
     "[agents]": tables.AgentsTable,
+    "[log]": tables.LogTable,
 }
 TABLES_OF_THEIR_OWN = {"ping"}
 

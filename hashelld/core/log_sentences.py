@@ -1,0 +1,76 @@
+"""The daemon's log in sentences, for people who read it as a file. Events without a sentence show their meaning."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from hashelld.core.effects import Note
+
+
+SENTENCES: Final = {
+    "node.started": "hashelld has started.",
+    "node.gap": "The daemon was blocked for {gap_ms} ms: it gives up the DC role and its orders.",
+    "node.leaving": "This node is leaving the cluster: its resources move or stop first.",
+    "node.kept": "{reason}.",
+    "node.left": "This node has left the cluster.",
+    "node.store-failed": "The disk failed, so this node leaves the cluster: {reason}.",
+    "peer.alive": "{peer} is up.",
+    "peer.suspect": "The heartbeats of {peer} are late.",
+    "peer.silent": "The daemon on {peer} does not run, but its host answers.",
+    "peer.lost": "{peer} is lost: its heartbeats have stopped.",
+    "peer.leaving": "{peer} is leaving the cluster.",
+    "peer.left": "{peer} has left the cluster.",
+    "peer.restarted": "{peer} has returned: its daemon has started again.",
+    "peer.foreign-key": "{peer} ({address}) uses another cluster key, and cannot join.",
+    "election.standing": "This node asks for votes to become DC.",
+    "election.voted": "This node voted for {candidate} as DC.",
+    "dc.elected": "This node is the DC now.",
+    "dc.ended": "This node is no longer the DC: {reason}.",
+    "dc.heard": "{dc} is the DC.",
+    "dc.missed": "{dc} is no longer heard as the DC.",
+    "quorum.lost": "This node has no quorum, and applies no-quorum-policy={policy}.",
+    "claim.begun": "{peer} is lost: this node tries to continue alone.",
+    "claim.confirmed": "{peer} counts as off ({by}): this node continues alone.",
+    "claim.failed": "{peer} could not be fenced, so resources stay as they are: {reason}.",
+    "claim.unqualified": "{peer} is lost and no ping node answers: this node does not take over.",
+    "log.founded": "A new cluster was created.",
+    "log.electorate": "The votes are now {votes}: {reason}.",
+    "request.done": "{user} on {at}: {what}.",
+    "join.done": "{peer} has joined the cluster.",
+    "plan.made": "Transition {number} begins.",
+    "plan.done": "Transition {number} is complete.",
+    "plan.aborted": "Transition {number} was aborted: {reason}.",
+    "takeover.begun": "{node} takes {service} over from {source}.",
+    "takeover.done": "The takeover is complete: {service} runs on {node}.",
+    "failback.begun": "{node} takes {service} back from {source}.",
+    "failback.done": "The failback is complete: {service} runs on {node}.",
+    "agent.said": "{resource} says: {text}",
+    "agent.done": "The {operation} of {resource} took {duration_ms} ms.",
+    "agent.failed": "The {operation} of {resource} failed with exit code {rc}.",
+    "agent.refused": "The {operation} of {resource} cannot be run: {reason}.",
+    "fence.requested": "{target} will be fenced: {reason}.",
+    "fence.delayed": "{device} waits for {delay_ms} ms before it fences {node}.",
+    "fence.called": "{device} is called: {operation} {node}.",
+    "fence.device-failed": "{device} failed for {node}: {reason}.",
+    "fence.done": "{target} counts as off ({by}).",
+    "fence.failed": "{target} could not be fenced: {reason}.",
+    "io.exit": "hashelld exits with code {code}: {reason}.",
+}
+"""Event -> sentence. The names in braces are fields of the event."""
+
+
+def sentence_of(note: Note, meaning: str) -> str:
+    """What happened, for people. `meaning` is the event's line in the tables of events. No reason is left out."""
+    if note.event == "peer.lost" and note.fields.get("is_off"):
+        return f"{note.fields['peer']} is down."
+    template = SENTENCES.get(note.event, "")
+    try:
+        text = template.format_map(note.fields)
+    except KeyError:
+        text = ""
+    if not text:
+        details = ", ".join(f"{name}: {value}" for name, value in note.fields.items())
+        meaning = meaning or note.event
+        return f"{meaning[:1].upper()}{meaning[1:]}{f' ({details})' if details else ''}."
+    reason = note.fields.get("reason")
+    return f"{text.removesuffix('.')}: {reason}." if reason and "{reason}" not in template else text

@@ -1,0 +1,64 @@
+"""Appends the log to a file. A thread does the writing, because the loop never waits for a disk."""
+
+from __future__ import annotations
+
+import os
+import queue
+import threading
+from typing import Final
+
+from hashelld.config.limits import LINES_KEPT
+
+
+MODE: Final = 0o640
+CLOSE_S: Final = 2.0
+"""How long an ending daemon waits for its last lines to be written."""
+_FLAGS: Final = os.O_WRONLY | os.O_APPEND | os.O_CREAT | os.O_CLOEXEC | os.O_NONBLOCK | os.O_NOCTTY
+
+
+class LogFile:
+    """The file is opened anew for each batch of lines, so that logrotate may rename it without telling the daemon."""
+
+    def __init__(self, path: str) -> None:
+        self.path = path
+        self.failure = ""
+        """Why the newest lines were lost; empty if they were written."""
+        self._lines: queue.Queue[bytes | None] = queue.Queue(LINES_KEPT)
+        self._thread = threading.Thread(target=self._run, name="log file", daemon=True)
+        self._write(b"")  # So that a wrong path is told with the daemon's first line.
+        self._thread.start()
+
+    def add(self, line: bytes) -> None:
+        """Have a line written. It is lost if too many others are still waiting for the disk."""
+        try:
+            self._lines.put_nowait(line)
+        except queue.Full:
+            self.failure = "the disk is too slow"
+
+    def close(self) -> None:
+        """Write the remaining lines, unless the disk hangs."""
+        try:
+            self._lines.put(None, timeout=CLOSE_S)
+        except queue.Full:
+            return
+        self._thread.join(CLOSE_S)
+
+    def _run(self) -> None:
+        while True:
+            batch = [self._lines.get(), *(self._lines.get() for _ in range(self._lines.qsize()))]
+            self._write(b"".join(line for line in batch if line is not None))
+            if None in batch:
+                return
+
+    def _write(self, data: bytes) -> None:
+        try:
+            handle = os.open(self.path, _FLAGS, MODE)
+            try:
+                while data:
+                    data = data[os.write(handle, data) :]
+            finally:
+                os.close(handle)
+        except OSError as failure:
+            self.failure = str(failure.strerror)
+        else:
+            self.failure = ""
