@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Final
 
@@ -15,7 +15,9 @@ from hashell.files import read_file
 from hashell.migration.cman import read_cman
 from hashell.migration.corosync import CIB, read_corosync
 from hashell.migration.findings import Gaps
+from hashell.migration.heartbeat.hacf import own_of
 from hashell.migration.heartbeat.instances import FOLDER as INSTANCES
+from hashell.migration.heartbeat.lexer import statements_of
 from hashell.migration.heartbeat.translate import HeartbeatFiles, Imported
 from hashell.migration.heartbeat.translate import read as read_heartbeat
 from hashell.migration.keepalived import read_keepalived
@@ -33,7 +35,8 @@ KINDS: Final = {
 }
 _FILES: Final = {COROSYNC: "corosync.conf", CMAN: "cluster.conf", KEEPALIVED: "keepalived.conf"}
 
-_STOP: Final = {
+STOP: Final = {
+    HEARTBEAT: "service heartbeat stop; systemctl disable heartbeat || chkconfig heartbeat off",
     COROSYNC: "systemctl disable --now pacemaker corosync",
     CMAN: "service rgmanager stop; service cman stop; chkconfig rgmanager off; chkconfig cman off",
     KEEPALIVED: "systemctl disable --now keepalived",
@@ -82,7 +85,7 @@ def convert(kind: str, order: Order) -> Imported:
     place = Path(order.path)
     path = str(place / _FILES[kind]) if place.is_dir() else order.path
     findings = Gaps(is_trial=order.is_trial)
-    findings.notice(Path(path).name, f"never run both clusters at once. On every node, first: {_STOP[kind]}")
+    findings.notice(Path(path).name, f"never run both clusters at once. On every node, first: {STOP[kind]}")
     found = _READERS[kind](path, order, findings)
     if found is None:
         return Imported(errors=findings.errors)
@@ -171,14 +174,11 @@ def _heartbeat(order: Order) -> Imported:
             if path.is_file()
         },
     )
-    given = {name: addresses[0] for name, addresses in order.addresses.items()}
-    return read_heartbeat(files, order.own, {**_resolved(files.ha_cf or ""), **given})
-
-
-def _resolved(ha_cf: str) -> Mapping[str, str]:
-    """The addresses of the nodes that ha.cf names, as far as this machine knows them."""
-    names = [w for line in ha_cf.splitlines() if line.split()[:1] == ["node"] for w in line.split("#")[0].split()[1:]]
-    return {name: address for name in names if (address := address_of(name))}
+    names = [name for line in statements_of(files.ha_cf or "") if line.name == "node" for name in line.values]
+    resolved = {name: address for name in names if name not in order.addresses and (address := address_of(name))}
+    nodes = [name.lower() for name in names or order.addresses]
+    is_elsewhere = order.is_trial and not order.is_named and nodes and own_of(order.own, nodes) not in nodes
+    return read_heartbeat(files, nodes[0] if is_elsewhere else order.own, resolved, order.addresses)
 
 
 def _optional(path: Path) -> str | None:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import shlex
+from collections.abc import Iterator
 from pathlib import Path as FilePath
 from typing import Annotated, Final
 
@@ -11,12 +13,13 @@ from hashell.errors import Refused, Usage
 from hashell.files import PRIVATE, replace_file
 from hashell.grammar.kinds import Kind
 from hashell.grammar.registry import command
-from hashell.migration.sources import KINDS, Order, convert, kind_of, own_name
+from hashell.migration.sources import KINDS, STOP, Order, convert, kind_of, own_name
 from hashell.outcomes import Candidate, Listing, Message, Outcome
 from hashell.session import Session
 from hashell.settings import HASHELLD, PACEMAKER
 from hashelld.model.address import is_address
 from hashelld.model.ids import is_id
+from hashelld.model.wording import listed
 
 
 _LIVE: Final = "the running Pacemaker of this node, with its resources"
@@ -84,33 +87,45 @@ def cluster_import(
     made = convert(kind, order)
     if made.errors:
         raise Refused("\n".join((*made.errors, *made.notices)))
-    name = f"{kind}.crm"
     if dry_run:
         text = f"# {config_files.CONFIG_NAME}\n{made.toml}"
-        text += f"\n# {name}\n{made.configuration}" if made.configuration else ""
+        text += f"\n# {kind}.crm\n{made.configuration}" if made.configuration else ""
         return Listing(text="".join(f"# {notice}\n" for notice in made.notices) + text, language="text")
-    return _written(session, made.toml, made.configuration, FilePath(dir_).absolute(), name, made.notices)
+    return _written(session, made.toml, made.configuration, FilePath(dir_).absolute(), kind, made.notices)
 
 
 def _written(
-    session: Session, toml: str, configuration: str, out: FilePath, name: str, notices: tuple[str, ...]
+    session: Session, toml: str, configuration: str, out: FilePath, kind: str, notices: tuple[str, ...]
 ) -> Message:
     """Write the files, and say what comes next."""
     key = config_files.new_key()
     config_files.write_files(out, config_files.moved_key(toml, out), key, replaces=session.options.force)
-    config, crm = out / config_files.CONFIG_NAME, out / name
+    config, crm = out / config_files.CONFIG_NAME, out / f"{kind}.crm"
     if configuration:
         replace_file(crm, configuration, new_mode=PRIVATE)  # It may hold the passwords of fence devices.
     files = f"{config}, {out / config_files.KEY_NAME} and {crm}" if configuration else f"{config} and its key"
-    load = f"\n  hashell configure load update {crm}" if configuration else ""
-    then = "Then start the daemons, and load the resources" if load else "Then start the daemons"
-    text = (
-        f"Wrote {files}.\nOn the other nodes: hashell cluster join TOKEN "
-        f"(hashell cluster token --dir {out} prints it)\n{then}:\n\n"
-        f"  hashelld run --config {config}{load}"
-    )
+    steps = enumerate(_next_steps(kind, toml, out, crm if configuration else None), start=1)
+    text = f"Wrote {files}.\n" + "".join(
+        f"\n{number}. {step}:\n" + "".join(f"     {line}\n" for line in lines) for number, (step, *lines) in steps
+    ).rstrip("\n")
     data: dict[str, object] = {"config": str(config), **({"configuration": str(crm)} if configuration else {})}
     return Message(text=text, data=data, warnings=notices)
+
+
+def _next_steps(kind: str, toml: str, out: FilePath, crm: FilePath | None) -> Iterator[tuple[str, ...]]:
+    """The remaining steps of hashell-migration(7), with their commands. The service only reads the usual folder."""
+    is_usual = out == FilePath(config_files.DEFAULT_DIR)
+    folder = "" if is_usual else f" --dir {shlex.quote(str(out))}"
+    yield "On every node, stop the old cluster; both must never run at once", STOP[kind]
+    others = [name for name in config_files.names_in(toml) if name != config_files.own_name_in(toml)]
+    if others:
+        token = f"hashell cluster token{folder}"
+        yield f"On {listed(others)}, join with the token that {token} prints here", "hashell cluster join TOKEN"
+    by_hand = (f"hashelld run --config {shlex.quote(str(out / config_files.CONFIG_NAME))}",)
+    service = ("hashell cluster enable", "hashell cluster start")
+    yield "On every node, start hashelld", *(service if is_usual else by_hand)
+    if crm is not None:
+        yield "Here, load the resources", f"hashell configure load update {shlex.quote(str(crm))}", "hashell status"
 
 
 def _given(words: tuple[str, ...]) -> tuple[dict[str, tuple[str, ...]], dict[str, str]]:

@@ -33,6 +33,8 @@ def resource_words(member: Member, files: list[File], findings: Findings) -> Ite
         parts = [params.get(name, "") for name in _IN_ADDRESS]
         if ":" in parts[0]:
             parts = [f"IPaddr2::{IPv6Address(parts[0]).exploded}", *parts[1:]]  # `::` separates arguments.
+        elif "iflabel" not in params and agent.type != "IPaddr":
+            parts[0] = f"IPaddr2::{parts[0]}"  # A bare address would get an alias such as eth0:0.
         yield "/".join(part for part in parts if part)
     elif agent.type in TWINS and agent.provider == "heartbeat" and _fits(member):
         given = [params.get(name, "") for name in TWINS[agent.type]]
@@ -49,7 +51,8 @@ def _is_address(member: Member) -> bool:
     """Do the parameters fit into ADDRESS/MASK/INTERFACE/BROADCAST? The later ones need the earlier ones."""
     has = [name in member.params for name in _IN_ADDRESS]
     is_complete = has[1] or not (has[2] or has[3])
-    return member.params.keys() <= set(_IN_ADDRESS) and has[0] and is_complete
+    is_alias = member.params.get("iflabel", "").isdigit()  # Heartbeat numbers the aliases itself.
+    return member.params.keys() <= {*_IN_ADDRESS, *(("iflabel",) if is_alias else ())} and has[0] and is_complete
 
 
 def _fits(member: Member) -> bool:

@@ -31,6 +31,7 @@ _KNOWN: Final = {
     **dict.fromkeys(("cluster.name", "cluster.port", "nodes.name", "nodes.addresses", "quorum.two_node"), ""),
     **dict.fromkeys((f"cluster.{timer}" for timer in ("keepalive", "warntime", "deadtime", "initdead")), ""),
     "quorum.ping": "",
+    "log.file": "",
     "cluster.key": "heartbeat has keys of its own: authkeys",
     "nodes.votes": "heartbeat has no quorum",
     "nodes.arbiter": "heartbeat has no quorum",
@@ -105,6 +106,8 @@ def _ha_cf(origin: Origin, services: list[Service], findings: Findings) -> Itera
     for entry in origin.nodes:
         for address in entry.addresses:
             yield f"ucast{'6' if ':' in address else ''} {interface} {address}"
+    if config.log_file:
+        yield f"logfile {config.log_file}"
     yield from _pings(origin, findings)
     stay = {service.stays for service in services}
     if len(stay) > 1:

@@ -33,10 +33,7 @@ def check_authkeys(text: str | None, mode: int, findings: Findings) -> None:
         findings.error(AUTHKEYS, f"Auth Key [{active}] not found in keyfile; add its line, or change the auth line")
     weak = sorted({method for method in methods.values() if method != "sha1"})
     reason = f" ({' and '.join(weak)} would be insecure)" if weak else ""
-    findings.notice(
-        AUTHKEYS,
-        f"the keys are not imported{reason}: a new random cluster key is created; copy it to every node with mode 0600",
-    )
+    findings.notice(AUTHKEYS, f"the keys are not imported{reason}: a new random cluster key is created")
 
 
 def _parse(text: str, findings: Findings) -> tuple[int | None, dict[int, str]]:

@@ -24,16 +24,16 @@ def addresses_of(ha: HaCf, known: Mapping[str, str], findings: Findings) -> dict
     for node in unknown:
         findings.error(
             HA_CF,
-            f"the address of node '{node}' is unknown: add a line 'ADDRESS {node}' to /etc/hosts and import again"
+            f"the address of node '{node}' is unknown: add {node}=ADDRESS to the command"
             " (ha.cf does not contain the nodes' addresses)",
         )
     for address in {a for a in found.values() if list(found.values()).count(a) > 1}:
         sharing = ", ".join(node for node, own in found.items() if own == address)
-        findings.error(HA_CF, f"{sharing} have the same address {address}: correct /etc/hosts and import again")
+        findings.error(HA_CF, f"{sharing} have the same address {address}: give each its own, as NAME=ADDRESS")
     return {node: found[node] for node in ha.nodes if node in found}
 
 
-def daemon_file_of(ha: HaCf, host: str, addresses: Mapping[str, str], findings: Findings) -> str:
+def daemon_file_of(ha: HaCf, host: str, addresses: Mapping[str, tuple[str, ...]], findings: Findings) -> str:
     """The content of hashelld.toml for `host`. On other nodes, only the name in [node] differs."""
     timers = {
         "keepalive": format_duration(ha.timers.keepalive_ms),
@@ -43,18 +43,22 @@ def daemon_file_of(ha: HaCf, host: str, addresses: Mapping[str, str], findings: 
     }
     return config_text(
         cluster=ha.cluster,
-        members=tuple(Member(node, (address,)) for node, address in addresses.items()),
+        members=tuple(Member(node, links) for node, links in addresses.items()),
         port=ha.port or DEFAULT_PORT,
         folder=Path(DEFAULT_DIR),
         own=host,
-        settings={"cluster": timers, "quorum": {"ping": _pings(ha, addresses, findings)}},
+        settings={
+            "cluster": timers,
+            "quorum": {"ping": _pings(ha, addresses, findings)},
+            "log": {"file": ha.log_file or None},
+        },
         imported_from="heartbeat's ha.cf",
     )
 
 
-def _pings(ha: HaCf, members: Mapping[str, str], findings: Findings) -> dict[str, object]:
+def _pings(ha: HaCf, members: Mapping[str, tuple[str, ...]], findings: Findings) -> dict[str, object]:
     """The table [quorum.ping]. Cluster nodes are left out, as a node would otherwise ping itself."""
-    own = set(members.values())
+    own = {address for links in members.values() for address in links}
     for address in sorted(own.intersection({*ha.pings, *(a for group in ha.ping_groups.values() for a in group)})):
         findings.notice(HA_CF, f"{address} is a cluster node, so it is not used as a ping node")
     single = [address for address in ha.pings if address not in own]

@@ -19,7 +19,7 @@ HONOURED: Final = frozenset(
 
 EXPLAINED: Final = frozenset(
     {"ucast", "ucast6", "ping", "ping_group", "nice_failback", "stonith", "stonith_host", "pacemaker", "crm"}
-    | {"autojoin", "deadping"}
+    | {"autojoin", "deadping", "logfile"}
 )
 """Imported by code that creates its own notices."""
 
@@ -34,7 +34,6 @@ ACCEPTED: Final = MappingProxyType(
         "tipc": _WIRE,
         "rds": _WIRE,
         "hbaping": "hashelld does not support this medium; the line is ignored",
-        "logfile": _LOGS,
         "debugfile": _LOGS,
         "logfacility": _LOGS,
         "use_logd": _LOGS,

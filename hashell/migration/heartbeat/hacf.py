@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from typing import Final
 
 import msgspec
@@ -13,6 +14,7 @@ from hashell.migration.heartbeat.timers import Timers, timers_of
 from hashelld.cib.lang.diagnostic import suggest
 from hashelld.model.address import is_address
 from hashelld.model.ids import is_id
+from hashelld.model.wording import listed
 
 
 NODES_MAX: Final = 100
@@ -50,6 +52,7 @@ class HaCf(msgspec.Struct, frozen=True, kw_only=True):
     """The addresses in each ping group. One address per group must answer."""
     deadping_ms: int | None
     fencing: tuple[FenceLine, ...]
+    log_file: str
 
 
 class _Reading:
@@ -73,8 +76,11 @@ class _Reading:
         return next(reversed(self.values(*names)), None)
 
 
-def read_ha_cf(text: str, host: str, findings: Findings) -> HaCf:
-    """Read ha.cf. If there are errors in `findings`, the result is only useful for finding further errors."""
+def read_ha_cf(text: str, host: str, findings: Findings, given: tuple[str, ...] = ()) -> HaCf:
+    """Read ha.cf. If there are errors in `findings`, the result is only useful for finding further errors.
+
+    `given` are the nodes on the command line; they count if the file has no `node` line, or lets nodes join.
+    """
     reading = _Reading(statements_of(text), findings)
     _check_names(reading)
     _check_booleans(reading)
@@ -83,7 +89,7 @@ def read_ha_cf(text: str, host: str, findings: Findings) -> HaCf:
     for statement in reading.named(*ACCEPTED):
         findings.notice(statement.where, f"{statement.name}: {ACCEPTED[statement.name]}")
     is_crm = _is_crm(reading)
-    nodes = _nodes(reading, host, is_crm=is_crm)
+    nodes = _nodes(reading, host, given, is_crm=is_crm)
     cluster = reading.last("cluster")
     pings, groups = _pings(reading)
     return HaCf(
@@ -98,7 +104,15 @@ def read_ha_cf(text: str, host: str, findings: Findings) -> HaCf:
         ping_groups=groups,
         deadping_ms=_deadping(reading),
         fencing=_fencing(reading, nodes),
+        log_file=_log_file(reading),
     )
+
+
+def own_of(host: str, nodes: Collection[str]) -> str:
+    """The node that this machine is: its name may have a domain where the node's has none, or the other way round."""
+    here = host.lower()
+    alike = [node for node in nodes if here in (node.partition(".")[0], node) or here.partition(".")[0] == node]
+    return alike[0] if len(alike) == 1 else here
 
 
 def _check_names(reading: _Reading) -> None:
@@ -154,7 +168,7 @@ def _is_crm(reading: _Reading) -> bool:
     return boolean is not False
 
 
-def _nodes(reading: _Reading, host: str, *, is_crm: bool) -> tuple[str, ...]:
+def _nodes(reading: _Reading, host: str, given: tuple[str, ...], *, is_crm: bool) -> tuple[str, ...]:
     findings = reading.findings
     nodes: dict[str, str] = {}
     for value, where in reading.values("node"):
@@ -164,16 +178,22 @@ def _nodes(reading: _Reading, host: str, *, is_crm: bool) -> tuple[str, ...]:
         elif not is_id(name):
             findings.error(where, f"'{value}' is not a valid node name; use letters, digits, '-', '_' and '.'")
         nodes.setdefault(name, where)
+    is_open = _is_open(reading, is_crm=is_crm)
+    more = [name for name in given if name not in nodes]
+    if is_open or not nodes:
+        nodes |= dict.fromkeys(more, HA_CF)
+    elif more:
+        findings.notice(HA_CF, f"no node line names {listed(more)}: the address on the command line is not used")
     if len(nodes) > NODES_MAX:
         findings.error(HA_CF, f"there are {len(nodes)} nodes, but at most {NODES_MAX} are supported")
-    is_open = _is_open(reading, is_crm=is_crm)
-    here = host.lower()
+    here = own_of(host, nodes)
     if here not in nodes and is_open:
         nodes[here] = HA_CF
+    elif not nodes:
+        findings.error(HA_CF, "there is no node line: name the nodes after the folder, as node1=ADDRESS node2=ADDRESS")
     elif here not in nodes:
-        findings.error(
-            HA_CF, f"Current node [{here}] not in configuration! Import on a member, or add a line 'node {here}'"
-        )
+        advice = f"Import on a member, or say with --own which of {listed(nodes)} this machine is"
+        findings.error(HA_CF, f"Current node [{here}] not in configuration! {advice}")
     return tuple(nodes)
 
 
@@ -192,9 +212,24 @@ def _is_open(reading: _Reading, *, is_crm: bool) -> bool:
         reading.findings.error(where, "R1 style resource management conflicts with  autojoin set; write autojoin none")
         return False
     reading.findings.notice(
-        where, "nodes cannot join automatically: add the other nodes to [[nodes]] and [quorum] in hashelld.toml"
+        where, "nodes cannot join automatically: name the other nodes on the command line, as NAME=ADDRESS"
     )
     return value.lower() == "any"
+
+
+def _log_file(reading: _Reading) -> str:
+    """The file of `logfile`. With `use_logd on`, heartbeat did not write it."""
+    last, logd = reading.last("logfile"), reading.last("use_logd")
+    if last is None:
+        return ""
+    path, where = last
+    if logd is not None and parse_boolean(logd[0]):
+        reading.findings.notice(where, "logfile: not imported, because use_logd is on; see [log] in hashelld.toml(5)")
+        return ""
+    if not path.startswith("/"):
+        reading.findings.notice(where, f"logfile: not imported, because '{path}' is not an absolute path")
+        return ""
+    return path
 
 
 def _returns_home(reading: _Reading) -> bool:

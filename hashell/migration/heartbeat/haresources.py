@@ -33,10 +33,8 @@ def read_haresources(text: str, nodes: tuple[str, ...], findings: Findings) -> t
     for number, line in _logical_lines(text):
         node, *words = line.split()
         group = GroupLine(node.lower(), tuple(words), number)
-        if group.node not in nodes:
-            findings.error(
-                group.where, f"Bad nodename in {HARESOURCES} [{node}]; the nodes of ha.cf are {', '.join(nodes)}"
-            )
+        if nodes and group.node not in nodes:
+            findings.error(group.where, f"Bad nodename in {HARESOURCES} [{node}]; the nodes are {', '.join(nodes)}")
         if not words:
             findings.error(group.where, "the line has no resource; write NODE RESOURCE…")
             continue

@@ -17,6 +17,8 @@ from hashelld.model.resource import Agent, AttributeSet, NvPair, Operation, Prim
 
 _LOOKS_LIKE_ADDRESS: Final = re.compile(r"(?:\d[^./]*\.){3}\d[^./]*(?:/|\Z)")
 _NOT_IN_IDS: Final = re.compile(r"[^A-Za-z0-9_.-]")
+_LABEL_LENGTH_MAX: Final = 15
+"""The kernel's limit for `eth0:0`."""
 _QUICK_TIMEOUT: Final = "20s"
 _SLOW_TIMEOUT: Final = "60s"
 
@@ -44,12 +46,13 @@ def resource(name: str, agent: Agent, params: Pairs = (), timeout: str = _QUICK_
 
 
 class Names:
-    """Creates unique ids: the second httpd becomes httpd-2."""
+    """Creates unique ids: the second httpd becomes httpd-2. Also numbers the aliases of interfaces."""
 
-    __slots__ = ("_taken",)
+    __slots__ = ("_aliases", "_taken")
 
     def __init__(self) -> None:
         self._taken: set[str] = set()
+        self._aliases: list[tuple[str, int]] = []
 
     def new(self, wanted: str) -> str:
         """Turn a name into a valid id. If the id is taken, a number is appended."""
@@ -61,13 +64,20 @@ class Names:
         self._taken.add(name)
         return name
 
+    def new_alias(self, interface: str) -> int:
+        """The first free number on an interface, or on any if its name is empty: all groups may run on one node."""
+        used = {number for other, number in self._aliases if not interface or other in ("", interface)}
+        number = min(set(range(len(used) + 1)) - used)
+        self._aliases.append((interface, number))
+        return number
+
 
 def primitive_of(
     word: str, line: GroupLine, instances: Mapping[str, Instance], names: Names, findings: Findings
 ) -> Primitive | None:
     """The primitive for a resource of haresources; None if there is an error. `instances` are the files in conf/OCF."""
     if _LOOKS_LIKE_ADDRESS.match(word):
-        return _address(word, line, names, findings)
+        return _address(word, line, names, findings, has_alias=True)
     script, *arguments = word.split("::")
     if not script or "/" in script:
         findings.error(line.where, f"'{word}' is not a resource; write ADDRESS/…, SCRIPT or SCRIPT::ARGUMENT…")
@@ -79,7 +89,7 @@ def primitive_of(
         findings.notice(
             line.where, f"{script} becomes ocf:heartbeat:IPaddr2, which does the same but does not need ifconfig"
         )
-        return _address(arguments[0], line, names, findings)
+        return _address(arguments[0], line, names, findings, has_alias=script == "IPaddr")
     if script == "OCF":
         return _ocf(arguments, line, instances, names, findings)
     if script in TWINS:
@@ -98,7 +108,8 @@ def primitive_of(
     return resource(names.new(script), Agent("heartbeat", "", script), numbered)
 
 
-def _address(word: str, line: GroupLine, names: Names, findings: Findings) -> Primitive | None:
+def _address(word: str, line: GroupLine, names: Names, findings: Findings, *, has_alias: bool) -> Primitive | None:
+    """An address. IPaddr, which also sets a bare address, made an alias such as eth0:0; `ifconfig` shows no others."""
     text, *rest = word.split("/")
     try:
         address = IPv6Address(text) if ":" in text else IPv4Address(text)
@@ -116,8 +127,20 @@ def _address(word: str, line: GroupLine, names: Names, findings: Findings) -> Pr
     if broadcast and not _is_ipv4(broadcast):
         findings.error(line.where, f"'{broadcast}' is not a broadcast address")
     given = (("ip", str(address)), ("cidr_netmask", prefix), ("nic", interface), ("broadcast", broadcast))
-    params = tuple((name, value) for name, value in given if value)
+    label = _label(interface, line, names, findings) if has_alias and address.version == 4 else ""
+    params = tuple((name, value) for name, value in (*given, ("iflabel", label)) if value)
     return resource(names.new(f"ip-{address}"), _ocf_agent("IPaddr2"), params)
+
+
+def _label(interface: str, line: GroupLine, names: Names, findings: Findings) -> str:
+    """The number of the alias; empty if the interface names one itself, or if its name leaves no room."""
+    if ":" in interface:
+        return ""
+    label = str(names.new_alias(interface))
+    if len(f"{interface}:{label}") <= _LABEL_LENGTH_MAX:
+        return label
+    findings.notice(line.where, f"{interface} is too long for an alias: ifconfig will not show the address")
+    return ""
 
 
 def _is_ipv4(text: str) -> bool:

@@ -11,7 +11,7 @@ from hashell.migration.findings import Findings
 from hashell.migration.heartbeat.authkeys import check_authkeys
 from hashell.migration.heartbeat.configuration import configuration_of
 from hashell.migration.heartbeat.daemonfile import addresses_of, daemon_file_of
-from hashell.migration.heartbeat.hacf import HaCf, read_ha_cf
+from hashell.migration.heartbeat.hacf import HaCf, own_of, read_ha_cf
 from hashell.migration.heartbeat.haresources import HARESOURCES, read_haresources
 from hashell.migration.heartbeat.instances import read_instances
 from hashell.migration.heartbeat.lexer import HA_CF
@@ -47,29 +47,34 @@ class Imported(msgspec.Struct, frozen=True, kw_only=True):
     errors: tuple[str, ...] = ()
 
 
-def read(files: HeartbeatFiles, host: str, addresses: Mapping[str, str]) -> Imported:
+def read(
+    files: HeartbeatFiles, host: str, addresses: Mapping[str, str], given: Mapping[str, tuple[str, ...]] | None = None
+) -> Imported:
     """Translate the files of the node `host`. `addresses` has the nodes' addresses according to the resolver.
 
-    Like heartbeat, this compares the names of nodes in lower case.
+    `given` are the nodes and addresses on the command line. Like heartbeat, this compares names in lower case.
     """
     findings = Findings()
-    ha = _ha(files, host, findings)
+    named = {node.lower(): links for node, links in (given or {}).items()}
+    ha = _ha(files, host, tuple(named), findings)
     check_authkeys(files.authkeys, files.authkeys_mode, findings)
     configuration = _configuration(ha, files, findings) if ha is not None else ""
     known = {node.lower(): address for node, address in addresses.items()}
+    known |= {node: links[0] for node, links in named.items()}
     found = addresses_of(ha, known, findings) if ha is not None else {}
     if ha is None or findings.errors:
         end = "nothing was imported (heartbeat would say: Heartbeat not started: configuration error.)"
         return Imported(notices=findings.notices, errors=(*findings.errors, end))
-    toml = daemon_file_of(ha, host.lower(), found, findings)
+    links = {node: named.get(node, (address,)) for node, address in found.items()}
+    toml = daemon_file_of(ha, own_of(host, ha.nodes), links, findings)
     return Imported(toml=toml, configuration=configuration, notices=findings.notices)
 
 
-def _ha(files: HeartbeatFiles, host: str, findings: Findings) -> HaCf | None:
+def _ha(files: HeartbeatFiles, host: str, given: tuple[str, ...], findings: Findings) -> HaCf | None:
     if files.ha_cf is None:
         findings.error(HA_CF, f"Cannot open config file [{HA_CF}]; it must exist in the folder and be readable")
         return None
-    return read_ha_cf(files.ha_cf, host, findings)
+    return read_ha_cf(files.ha_cf, host, findings, given)
 
 
 def _configuration(ha: HaCf, files: HeartbeatFiles, findings: Findings) -> str:

@@ -14,7 +14,7 @@ from tests.e2e.waiting import wait_until
 
 
 HA_CF = """\
-logfile /var/log/ha-log
+logfile /var/lib/hashell/ha-log
 mcast eth0 225.0.12.1 694 1 0
 ping 10.211.55.1
 node node1 node2

@@ -22,7 +22,7 @@ def test_two_web_servers_become_a_group_with_a_preferred_node():
 node node1
 node node2
 primitive ip-10.211.55.24 IPaddr2 \\
-\tparams ip=10.211.55.24 cidr_netmask=24 nic=eth0 broadcast=10.211.55.255 \\
+\tparams ip=10.211.55.24 cidr_netmask=24 nic=eth0 broadcast=10.211.55.255 iflabel=0 \\
 \top start interval=0 timeout=60s \\
 \top stop interval=0 timeout=60s \\
 \top monitor interval=10s timeout=20s
@@ -66,6 +66,7 @@ def test_hashelld_toml_of_two_nodes():
             {"name": "node2", "addresses": ["10.211.55.46"]},
         ],
         "quorum": {"two_node": True, "ping": {"addresses": ["10.211.55.1"]}},
+        "log": {"file": "/var/log/ha-log"},
     }
 
 
@@ -133,9 +134,7 @@ def test_the_last_unknown_node_gets_the_remaining_ucast_address(known):
 
 def test_unknown_addresses_are_an_error():
     found = read(UNICAST, "node1", {})
-    assert any(
-        "the address of node 'node2' is unknown: add a line 'ADDRESS node2' to /etc/hosts" in e for e in found.errors
-    )
+    assert any("the address of node 'node2' is unknown: add node2=ADDRESS to the command" in e for e in found.errors)
 
 
 def test_two_nodes_with_the_same_address_are_refused():

@@ -77,7 +77,7 @@ def primitive_of(word):
 @pytest.mark.parametrize(
     ("word", "begin"),
     [
-        ("10.0.0.9", "primitive ip-10.0.0.9 IPaddr2 params ip=10.0.0.9 op"),
+        ("10.0.0.9", "primitive ip-10.0.0.9 IPaddr2 params ip=10.0.0.9 iflabel=0 op"),
         (
             "10.0.0.9/24/10.0.0.255",
             "primitive ip-10.0.0.9 IPaddr2 params ip=10.0.0.9 cidr_netmask=24 broadcast",
