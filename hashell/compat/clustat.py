@@ -9,7 +9,7 @@ from time import ctime
 from typing import Final
 from zlib import crc32
 
-from hashell.compat.members import Member, members
+from hashell.compat.members import Member, cman_members
 from hashell.compat.run import ERROR, Answer
 from hashell.compat.services import Service, services
 from hashell.session import Session
@@ -47,7 +47,7 @@ def answer(session: Session, options: Options) -> Answer:
     status = session.status()
     if "quorum" in options:
         return Answer(code=0 if status.quorum.has_quorum else ERROR)
-    nodes = members(session)
+    nodes = cman_members(session)
     if "own" in options:
         return Answer("".join(f"0x{one.number:08x}\n" for one in nodes if one.is_local))
     return _as_xml(session, nodes, options) if "xml" in options else _as_text(session, nodes, options)

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from hashell.compat.clustat import cluster_number
-from hashell.compat.members import Member, members
+from hashell.compat.members import Member, cman_members
 from hashell.compat.run import ERROR, Answer
 from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
@@ -64,7 +64,7 @@ def answer(session: Session, options: Options) -> Answer:
 
 
 def _status(session: Session) -> Iterator[str]:
-    status, nodes = session.status(), members(session)
+    status, nodes = session.status(), cman_members(session)
     quorum = status.quorum
     own = next((one for one in nodes if one.is_local), None)
     yield f"Version: {RELEASE}"
@@ -99,7 +99,7 @@ def _nodes(session: Session, options: Options) -> Iterator[str]:
     if form is None:
         yield "Node  Sts   Inc   Joined               Name"
     generation = session.status().epoch.number
-    for one in members(session):
+    for one in cman_members(session):
         if wanted in (None, one.name):
             yield _row(one, generation) if form is None else _formatted(session, one, form)
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from itertools import count
+
 import msgspec
 
 from hashell.session import Session
@@ -39,3 +41,15 @@ def members(session: Session) -> tuple[Member, ...]:
         for line in lines
     ]
     return tuple(sorted(found, key=lambda one: one.number))
+
+
+def cman_members(session: Session) -> tuple[Member, ...]:
+    """All nodes with the small numbers that cman's columns hold. Those without a configured one get the lowest free."""
+    configured = {node.id for node in session.applied().cib.nodes if node.number}
+    found = members(session)
+    numbered = [one for one in found if one.name in configured]
+    taken = {one.number for one in numbered}
+    free = (number for number in count(1) if number not in taken)
+    others = sorted((one for one in found if one.name not in configured), key=lambda one: one.name)
+    numbered += [msgspec.structs.replace(one, number=next(free)) for one in others]
+    return tuple(sorted(numbered, key=lambda one: one.number))

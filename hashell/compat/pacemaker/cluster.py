@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 
 _T = TypeVar("_T")
-_ENTRIES: Final = 20
+_ENTRIES: Final = 100
 """Among so many entries of the log, the last change is looked for."""
 
 

@@ -6,9 +6,11 @@ from collections.abc import Callable, Mapping
 
 import msgspec
 
+from hashell.compat.pacemaker.cluster import LastChange
 from hashell.compat.pcs.refusal import PcsRefused
 from hashell.grammar.scope import AgentSource
 from hashelld.cib.document import Cib
+from hashelld.cib.properties import properties
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import ID_LENGTH_MAX, ResourceId, is_id
 from hashelld.model.resource import Bundle, Clone, Group, Primitive
@@ -33,6 +35,14 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
     """What runs the cluster; empty for a file."""
     serial: int = 0
     """The number of the configuration's version."""
+    cluster: Callable[[], str] = str
+    """The name of the running cluster."""
+    last_change: Callable[[], LastChange] = LastChange
+
+    @property
+    def cluster_name(self) -> str:
+        """The name in the configuration, else that of the running cluster."""
+        return properties(self.cib).cluster_name or ("" if self.is_file else self.cluster())
 
     def has(self, option: str) -> bool:
         """Was this option given?"""

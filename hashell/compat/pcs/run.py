@@ -10,6 +10,7 @@ from typing import Final, cast
 import msgspec
 from msgspec.structs import replace
 
+from hashell.compat.pacemaker.cluster import LiveCluster
 from hashell.compat.pcs.job import Changed, Function, Job, Own, Shown
 from hashell.compat.pcs.line import WAIT, Line, parse
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
@@ -95,6 +96,8 @@ def _done(session: Session, row: Row, line: Line, rest: tuple[str, ...]) -> Outc
         view=lambda: replace(session.view(), now_ms=now_of(session)),
         software=session.client.software,
         serial=session.applied().version.serial,
+        cluster=lambda: session.status().cluster,
+        last_change=LiveCluster(session).last_change,
     )
     match _function(row)(job):
         case Shown(text=text, language=language):

@@ -13,7 +13,6 @@ from hashell.compat.pcs.job import AnyResource, Job, Shown, is_device, resource_
 from hashell.compat.pcs.levels import lines as level_lines
 from hashell.compat.pcs.refusal import PcsRefused
 from hashell.compat.pcs.resources.actions import id_of
-from hashelld.cib.properties import properties as cluster_properties
 from hashelld.cib.references import children_of, generated_id
 from hashelld.model.resource import AttributeSet, Bundle, Clone, Group, Primitive, with_value
 
@@ -97,7 +96,6 @@ def _operations(primitive: Primitive) -> list[str]:
 
 def everything(job: Job) -> Shown:
     """`config`: all of it."""
-    name = cluster_properties(job.cib).cluster_name or ""
     parts = (
         ("Resources:", config(job)),
         ("Stonith Devices:", _chosen(job, is_device)),
@@ -109,7 +107,7 @@ def everything(job: Job) -> Shown:
         ("", properties.shown(job)),
         ("Tags:", tags.shown(job)),
     )
-    lines = [f"Cluster Name: {name}"]
+    lines = [f"Cluster Name: {job.cluster_name}"]
     for title, part in parts:
         text = part.text.split("\n") if part.text else []
         lines += ["", *([title] if title else []), *(f"  {line}" if title else line for line in text)]

@@ -10,7 +10,6 @@ from hashell.compat.pcs.job import Job, Shown, is_device
 from hashell.compat.pcs.levels import lines as level_lines
 from hashell.compat.pcs.refusal import PcsRefused
 from hashell.settings import HASHELLD
-from hashelld.cib.properties import properties
 from hashelld.policy.history.read_all import observe
 from hashelld.policy.state.expand import expand
 from hashelld.policy.state.situation import Situation
@@ -34,9 +33,10 @@ _OF_HASHELLD: Final = re.compile(r"  \* Stack: .*\n| \(version [^)]*\)")
 def status(job: Job) -> Shown:
     """`status [--full] [--hide-inactive]`."""
     sections = _FULL if job.has("--full") else _USUAL
-    text = as_text(_situation(job), Display(sections=sections, shows_stopped=not job.has(_INACTIVE)))
+    display = Display(sections=sections, shows_stopped=not job.has(_INACTIVE), change=job.last_change())
+    text = as_text(_situation(job), display)
     text = text if job.software == HASHELLD else _OF_HASHELLD.sub("", text)
-    return Shown(f"Cluster name: {properties(job.cib).cluster_name or ''}\n{text}")
+    return Shown(f"Cluster name: {job.cluster_name}\n{text}")
 
 
 def resources(job: Job) -> Shown:

@@ -65,3 +65,11 @@ def test_a_lost_node_is_offline(cluster: MemoryClient):
     assert answered("cl_status", ("rscstatus",), session).out == "all\n"
     assert "   2   X " in answered("cman_tool", ("nodes",), session).out
     assert "cannot run resources" in answered("hb_standby", (), session).err
+
+
+def test_the_tools_of_cman_have_small_numbers_for_nodes():
+    session = session_with(MemoryClient("node node1\nnode 1: node2\nnode node3\n"))
+    rows = answered("cman_tool", ("nodes",), session).out.splitlines()
+    assert [(row[:4], row.split()[-1]) for row in rows[1:]] == [("   1", "node2"), ("   2", "node1"), ("   3", "node3")]
+    lines = answered("clustat", (), session).out.splitlines()
+    assert [line[41:53] for line in lines if "Online" in line] == [f"    {number} Online" for number in (1, 2, 3)]

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from hashell.errors import Refused
@@ -64,9 +66,12 @@ def test_wait_waits_until_it_is_done():
 
 
 def test_status_has_the_known_form():
-    found = Shell().run("pcs status")
+    shell = Shell()
+    shell.run("resource meta web set priority 3")
+    found = shell.run("pcs status")
     assert isinstance(found, Listing)
-    assert found.text.startswith("Cluster name: \nCluster Summary:\n")
+    assert found.text.startswith(f"Cluster name: {shell.client.status.cluster}\nCluster Summary:\n")
+    assert re.search(r"  \* Last change:  \w{3} \w{3} .* \d{4} by \w+ via hashell on node1\n", found.text)
     assert "  * Online: [ node1 node2 node3 ]" in found.text
     assert "  * web\t(ocf:test:Web):\t Started node1" in found.text
 
