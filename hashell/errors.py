@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import os
 from typing import ClassVar
 
@@ -76,8 +77,15 @@ def report_of(bug: Exception) -> str:
     """The line for an error that nothing has handled. With HASHELL_DEBUG it is raised again, to show its traceback."""
     if os.environ.get("HASHELL_DEBUG"):
         raise bug
-    return f"{_internal(bug)} (HASHELL_DEBUG=1 shows where)"
+    return unwritten(bug) or f"{_internal(bug)} (HASHELL_DEBUG=1 shows where)"
 
 
 def _internal(bug: Exception) -> str:
-    return f"internal error: {type(bug).__name__}: {bug}"
+    return unwritten(bug) or f"internal error: {type(bug).__name__}: {bug}"
+
+
+def unwritten(error: Exception) -> str:
+    """The message if output was lost because its disk is full; otherwise empty. That is no bug of ours."""
+    if not isinstance(error, OSError) or error.errno not in (errno.ENOSPC, errno.EDQUOT, errno.EFBIG):
+        return ""
+    return f"cannot write{f' {error.filename}' if error.filename else ''}: {os.strerror(error.errno).lower()}"

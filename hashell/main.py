@@ -10,7 +10,7 @@ import sys
 from typing import TYPE_CHECKING, Final
 
 from hashell.client.connect import FILE, BackEnd, choose, connect
-from hashell.errors import HashellError, Refused, Usage, report_of
+from hashell.errors import Failed, HashellError, Refused, Usage, report_of, unwritten
 from hashell.settings import HASHELLD, PACEMAKER, prefer
 from hashell.start import EXIT_INTERRUPTED, EXIT_PIPE, collect_less_often
 
@@ -139,7 +139,7 @@ def main(argv: list[str]) -> int:
     except KeyboardInterrupt:
         return EXIT_INTERRUPTED
     except Exception as bug:  # noqa: BLE001 - users see one line, not a traceback
-        _complain(report_of(bug), "internal", 1, as_json="--json" in argv)
+        _complain(report_of(bug), Failed.kind if unwritten(bug) else "internal", 1, as_json="--json" in argv)
         return 1
     return code
 

@@ -4,6 +4,9 @@ from __future__ import annotations
 
 import os
 import pwd
+import shlex
+import shutil
+import sys
 from importlib.util import find_spec
 from socket import gethostname
 from typing import Annotated, Final
@@ -52,9 +55,6 @@ _TAKEN: Final = {
     "service": ("--listen", "--certificate", "--key", "--server-name"),
 }
 """What can be given with each action."""
-MISSING: Final = (
-    "The page needs Tornado, which is not installed: apt install python3-tornado, or pip install 'hashell[web]'"
-)
 
 
 @command("web", examples=("web", "web --listen 127.0.0.1:8080", "web link", "web token backup --for 90d", "web tokens"))
@@ -85,7 +85,7 @@ def web(
 
         return answer(session, action, name=name, user=user, for_ms=for_)
     if find_spec("tornado") is None:
-        raise Refused(MISSING)
+        raise Refused(f"The page needs Tornado, which is not installed. Install it: {_installer()}")
     from hashell.web.server import serve, service
     from hashell.web.server.sessions import Person
 
@@ -119,3 +119,10 @@ def _as_text(link: str, is_first: bool) -> str:  # noqa: FBT001 - as above
         f"From another computer, first run there: ssh -L {port}:127.0.0.1:{port} {gethostname()}\n"
         "Ctrl-C ends the page.\n"
     )
+
+
+def _installer() -> str:
+    """The command that installs Tornado for this Python: a virtual environment does not see the system's packages."""
+    if sys.prefix == sys.base_prefix and sys.executable.startswith("/usr/bin/") and shutil.which("apt"):
+        return "apt install python3-tornado"
+    return f"{shlex.quote(sys.executable)} -m pip install tornado"

@@ -235,6 +235,29 @@ def test_a_closed_pipe_is_not_an_error(tmp_path):
     assert done.stderr == ""
 
 
+@pytest.mark.parametrize("words", [("--help",), ("version",), ("--json", "version"), ("configure", "show", "xml")])
+def test_output_to_a_full_disk_is_no_internal_error(tmp_path, words):
+    (tmp_path / "cib.crm").write_text("node n1\n")
+    command = [sys.executable, "-m", "hashell", "--cib", str(tmp_path / "cib.crm"), *words]
+    with Path("/dev/full").open("w") as full:
+        done = subprocess.run(
+            command, cwd=ROOT, stdout=full, stderr=subprocess.PIPE, text=True, check=False, timeout=60
+        )
+    assert done.returncode == 1
+    assert "cannot write: no space left on device" in done.stderr
+    assert "internal" not in done.stderr
+
+
+def test_without_tornado_the_advice_installs_it_for_this_python():
+    code = "import sys; sys.modules['tornado'] = None; from hashell.main import main; sys.exit(main(['web']))"
+    done = subprocess.run(
+        [sys.executable, "-c", code], cwd=ROOT, capture_output=True, text=True, check=False, timeout=60
+    )
+    is_system = sys.prefix == sys.base_prefix and sys.executable.startswith("/usr/bin/")
+    advice = "apt install python3-tornado" if is_system else f"{sys.executable} -m pip install tornado"
+    assert (done.returncode, done.stderr.endswith(f"Install it: {advice}\n")) == (1, True), done.stderr
+
+
 def loaded_by(*words):
     code = (
         "import sys; from hashell.main import main; "
