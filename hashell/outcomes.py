@@ -10,6 +10,8 @@ import msgspec
 
 if TYPE_CHECKING:
     # Outcomes are only encoded, which needs no types; most commands need none of these modules.
+    from collections.abc import Collection
+
     from hashelld.model.ids import NodeId
     from hashelld.model.incident import Incident
     from hashelld.policy.explanation import Explanation
@@ -112,6 +114,9 @@ class Instance(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     is_removed: bool = False
     """It is active, but not in the configuration."""
     fail_counts: tuple[tuple[NodeId, int], ...] = ()
+    activity: str = ""
+    """Starting, Stopping, Promoting, Demoting or Migrating, while an agent does that on the nodes in `busy_on`."""
+    busy_on: tuple[NodeId, ...] = ()
 
 
 class NodeLine(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
@@ -156,6 +161,61 @@ class TicketLine(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     state: str
 
 
+class CheckState(enum.Enum):
+    """The verdict of `check`, in the order of the exit codes that monitoring systems expect."""
+
+    OK = "ok"
+    WARNING = "warning"
+    CRITICAL = "critical"
+    UNKNOWN = "unknown"
+
+    @property
+    def exit_code(self) -> int:
+        """0 for OK to 3 for UNKNOWN."""
+        return list(CheckState).index(self)
+
+
+CRITICAL: Final = CheckState.CRITICAL
+WARNING: Final = CheckState.WARNING
+NOTE: Final = CheckState.OK
+"""The severity of a finding that is only told: it changes no verdict."""
+_GRAVE: Final = frozenset({"DOUBLE", "FENCING", "LOST", "FAILED", "NO FENCE", "UNSAFE", "SECRET"})
+
+
+class Finding(msgspec.Struct, frozen=True, omit_defaults=True):
+    """One thing that is wrong. `hashell.findings` makes them, and describes all kinds and labels."""
+
+    state: CheckState
+    """The severity: CRITICAL, WARNING or NOTE."""
+    kind: str
+    """A word that `check --ignore` takes."""
+    label: str
+    """The word before it in the status."""
+    text: str
+    resource: str = ""
+    node: str = ""
+    resources: tuple[str, ...] = ()
+    """All resources that it is about, if it may be more than `resource`."""
+    command: str = ""
+    """The command that helps, or tells more."""
+    advice: str = ""
+    """What to do, in words."""
+
+    @property
+    def severity(self) -> str:
+        """critical, warning or note."""
+        return "note" if self.state is NOTE else self.state.value
+
+    @property
+    def is_grave(self) -> bool:
+        """Is it critical, or a warning of something that is broken and not only needs attention? It is shown in red."""
+        return self.state is CRITICAL or (self.state is WARNING and self.label in _GRAVE)
+
+    def is_about(self, names: Collection[str]) -> bool:
+        """Does it concern one of these resources?"""
+        return any(name in names for name in (self.resource, *self.resources))
+
+
 class StatusReport(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="status"):
     """The status of the cluster."""
 
@@ -169,6 +229,8 @@ class StatusReport(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     """The words given to `status`: bynode, full or noheaders, and extra parts: failcounts, ops, timing, tickets."""
     operations: tuple[OperationLine, ...] = ()
     tickets: tuple[TicketLine, ...] = ()
+    findings: tuple[Finding, ...] = ()
+    """What is wrong, the worst first."""
 
 
 class Change(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
@@ -278,30 +340,6 @@ class Simulation(msgspec.Struct, frozen=True, kw_only=True, tag="simulation"):
     """The simulations of several CIBs; with --json, one line for each."""
 
     files: tuple[Simulated, ...]
-
-
-class CheckState(enum.Enum):
-    """The verdict of `check`, in the order of the exit codes that monitoring systems expect."""
-
-    OK = "ok"
-    WARNING = "warning"
-    CRITICAL = "critical"
-    UNKNOWN = "unknown"
-
-    @property
-    def exit_code(self) -> int:
-        """0 for OK to 3 for UNKNOWN."""
-        return list(CheckState).index(self)
-
-
-class Finding(msgspec.Struct, frozen=True, omit_defaults=True):
-    """One thing that `check` found. `kind` is a word that `check --ignore` takes."""
-
-    state: CheckState
-    kind: str
-    text: str
-    resource: str = ""
-    node: str = ""
 
 
 class Figure(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):

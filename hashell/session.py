@@ -167,18 +167,7 @@ class Session:
 
     def view(self) -> ClusterView:
         """The input for planning: the draft or applied configuration, with the latest status."""
-        status = self.status()
-        if status.view is not None:
-            return msgspec.structs.replace(status.view, cib=self.cib(), nodes=status.nodes)
-        return ClusterView(
-            cib=self.cib(),
-            nodes=status.nodes,
-            has_quorum=status.quorum.has_quorum,
-            now_ms=status.wall_ms,
-            dc=status.dc,
-            has_watchdog=None if status.watchdog is None else status.watchdog.fenced_after_ms is not None,
-            can_unfence=True,
-        )
+        return view_of(self.status(), self.cib())
 
     def applied_view(self) -> ClusterView:
         """The same without the draft."""
@@ -398,3 +387,18 @@ class Session:
                 raise Usage("The draft has uncommitted changes: commit them, or discard them with refresh.")
             self.discard()
         self.level = level
+
+
+def view_of(status: wire.StatusIs, cib: Cib) -> ClusterView:
+    """The input for planning: a configuration with a status."""
+    if status.view is not None:
+        return msgspec.structs.replace(status.view, cib=cib, nodes=status.nodes)
+    return ClusterView(
+        cib=cib,
+        nodes=status.nodes,
+        has_quorum=status.quorum.has_quorum,
+        now_ms=status.wall_ms,
+        dc=status.dc,
+        has_watchdog=None if status.watchdog is None else status.watchdog.fenced_after_ms is not None,
+        can_unfence=True,
+    )

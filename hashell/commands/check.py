@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import Annotated, Final
 
 from hashell.errors import HashellError, NoSuch, Refused, TimedOut, Unreachable
+from hashell.findings.labels import KINDS
 from hashell.grammar.kinds import BadWord, Kind, choice, node_candidates, resource_candidates, span
 from hashell.grammar.registry import command
-from hashell.monitoring.findings import KINDS
 from hashell.monitoring.ranges import Range, parse_range
 from hashell.monitoring.time_limit import time_limit
 from hashell.monitoring.verdict import judge
@@ -15,7 +15,7 @@ from hashell.outcomes import Checked, CheckState
 from hashell.session import Session
 from hashell.status.overview import report
 from hashelld.cib.document import Cib
-from hashelld.cib.resources import kept_unpromoted, members_of
+from hashelld.cib.resources import members_of
 
 
 TIMEOUT_MS: Final = 8_000
@@ -88,11 +88,10 @@ def check(
         with time_limit(timeout):
             if not session.client.has_cluster:
                 raise Refused("check needs a running cluster, not a file")
-            shown = report(session)
+            shown = report(session, is_thorough=True)
             cib = session.applied().cib
             return judge(
                 shown,
-                demoted=kept_unpromoted(cib),
                 resources=_within(cib, resource),
                 nodes=_known(session, node),
                 ignored=ignore,

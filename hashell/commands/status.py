@@ -6,7 +6,7 @@ from typing import Annotated
 
 from hashell.grammar.kinds import Flag, choice
 from hashell.grammar.registry import command
-from hashell.outcomes import Message, Outcome
+from hashell.outcomes import Listing, Message, Outcome
 from hashell.session import Session
 from hashell.status.overview import report
 
@@ -15,13 +15,14 @@ View = Annotated[
     str,
     choice(
         "bynode:resources under the nodes that run them",
-        "full:links and fail counts, too",
+        "full:all problems, links and fail counts",
         "inactive:also stopped resources (always shown)",
         "failcounts:how often resources failed, and where",
         "ops:the newest operations with their outcome",
         "timing:the newest operations with time and duration",
         "tickets:which tickets are granted",
         "noheaders:without the first line",
+        "xml:as the XML of crm_mon",
     ),
 ]
 
@@ -34,9 +35,12 @@ View = Annotated[
 def status(session: Session, *words: View, watch: Flag = False) -> Outcome:
     """Show the status of the cluster: problems first, then nodes, then resources.
 
-    A resource is Started where a node reports that it runs, and Stopped when it runs on no node. Otherwise it is
-    Unknown, for example while a lost node may still run it; the status then names the nodes, and since when they are
-    out of sight. Without a DC, a node knows only what runs on itself.
+    Each problem has a label, such as DOWN or EXPOSED; check, cluster health and the page show the same list. Of many
+    with the same label, only status full shows all.
+
+    A resource is Started where a node reports that it runs, and Stopped when it runs on no node; in between it is
+    Starting or Stopping. Otherwise it is Unknown, for example while a lost node may still run it; the status then names
+    the nodes, and since when they are out of sight. Without a DC, a node knows only what runs on itself.
 
     With --watch the status is updated until you press Ctrl-C.
     """
@@ -45,4 +49,9 @@ def status(session: Session, *words: View, watch: Flag = False) -> Outcome:
 
         repeat.watch(session, " ".join(("status", *words)))
         return Message(text="")
+    if "xml" in words:
+        from hashell.compat.pacemaker.cluster import LiveCluster
+        from hashell.compat.pacemaker.crm_mon import xml_of
+
+        return Listing(text=xml_of(LiveCluster(session)).rstrip("\n"), language="xml")
     return report(session, words)

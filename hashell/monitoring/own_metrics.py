@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
+from hashell.findings.resources import is_down
 from hashell.monitoring.exposition import Metric
-from hashell.monitoring.findings import is_down
 from hashell.outcomes import UNKNOWN, StatusReport
 from hashelld.model.incident import DONE, FENCING, OUTAGE, Incident
 

@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping
 from typing import Final
 
-from hashell.monitoring.findings import figures, find
+from hashell.monitoring.figures import figures
 from hashell.monitoring.ranges import Range
-from hashell.outcomes import Checked, CheckState, Figure, Finding, StatusReport
+from hashell.outcomes import NOTE, Checked, CheckState, Figure, Finding, StatusReport
 
 
 _TOLD_MAX: Final = 3
 """The first line tells at most this many findings."""
+_NOT_RUNNING: Final = frozenset({"stopped", "unknown", "starting"})
 
 Thresholds = Mapping[str, Range]
 
@@ -19,7 +20,6 @@ Thresholds = Mapping[str, Range]
 def judge(
     report: StatusReport,
     *,
-    demoted: frozenset[str] = frozenset(),
     resources: Collection[str] = (),
     nodes: Collection[str] = (),
     ignored: Collection[str] = (),
@@ -31,8 +31,9 @@ def judge(
     is_partial = bool(resources or nodes)
     found = tuple(
         one
-        for one in find(report, demoted)
-        if one.kind not in ignored and (not is_partial or one.resource in resources or one.node in nodes)
+        for one in report.findings
+        if one.state is not NOTE and one.kind not in ignored
+        if not is_partial or one.is_about(resources) or one.node in nodes
     )
     limits = {CheckState.CRITICAL: critical or {}, CheckState.WARNING: warning or {}}
     exceeded = tuple(_exceeded(values, limits))
@@ -59,7 +60,7 @@ def _exceeded(
     for name, (value, _) in values.items():
         for state, ranges in limits.items():
             if name in ranges and ranges[name].alerts(value):
-                yield Finding(state, "threshold", f"{name} is {value:g}, outside {ranges[name].text}")
+                yield Finding(state, "threshold", "FIGURE", f"{name} is {value:g}, outside {ranges[name].text}")
                 break
 
 
@@ -74,8 +75,12 @@ def _well(
     if resources:
         places = dict.fromkeys(node for one in report.instances if one.resource in resources for node in one.nodes)
         name = next(iter(resources))
-        return f"{name} is running on {', '.join(places)}" if places else f"{name} is meant to be stopped"
+        if places:
+            return f"{name} is running on {', '.join(places)}"
+        is_meant = all(one.is_to_stop for one in report.instances if one.resource in resources)
+        return f"{name} is meant to be stopped" if is_meant else f"{name} is not running"
     if nodes:
         return "; ".join(f"{one.node} is {one.state}" for one in report.nodes if one.node in nodes)
     online, total = present
-    return f"{online:g} of {total or 0:g} nodes online, every service runs"
+    do_all_run = not any(one.kind in _NOT_RUNNING for one in report.findings)
+    return f"{online:g} of {total or 0:g} nodes online{', every service runs' if do_all_run else ''}"

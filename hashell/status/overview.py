@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
 from hashell.configuration.objects import CLI_BAN, leftovers_of, node_of
 from hashell.outcomes import UNKNOWN, Instance, Leftover, NodeLine, StatusReport
-from hashell.session import Session
+from hashell.session import Session, view_of
 from hashell.status.unknown import unknown_nodes
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.quoting import format_agent
@@ -26,30 +26,26 @@ from hashelld.model.wording import listed
 
 if TYPE_CHECKING:
     from hashelld.policy.history.report import InstanceState
+    from hashelld.wire.client import StatusIs
 
 
 _REMOVED = "not in the configuration"
+_ACTIVITIES = {
+    "start": "Starting",
+    "stop": "Stopping",
+    "promote": "Promoting",
+    "demote": "Demoting",
+    "migrate_to": "Migrating",
+    "migrate_from": "Migrating",
+}
 
 
-def report(session: Session, words: tuple[str, ...] = ()) -> StatusReport:
-    """Everything that the status shows; with words, what they ask for."""
-    found = instances(session)
-    shown = StatusReport(
-        status=session.status(),
-        nodes=node_lines(session, found),
-        instances=found,
-        leftovers=tuple(
-            Leftover(
-                constraint=c.id,
-                resource=c.resource or "",
-                node=node_of(c) or NodeId(""),
-                is_ban=c.id.startswith(CLI_BAN),
-            )
-            for c in leftovers_of(session.applied().cib)
-        ),
-        is_in_maintenance=properties(session.applied().cib).is_in_maintenance,
-        words=words,
-    )
+def report(session: Session, words: tuple[str, ...] = (), *, is_thorough: bool = False) -> StatusReport:
+    """Everything that the status shows; with words, what they ask for. `is_thorough`: also the slower findings."""
+    has_cluster = session.client.has_cluster
+    flaw = session.programs.secret_flaw if is_thorough else None
+    shown = report_of(session.status(), session.applied().cib, has_cluster=has_cluster, secret_flaw=flaw)
+    shown = replace(shown, words=words)
     if "ops" in words or "timing" in words:
         from hashell.status.operations import operations
 
@@ -61,12 +57,42 @@ def report(session: Session, words: tuple[str, ...] = ()) -> StatusReport:
     return shown
 
 
+def report_of(
+    status: StatusIs, cib: Cib, *, has_cluster: bool = True, secret_flaw: Callable[[str], str] | None = None
+) -> StatusReport:
+    """The same from values. With a way to look at the secrets of this machine, the search for findings is thorough."""
+    from hashell.findings.facts import Facts
+    from hashell.findings.find import find
+
+    found = _instances(status, cib, has_cluster=has_cluster)
+    shown = StatusReport(
+        status=status,
+        nodes=_node_lines(status, cib, found),
+        instances=found,
+        leftovers=tuple(
+            Leftover(
+                constraint=c.id,
+                resource=c.resource or "",
+                node=node_of(c) or NodeId(""),
+                is_ban=c.id.startswith(CLI_BAN),
+            )
+            for c in leftovers_of(cib)
+        ),
+        is_in_maintenance=properties(cib).is_in_maintenance,
+    )
+    facts = Facts(shown, view_of(status, cib), secret_flaw)
+    return replace(shown, findings=find(facts, is_thorough=secret_flaw is not None))
+
+
 def node_lines(session: Session, active: Iterable[Instance] | None = None) -> tuple[NodeLine, ...]:
     """Every node that is configured, reported or heard of; `active` is what `instances` found."""
+    return _node_lines(session.status(), session.applied().cib, instances(session) if active is None else active)
+
+
+def _node_lines(status: StatusIs, cib: Cib, active: Iterable[Instance]) -> tuple[NodeLine, ...]:
     from hashelld.policy.attributes import Attributes
     from hashelld.policy.rules import Facts
 
-    status, cib = session.status(), session.applied().cib
     views = {view.node: view for view in status.nodes}
     presence = {link.node: link.presence for link in status.links}
     names = dict.fromkeys([*(n.id for n in cib.nodes), *views, status.node, *presence])
@@ -75,7 +101,7 @@ def node_lines(session: Session, active: Iterable[Instance] | None = None) -> tu
     given = {n.id: attributes.resolve(n.attributes, facts) for n in cib.nodes}
     unknown = {one.node: one.since_ms or None for one in unknown_nodes(status)}
     load: dict[NodeId, int] = {}
-    for instance in instances(session) if active is None else active:
+    for instance in active:
         for node in instance.nodes:
             load[node] = load.get(node, 0) + 1
     return tuple(
@@ -115,27 +141,44 @@ def _state(view: NodeView | None, given: Mapping[str, str], presence: str) -> st
 
 def instances(session: Session) -> tuple[Instance, ...]:
     """Every primitive, in the order of the configuration: once for each role that it has somewhere, or once stopped."""
-    cib = session.applied().cib
+    return _instances(session.status(), session.applied().cib, has_cluster=session.client.has_cluster)
+
+
+def _instances(status: StatusIs, cib: Cib, *, has_cluster: bool) -> tuple[Instance, ...]:
     found: dict[str, list[InstanceState]] = {}
-    for state in _states(session, cib):
+    for state in _states(status, cib, has_cluster=has_cluster):
         found.setdefault(without_number(state.resource), []).append(state)
     shown: list[Instance] = []
-    fail_counts = _fail_counts(session)
+    fail_counts = _fail_counts(status)
     for name in _displayed(cib):
-        shown += _of_primitive(session, name, found.pop(name, []), fail_counts.get(name, {}))
+        shown += _of_primitive(status, cib, name, found.pop(name, []), fail_counts.get(name, {}))
     for name, states in found.items():
         shown += [_instance(cib, name, states, role) for role in dict.fromkeys(state.role for state in states)]
-    return tuple(shown)
+    return tuple(_with_activity(shown, status))
 
 
-def _states(session: Session, cib: Cib) -> tuple[InstanceState, ...]:
+def _with_activity(found: list[Instance], status: StatusIs) -> Iterator[Instance]:
+    """Add what the DC has ordered: a node tells that an operation has begun only some time later, or not at all."""
+    ordered = {without_number(one.resource): one for one in status.under_way if one.operation in _ACTIVITIES}
+    away = {one.node for one in unknown_nodes(status)}
+    for one in found:
+        order = ordered.get(without_number(one.resource))
+        if one.activity and away.issuperset(one.busy_on):
+            yield replace(one, activity="", busy_on=())  # What a lost node was doing is not known to go on.
+        elif not one.activity and order is not None and order.node not in away:
+            yield replace(one, activity=_ACTIVITIES[order.operation], busy_on=(order.node,))
+        else:
+            yield one
+
+
+def _states(status: StatusIs, cib: Cib, *, has_cluster: bool) -> tuple[InstanceState, ...]:
     """Where resources are running. A file counts as it is; of a cluster, only what is certain counts."""
-    view = replace(session.view(), cib=cib)
-    if not session.client.has_cluster:  # Commands that only complete a name need not load these modules.
+    view = view_of(status, cib)
+    if not has_cluster:  # Commands that only complete a name need not load these modules.
         from hashelld.policy.history.report import instances
 
         return instances(view)
-    unseen = {one.node: one.resources if one.has_history else None for one in unknown_nodes(session.status())}
+    unseen = {one.node: one.resources if one.has_history else None for one in unknown_nodes(status)}
     from hashelld.policy.certainty import certain_instances
 
     return certain_instances(view, unseen)
@@ -154,37 +197,34 @@ def _displayed(cib: Cib) -> list[str]:
 
 
 def _of_primitive(
-    session: Session, name: str, states: list[InstanceState], fail_counts: Mapping[NodeId, int]
+    status: StatusIs, cib: Cib, name: str, states: list[InstanceState], fail_counts: Mapping[NodeId, int]
 ) -> list[Instance]:
-    cib = session.applied().cib
     roles = dict.fromkeys(state.role for state in states if state.node is not None and state.is_sure)
     first, *others = [_instance(cib, name, states, role) for role in roles or (Role.STOPPED,)]
     hidden = tuple(state.node for state in states if state.node is not None and not state.is_sure)
     first = replace(first, fail_counts=tuple(fail_counts.items()), may_run_on=hidden)
     if not roles and not hidden and not first.note:
-        first = replace(first, failures=first.failures or _earlier_failures(session, name))
+        first = replace(first, failures=first.failures or _earlier_failures(status, name))
     if hidden:
-        since = [one.since_ms for one in unknown_nodes(session.status()) if one.node in hidden and one.since_ms]
+        since = [one.since_ms for one in unknown_nodes(status) if one.node in hidden and one.since_ms]
         role = first.role if roles else UNKNOWN
         first = replace(first, role=role, unknown_since=min(since, default=None))
     return [first, *others]
 
 
-def _earlier_failures(session: Session, name: str) -> tuple[str, ...]:
+def _earlier_failures(status: StatusIs, name: str) -> tuple[str, ...]:
     """Why a resource does not run anywhere although it should: what failed stays known after it was stopped."""
     from hashell.planning.failures import failures_of
     from hashelld.policy.history.report import failure_text
 
-    failures = [
-        (node, result) for node, result in failures_of(session.status()) if without_number(result.resource) == name
-    ]
+    failures = [(node, result) for node, result in failures_of(status) if without_number(result.resource) == name]
     return tuple(dict.fromkeys(failure_text(result, node) for node, result in failures))
 
 
-def _fail_counts(session: Session) -> dict[str, dict[NodeId, int]]:
+def _fail_counts(status: StatusIs) -> dict[str, dict[NodeId, int]]:
     """How often each primitive failed on each node, whatever the operation."""
     counts: dict[str, dict[NodeId, int]] = {}
-    for view in session.status().nodes:
+    for view in status.nodes:
         for failed in view.status.failures:
             of_primitive = counts.setdefault(without_number(failed.resource), {})
             of_primitive[view.node] = min(of_primitive.get(view.node, 0) + failed.count, INFINITY)
@@ -197,6 +237,7 @@ def _instance(cib: Cib, name: str, states: list[InstanceState], role: Role) -> I
     note = _note(cib, name) if is_configured else _REMOVED
     parents = parents_of(cib, name)
     busy = next((state.busy for state in states if state.busy), "")
+    activity = _ACTIVITIES.get(busy, "")
     failures = dict.fromkeys(failure for state in states for failure in state.failures)
     agent = effective_agent(cib, primitive) if is_configured else None
     return Instance(
@@ -212,6 +253,8 @@ def _instance(cib: Cib, name: str, states: list[InstanceState], role: Role) -> I
         is_managed=all(state.is_managed for state in states),
         failures=tuple(failures),
         note=f"{busy} is under way" if busy else note,
+        activity=activity,
+        busy_on=tuple(s.node for s in states if activity and s.busy == busy and s.node is not None),
         is_to_stop=is_configured and stopped_by(cib, name) is not None,
         is_removed=not is_configured,
     )

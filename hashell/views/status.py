@@ -7,11 +7,11 @@ from itertools import groupby
 from typing import Final
 
 from hashell.outcomes import UNKNOWN, Instance, NodeLine, OperationLine, StatusReport
-from hashell.views.alarms import render_alarms
+from hashell.views.findings import render_findings
 from hashell.views.layout import Cell, blocks, clean, columns, one_line, table_width, width_of
 from hashell.views.theme import Style, Theme
 from hashell.views.times import since
-from hashell.views.unknown import doubt_of
+from hashell.views.unknown import doubt_of, role_of
 from hashelld.model.ids import NO_EPOCH, NO_VERSION, NodeId
 from hashelld.model.score import format_score
 from hashelld.model.wording import counted
@@ -35,9 +35,8 @@ _NODE_STYLES: Final = {
 def render_status(report: StatusReport, theme: Theme) -> list[str]:
     """The screen's lines."""
     lines = [] if "noheaders" in report.words else [*_head(report, theme)]
-    alarms = render_alarms(report, theme)
-    if alarms:
-        lines += ["", *alarms]
+    if report.findings:
+        lines += ["", *render_findings(report.findings, theme, is_full="full" in report.words)]
     if "bynode" in report.words:
         lines += ["", *_by_node(report, theme)]
     else:
@@ -143,15 +142,17 @@ def _resources(report: StatusReport, theme: Theme) -> list[str]:
 def _instance(instance: Instance, theme: Theme) -> list[Cell]:
     is_up = instance.role in _GOOD_ROLES and bool(instance.nodes)
     is_known = instance.role != UNKNOWN
+    role, nodes = role_of(instance)
     bad_or_idle = Style.BAD if instance.failures else Style.DIM if is_known else Style.WARN
     style = Style.GOOD if is_up else bad_or_idle
-    remarks = ("" if instance.is_managed else "unmanaged", doubt_of(instance), instance.note)
+    note = "" if role == instance.activity else instance.note
+    remarks = ("" if instance.is_managed else "unmanaged", doubt_of(instance), note)
     notes = [remark for remark in remarks if remark]
     cells = [
         Cell(theme.mark("on" if is_up else "bad" if instance.failures else "off"), style),
         Cell(instance.resource, Style.NAME, indent=2 if instance.group else 0),
-        Cell(instance.role, style),
-        Cell(" ".join(instance.nodes)),
+        Cell(role, style),
+        Cell(" ".join(nodes)),
         Cell(instance.agent, Style.DIM),
     ]
     if notes:
@@ -162,9 +163,9 @@ def _instance(instance: Instance, theme: Theme) -> list[Cell]:
 def _by_node(report: StatusReport, theme: Theme) -> Iterator[str]:
     for node in report.nodes:
         yield from columns(theme, [_node(node, theme)[:4]], indent="")
-        rows = [_instance(i, theme) for i in report.instances if node.node in i.nodes]
+        rows = [_instance(i, theme) for i in report.instances if node.node in role_of(i)[1]]
         yield from columns(theme, [[row[0], row[1], row[2], *row[4:]] for row in rows], indent="    ")
-    idle = [i for i in report.instances if not i.nodes]
+    idle = [i for i in report.instances if not role_of(i)[1]]
     for title, is_known in (("Unknown", False), ("Not running", True)):
         rows = [_instance(i, theme) for i in idle if (i.role != UNKNOWN) is is_known]
         if rows:

@@ -45,6 +45,14 @@ class Decision(Enum):
     NONE = "none"
 
 
+_PAIR = {
+    Decision.QUORUM: "goes on with one",
+    Decision.CLAIM: "goes on with one once the other is off",
+    Decision.NONE: "waits for the other",
+}
+"""What a cluster of two does, for the status."""
+
+
 class Verdict(msgspec.Struct, frozen=True, kw_only=True):
     """The votes on one side, compared with those that are needed."""
 
@@ -237,12 +245,13 @@ def quorum_status(
     electorate: Electorate, verdict: Verdict, *, has_quorum: bool, unsafe: tuple[str, ...]
 ) -> QuorumStatus:
     """The verdict in the words of `status`; `has_quorum` says whether a DC with a quorum is heard."""
-    both = ", two_node needs both" if electorate.two_node and verdict.expected == 2 else ""
+    is_pair = electorate.two_node and verdict.expected == 2
+    pair = f", two_node {_PAIR[verdict.decision]}" if is_pair else ""
     return QuorumStatus(
         has_quorum=has_quorum,
         votes=verdict.votes,
         total=verdict.expected,
-        reason=f"{verdict.votes} of {verdict.expected} votes{both}",
+        reason=f"{verdict.votes} of {verdict.expected} votes{pair}",
         two_node=electorate.two_node,
         unsafe=unsafe,
         needed=verdict.quorum,

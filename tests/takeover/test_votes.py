@@ -166,7 +166,8 @@ def test_the_status_shows_the_votes_and_modes() -> None:
     assert status.voters == {"a": 1, "b": 1, "c": 1, "d": 1}
     assert status.modes == ("auto_tie_breaker a (lowest)", "last_man_standing 10s")
     pair = quorum_status(PAIR, judge(PAIR, named("a")), has_quorum=False, unsafe=())
-    assert (pair.reason, pair.decision, pair.modes) == ("1 of 2 votes, two_node needs both", "claim", ("two_node",))
+    assert (pair.decision, pair.modes) == ("claim", ("two_node",))
+    assert pair.reason == "1 of 2 votes, two_node goes on with one once the other is off"
     assert modes(Electorate(votes=voters.votes, wait_for_all=True)) == ("wait_for_all",)
 
 

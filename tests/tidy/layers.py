@@ -16,6 +16,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("migration",),
         ("cluster",),
         ("status", "monitoring"),
+        ("findings",),
         ("configuration",),
         ("planning",),
         ("session",),

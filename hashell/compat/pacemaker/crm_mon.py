@@ -70,6 +70,14 @@ def _write(path: Path, text: str) -> None:
         raise ToolFailed(USAGE, f"{path}: {failure.reason}") from None
 
 
+def xml_of(cluster: Cluster) -> str:
+    """What `crm_mon --as-xml` prints."""
+    situation = expand(cluster.view())
+    observe(situation)
+    children = as_xml(situation, _ALL, None, cluster.last_change())
+    return text_of(Element("crm_mon", {"version": RELEASE}, children=children))
+
+
 def _rendered(cluster: Cluster, options: Options) -> str:
     situation = expand(cluster.view())
     observe(situation)

@@ -11,6 +11,7 @@ from hashell.client.follow import Follower
 from hashell.client.port import Client
 from hashell.errors import message_of
 from hashell.grammar.scope import AgentSource
+from hashell.outcomes import StatusReport
 from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.model.metadata import Metadata
@@ -33,7 +34,7 @@ class Watch(Follower):
     Other threads may read its attributes at any time: their values are replaced, never modified.
     """
 
-    __slots__ = ("_changed", "_looked", "_silences", "cib", "status", "trouble")
+    __slots__ = ("_changed", "_looked", "_silences", "cib", "report", "status", "trouble")
 
     def __init__(self, make_client: Callable[[], Client], changed: Callable[[], None]) -> None:
         super().__init__("hashell-watch", lambda: closing(make_client()), silence_ms=REFRESH_MS, retry_s=RETRY_S)
@@ -42,6 +43,8 @@ class Watch(Follower):
         self._silences = 0
         self.cib: CibIs | None = None
         self.status: StatusIs | None = None
+        self.report: StatusReport | None = None
+        """What the status shows of them. It is made in this thread, so that no key waits for it."""
         self.trouble = ""
 
     def first(self) -> CibIs | None:
@@ -64,7 +67,7 @@ class Watch(Follower):
     def on_lost(self, error: Exception) -> None:
         """Drop the status; the configuration stays for completion."""
         self.trouble = message_of(error)
-        self.status = None
+        self.status = self.report = None
         self._looked.set()
         self._changed()
 
@@ -83,6 +86,10 @@ class Watch(Follower):
         if (status, cib) != (self.status, self.cib) or self.trouble:
             self.status, self.cib, self.trouble = status, cib, ""
             self._looked.set()
+            if cib is not None:
+                from hashell.status.overview import report_of
+
+                self.report = report_of(status, cib.cib, has_cluster=not self._is_file)
             self._changed()
 
 

@@ -41,7 +41,6 @@ from hashell.terminal.style import STYLES
 from hashell.views.layout import paragraph
 from hashell.views.render import tell, theme_of
 from hashell.views.theme import Theme
-from hashelld.cib.document import Cib
 from hashelld.model.text import COMMANDS, TextRefused, cleaned
 
 
@@ -224,12 +223,9 @@ class Prompt:
         return theme_of(sys.stdout, is_tty=True)
 
     def _message(self) -> StyleAndTextTuples:
-        style, mark = prompt_state(self._watch.status, self._cib(), trouble=self._watch.trouble)
+        style, mark = prompt_state(self._watch.report, trouble=self._watch.trouble)
         dirty = "*" if self._session.is_dirty else ""
         return [(style, self._place(mark)), ("class:dirty", dirty), (style, "# ")]
-
-    def _cib(self) -> Cib | None:
-        return None if self._watch.cib is None else self._watch.cib.cib
 
     def _place(self, mark: str) -> str:
         """The cluster, the node and the level; on a narrow terminal only the level."""
@@ -244,8 +240,7 @@ class Prompt:
         text = self._prompt.default_buffer.text
         return list(
             toolbar(
-                self._watch.status,
-                self._cib(),
+                self._watch.report,
                 trouble=self._watch.trouble,
                 is_dirty=self._session.is_dirty,
                 width=self._prompt.app.output.get_size().columns,

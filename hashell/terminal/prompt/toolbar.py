@@ -1,15 +1,13 @@
-"""The toolbar below the prompt: quorum, DC, nodes, resources, and uncommitted changes. A pure function."""
+"""The toolbar below the prompt: quorum, findings, nodes, resources, and uncommitted changes. A pure function."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from collections import Counter
+from typing import TYPE_CHECKING, Final
 
+from hashell.outcomes import CRITICAL, NOTE, Finding, StatusReport
 from hashell.views.layout import one_line, width_of
-from hashelld.cib.document import Cib
-from hashelld.model.ids import without_number
-from hashelld.model.resource import Primitive
 from hashelld.model.wording import counted
-from hashelld.wire.client import StatusIs
 
 
 if TYPE_CHECKING:
@@ -19,32 +17,31 @@ if TYPE_CHECKING:
 
 Piece = tuple[str, str]
 """A style class and its text."""
+_SAID_OTHERWISE: Final = frozenset({"STANDBY", "OFFLINE"})
+"""The labels of findings that the count of nodes shows."""
 
 
 def toolbar(
-    status: StatusIs | None, cib: Cib | None, *, trouble: str, is_dirty: bool, width: int, remark: Remark | None = None
+    report: StatusReport | None, *, trouble: str, is_dirty: bool, width: int, remark: Remark | None = None
 ) -> list[Piece]:
     """The pieces that fit into the width, the most important first: a mistake in the line comes before all others."""
     pieces = [] if remark is None else [_about_line(remark, width)]
     pieces += _draft(is_dirty=is_dirty)
-    if status is None:
+    if report is None:
         pieces.append(("class:bad", trouble.partition(":")[0] or "asking the cluster…"))
     else:
-        pieces.extend(_cluster(status, cib))
+        pieces.extend(_cluster(report))
     return _fitting(pieces, width)
 
 
-def prompt_state(status: StatusIs | None, cib: Cib | None, *, trouble: str) -> tuple[str, str]:
+def prompt_state(report: StatusReport | None, *, trouble: str) -> tuple[str, str]:
     """The style class of the prompt, and a mark that means the same without colour; no mark: all is well."""
-    if status is None:
+    if report is None:
         return ("class:prompt-bad", "?") if trouble else ("class:prompt", "")
-    if not status.node:
+    states = {one.state for one in report.findings} - {NOTE}
+    if not report.status.node or not states:
         return "class:prompt", ""
-    if not status.quorum.has_quorum or status.dc is None:
-        return "class:prompt-bad", "!"
-    _running, failed = _resources(status, cib)
-    is_whole = all(node.online for node in status.nodes) and not failed and not status.quorum.unsafe
-    return ("class:prompt", "") if is_whole else ("class:prompt-trouble", "!")
+    return "class:prompt-bad" if CRITICAL in states else "class:prompt-trouble", "!"
 
 
 def _about_line(remark: Remark, width: int) -> Piece:
@@ -59,42 +56,45 @@ def _draft(*, is_dirty: bool) -> list[Piece]:
     return [("class:warning", "draft not committed")] if is_dirty else []
 
 
-def _cluster(status: StatusIs, cib: Cib | None) -> list[Piece]:
+def _cluster(report: StatusReport) -> list[Piece]:
+    status = report.status
     if not status.node:
         return [("class:warning", "a file, not a cluster"), ("", counted(len(status.nodes), "node"))]
     quorum = status.quorum
+    found = [one for one in report.findings if one.state is not NOTE and one.label not in _SAID_OTHERWISE]
+    found = [one for one in found if not (one.label == "QUORUM" and one.state is CRITICAL)]
     pieces: list[Piece] = [
-        ("class:good", "quorum") if quorum.has_quorum else ("class:bad", f"NO QUORUM: {quorum.reason}")
+        ("class:good", "quorum") if quorum.has_quorum else ("class:bad", f"NO QUORUM: {quorum.reason}"),
+        *([] if status.dc else [("class:bad", "no DC")]),
+        *_labels([one for one in found if one.state is CRITICAL]),
+        *_nodes(report),
+        *_labels([one for one in found if one.state is not CRITICAL]),
+        *([("", f"DC {status.dc}")] if status.dc else []),
+        ("", f"{len({one.resource for one in report.instances if one.nodes})} running"),
     ]
-    if quorum.unsafe:
-        pieces.append(("class:bad", "UNSAFE"))
-    online = sum(node.online for node in status.nodes)
-    total = max(len(status.nodes), len(cib.nodes) if cib else 0)
-    pieces.append(("class:good" if online == total else "class:warning", f"{online}/{total} nodes"))
-    pieces.append(("", f"DC {status.dc}") if status.dc else ("class:bad", "no DC"))
-    running, failed = _resources(status, cib)
-    pieces.append(("", f"{running} running"))
-    if failed:
-        pieces.append(("class:bad", f"{failed} failed"))
     if status.in_flight or status.pending:
-        pieces.append(("class:warning", f"{len(status.in_flight) + status.pending} actions under way"))
+        pieces.append(("class:warning", f"{counted(len(status.in_flight) + status.pending, 'action')} under way"))
     return pieces
 
 
-def _resources(status: StatusIs, cib: Cib | None) -> tuple[int, int]:
-    """The number of running primitives, and the number of primitives with failures."""
-    known = {str(found.id) for found in cib.resources if isinstance(found, Primitive)} if cib else set()
-    running: set[str] = set()
-    failed: set[str] = set()
-    for node in status.nodes:
-        newest: dict[str, tuple[int, bool]] = {}
-        for result in node.status.operations:
-            is_up = result.rc in (0, 8) and result.operation != "stop"
-            if result.call >= newest.get(result.resource, (-1, False))[0]:
-                newest[result.resource] = (result.call, is_up)
-        running.update(without_number(name) for name, (_call, is_up) in newest.items() if is_up and node.online)
-        failed.update(without_number(one.resource) for one in node.status.failures if one.count)
-    return len(running & known), len(failed & known)
+def _labels(findings: list[Finding]) -> list[Piece]:
+    """The labels that the status shows, with their number if there are several."""
+    counts = Counter((one.label, one.is_grave) for one in findings)
+    return [
+        ("class:bad" if is_grave else "class:warning", label if count == 1 or label == "UNSAFE" else f"{count} {label}")
+        for (label, is_grave), count in counts.items()
+    ]
+
+
+def _nodes(report: StatusReport) -> list[Piece]:
+    """How many nodes can run resources, and how many were told not to."""
+    states = Counter(one.state for one in report.nodes if not one.state.startswith("arbiter"))
+    online, total = states["online"], states.total()
+    pieces = [("class:good" if online == total else "class:warning", f"{online}/{total} nodes")]
+    pieces += [("class:warning", f"{states[word]} in {word}") for word in ("standby", "maintenance") if states[word]]
+    if any(one.state == "arbiter lost" for one in report.nodes):
+        pieces.append(("class:warning", "no arbiter"))
+    return pieces
 
 
 def _fitting(pieces: list[Piece], width: int) -> list[Piece]:

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from typing import Final
 
-from hashell.commands.cluster.health import DOUBT, NOTE, PROBLEM, Finding, examine
 from hashell.commands.cluster.quorum import quorum_rows
 from hashell.session import Session
+from hashell.status.overview import report
 from hashell.views.theme import Style
 from hashell.web.pages.markup import Html, joined, tag
 from hashell.web.pages.parts import Query, grid, moment, node_link, section, state, view_of
+from hashell.web.pages.problems import problem_list
 from hashell.web.pages.record import fencings
 from hashell.web.values import Page, Viewer
 from hashelld.cib.properties import properties
@@ -17,40 +18,24 @@ from hashelld.model.incident import FAILED, Incident
 from hashelld.policy.incident_text import lasted, span_text
 
 
-_STYLES: Final = {PROBLEM: Style.BAD, DOUBT: Style.WARN, NOTE: Style.DIM}
 _OLD_MS: Final = 90 * 86_400_000
 """A device that was not tried for so long may have been changed since."""
 
 
-def health_page(session: Session, _viewer: Viewer, _query: Query) -> Page:
+def health_page(session: Session, viewer: Viewer, _query: Query) -> Page:
     """The page. Names of hosts are looked up by `cluster health` only: a slow resolver must not keep the page."""
     status, cib = session.status(), session.applied().cib
     fenced = fencings(session)
+    found = problem_list(report(session, is_thorough=True).findings, viewer, has_advice=True)
     pieces = {
         "view": view_of(session.status()),
-        "findings": _findings(examine(status, cib)),
+        "findings": found or tag("p", state("No problems found", Style.GOOD), class_="well"),
         "fencing": section(
             "Fencing", _age(fenced, status.wall_ms, is_on=properties(cib).has_fencing), _fencings(fenced)
         ),
         "quorum": section("Quorum", grid(("what", "is"), quorum_rows(status), label="Quorum")),
     }
     return Page(title="Health", pieces={key: str(piece) for key, piece in pieces.items()})
-
-
-def _findings(findings: tuple[Finding, ...]) -> Html:
-    if not findings:
-        return tag("p", state("No problems found", Style.GOOD), class_="well")
-    items = [
-        tag(
-            "li",
-            tag("strong", state(one.level, _STYLES[one.level])),
-            tag("span", one.text, class_="text"),
-            tag("span", one.advice, class_="help"),
-            class_=_STYLES[one.level].value,
-        )
-        for one in findings
-    ]
-    return tag("ul", items, class_="problems")
 
 
 def _age(fencings: list[Incident], now_ms: int, *, is_on: bool) -> Html:

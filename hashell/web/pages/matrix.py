@@ -69,6 +69,8 @@ def _cell(instances: tuple[Instance, ...], node: NodeLine) -> Inside:
     for one in instances:
         if node.node in one.nodes:
             return state(one.role, style_of(one))
+        if node.node in one.busy_on:
+            return state(one.activity, Style.WARN)
         if node.node in one.may_run_on:
             return state("may run", Style.WARN)
     return None

@@ -13,9 +13,8 @@ from hashell.web.pages.buttons import buttons
 from hashell.web.pages.configuration import text_of
 from hashell.web.pages.markup import Html, joined, tag
 from hashell.web.pages.matrix import node_state
-from hashell.web.pages.overview import problem
 from hashell.web.pages.parts import Query, grid, resource_link, section, state, style_of, view_of
-from hashell.web.pages.problems import problems
+from hashell.web.pages.problems import problem_list
 from hashell.web.pages.record import past_of
 from hashell.web.pages.resource import operation_table
 from hashell.web.values import Page, Viewer
@@ -46,8 +45,8 @@ def node_page(session: Session, viewer: Viewer, _query: Query, name: str) -> Pag
 
 
 def _problems(shown: StatusReport, name: str, viewer: Viewer) -> Html | None:
-    found = [problem(one, viewer) for one in problems(shown) if one.about == name and one.word not in _STATES]
-    return tag("ul", found, class_="problems") if found else None
+    found = (one for one in shown.findings if one.node == name and one.label not in _STATES)
+    return problem_list(found, viewer)
 
 
 def _deeds(viewer: Viewer, node: NodeLine) -> Html | None:

@@ -14,7 +14,6 @@ from hashell.web.pages.buttons import button, buttons
 from hashell.web.pages.configuration import text_of
 from hashell.web.pages.markup import Html, Inside, joined, path, tag
 from hashell.web.pages.matrix import node_state
-from hashell.web.pages.overview import problem
 from hashell.web.pages.parts import (
     Query,
     grid,
@@ -26,7 +25,7 @@ from hashell.web.pages.parts import (
     style_of,
     view_of,
 )
-from hashell.web.pages.problems import problems
+from hashell.web.pages.problems import problem_list
 from hashell.web.pages.record import past_of
 from hashell.web.pages.why import explanation_of, sentence
 from hashell.web.values import Page, Viewer
@@ -60,8 +59,7 @@ def resource_page(session: Session, viewer: Viewer, _query: Query, name: str) ->
 
 
 def _problems(shown: StatusReport, within: tuple[str, ...], viewer: Viewer) -> Html | None:
-    found = [problem(one, viewer) for one in problems(shown) if one.about in within]
-    return tag("ul", found, class_="problems") if found else None
+    return problem_list((one for one in shown.findings if one.is_about(within)), viewer)
 
 
 def _state(session: Session, resource: Resource, cib: Cib) -> Html:

@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from hashell.commands.cluster.health import examine
 from hashell.commands.cluster.quorum import unresolved
 from hashell.errors import Refused
+from hashell.findings.risks import without_address
 from hashell.outcomes import Listing, Message, Table
 from hashelld.cib.lang.lower import read_cib
 from hashelld.config.file import load
@@ -17,6 +17,7 @@ from hashelld.io import keys
 from hashelld.model.ids import NodeId
 from hashelld.model.score import INFINITY
 from hashelld.wire.client import LinkStatus, QuorumStatus, WatchdogStatus
+from tests.shell.findings_of import examine
 from tests.shell.memory import Shell
 
 
@@ -79,14 +80,19 @@ def test_import_without_ha_cf_is_refused(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    ("count", "text"), [(1, "failed once on"), (3, "failed 3 times on"), (INFINITY, "failed and is not tried again on")]
+    ("count", "text"),
+    [
+        (1, "web: monitor failed once on node2"),
+        (3, "web: monitor failed 3 times on node2"),
+        (INFINITY, "web may not run on node2 until resource cleanup web: it reached its failure limit"),
+    ],
 )
 def test_health_tells_how_often_an_operation_failed(count: int, text: str) -> None:
     shell = Shell()
     shell.client.fail("web", "node2", count)
     table = shell.run("cluster health")
     assert isinstance(table, Table)
-    assert f"web: monitor {text} node2" in [row[1] for row in table.rows]
+    assert text in [row[1] for row in table.rows]
 
 
 def test_status_and_quorum() -> None:
@@ -185,9 +191,9 @@ def test_quorum_shows_when_the_votes_and_the_dc_disagree(has_quorum: bool, decis
     assert said(shell, "cluster quorum").text.splitlines()[1].endswith(expected)
 
 
-def found_in(quorum: QuorumStatus, unresolved: tuple[str, ...] = ()) -> str:
+def found_in(quorum: QuorumStatus) -> str:
     shell = Shell()
-    found = examine(replace(shell.session.status(), quorum=quorum), shell.client.cib, unresolved=unresolved)
+    found = examine(replace(shell.session.status(), quorum=quorum), shell.client.cib)
     return "\n".join(one.text for one in found)
 
 
@@ -206,9 +212,8 @@ def test_health_warns_of_ties_and_of_a_node_with_most_votes() -> None:
 
 
 def test_health_warns_of_names_without_an_address() -> None:
-    quorum = QuorumStatus(has_quorum=True, votes=3, total=3, reason="")
-    assert "no address" not in found_in(quorum)
-    assert "for the names of node2, node3" in found_in(quorum, ("node2", "node3"))
+    assert not list(without_address(()))
+    assert "for the names of node2, node3" in next(without_address(("node2", "node3"))).text
     assert unresolved(["localhost", "a..b"]) == ("a..b",)
 
 
@@ -249,17 +254,17 @@ def test_health_lists_problems_first_with_advice() -> None:
             LinkStatus(node="node3", presence="never"),
             LinkStatus(node="node4", presence="left"),
         ),
+        nodes=shell.client.views[:1],
         notices=("history lost",),
         blocked=("web: nowhere to run",),
     )
     found = examine(status, shell.client.cib)
-    assert all(one.text and one.advice for one in found)
-    levels = [one.level for one in found]
+    assert all(one.text and (one.advice or one.command) for one in found)
+    levels = [one.state.exit_code for one in found]
     assert levels == sorted(levels, reverse=True)
     texts = "\n".join(one.text for one in found)
     for expected in (
         "no quorum",
-        "no DC",
         "4 votes",
         "lost: nothing heard for 4.2 s",
         "never been heard",
@@ -268,6 +273,8 @@ def test_health_lists_problems_first_with_advice() -> None:
     ):
         assert expected in texts
     assert texts.count("fencing") == 1
+    without_dc = examine(replace(shell.session.status(), dc=None), shell.client.cib)
+    assert without_dc[0].text.startswith("there is no DC")
 
 
 def test_health_warns_of_clocks_that_differ() -> None:
@@ -285,4 +292,4 @@ def test_health_warns_of_clocks_that_differ() -> None:
 def test_health_reports_a_missing_fencing_device() -> None:
     shell = Shell("primitive web ocf:test:Dummy\n")
     found = examine(shell.session.status(), shell.client.cib)
-    assert [one.level for one in found if "there is no device" in one.text] == ["problem"]
+    assert [one.is_grave for one in found if "there is no device" in one.text] == [True]

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from hashell.commands.cluster.health import examine
 from hashelld.wire.drops import DROPS, Dropped
+from tests.shell.findings_of import examine
 from tests.shell.memory import MemoryClient
 
 
@@ -15,7 +15,7 @@ def test_every_kind_is_shown_with_its_count() -> None:
     found = [one for one in examine(status, client.cib) if " dropped by node1: " in one.text]
     assert {one.text.split()[1] for one in found} == set(DROPS)
     assert all(one.text.startswith("7 ") and one.advice for one in found)
-    assert {one.text.split()[1] for one in found if one.level == "note"} == {"stale_messages", "unread_answers"}
+    assert {one.text.split()[1] for one in found if one.kind != "risk"} == {"stale_messages", "unread_answers"}
 
 
 def test_kinds_that_this_shell_does_not_know_are_shown_too() -> None:

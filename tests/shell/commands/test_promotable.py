@@ -43,7 +43,7 @@ CLONES = {
 def summary(shell: Shell) -> str:
     checked = shell.run("check")
     assert isinstance(checked, Checked)
-    return "" if checked.state is CheckState.OK else checked.summary
+    return "" if checked.state is CheckState.OK else checked.summary.partition(":")[0]
 
 
 @pytest.mark.parametrize(("text", "is_promotable"), CLONES.items())

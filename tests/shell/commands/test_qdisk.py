@@ -7,7 +7,6 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from hashell.commands.cluster.health import examine
 from hashell.errors import Refused, Usage
 from hashell.options import Options
 from hashell.outcomes import Message
@@ -17,6 +16,7 @@ from hashelld.io.qdisk import QuorumDisk
 from hashelld.model.ids import Epoch, Incarnation, NodeId, Version
 from hashelld.wire.client import QuorumStatus
 from hashelld.wire.sector import BLOCK_BYTES, Sector, image_bytes, offset_of
+from tests.shell.findings_of import examine
 from tests.shell.memory import Shell
 
 

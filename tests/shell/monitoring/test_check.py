@@ -78,11 +78,15 @@ def test_no_quorum_is_critical() -> None:
 
 def test_a_promotable_clone_without_a_promoted_instance_is_critical() -> None:
     shell = Shell(PROMOTABLE)  # No agent has given a node a promotion score yet.
-    assert checked(shell).summary == "dbs has no promoted instance"
+    assert checked(shell).summary == (
+        "dbs has no promoted instance: on node1, node2 and node3, it has no promotion score"
+    )
     shell.run("resource demote dbs")
     assert checked(shell).state is CheckState.OK
     shell.run("resource promote dbs")
     shell.client.ask(wire.SetAttribute(node=NodeId("node1"), name="master-db", value="10"))
+    assert checked(shell).summary.startswith("dbs has no other instance that could be promoted: the agent of dbs")
+    shell.client.ask(wire.SetAttribute(node=NodeId("node2"), name="master-db", value="5"))
     assert checked(shell).state is CheckState.OK
 
 

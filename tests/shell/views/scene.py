@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from hashell.outcomes import Instance, Leftover, NodeLine, StatusReport
+from hashell.outcomes import WARNING, Finding, Instance, Leftover, NodeLine, StatusReport
 from hashelld.model.ids import Epoch, Version
 from hashelld.wire.client import LinkStatus, QuorumStatus, StatusIs
 
 
 EPOCH = Epoch(3, "node1")
+UNSAFE = "stonith-enabled=false: the resources of a lost node start elsewhere although it is not fenced"
 TROUBLE = StatusReport(
     status=StatusIs(
         cluster="web",
@@ -21,7 +22,7 @@ TROUBLE = StatusReport(
             votes=2,
             total=3,
             reason="2 of 3 votes",
-            unsafe=("stonith-enabled=false: the resources of a lost node start elsewhere although it is not fenced",),
+            unsafe=(UNSAFE,),
         ),
         links=(
             LinkStatus(node="node2", presence="alive", silence_ms=40),
@@ -68,4 +69,16 @@ TROUBLE = StatusReport(
         ),
     ),
     leftovers=(Leftover(constraint="cli-ban-web-on-node2", resource="web", node="node2", is_ban=True),),
+    findings=(
+        Finding(
+            WARNING,
+            "failure",
+            "FAILED",
+            "db: start failed: not installed (psql is missing) on node1",
+            command="resource cleanup db",
+        ),
+        Finding(WARNING, "blocked", "BLOCKED", "db: no node can run it"),
+        Finding(WARNING, "leftover", "MOVED", "web is banned from node2", command="resource clear web"),
+        Finding(WARNING, "unsafe", "UNSAFE", UNSAFE),
+    ),
 )

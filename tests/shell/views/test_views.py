@@ -190,17 +190,20 @@ def test_operations_and_tickets_of_status() -> None:
     assert lines[0] == render(TROUBLE, Theme(width=200))[2]
 
 
-def test_unknown_states_are_shown_first_with_their_nodes() -> None:
+def test_an_unknown_state_is_shown_with_its_nodes() -> None:
     hidden = Instance(resource="web", agent="", role="Unknown", may_run_on=("node3",), unknown_since=1_800_000_000_000)
     lost = NodeLine(node="node3", state="UNCLEAN", unknown_since=1_800_000_000_000)
     found = replace(TROUBLE, nodes=(*TROUBLE.nodes[:2], lost), instances=(hidden,))
-    lines = render(found, Theme(width=200))
-    assert lines[2].startswith("UNKNOWN  node3 has been lost since ")
-    assert lines[2].endswith("node fence node3 --confirm")
-    (row,) = [line for line in lines if " web " in line and "Unknown" in line]
+    (row,) = [line for line in render(found, Theme(width=200)) if " web " in line and "Unknown" in line]
     assert "may run on node3 since " in row
-    headless = replace(found, status=replace(found.status, dc=None))
-    assert "there has been no DC since " in render(headless, Theme(width=200))[2]
+
+
+def test_of_many_findings_with_one_label_only_the_full_status_shows_all() -> None:
+    many = replace(TROUBLE, findings=tuple(replace(TROUBLE.findings[0], text=f"r{at} failed") for at in range(40)))
+    lines = [line for line in render(many, Theme(width=200)) if line.startswith("FAILED")]
+    assert len(lines) == 5
+    assert lines[-1] == "FAILED   and 36 more  → status full"
+    assert sum(line.startswith("FAILED") for line in render(replace(many, words=("full",)), Theme(width=200))) == 40
 
 
 def test_an_empty_cluster_is_reported() -> None:
@@ -236,6 +239,8 @@ def test_json_has_the_same_information_as_the_text() -> None:
         "is_to_stop": False,
         "is_removed": False,
         "fail_counts": [],
+        "activity": "",
+        "busy_on": [],
     }
     assert json.loads(to_json(TABLE))["rows"][0] == {"name": "a", "value": "1"}
 

@@ -1,0 +1,111 @@
+"""The command `acknowledge`: take note of what is over, so that the status no longer shows it."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Annotated, Final
+
+from hashell.errors import NoSuch, Refused
+from hashell.findings.past import WORDS, counts_of, is_open_to_acknowledge, summary_of
+from hashell.grammar.kinds import DryRun, Kind, node_candidates, resource_candidates
+from hashell.grammar.registry import command
+from hashell.grammar.scope import Scope
+from hashell.outcomes import Candidate, Message
+from hashell.session import Session
+from hashelld.cib.document import Cib
+from hashelld.cib.lang.diagnostic import suggest
+from hashelld.cib.resources import containers_of
+from hashelld.model.ids import without_number
+from hashelld.model.incident import KINDS, Incident
+from hashelld.policy.incident_text import told
+from hashelld.wire.client import Acknowledge, Done, GetHistory, HistoryIs
+
+
+_DAY_MS: Final = 86_400_000
+"""The status shows what is over for so long."""
+_TOLD_MAX: Final = 10
+
+
+def _candidates(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
+    kinds = (Candidate(kind, KINDS[kind]) for kind in WORDS if kind not in before)
+    return [*kinds, *resource_candidates(scope, before), *node_candidates(scope, before)]
+
+
+What = Annotated[
+    str, Kind(name="what", help=f"a resource, a node, or one of {', '.join(WORDS)}; default: all", offer=_candidates)
+]
+
+
+@command(
+    "",
+    "acknowledge",
+    examples=("acknowledge", "acknowledge double web", "acknowledge node2 --dry-run"),
+    remote=True,
+)
+def acknowledge(session: Session, *what: What, dry_run: DryRun = False) -> Message:
+    """Take note of what went wrong and is over, so that status, check and the page no longer show it.
+
+    It holds for all nodes and users; the history keeps everything. What is still going on cannot be acknowledged, and
+    what happens again is shown again. To forget the failures that keep a resource from a node, use resource cleanup.
+    """
+    if not session.client.has_cluster:
+        raise Refused("acknowledge needs a running cluster, not a file")
+    status, cib = session.status(), session.applied().cib
+    if not status.can_acknowledge:
+        raise Refused(_why_not(session))
+    known = session.expect(GetHistory(limit=1, with_incidents=True), HistoryIs).incidents or ()
+    recent = [
+        one for one in known if one.kind in WORDS and (not one.is_over or one.ended_ms >= status.wall_ms - _DAY_MS)
+    ]
+    meant = _meant(session, recent, what)
+    over, lasting = [one for one in meant if is_open_to_acknowledge(one)], [one for one in meant if not one.is_over]
+    if over and not dry_run:
+        session.expect(Acknowledge(tuple(one.id for one in over)), Done)
+        session.forget()
+    lines = ["There is nothing to acknowledge."]
+    if over:
+        summary = summary_of(counts_of(over, status, cib))
+        lines = [f"This would acknowledge {summary}:", *_told(over)] if dry_run else [f"Acknowledged {summary}."]
+    if lasting:
+        lines += ["This is not over, and stays in the status:", *_told(lasting)]
+    data: dict[str, object] = {
+        "changed": bool(over) and not dry_run,
+        "dry_run": dry_run,
+        "acknowledged": tuple(over),
+        "lasting": tuple(lasting),
+    }
+    return Message(text="\n".join(lines), data=data, is_bad=bool(what and lasting and not over))
+
+
+def _why_not(session: Session) -> str:
+    if session.client.software != "hashelld":
+        return (
+            f"{session.client.software} keeps no record of what is over, so there is nothing to acknowledge. To forget "
+            "failures: resource cleanup"
+        )
+    return f"hashelld on {session.status().node} is too old for acknowledge: run it on a node that has been updated"
+
+
+def _meant(session: Session, incidents: Sequence[Incident], what: tuple[str, ...]) -> list[Incident]:
+    """The incidents of one of the given kinds that concern one of the given names."""
+    cib = session.applied().cib
+    known = {*session.node_names(), *(one.id for one in cib.resources)}
+    known.update(name for one in incidents for name in _names(one, cib) if name)
+    kinds = {word.lower() for word in what if word not in known and word.lower() in WORDS}
+    names = {word for word in what if word in known}
+    for word in what:
+        if word not in names and word.lower() not in kinds:
+            hint = suggest(word, [*WORDS, *sorted(known)]) or f"the kinds are {', '.join(WORDS)}"
+            raise NoSuch(f"'{word}' is no resource, node or kind of incident; {hint}")
+    return [one for one in incidents if (not kinds or one.kind in kinds) and (not names or names & _names(one, cib))]
+
+
+def _names(one: Incident, cib: Cib) -> set[str]:
+    resource = without_number(one.resource)
+    return {resource, *containers_of(cib, resource), one.service, one.node, *one.nodes}
+
+
+def _told(incidents: Sequence[Incident]) -> list[str]:
+    """A line for each of the newest."""
+    more = [f"  and {len(incidents) - _TOLD_MAX} earlier ones"] if len(incidents) > _TOLD_MAX + 1 else []
+    return [*(f"  {told(one)}" for one in (incidents[-_TOLD_MAX:] if more else incidents)), *more]

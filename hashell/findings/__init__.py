@@ -1,0 +1,1 @@
+"""What is wrong with a cluster: one list, which the status, the prompt, checks, pages and metrics all show."""

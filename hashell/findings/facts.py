@@ -1,0 +1,89 @@
+"""What findings are made from."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from functools import cached_property
+from typing import TYPE_CHECKING, Final
+
+from hashell.outcomes import Instance, StatusReport
+from hashelld.cib.view import ClusterView
+from hashelld.model.ids import without_number
+from hashelld.model.wording import listed
+
+
+if TYPE_CHECKING:
+    from hashelld.policy.prospects import Prospects
+
+
+NAMED_MAX: Final = 4
+"""A sentence names at most so many resources."""
+
+
+class Facts:
+    """The state of a cluster. What takes time to work out is worked out once, and only if a source asks for it."""
+
+    def __init__(
+        self, report: StatusReport, view: ClusterView, secret_flaw: Callable[[str], str] | None = None
+    ) -> None:
+        self.report = report
+        self.status = report.status
+        self.nodes = report.nodes
+        self.instances = report.instances
+        self.view = view
+        """The input of the policy engine, with the applied configuration."""
+        self.cib = view.cib
+        self.secret_flaw = secret_flaw
+        """Tells why the file of a secret cannot be used on this machine; None if this machine does not count."""
+
+    @property
+    def is_file(self) -> bool:
+        """Is this a file or a shadow, for which no daemon answers?"""
+        return not self.status.node
+
+    @property
+    def has_state(self) -> bool:
+        """Is anything known of what runs? Not in a file that has only a configuration."""
+        return not self.is_file or self.status.view is not None
+
+    @cached_property
+    def states(self) -> dict[str, str]:
+        """The state of each node."""
+        return {one.node: one.state for one in self.nodes}
+
+    @cached_property
+    def services(self) -> dict[str, list[Instance]]:
+        """The primitives of each outermost group or clone; a primitive outside of them is a service by itself."""
+        found: dict[str, list[Instance]] = {}
+        for one in self.instances:
+            found.setdefault(one.group or one.resource, []).append(one)
+        return found
+
+    @cached_property
+    def blocked(self) -> dict[str, str]:
+        """For each resource, why the DC cannot carry out its next action."""
+        reasons: dict[str, str] = {}
+        for text in self.status.blocked:
+            name, _, reason = text.partition(": ")
+            reasons.setdefault(without_number(name), reason or text)
+        return reasons
+
+    @cached_property
+    def prospects(self) -> Prospects:
+        """Where each resource may run, by the scores of the policy engine."""
+        from hashelld.policy.prospects import Prospects
+
+        return Prospects(self.view)
+
+    def within(self, services: Iterable[str]) -> tuple[str, ...]:
+        """These services and their primitives, for `Finding.resources`."""
+        parts = ((name, *(one.resource for one in self.services.get(name, ()))) for name in services)
+        return tuple(dict.fromkeys(name for names in parts for name in names))
+
+
+def some(names: Iterable[str]) -> str:
+    """`a, b and c`, or of many names the first ones: `a, b, c and 97 more`."""
+    found = list(dict.fromkeys(names))
+    if len(found) > NAMED_MAX:
+        found[NAMED_MAX - 1 :] = [f"{len(found) - NAMED_MAX + 1} more"]
+    return listed(found)

@@ -1,0 +1,56 @@
+"""Makes the list of findings.
+
+To add a finding, write a function from `Facts` to findings, put it in one of the two tables below, and describe its
+label and kind in `labels.py`. Whatever shows findings then shows it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from typing import Final
+
+from hashell.findings import cluster, fencing, nodes, past, protection, resources
+from hashell.findings.facts import Facts
+from hashell.findings.labels import LABELS
+from hashell.outcomes import Finding
+
+
+Source = Callable[[Facts], Iterable[Finding]]
+
+_SOURCES: Final[tuple[Source, ...]] = (
+    cluster.quorum,
+    cluster.replanning,
+    cluster.settings,
+    nodes.absent,
+    nodes.resting,
+    fencing.attempts,
+    fencing.devices,
+    resources.doubles,
+    resources.failures,
+    resources.not_running,
+    resources.unpromoted,
+    resources.held_back,
+    protection.used_up,
+    protection.unprotected,
+    past.earlier,
+)
+"""These are asked after every change of the cluster, so none of them may plan more than once."""
+
+
+def _thorough_sources() -> tuple[Source, ...]:
+    """These take longer, or tell what is not urgent. The status neither asks nor loads them."""
+    from hashell.findings import risks
+
+    return (risks.secrets, risks.risks)
+
+
+def find(facts: Facts, *, is_thorough: bool = False) -> tuple[Finding, ...]:
+    """Everything that is wrong, the worst first. A thorough search finds the same, and perhaps more."""
+    sources = (*_SOURCES, *(_thorough_sources() if is_thorough else ()))
+    return in_order(one for source in sources for one in source(facts))
+
+
+def in_order(findings: Iterable[Finding]) -> tuple[Finding, ...]:
+    """Each finding once: by severity, then by label."""
+    order = {label: at for at, label in enumerate(LABELS)}
+    return tuple(sorted(dict.fromkeys(findings), key=lambda one: (-one.state.exit_code, order[one.label])))

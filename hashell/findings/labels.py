@@ -1,0 +1,61 @@
+"""The words of findings: labels, which people read in the status, and kinds, which `check --ignore` takes."""
+
+from __future__ import annotations
+
+from typing import Final
+
+
+LABELS: Final = {
+    "QUORUM": "the node has no quorum, or there is no DC",
+    "DOUBLE": "a resource runs on several nodes, or did so and nobody has acknowledged it",
+    "UNCLEAN": "a lost node may still run its resources",
+    "FENCING": "a node is being fenced, or could not be fenced",
+    "LOST": "a node is not heard any more",
+    "UNKNOWN": "it is not known whether a resource runs",
+    "FAILED": "an operation of a resource failed",
+    "DOWN": "a service that should run does not, or has no promoted instance",
+    "STARTING": "a service is being started, moved or promoted",
+    "UNSTABLE": "the plan is replaced again and again before it is carried out",
+    "BLOCKED": "the cluster cannot carry out an action",
+    "SILENT": "a host answers, but its daemon does not",
+    "OFFLINE": "a node or arbiter is not in the cluster",
+    "STANDBY": "a node is in standby",
+    "LIMIT": "a resource may not run on a node, because it failed there",
+    "EXPOSED": "a service has no other node to go to",
+    "NO FENCE": "no device can fence a node, or a host list has a name that is no node",
+    "MOVED": "a constraint of resource move or ban is still there",
+    "PAUSED": "the cluster or a node is in maintenance, or a resource is not managed",
+    "UNSAFE": "the configuration cannot prevent two active copies",
+    "SECRET": "the file of a secret cannot be used on this machine",
+    "NOTICE": "the daemon has a warning",
+    "RISK": "something may hurt later; only cluster health and the page Health show it",
+    "EARLIER": "what went wrong in the last 24 hours, and is over",
+}
+"""Every label with its meaning, in the order in which findings of the same severity are shown. At most 8 letters."""
+
+KINDS: Final = {
+    "quorum": "the node has no quorum",
+    "double": "a resource runs on several nodes, or did so",
+    "unclean": "a lost node may still run its resources",
+    "fencing": "a node could not be fenced, or is being fenced",
+    "stopped": "a resource that should run does not",
+    "unknown": "it is not known whether a resource runs",
+    "starting": "a resource is being started, moved or promoted",
+    "replanning": "the plan is replaced again and again",
+    "node": "a node is offline or about to join",
+    "standby": "a node is in standby",
+    "maintenance": "a node is in maintenance, or a resource is not managed",
+    "failure": "a resource failed; it may run again",
+    "limit": "a resource has reached its failure limit on a node",
+    "unprotected": "a service has no other node to go to",
+    "pinned": "the configuration allows a service only one node",
+    "device": "no device can fence a node, or a host list has a wrong name",
+    "blocked": "the cluster cannot carry out an action",
+    "leftover": "a constraint of resource move or ban is still there",
+    "unsafe": "the configuration is not safe",
+    "secret": "the file of a secret cannot be used",
+    "notice": "the daemon has a warning",
+    "risk": "something may hurt later",
+    "earlier": "something went wrong, and is over",
+}
+"""Every kind with its meaning."""

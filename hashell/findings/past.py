@@ -1,0 +1,82 @@
+"""Findings about what is over, until somebody acknowledges it."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Iterator
+from typing import Final
+
+from hashell.findings.facts import Facts
+from hashell.outcomes import NOTE, Finding
+from hashelld.cib.document import Cib
+from hashelld.cib.resources import containers_of
+from hashelld.model.ids import without_number
+from hashelld.model.incident import DOUBLE, FAILURE, FENCING, LOST, MOVED, OUTAGE, Incident
+from hashelld.model.wording import by_count, counted, listed
+from hashelld.wire.client import StatusIs
+
+
+WORDS: Final = {
+    DOUBLE: "double run",
+    FAILURE: "failure",
+    OUTAGE: "outage",
+    FENCING: "fencing",
+    LOST: "lost node",
+}
+"""The kinds of incidents that the status tells when they are over, and what one of them is called."""
+_MOVE: Final = "planned move"
+_BREAK: Final = "planned interruption"
+
+
+def earlier(facts: Facts) -> Iterator[Finding]:
+    """How much went wrong in the last day, and was repaired. A double run has a finding of its own."""
+    status = facts.status
+    over = [one for one in status.incidents if is_open_to_acknowledge(one) and one.kind != DOUBLE]
+    counts = counts_of(over, status, facts.cib)
+    if not counts:
+        return
+    verb = by_count(next(iter(counts.values())), "was", "were")
+    is_harmless = counts.keys() <= {_MOVE, _BREAK}
+    text = f"in the last 24 hours there {verb} {summary_of(counts)}"
+    text += "" if is_harmless else f"; {by_count(counts.total(), 'it is', 'all are')} over"
+    advice = "to clear this note: acknowledge" if status.can_acknowledge else ""
+    yield Finding(NOTE, "earlier", "EARLIER", text, command="history events --since 24h", advice=advice)
+
+
+def is_open_to_acknowledge(one: Incident) -> bool:
+    """Is it over, and has nobody taken note of it?"""
+    return one.is_over and one.kind in WORDS and not one.acknowledged_by
+
+
+def is_planned(outage: Incident, status: StatusIs) -> bool:
+    """Did a user or the configuration ask for it? An older daemon does not say; then: did nothing else go wrong?"""
+    if outage.is_planned or status.can_acknowledge:
+        return outage.is_planned
+    return not any(one.kind != OUTAGE and _overlap(one, outage) for one in status.incidents)
+
+
+def counts_of(incidents: Iterable[Incident], status: StatusIs, cib: Cib) -> Counter[str]:
+    """How many there are of each sort. The outages of a group's members at the same time are one."""
+    counts = Counter[str]()
+    seen: dict[tuple[str, str], list[Incident]] = {}
+    for one in incidents:
+        word = WORDS[one.kind]
+        if one.kind == OUTAGE:
+            word = word if not is_planned(one, status) else _MOVE if one.outcome == MOVED else _BREAK
+            name = without_number(one.resource)
+            others = seen.setdefault((one.service or (name, *containers_of(cib, name))[-1], word), [])
+            is_part = any(_overlap(one, other) for other in others)
+            others.append(one)
+            if is_part:
+                continue
+        counts[word] += 1
+    return Counter({word: counts[word] for word in (*WORDS.values(), _MOVE, _BREAK) if counts[word]})
+
+
+def summary_of(counts: Counter[str]) -> str:
+    """`2 failures, 1 outage and 1 planned move`."""
+    return listed(counted(count, word) for word, count in counts.items())
+
+
+def _overlap(one: Incident, other: Incident) -> bool:
+    return all(not first.is_over or second.at_ms <= first.ended_ms for first, second in ((one, other), (other, one)))

@@ -1,0 +1,235 @@
+"""Findings about resources that do not run as they should. A group or clone counts once."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from hashell.findings.facts import Facts, some
+from hashell.findings.past import is_planned
+from hashell.outcomes import CRITICAL, UNKNOWN, WARNING, CheckState, Finding, Instance
+from hashell.views.times import WITHOUT_YEAR, local_time, since
+from hashelld.cib.resources import kept_unpromoted, promoted_max_of
+from hashelld.model.ids import without_number
+from hashelld.model.incident import DOUBLE, FAILURE, OUTAGE, Incident
+from hashelld.model.wording import by_count, listed
+from hashelld.policy.incident_text import cause_of, failure_on, lasted
+
+
+_AWAY: Final = frozenset({"offline", "UNCLEAN", "pending"})
+_LIMIT: Final = "reached its failure limit on "
+"""Begins the reason of a blocked resource that other findings tell."""
+_WORKING: Final = ("planning", "executing")
+
+
+def is_down(one: Instance) -> bool:
+    """Does it run nowhere although it should?"""
+    return one.role == "Stopped" and not one.nodes and not one.is_to_stop and not one.is_removed
+
+
+def doubles(facts: Facts) -> Iterator[Finding]:
+    """Resources that run on several nodes, or did so in the last day."""
+    told = set()
+    for one in facts.status.incidents:
+        if one.kind == DOUBLE and not one.acknowledged_by:
+            name = without_number(one.resource)
+            began = local_time(one.at_ms, WITHOUT_YEAR)
+            verb, span = ("was", f"for {lasted(one)}, from {began}") if one.is_over else ("is", since(one.at_ms))
+            text = f"{name} {verb} running on {listed(one.nodes)} at the same time {span}: compare its data there"
+            if one.is_over:
+                command = f"acknowledge double {name}" if facts.status.can_acknowledge else "history splits"
+                yield Finding(WARNING, "double", "DOUBLE", text, name, command=command)
+            else:
+                told.add(name)
+                yield Finding(CRITICAL, "double", "DOUBLE", text, name, command="history splits")
+    for found in facts.instances:
+        if len(found.nodes) > 1 and found.resource not in told and len(found.nodes) > _most(facts, found):
+            state = "promoted" if found.role == "Promoted" else "running"
+            text = f"{found.resource} is {state} on {listed(found.nodes)} at the same time: compare its data there"
+            yield Finding(CRITICAL, "double", "DOUBLE", text, found.resource, command=f"resource why {found.resource}")
+
+
+def _most(facts: Facts, one: Instance) -> int:
+    """On how many nodes a primitive may have its role."""
+    if one.role == "Promoted" and one.is_promotable:
+        return promoted_max_of(facts.cib, one.group)
+    return len(one.nodes) if one.clone or one.container == "bundle" or one.is_removed else 1
+
+
+def failures(facts: Facts) -> Iterator[Finding]:
+    """Failed operations that nothing has repaired: the same failure on several nodes is one finding."""
+    alike: dict[tuple[object, ...], list[Incident]] = {}
+    for one in facts.status.incidents:
+        if one.kind == FAILURE and not one.is_over and facts.states.get(one.node) not in _AWAY:
+            alike.setdefault((one.resource, one.operation, one.status, one.rc, one.reason), []).append(one)
+    shown = set()
+    for found in alike.values():
+        first, name = found[0], without_number(found[0].resource)
+        where = f"{', '.join(sorted({one.node for one in found}))} {since(first.at_ms)}"
+        yield _failed(name, failure_on(first, where))
+        shown |= {(name, cause_of(one)) for one in found}
+    for instance in facts.instances:
+        for text in instance.failures:
+            if (instance.resource, text) not in shown:
+                yield _failed(instance.resource, text)
+
+
+def _failed(name: str, text: str) -> Finding:
+    return Finding(WARNING, "failure", "FAILED", f"{name}: {text}", name, command=f"resource cleanup {name}")
+
+
+def not_running(facts: Facts) -> Iterator[Finding]:
+    """Services that should run, and do not or may not."""
+    if not facts.has_state:
+        return
+    outages = _outages(facts)
+    hidden: dict[tuple[str, ...], list[tuple[str, list[Instance]]]] = {}
+    for name, parts in facts.services.items():
+        missing = [one for one in parts if is_down(one) or _is_in_doubt(facts, one)]
+        if not missing:
+            continue
+        outage = next((outages[one.resource] for one in missing if one.resource in outages), None)
+        nodes: tuple[str, ...] = tuple(
+            dict.fromkeys(node for one in missing if not one.activity for node in one.may_run_on)
+        )
+        if outage is None and _is_coming(facts, missing):
+            yield _about(name, missing, WARNING, "starting", "STARTING", _coming(facts, name, missing))
+        elif nodes:
+            hidden.setdefault(nodes, []).append((name, missing))
+        else:
+            yield _about(name, missing, CRITICAL, "stopped", "DOWN", _down(facts, name, missing, outage))
+    for nodes, services in hidden.items():
+        names = tuple(one.resource for _, missing in services for one in missing)
+        whether = f"{some(name for name, _ in services)} {by_count(len(services), 'runs', 'run')}"
+        text = f"it is not known whether {whether} on {listed(nodes, 'or')}"
+        yield Finding(CRITICAL, "unknown", "UNKNOWN", text, names[0], resources=names, advice="see: resource why")
+
+
+def _is_in_doubt(facts: Facts, one: Instance) -> bool:
+    """Is it unknown whether it runs? A stop that was asked for, or the first probe of what is to stop, does no harm."""
+    is_unwanted = one.is_to_stop or one.is_removed
+    return one.role == UNKNOWN and not (is_unwanted and _is_calm(facts, [one]))
+
+
+def _outages(facts: Facts) -> dict[str, Incident]:
+    """The outages that last and that nobody asked for, by resource."""
+    lasting = (one for one in facts.status.incidents if one.kind == OUTAGE and not one.is_over)
+    return {without_number(one.resource): one for one in lasting if not is_planned(one, facts.status)}
+
+
+def _is_calm(facts: Facts, parts: Sequence[Instance]) -> bool:
+    """Has none of them failed, and are the nodes that may run them in the cluster?"""
+    nodes = (facts.states.get(node) for one in parts for node in one.may_run_on)
+    return facts.status.dc is not None and _AWAY.isdisjoint(nodes) and not any(one.failures for one in parts)
+
+
+def _is_working(facts: Facts) -> bool:
+    status = facts.status
+    return bool(status.in_flight or status.pending) or status.phase in _WORKING
+
+
+def _is_coming(facts: Facts, missing: Sequence[Instance]) -> bool:
+    """Is the cluster at work to start all of them, and did nothing go wrong?"""
+    if not _is_working(facts) or not _is_calm(facts, missing) or not facts.status.quorum.has_quorum:
+        return False
+    is_whole = all(state not in ("UNCLEAN", "pending") for state in facts.states.values())
+    return all((is_whole or one.activity) and facts.prospects.planned(one.resource) for one in missing)
+
+
+def _coming(facts: Facts, name: str, missing: Sequence[Instance]) -> str:
+    busy = next((one for one in missing if one.activity), None)
+    goal = facts.prospects.planned(missing[0].resource)
+    if busy is None:
+        return f"{name} is about to start on {listed(goal)}"
+    if busy.activity == "Starting":
+        return f"{name} is starting on {listed(busy.busy_on)}"
+    return f"{name} is {busy.activity.lower()} on {listed(busy.busy_on)}, and then starts on {listed(goal)}"
+
+
+def _down(facts: Facts, name: str, missing: Sequence[Instance], outage: Incident | None) -> str:
+    first = missing[0]
+    is_whole = len(missing) == len(facts.services[name])
+    subject = name if is_whole else f"{some(one.resource for one in missing)} in {name}"
+    many = 1 if is_whole else len(missing)
+    state = f"{by_count(many, 'is', 'are')} not running"
+    if outage is not None:
+        state = f"{by_count(many, 'has', 'have')} not worked {since(outage.at_ms)}"
+    why = facts.blocked.get(first.resource) or (outage and outage.reason) or "; ".join(first.failures) or first.note
+    busy = next((f"; {one.activity.lower()} on {listed(one.busy_on)}" for one in missing if one.activity), "")
+    return f"{subject} {state}{f': {why}' if why else ''}{busy}"
+
+
+def _about(name: str, parts: Sequence[Instance], state: CheckState, kind: str, label: str, text: str) -> Finding:
+    names = tuple(dict.fromkeys(one.resource for one in parts))
+    command = f"resource why {names[0] if state is CRITICAL else name}"
+    return Finding(state, kind, label, text, names[0], resources=names, command=command)
+
+
+def unpromoted(facts: Facts) -> Iterator[Finding]:
+    """Promotable clones that run, but have no promoted instance."""
+    if not any(one.is_promotable for one in facts.instances):
+        return
+    kept, outages = kept_unpromoted(facts.cib), _outages(facts)
+    for name, parts in facts.services.items():
+        running = [one for one in parts if one.is_promotable and one.nodes]
+        if name in kept or not running or any(one.role == "Promoted" for one in parts):
+            continue
+        first = running[0].resource
+        goal = facts.prospects.planned(first, is_promoted=True)
+        is_meant = first not in outages and name not in outages and _is_calm(facts, parts)
+        if goal and is_meant and _is_working(facts):
+            yield _about(name, running, WARNING, "starting", "STARTING", f"{name} is being promoted on {listed(goal)}")
+            continue
+        why = facts.blocked.get(first) or facts.prospects.why_unpromoted(first)
+        text = f"{name} has no promoted instance{f': {why}' if why else ''}{_last_words(facts, running, why)}"
+        yield _about(name, running, CRITICAL, "stopped", "DOWN", text)
+
+
+def _last_words(facts: Facts, parts: Sequence[Instance], told: str) -> str:
+    """What the agent said last about one of these primitives, unless that is told already."""
+    names = {one.resource for one in parts}
+    said = [
+        (result.ended_ms, view.node, result.reason)
+        for view in facts.status.nodes
+        for result in view.status.operations
+        if result.reason and without_number(result.resource) in names
+        if result.interval_ms or result.operation != "monitor"
+    ]
+    said += [
+        (one.at_ms, one.node, one.reason)
+        for one in facts.status.incidents
+        if one.kind == FAILURE and one.reason and without_number(one.resource) in names
+    ]
+    _, node, words = max(said, default=(0, "", ""))
+    return f". Its agent said on {node}: {words.strip()}" if words.strip() not in told else ""
+
+
+def held_back(facts: Facts) -> Iterator[Finding]:
+    """What the cluster cannot do, or was told not to do."""
+    told = {one.resource for one in facts.instances if facts.has_state and is_down(one)}
+    for text in facts.status.blocked:
+        name, _, reason = text.partition(": ")
+        name = without_number(name)
+        if name not in told and not reason.startswith(_LIMIT):
+            yield Finding(WARNING, "blocked", "BLOCKED", text, name, command=f"resource why {name}")
+    for left in facts.report.leftovers:
+        name = left.resource
+        text = f"{name} is {'banned from' if left.is_ban else 'bound to'} {left.node}"
+        yield Finding(WARNING, "leftover", "MOVED", text, name, left.node, command=f"resource clear {name}")
+    if not facts.report.is_in_maintenance:
+        yield from _unmanaged(facts)
+
+
+def _unmanaged(facts: Facts) -> Iterator[Finding]:
+    for name, parts in facts.services.items():
+        loose = [one for one in parts if not one.is_managed]
+        if not loose:
+            continue
+        names = tuple(dict.fromkeys(one.resource for one in loose))
+        subjects = (name,) if len(loose) == len(parts) else names
+        paused = [node for one in loose for node in one.nodes if facts.states.get(node) == "maintenance"]
+        command = f"resource manage {' '.join(subjects)}"
+        if paused or any(one.failures for one in loose):
+            command = f"node ready {paused[0]}" if paused else f"resource cleanup {name}"
+        text = f"{some(subjects)} {by_count(len(subjects), 'is', 'are')} not managed"
+        yield Finding(WARNING, "maintenance", "PAUSED", text, names[0], resources=names, command=command)

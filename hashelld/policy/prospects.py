@@ -1,0 +1,298 @@
+"""Where resources could go, by the scores of one placement. Displays ask this after every change, so it plans no more.
+
+A service is only called stranded if the scores leave it no node. What only a plan for the loss itself shows, such as
+an order that cannot be kept, is not found here.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from functools import cached_property
+
+import msgspec
+
+from hashelld.cib.view import ClusterView
+from hashelld.model.ids import NodeId
+from hashelld.model.score import INFINITY
+from hashelld.model.wording import listed
+from hashelld.policy.history.read_all import observe
+from hashelld.policy.placing.colocation_scores import Colocations
+from hashelld.policy.placing.location_scores import (
+    apply_criteria,
+    apply_locations,
+    is_threshold_reached,
+    threshold_text,
+)
+from hashelld.policy.placing.read_colocations import read_colocations
+from hashelld.policy.placing.tickets import apply_tickets
+from hashelld.policy.state.expand import expand
+from hashelld.policy.state.items import ColocationPair, Item
+from hashelld.policy.state.stages import Kind, Stage
+
+
+class Limit(msgspec.Struct, frozen=True):
+    """A resource may not run on a node because it failed there; after `until_ms`, if that is not 0, it may again."""
+
+    resource: str
+    node: NodeId
+    reason: str
+    until_ms: int = 0
+
+
+class Stranded(msgspec.Struct, frozen=True):
+    """A service that runs on one node, and could run on no other."""
+
+    service: str
+    node: NodeId
+    reason: str
+    role: str = ""
+    """"Promoted" if only this role has no other node."""
+    is_pinned: bool = False
+    """The configuration alone is the reason: it would be the same with all nodes online and no failure."""
+
+
+class _Bar(msgspec.Struct, frozen=True):
+    """What keeps a resource from a node."""
+
+    reason: str
+    is_configured: bool = False
+
+
+_Bars = dict[int, _Bar]
+
+
+class Prospects:
+    """The scores of all resources before they are placed; and, if a question needs it, the placement."""
+
+    def __init__(self, view: ClusterView) -> None:
+        self._situation = situation = expand(view)
+        observe(situation)
+        read_colocations(situation)
+        apply_locations(situation)
+        apply_tickets(situation)
+        apply_criteria(situation)
+        self._colocations = Colocations(situation)
+        self._nodes = range(len(situation.nodes))
+        # Placing changes scores and nodes, so what they forbid by themselves is read before.
+        self._troubles = {node.index: _Bar(_trouble(node.trouble)) for node in situation.nodes if not node.is_usable}
+        self._own = {item.index: self._own_bars(item) for item in situation.primitives()}
+        self._bars: dict[int, _Bars] = {}
+
+    # -- The placement
+
+    @cached_property
+    def _placed(self) -> dict[str, list[Item]]:
+        """The primitives by their configured names, after they were placed."""
+        from hashelld.policy.placing.assign import place
+
+        place(self._situation, self._colocations)
+        found: dict[str, list[Item]] = {}
+        for item in self._situation.primitives():
+            found.setdefault(item.base_id, []).append(item)
+        return found
+
+    def planned(self, name: str, *, is_promoted: bool = False) -> tuple[NodeId, ...]:
+        """The nodes on which a primitive is going to run, or to be promoted."""
+        least = Stage.PROMOTED if is_promoted else Stage.STARTED
+        homes = (item.home for item in self._placed.get(name, ()) if item.next >= least)
+        return tuple(dict.fromkeys(self._situation.node_id(home) for home in homes if home is not None))
+
+    def why_unpromoted(self, name: str) -> str:
+        """Why no instance of a primitive is going to be promoted; empty if one is."""
+        from hashelld.policy.reasons.promotion import why_unpromoted
+
+        if self.planned(name, is_promoted=True):
+            return ""
+        alike: dict[str, list[str]] = {}
+        for item in self._placed.get(name, ()):
+            if item.home is not None:
+                alike.setdefault(why_unpromoted(self._situation, item), []).append(self._situation.node_id(item.home))
+        return "; ".join(f"on {listed(sorted(nodes))}, {why}" for why, nodes in alike.items())
+
+    # -- Failures
+
+    def limits(self) -> Iterator[Limit]:
+        """The nodes from which failures ban a resource."""
+        found: dict[tuple[str, int], Limit] = {}
+        for item in self._situation.primitives():
+            for at, tally in item.tallies.items():
+                node = self._situation.node_id(at)
+                if is_threshold_reached(item, at):
+                    reason = threshold_text(item, tally.count).replace("reached", "it reached")
+                elif at in item.bans or (item.clone is not None and at in item.clone.bans):
+                    reason = "its failure there rules the node out"
+                else:
+                    continue
+                until_ms = tally.last_ms + item.failure_timeout_ms if item.failure_timeout_ms and tally.last_ms else 0
+                found.setdefault((item.base_id, at), Limit(item.base_id, node, reason, until_ms))
+        return iter(found.values())
+
+    # -- Other nodes
+
+    def stranded(self, indispensable: Mapping[str, str]) -> Iterator[Stranded]:
+        """The services that could go nowhere. `indispensable`: nodes whose loss stops everything, with the reason."""
+        for top in self._situation.top:
+            parts = [part for part in _bearers(top) if _is_service(part)]
+            nodes = {at for part in parts for at in part.active}
+            if len(nodes) == 1:
+                found = self._stranded(top, self._of_service(top, parts), nodes.pop(), indispensable)
+            else:
+                found = None
+            promoted = {at for part in parts for at, stage in part.stages.items() if stage is Stage.PROMOTED}
+            if found is None and len(promoted) == 1 and top.kind is Kind.CLONE:
+                found = self._stranded(top, self._of_promoted(top), promoted.pop(), indispensable, "Promoted")
+            if found is not None:
+                yield found
+
+    def _stranded(
+        self, top: Item, bars: _Bars, here: int, indispensable: Mapping[str, str], role: str = ""
+    ) -> Stranded | None:
+        node = self._situation.node_id(here)
+        others = [at for at in self._nodes if at != here and not self._is_in_bundle(at)]
+        if any(at not in bars for at in others):
+            return Stranded(top.id, node, indispensable[node], role) if node in indispensable else None
+        if not others:
+            return Stranded(top.id, node, "the cluster has one node")
+        alike: dict[str, list[str]] = {}
+        for at in others:
+            alike.setdefault(bars[at].reason, []).append(self._situation.node_id(at))
+        reason = "; ".join(_about(why, nodes) for why, nodes in alike.items())
+        return Stranded(top.id, node, reason, role, is_pinned=all(bars[at].is_configured for at in others))
+
+    def _is_in_bundle(self, at: int) -> bool:
+        connection = self._situation.nodes[at].connection
+        return connection is not None and connection.top.kind is Kind.BUNDLE
+
+    def _of_service(self, top: Item, parts: list[Item]) -> _Bars:
+        """The nodes that could not take over all parts that run."""
+        running = [part for part in parts if part.active]
+        bars = _merged(*(self._of(part) for part in running), self._troubles)
+        if self._situation.settings.placement != "default" and any(part.utilization for part in running):
+            bars = _merged(bars, self._too_small(top, running))
+        return bars
+
+    def _own_bars(self, item: Item) -> _Bars:
+        """The nodes on which the score of a primitive is negative before colocations count."""
+        table = item.table
+        if table.default is not None and table.default >= 0 and min(table.scores.values(), default=0) >= 0:
+            return {}
+        sources: dict[int | None, str] = {}
+        for (source, at), _score in sorted(item.against.items(), key=lambda pair: pair[1]):
+            if at not in sources or source.startswith("location "):
+                sources[at] = source
+        return {at: _bar(sources.get(at) or sources.get(None), item) for at in self._nodes if table.score(at) < 0}
+
+    def _of(self, item: Item) -> _Bars:
+        """The nodes on which a resource cannot run, also for the sake of those that it must run with or avoid."""
+        if item.index in self._bars:
+            return self._bars[item.index]
+        self._bars[item.index] = self._own.get(item.index, {})  # This ends a circle of colocations.
+        if item.kind is Kind.PRIMITIVE:
+            ties = (tie for tie in self._colocations.this_with(item) if tie.is_mandatory)
+            bars = _merged(self._own[item.index], *(self._of_tie(item, tie) for tie in ties))
+        elif item.kind is Kind.GROUP:
+            bars = _merged(*map(self._of, item.children))
+        else:
+            each = [self._of(one) for one in (item.containers() if item.kind is Kind.BUNDLE else item.children)]
+            bars = {at: bar for at, bar in each[0].items() if all(at in one for one in each)} if each else {}
+        self._bars[item.index] = bars
+        return bars
+
+    def _of_tie(self, item: Item, tie: ColocationPair) -> _Bars:
+        primary, matching = tie.primary, self._colocations.matching
+        if tie.dependent_stage >= Stage.UNPROMOTED:
+            return {}
+        if tie.score < 0:
+            if tie.primary_stage >= Stage.UNPROMOTED:
+                return {}  # The roles may change with the loss.
+            taken = (at for at in primary.active_nodes() if at not in item.active)
+            bar = _Bar(f"colocation {tie.id} with {primary.called} rules out {{}}", is_configured=True)
+            return {other: bar for at in taken for other in matching(at, tie)}
+        is_of_role = tie.primary_stage is Stage.PROMOTED and primary.kind is Kind.CLONE
+        bars = self._of_promoted(primary) if is_of_role else self._of(primary)
+        if not is_of_role and primary.top is not item.top:
+            bars = {at: _Bar(f"{primary.top.id} cannot run on {{}}", bar.is_configured) for at, bar in bars.items()}
+        return {at: bar for at, bar in bars.items() if all(other in bars for other in matching(at, tie))}
+
+    def _of_promoted(self, clone: Item) -> _Bars:
+        """The nodes on which no instance of a clone could be promoted."""
+        bars = _merged(self._of(clone), self._troubles)
+        for part in self._placed.get(next((one.base_id for one in clone.primitives()), ""), ()):
+            instance = part if part.parent is clone else part.parent
+            if instance is None or part.home is None or part.home in bars:
+                continue
+            own = [(source, score) for source, score in instance.role_scores if source.startswith(_OWN_SCORES)]
+            if (own and sum(score for _, score in own) < 0) or any(score <= -INFINITY for _, score in own):
+                source = min(own, key=lambda pair: pair[1])[0]
+                if source.startswith("location "):
+                    bars[part.home] = _Bar(f"{source.removesuffix(' for the role')} rules out {{}}", is_configured=True)
+                else:
+                    bars[part.home] = _Bar(f"the agent of {clone.id} does not offer {{}} for promotion")
+        if clone.instance_max <= len(homes := {part.home for part in clone.primitives()} - {None}) and len(homes) > 1:
+            spare = _Bar(f"{clone.id} has no instance on {{}}", is_configured=True)
+            if all(at in bars or at in _promoted(clone) for at in homes):
+                bars = _merged(bars, {at: spare for at in self._nodes if at not in homes})
+        return bars
+
+    def _too_small(self, top: Item, parts: list[Item]) -> _Bars:
+        """The nodes that have no room left for a service, unless it would displace something there."""
+        needed: dict[str, int] = {}
+        for part in parts:
+            for name, amount in part.utilization.items():
+                needed[name] = needed.get(name, 0) + amount
+        placed = [item for items in self._placed.values() for item in items if item.utilization]
+        if any(item.top.priority < top.priority for item in placed):
+            return {}
+        homes = {part.home for part in parts}
+        return {
+            node.index: _Bar("there is no room on {}")
+            for node in self._situation.nodes
+            if node.index not in homes and any(node.utilization.get(key, 0) < most for key, most in needed.items())
+        }
+
+
+_OWN_SCORES = ("node attribute", "no promotion score", "location ")
+"""The sources of a promotion priority that do not depend on where other resources run."""
+
+
+def _promoted(clone: Item) -> set[int]:
+    return {at for part in clone.primitives() for at, stage in part.stages.items() if stage is Stage.PROMOTED}
+
+
+def _bearers(top: Item) -> list[Item]:
+    """The primitives that decide where a service runs."""
+    return top.containers() if top.kind is Kind.BUNDLE else list(top.primitives())
+
+
+def _is_service(item: Item) -> bool:
+    """Should the cluster keep it running? A device fences from wherever it is allowed, whether it runs or not."""
+    return item.is_managed and not (item.is_device or item.is_removed or item.target is Stage.STOPPED)
+
+
+def _merged(*each: _Bars) -> _Bars:
+    """All bars. Of several for one node, that of the configuration is told, since it stays when the others are gone."""
+    bars: _Bars = {}
+    for one in each:
+        for at, bar in one.items():
+            if at not in bars or (bar.is_configured and not bars[at].is_configured):
+                bars[at] = bar
+    return bars
+
+
+def _bar(source: str | None, item: Item) -> _Bar:
+    if source is None:
+        return _Bar("no location allows {}", is_configured=True)
+    if source.startswith(("location ", "score of ")):
+        return _Bar(f"{source} rules out {{}}", is_configured=not source.startswith("location cli-"))
+    if source.startswith("resource-discovery"):
+        return _Bar("resource-discovery rules out {}", is_configured=True)
+    return _Bar(source if not item.tallies else f"{item.called}: {source}")
+
+
+def _trouble(text: str) -> str:
+    return text.replace(" in standby", " is in standby").replace(" in maintenance", " is in maintenance")
+
+
+def _about(reason: str, nodes: list[str]) -> str:
+    """A reason that has `{}` in the place of its nodes, or names its node itself."""
+    return reason.replace("{}", listed(nodes))
