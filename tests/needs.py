@@ -27,6 +27,7 @@ PACKAGES = {
     "zsh": "zsh",
     "fish": "fish",
     "fence_*": "fence-agents",
+    "ifconfig": "net-tools",
     "ipmitool": "ipmitool",
     "ipmi_sim": "openipmi",
     "crm": "crmsh",

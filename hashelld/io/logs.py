@@ -7,6 +7,7 @@ import select
 import time
 from collections import deque
 from collections.abc import Callable
+from datetime import UTC, datetime
 from enum import Enum
 from typing import Final
 
@@ -131,7 +132,7 @@ class Log:
 def format_note(note: Note, wall_ms: int, form: Form = Form.LOGFMT, origin: str = "hashelld") -> str:
     """The line for a note, without the newline. A line of text has local time, and names its `origin`."""
     if form is Form.TEXT:
-        local = time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(wall_ms // 1000)) + f".{wall_ms % 1000:03d}"
+        local = datetime.fromtimestamp(wall_ms / 1000, UTC).astimezone().isoformat(" ", "milliseconds")
         _, meaning = MESSAGES.get(note.event) or CORE_MESSAGES.get(note.event) or (note.level, "")
         said = "".join(letter if letter.isprintable() else _escaped(letter) for letter in sentence_of(note, meaning))
         lost = note.fields.get("lines_lost")

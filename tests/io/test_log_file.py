@@ -32,7 +32,7 @@ def test_the_file_gets_sentences_and_the_stream_keeps_its_form(tmp_path: Path) -
     said = Note("agent.said", {"resource": "web", "text": "a\nb\x1b[2J"}, Level.WARNING)
     logged(path, stream, Note("peer.left", {"peer": "node1"}), Note("agent.begun", {}, Level.DEBUG), said)
     first, second = path.read_text().splitlines()
-    head = rf"2023-11-1[45] \d\d:\d\d:20\.123 node2 hashelld\[{os.getpid()}\]"
+    head = rf"2023-11-1[45] \d\d:\d\d:20\.123[+-]\d\d:\d\d node2 hashelld\[{os.getpid()}\]"
     assert re.fullmatch(rf"{head}: info: node1 has left the cluster\.", first)
     assert second.endswith(r": warning: web says: a\nb\x1b[2J")
     assert "event=peer.left peer=node1" in stream.read_text()

@@ -50,7 +50,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("clients", "fencing", "message_checks"),
         ("state",),
         ("off_nodes",),
-        ("quorum", "membership", "incidents", "log_events", "properties", "outbox"),
+        ("quorum", "membership", "incidents", "log_events", "log_sentences", "properties", "outbox"),
         ("events", "effects", "settings", "log", "transition"),
     ),
 }
