@@ -9,7 +9,7 @@ import os
 import sys
 from typing import TYPE_CHECKING, Final
 
-from hashell.client.connect import FILE, BackEnd, choose, connect
+from hashell.client.connect import FILE, BackEnd, choose, connect, keep_files_in_demo, keep_going
 from hashell.errors import Failed, HashellError, Refused, Usage, report_of, unwritten
 from hashell.settings import HASHELLD, PACEMAKER, prefer
 from hashell.start import EXIT_INTERRUPTED, EXIT_PIPE, collect_less_often
@@ -171,6 +171,7 @@ def _run(argv: list[str]) -> int:
         return 0
     values = arguments.values
     back_end = choose(os.environ, cib=values.get("cib"), socket=values.get("socket"), cluster=values.get("cluster"))
+    keep_files_in_demo(os.environ, back_end)
     if "names" in values and _quick_names(arguments, back_end):
         return 0
     collect_less_often()
@@ -189,6 +190,7 @@ def _dispatch(arguments: Arguments, session: Session, back_end: BackEnd) -> int:
         if "help" in arguments.flags:
             arguments.words.insert(0, "help")
         return _one_shot(session, arguments.words, back_end)
+    keep_going(session.live_client)
     if "file" in arguments.values:
         return _script(session, arguments.values["file"])
     return _prompt_or_script(session, back_end)
@@ -202,7 +204,7 @@ def _prompt_or_script(session: Session, back_end: BackEnd, *, commits: bool = Fa
 
     if back_end.kind == HASHELLD:
         sys.stderr.write(trouble_with(back_end.path))
-    return run_prompt(session, lambda: connect(back_end), _run_line)
+    return run_prompt(session, lambda: session.live_client.another(), _run_line)
 
 
 def _run_line(session: Session, line: str) -> Ran:

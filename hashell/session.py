@@ -204,9 +204,9 @@ class Session:
     def probes(self) -> Programs:
         """Runs programs that change nothing, also in a dry run; its module is imported at first use."""
         if self._programs is None:
-            from hashell.client.programs import LocalPrograms
+            from hashell.client.connect import programs_for
 
-            self._programs = LocalPrograms()
+            self._programs = programs_for(self._live)
         return self._programs
 
     @property
@@ -237,6 +237,18 @@ class Session:
         self.discard()
         self.shadow = name
         self.client = self.shadows.client(name, self._live) if name and self.shadows is not None else self._live
+
+    def talk_to(self, client: Client) -> None:
+        """Go on with another cluster."""
+        self._live.close()
+        self.client = self._live = client
+        self.shadow = ""
+        self.forget()
+
+    @property
+    def live_client(self) -> Client:
+        """The client of the cluster, even while a shadow is in use."""
+        return self._live
 
     @property
     def live(self) -> wire.CibIs:

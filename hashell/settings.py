@@ -10,6 +10,8 @@ from hashell.errors import Usage
 
 
 SOCKET_DEFAULT = "/run/hashell/hashelld.sock"
+DEMO_FOLDER: Final = "HASHELL_DEMO_FOLDER"
+"""The shell sets this variable for itself while it talks to a demo."""
 PAGER_DEFAULT: Final = "less -RFX"
 AUTO: Final = "auto"
 HASHELLD: Final = "hashelld"
@@ -77,11 +79,17 @@ def _one_of(environment: Mapping[str, str], name: str, known: tuple[str, ...]) -
 
 
 def _history(environment: Mapping[str, str]) -> str | None:
-    state = environment.get("XDG_STATE_HOME")
-    if state:
-        return f"{state}/hashell/history"
+    state = own_folder(environment, "XDG_STATE_HOME", ".local/state")
+    return f"{state}/history" if state else None
+
+
+def own_folder(environment: Mapping[str, str], variable: str, below_home: str) -> str | None:
+    """Where the shell keeps files of one kind, such as XDG_STATE_HOME; None if the user has no home directory."""
+    if demo := environment.get(DEMO_FOLDER):
+        return f"{demo}/shell"
     home = environment.get("HOME")
-    return f"{home}/.local/state/hashell/history" if home else None
+    base = environment.get(variable) or (f"{home}/{below_home}" if home else None)
+    return f"{base}/hashell" if base else None
 
 
 class Preference:
@@ -120,9 +128,8 @@ KNOWN = {
 
 def settings_path(environment: Mapping[str, str]) -> str | None:
     """The path of the settings file, below XDG_CONFIG_HOME; None if the user has no home directory."""
-    home = environment.get("HOME")
-    config = environment.get("XDG_CONFIG_HOME") or (f"{home}/.config" if home else None)
-    return f"{config}/hashell/settings" if config else None
+    config = own_folder(environment, "XDG_CONFIG_HOME", ".config")
+    return f"{config}/settings" if config else None
 
 
 def read_settings(path: str | None) -> dict[str, str]:

@@ -15,9 +15,11 @@ from typing import Final
 import msgspec
 
 from hashell.client.agent_folders import CONFIG, agent_folder
+from hashell.client.demo_folder import FENCE_AGENTS
 from hashell.client.device_calls import COMPILED, EXTERNAL, GLUE_PATH, PATH, device_call
 from hashell.client.port import AgentCall
 from hashell.files import NotWritten, install_file, make_folder
+from hashell.settings import DEMO_FOLDER
 from hashelld.agents.classes import invocation
 from hashelld.agents.kinds import AgentRefused
 from hashelld.model import metadata as shared
@@ -86,6 +88,8 @@ class Places(msgspec.Struct, frozen=True, kw_only=True):
 
 def default_places(environment: Mapping[str, str] = os.environ, config: str = CONFIG) -> Places:
     """The usual places on this machine, with OCF_ROOT, XDG_CACHE_HOME and `ocf_root` of hashelld.toml applied."""
+    if demo := environment.get(DEMO_FOLDER):
+        return Places(fence_agents=Path(demo, FENCE_AGENTS), cache=Path(demo, "shell", "metadata"))
     cache = environment.get("XDG_CACHE_HOME") or Path("~/.cache").expanduser()
     ocf_root = environment.get("OCF_ROOT") or agent_folder("ocf_root", "/usr/lib/ocf", config)
     return Places(ocf_root=Path(ocf_root), cache=Path(cache) / "hashell" / "metadata")

@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, MutableMapping
 from typing import TYPE_CHECKING, Final
 
+from hashell.client.demo_folder import demo_of
 from hashell.errors import Usage
-from hashell.settings import AUTO, CLUSTERS, HASHELLD, PACEMAKER, read
+from hashell.settings import AUTO, CLUSTERS, DEMO_FOLDER, HASHELLD, PACEMAKER, read
 
 
 if TYPE_CHECKING:
-    from hashell.client.port import Client
+    from hashell.client.port import Client, Programs
 
 
 FILE: Final = "file"
@@ -33,7 +34,9 @@ class BackEnd:
         """The name under which drafts and shadows are stored: the path of the file or socket, or `pacemaker`."""
         if self.kind == FILE:
             return os.path.realpath(self.path)
-        return PACEMAKER if self.kind == PACEMAKER else self.path
+        if self.kind == PACEMAKER:
+            return PACEMAKER
+        return demo_of(self.path) or self.path
 
 
 def choose(
@@ -56,7 +59,7 @@ def choose(
 
 
 def connect(back_end: BackEnd, warn: Callable[[tuple[str, ...]], None] | None = None) -> Client:
-    """A client, which connects at its first request. `warn` is told what a CIB file holds that hashell leaves out."""
+    """A client, which connects at its first request. `warn` is told what the user should know about it."""
     if back_end.kind == FILE:
         from hashell.client.offline import OfflineClient
 
@@ -65,6 +68,37 @@ def connect(back_end: BackEnd, warn: Callable[[tuple[str, ...]], None] | None = 
         from hashell.client.pacemaker.client import PacemakerClient
 
         return PacemakerClient()
+    if demo_of(back_end.path):
+        from hashell.client.demo_client import DemoClient
+
+        return DemoClient(back_end.path, warn)
     from hashell.client.one_shot import OneShotClient
 
     return OneShotClient(back_end.path)
+
+
+def programs_for(client: Client) -> Programs:
+    """What runs agents and keeps secrets for the cluster of a client."""
+    if demo := demo_of(client.socket):
+        from hashell.client.demo_programs import DemoPrograms
+
+        return DemoPrograms(demo, client)
+    from hashell.client.programs import LocalPrograms
+
+    return LocalPrograms()
+
+
+def keep_files_in_demo(environment: MutableMapping[str, str], back_end: BackEnd) -> None:
+    """A shell that talks to a demo has its history, drafts, caches and saved preferences in the demo's folder."""
+    environment.pop(DEMO_FOLDER, None)
+    if back_end.kind == HASHELLD and (demo := demo_of(back_end.path)):
+        environment[DEMO_FOLDER] = demo
+
+
+def keep_going(client: Client) -> None:
+    """Let a shell that runs many commands outlive the node of a demo that it talks to."""
+    if demo_of(client.socket):
+        from hashell.client.demo_client import DemoClient
+
+        if isinstance(client, DemoClient):
+            client.roams = True

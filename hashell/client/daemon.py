@@ -12,6 +12,7 @@ from typing import Final, get_args
 
 import msgspec
 
+from hashell.client.demo_folder import demo_of, node_of, sockets_of
 from hashell.errors import Refused, SignedOut, TimedOut, Unreachable
 from hashelld.wire.access_tokens import AccessToken, TokenIs
 from hashelld.wire.client import PROTOCOL, Answer, Ask, MakeCommit, Request, Tell
@@ -20,6 +21,8 @@ from hashelld.wire.client import Refused as Denied
 
 _PID_BYTES: Final = 4
 """The length of a number in struct ucred; the first one is the pid."""
+_MISSING: Final = "does not exist"
+_NOBODY: Final = "exists, but no daemon listens"
 CONNECT_MS: Final = 2_000
 NO_TICKET: Final = 0
 """The ticket of an answer to a request that the daemon did not understand."""
@@ -107,7 +110,7 @@ class DaemonSocket:
         try:
             found = os.stat(self.path)  # noqa: PTH116 - pathlib would cost every command 4 ms
         except FileNotFoundError:
-            raise self.unreachable("does not exist") from None
+            raise self.unreachable(_MISSING) from None
         except OSError as error:
             raise Unreachable(f"{self.path}: {os.strerror(error.errno or errno.EIO)}") from None
         if not stat.S_ISSOCK(found.st_mode):
@@ -119,9 +122,10 @@ class DaemonSocket:
         """The id of the process that listens, from the kernel; None if no process listens, or if it is not visible."""
         with closing(socket(AF_UNIX, SOCK_STREAM)) as probe:
             try:
-                self.check_owner()
+                if os.stat(self.path).st_uid not in (0, os.getuid()):  # noqa: PTH116 - as above
+                    return None
                 probe.connect(self.path)
-            except (Unreachable, OSError):
+            except OSError:
                 return None
             credentials = probe.getsockopt(SOL_SOCKET, SO_PEERCRED, 3 * _PID_BYTES)
         return int.from_bytes(credentials[:_PID_BYTES], sys.byteorder) or None
@@ -130,16 +134,32 @@ class DaemonSocket:
         """The error for a failed connection."""
         if isinstance(error, PermissionError):
             return Unreachable(f"You have no permission for {self.path}. Become root, or join the group of the socket.")
-        return self.unreachable("exists, but no daemon listens")
+        return self.unreachable(_NOBODY)
 
     def unreachable(self, problem: str) -> Unreachable:
         """The error for a missing daemon, with advice."""
+        if demo := demo_of(self.path):
+            return Unreachable(_missing_in_demo(demo, self.path, problem))
         told = f"No hashelld answers at {self.path} (it {problem})"
-        if os.path.exists(self._config):  # noqa: PTH110 - pathlib would cost every command 4 ms
-            return Unreachable(f"{told}: start it with hashell cluster start, or name another socket with --socket.")
-        return Unreachable(
-            f"{told}: this machine has no cluster. Create one with hashell cluster init, or try one first with "
-            "hashell demo. Name another socket with --socket."
+        if problem == _NOBODY:
+            told += ": the daemon has ended"
+        return Unreachable(f"{told}{self._advice(has_run=problem != _MISSING)}")
+
+    def _advice(self, *, has_run: bool) -> str:
+        from hashell.settings import SOCKET_DEFAULT
+
+        beside = f"{self.path.rpartition('/')[0] or '.'}/hashelld.toml"
+        other = "name another socket with --socket."
+        if beside != self._config and os.path.exists(beside):  # noqa: PTH110 - pathlib would cost every command 4 ms
+            return f". Start it with hashelld run --config {beside}, or {other}"
+        if os.path.exists(self._config):  # noqa: PTH110 - as above
+            whose = "it" if self.path == SOCKET_DEFAULT else "this machine's daemon"
+            return f". Start {whose} with hashell cluster start, or {other}"
+        if has_run:
+            return f". Start it again, or {other}"
+        return (
+            f"{': this machine has no cluster. Create one' if self.path == SOCKET_DEFAULT else '. Create a cluster'} "
+            "with hashell cluster init, or try one first with hashell demo. Name another socket with --socket."
         )
 
     def silence(self, request: Request, what: str) -> Unreachable | TimedOut:
@@ -147,6 +167,20 @@ class DaemonSocket:
         if isinstance(request, MakeCommit):
             return TimedOut(f"hashelld did not answer the commit {request.id} {what}.")
         return Unreachable(f"hashelld at {self.path} did not answer {what}.")
+
+
+def _missing_in_demo(demo: str, path: str, problem: str) -> str:
+    sockets, node = sockets_of(demo), node_of(path)
+    if not sockets:
+        return "The demo has ended. Start a new one with hashell demo."
+    if node not in sockets:
+        return f"The demo has no node '{node}'. Its nodes are {', '.join(sockets)}."
+    if problem not in (_MISSING, _NOBODY):
+        return f"The daemon of {node} {problem}."
+    others = [f"\n  hashell --socket {one}" for one in sockets.values() if DaemonSocket(one).pid()]
+    if not others:
+        return "The daemons of all nodes have ended: start them with cluster start --all."
+    return f"The daemon of {node} has ended: bring it back with demo revive {node}, or ask another:{''.join(others)}"
 
 
 def trouble_with(path: str) -> str:

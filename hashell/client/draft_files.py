@@ -12,6 +12,7 @@ import msgspec
 
 from hashell.client.port import SavedDraft
 from hashell.files import NotWritten, install_file, make_folder
+from hashell.settings import own_folder
 from hashelld.cib.document import Cib
 from hashelld.model.ids import Version
 
@@ -48,11 +49,10 @@ class FileDraftStore:
 
 def place_of(environment: Mapping[str, str], kind: str, cluster: str) -> Path | None:
     """The path below XDG_STATE_HOME for data of one kind about a cluster (named by its socket or file)."""
-    home = environment.get("HOME")
-    state = environment.get("XDG_STATE_HOME") or (f"{home}/.local/state" if home else None)
+    state = own_folder(environment, "XDG_STATE_HOME", ".local/state")
     if not state:
         return None
-    return Path(state) / "hashell" / kind / cluster.strip("/").replace("%", "%25").replace("/", "%2f")
+    return Path(state) / kind / cluster.strip("/").replace("%", "%25").replace("/", "%2f")
 
 
 def draft_store_of(environment: Mapping[str, str], cluster: str) -> FileDraftStore | None:

@@ -71,6 +71,11 @@ class OfflineClient:
         """What answers."""
         return ""
 
+    @property
+    def socket(self) -> str:
+        """Empty: a file has no daemon."""
+        return ""
+
     def refusal(self, level: str, command: str) -> str:
         """Empty: every command can work here."""
         return ""

@@ -1,7 +1,7 @@
 """A client for a single command: it speaks ZeroMQ's protocol (ZMTP 3.0) on the socket, without libzmq.
 
-Loading and starting libzmq takes more processor time than all the rest of a command. The prompt, which runs longer,
-uses `hashell.client.zmq`, which reconnects by itself.
+Loading and starting libzmq takes more processor time than all the rest of a command. Events are followed with
+`hashell.client.zmq`.
 """
 
 from __future__ import annotations
@@ -52,6 +52,11 @@ class OneShotClient:
         """What answers."""
         return "hashelld"
 
+    @property
+    def socket(self) -> str:
+        """The path of the daemon's socket."""
+        return self._socket.path
+
     def refusal(self, level: str, command: str) -> str:
         """Empty: every command can work here."""
         return ""
@@ -70,7 +75,7 @@ class OneShotClient:
         """Send a request and wait for its answer."""
         deadline = time.monotonic() + timeout_ms / 1000
         try:
-            return self._answer(self._connected(), request, deadline)
+            return self._answer(self.connect(), request, deadline)
         except TimeoutError:
             self.close()
             raise self._socket.silence(request, f"within {timeout_ms / 1000:g} s") from None
@@ -96,8 +101,17 @@ class OneShotClient:
             self._follower.close()
             self._follower = None
 
-    def _connected(self) -> Connection:
-        if self._connection is not None:
+    def is_connected(self) -> bool:
+        """Is there a connection that the daemon has not ended? One that it has ended is closed here."""
+        if self._connection is not None and not self._connection.is_open():
+            self._connection.close()
+            self._connection = None
+        return self._connection is not None
+
+    def connect(self) -> Connection:
+        """The connection. After a restart of the daemon it is a new one: nothing was sent on the old one since."""
+        if self.is_connected():
+            assert self._connection is not None
             return self._connection
         self._socket.check_owner()
         try:

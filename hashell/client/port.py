@@ -29,6 +29,10 @@ class Client(Protocol):
     def software(self) -> str:
         """The cluster software that answers: `hashelld` or `Pacemaker`; empty for a file."""
 
+    @property
+    def socket(self) -> str:
+        """The path of the socket of the hashelld that answers, also behind a shadow; empty for other back ends."""
+
     def refusal(self, level: str, command: str) -> str:
         """Why a command cannot work with this back end, and what to do instead; empty if it can."""
 

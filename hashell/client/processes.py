@@ -5,12 +5,13 @@ from __future__ import annotations
 import errno
 import os
 import signal
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import Final
 
 import msgspec
 
+from hashell.client.demo_folder import MARK
 from hashelld.model.ids import without_number
 
 
@@ -45,17 +46,23 @@ def kill(pid: int, is_meant: Callable[[], bool]) -> str:
     return ""
 
 
-def processes_of(resource: str, node: str, daemon: int | None) -> tuple[int, ...]:
+def processes_of(
+    resource: str, node: str, daemon: int | None, marks: Mapping[str, str] | None = None
+) -> tuple[int, ...]:
     """The processes that agents of a resource started on a node and left running, found by their environment.
 
-    An agent that is still at work is a child of the daemon; its whole process group is left out.
+    An agent that is still at work is a child of the daemon; its whole process group is left out. `marks` are further
+    variables that they must have. Without any, the processes of demos are left out.
     """
-    found = [one for one in _processes() if _belongs(_environment(one.pid), resource, node)]
+    wanted = {os.fsencode(name): os.fsencode(value) for name, value in (marks or {MARK: ""}).items()}
+    found = [one for one in _processes() if _belongs(_environment(one.pid), resource, node, wanted)]
     at_work = {one.group for one in found if one.parent == daemon}
     return tuple(sorted(one.pid for one in found if one.group not in at_work))
 
 
-def _belongs(environment: dict[bytes, bytes], resource: str, node: str) -> bool:
+def _belongs(environment: dict[bytes, bytes], resource: str, node: str, marks: dict[bytes, bytes]) -> bool:
+    if any(environment.get(name, b"") != value for name, value in marks.items()):
+        return False
     instance = environment.get(_INSTANCE, b"").decode(errors="replace")
     is_instance = without_number(instance) == resource
     return is_instance and environment.get(_NODE, b"").decode(errors="replace") == node

@@ -18,7 +18,11 @@ from hashelld.model.secret import SecretRefused, told
 class LocalPrograms:
     """The programs of this machine."""
 
-    __slots__ = ()
+    __slots__ = ("_secrets",)
+
+    def __init__(self, secrets: str | None = None) -> None:
+        self._secrets = secrets
+        """The folder of the secrets, if it is not the one of this machine's hashelld."""
 
     def run(
         self,
@@ -46,7 +50,7 @@ class LocalPrograms:
     def run_agent(self, call: AgentCall) -> Ended:
         """Run an agent with the secrets that it needs; they are removed from its output."""
         try:
-            meant = told(call.environment, call.text, read_secret)
+            meant = told(call.environment, call.text, lambda name: read_secret(name, self._secrets))
         except (SecretRefused, PermissionError) as refusal:
             return Ended(code=None, err=str(refusal))
         ended = self.run(call.command, text=meant.stdin, environment=meant.environment)
@@ -58,18 +62,18 @@ class LocalPrograms:
 
     def secret_flaw(self, name: str) -> str:
         """Why the file of a secret cannot be used on this machine; else empty."""
-        return secret_flaw(name)
+        return secret_flaw(name, self._secrets)
 
     def secret(self, name: str) -> tuple[str, str]:
         """The value of a secret on this machine, and why it cannot be read; one of them is empty."""
         try:
-            return read_secret(name), ""
+            return read_secret(name, self._secrets), ""
         except (SecretRefused, PermissionError) as refusal:
             return "", str(refusal)
 
     def keep_secret(self, name: str, value: str) -> tuple[str, str]:
         """Write the file of a secret on this machine. Returns its path, and why that failed; one of them is empty."""
-        return keep_secret(name, value)
+        return keep_secret(name, value, self._secrets)
 
     def kill(self, pid: int, is_meant: Callable[[], bool]) -> str:
         """Kill a process (SIGKILL) if `is_meant` confirms it; else returns why not."""

@@ -97,6 +97,11 @@ class ShadowClient:
         """What answers."""
         return self._live.software
 
+    @property
+    def socket(self) -> str:
+        """That of the cluster's daemon."""
+        return self._live.socket
+
     def refusal(self, level: str, command: str) -> str:
         """What the cluster refuses, its shadow refuses too."""
         return self._live.refusal(level, command)

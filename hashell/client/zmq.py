@@ -50,6 +50,11 @@ class ZmqClient:
         """What answers."""
         return "hashelld"
 
+    @property
+    def socket(self) -> str:
+        """The path of the daemon's socket."""
+        return self._daemon.path
+
     def refusal(self, level: str, command: str) -> str:
         """Empty: every command can work here."""
         return ""

@@ -6,7 +6,7 @@ Completion in bash uses it at every Tab, so it imports next to nothing.
 from __future__ import annotations
 
 import time
-from _socket import AF_UNIX, SOCK_STREAM, socket  # Faster to import than the module socket.
+from _socket import AF_UNIX, MSG_PEEK, SOCK_STREAM, socket  # Faster to import than the module socket.
 
 
 MESSAGE_BYTES_MAX = 64 * 1024 * 1024
@@ -68,6 +68,16 @@ class Connection:
                 raise TooLong(f"sent more than {MESSAGE_BYTES_MAX} bytes")
             if not flags & _MORE:
                 return message
+
+    def is_open(self) -> bool:
+        """Has the other side not ended the connection, as far as is known without waiting?"""
+        self._socket.settimeout(0)
+        try:
+            return bool(self._socket.recv(1, MSG_PEEK))
+        except BlockingIOError:
+            return True
+        except OSError:
+            return False
 
     def close(self) -> None:
         """Close the socket."""

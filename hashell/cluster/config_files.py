@@ -217,11 +217,20 @@ def command_of(toml: str, own: str) -> str:
 
 def own_name_in(toml: str) -> str:
     """The name of this node from hashelld.toml; empty if it is not set."""
+    return _of_node(toml, "name")
+
+
+def own_socket_in(toml: str) -> str:
+    """The socket of this node's daemon from hashelld.toml; empty if it is not set."""
+    return _of_node(toml, "socket")
+
+
+def _of_node(toml: str, key: str) -> str:
     try:
         node = tomllib.loads(toml).get("node", {})
     except tomllib.TOMLDecodeError:
         return ""
-    return str(node.get("name", "")) if isinstance(node, dict) else ""
+    return str(node.get(key, "")) if isinstance(node, dict) else ""
 
 
 def moved_key(toml: str, folder: Path) -> str:

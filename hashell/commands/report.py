@@ -14,6 +14,7 @@ from typing import Annotated, Final
 import msgspec
 from msgspec.structs import replace
 
+from hashell.client.demo_folder import demo_of
 from hashell.errors import HashellError, Refused, Usage
 from hashell.files import create_file, install_file, is_pipe_or_terminal, write_file
 from hashell.grammar.kinds import number, path
@@ -82,7 +83,7 @@ def report(session: Session, file: Archive | None = None, *, lines: Lines = 1_00
         status, cib = session.status(), session.applied().cib
         known = session.expect(GetHistory(HISTORY_MAX, with_incidents=True), HistoryIs)
         files = contents(status, cib, known, _log_of(session, lines), session.client.software)
-    path = FilePath(file or default_name(status))
+    path = FilePath(file) if file else FilePath(demo_of(session.client.socket), default_name(status))
     data = archive(files, status.wall_ms // 1000, is_packed=path.suffix in (".gz", ".tgz"))
     write_private(path, data, replaces=session.options.force)
     listed = "".join(f"\n  {name:<18} {len(text)} bytes" for name, text in files.items())

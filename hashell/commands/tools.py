@@ -42,7 +42,7 @@ def tools_install(session: Session, folder: Folder, *programs: Name, dry_run: On
     out. Files of others with these names are kept; then the exit code is 1.
     """
     wanted, where = _chosen(session, programs), _folder(folder)
-    scripts = _scripts(wanted)
+    scripts = _scripts(session, wanted)
     places = {name: place_of(where / name, script) for name, script in scripts.items()}
     kept = tuple(name for name, place in places.items() if place is Place.FOREIGN)
     new = tuple(name for name, place in places.items() if place in (Place.FREE, Place.OLD))
@@ -71,7 +71,7 @@ def tools_list(session: Session, folder: Folder | None = None) -> Outcome:
     if folder is None:
         rows = tuple((one.name, one.origin, one.summary) for one in offered)
         return Table(columns=("program", "of", "summary"), rows=rows)
-    scripts, where = _scripts(offered), _folder(folder)
+    scripts, where = _scripts(session, offered), _folder(folder)
     states = {name: place_of(where / name, script).value for name, script in scripts.items()}
     found = tuple((one.name, one.origin, states[one.name], one.summary) for one in offered)
     return Table(title=str(where), columns=("program", "of", "state", "summary"), rows=found)
@@ -104,9 +104,9 @@ def _folder(text: str) -> Path:
     return Path(os.path.abspath(Path(text).expanduser()))  # noqa: PTH100 - links stay as they are written
 
 
-def _scripts(programs: tuple[Program, ...]) -> dict[str, str]:
+def _scripts(session: Session, programs: tuple[Program, ...]) -> dict[str, str]:
     installed = Installed(sys.executable, str(Path(hashell.__file__).parents[1]))
-    socket = read(os.environ).socket
+    socket = str(Path(session.client.socket or read(os.environ).socket).absolute())
     return {one.name: script_of(one, installed, socket, SOCKET_DEFAULT) for one in programs}
 
 

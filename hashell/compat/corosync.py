@@ -7,7 +7,7 @@ from time import ctime
 from typing import Final
 
 from hashell.cluster.config_files import addresses_in
-from hashell.cluster.ssh import toml_here
+from hashell.cluster.machines import machines_of
 from hashell.compat.members import Member, members
 from hashell.compat.run import ERROR, Answer
 from hashell.session import Session
@@ -57,7 +57,7 @@ def links(session: Session, options: Options) -> Answer:
     if "nodes" in options:
         others = [one for one in nodes if not one.is_local and one.name in heard]
         return Answer(head + "".join(f"nodeid: {one.number} reachable\n" for one in others))
-    local = (addresses_in(toml_here()).get(own.name) or (own.name,)) if own else ()
+    local = (addresses_in(machines_of(session).toml()).get(own.name) or (own.name,)) if own else ()
     return Answer(head + "".join(_link(at, address, nodes, heard) for at, address in enumerate(local)))
 
 

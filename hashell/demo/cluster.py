@@ -28,9 +28,9 @@ def configuration(web_port: int) -> str:
         "property stonith-enabled=false\n"
         "rsc_defaults resource-stickiness=10\n"
         f"primitive web ocf:hashell:WebServer params address={ADDRESS} port={web_port} "
-        "op monitor interval=2s timeout=10s\n"
-        "primitive cache ocf:hashell:Dummy op monitor interval=10s timeout=10s\n"
-        "primitive queue ocf:hashell:Dummy op monitor interval=10s timeout=10s\n"
+        "op monitor interval=2s timeout=20s\n"
+        "primitive cache ocf:hashell:Dummy op monitor interval=10s timeout=20s\n"
+        "primitive queue ocf:hashell:Dummy op monitor interval=10s timeout=20s\n"
         "group apps cache queue\n"
         "location web-prefers-node1 web 100: node1\n"
     )

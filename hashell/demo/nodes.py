@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import signal
 import socket
 import subprocess  # noqa: TID251 - the demo is the supervisor of its daemons, as systemd is elsewhere
 import sys
@@ -14,7 +13,10 @@ from shutil import rmtree
 from tempfile import gettempdir, mkdtemp
 from typing import Final
 
+from hashell.client.demo_folder import AGENTS_STATE, MARK, PREFIX, SECRETS, SOCKET, STAND_IN
 from hashell.cluster.config_files import CONFIG_NAME, KEY_NAME, STATE_NAME, Member, config_text, new_key
+from hashell.demo.stand_in import write_stand_in
+from hashell.demo.sweep import kill_marked, marked, sweep
 from hashell.errors import Refused
 from hashell.files import install_file, write_file
 from hashelld.model.ids import NodeId
@@ -22,8 +24,6 @@ from hashelld.model.ids import NodeId
 
 NAMES: Final = (NodeId("node1"), NodeId("node2"), NodeId("node3"))
 ADDRESS: Final = "127.0.0.1"
-MARK: Final = "HASHELL_DEMO_NODE"
-"""Every process of a node has this environment variable, with the node's folder."""
 PORTS: Final = range(20_000, 30_000)
 """Below the ports that the kernel uses for outgoing connections, so that none of those takes the web server's port."""
 LEAVE_S: Final = 6.0
@@ -35,6 +35,10 @@ _START: Final = (
     "import runpy, sys; sys.path.insert(0, sys.argv.pop(1)); "
     "runpy.run_module(sys.argv.pop(1), run_name='__main__', alter_sys=True)"
 )
+_READY: Final = (
+    "import os, sys; sys.path.insert(0, sys.argv[1]); import hashelld.cli; os.write(0, b'.'); os.read(0, 1); "
+)
+"""Before `_START`: load the daemon's code, say so on the socket that is standard input, and wait for its end."""
 
 
 def program(module: str, *arguments: str) -> list[str]:
@@ -56,7 +60,7 @@ class DemoNode:
     @property
     def socket(self) -> str:
         """The path of the daemon's socket."""
-        return str(self.folder / "hashelld.sock")
+        return str(self.folder / SOCKET)
 
     @property
     def log(self) -> Path:
@@ -65,37 +69,41 @@ class DemoNode:
 
     def pids(self) -> list[int]:
         """All processes of the node: the daemon, agents, and what they started."""
-        mark = f"{MARK}={self.folder}".encode()
-        return [
-            int(entry.name) for entry in Path("/proc").iterdir() if entry.name.isdigit() and _is_marked(entry, mark)
-        ]
-
-
-def _is_marked(process: Path, mark: bytes) -> bool:
-    try:
-        return mark in (process / "environ").read_bytes().split(b"\0")
-    except OSError:
-        return False  # The process has ended, or belongs to another user.
+        return marked(self.folder)
 
 
 class DemoCluster:
     """Nodes in a temporary folder. Use it as a context manager: at its end, all is stopped and deleted."""
 
-    __slots__ = ("folder", "nodes", "web_port")
+    __slots__ = ("_sweeper", "folder", "nodes", "web_port")
 
     def __init__(self, names: tuple[NodeId, ...] = NAMES) -> None:
         ports = free_ports(len(names) + 1)
         self.web_port = ports[-1]
         place = gettempdir() if len(gettempdir()) <= PLACE_LENGTH_MAX else "/tmp"  # noqa: S108 - mkdtemp makes it safe
-        self.folder = Path(mkdtemp(prefix="hashell-demo-", dir=place))
+        self.folder = Path(mkdtemp(prefix=PREFIX, dir=place)).resolve()
+        self._sweeper: subprocess.Popen[bytes] | None = None
         self.nodes = [DemoNode(name, self.folder / name, port) for name, port in zip(names, ports, strict=False)]
 
     def __enter__(self) -> DemoCluster:
+        # Its input ends when this process does, also by SIGKILL.
+        self._sweeper = subprocess.Popen(  # noqa: S603 - our own program
+            ["/bin/sh", "-c", 'read -r _; exec "$@"', "sweep", *program("hashell.demo.sweep", str(self.folder))],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+            start_new_session=True,
+        )
         return self
 
     def __exit__(self, *_failure: object) -> None:
-        self.stop()
-        rmtree(self.folder, ignore_errors=True)
+        try:
+            self.stop()
+        finally:  # Another Ctrl-C only shortens the wait.
+            sweep(self.folder)
+        assert self._sweeper is not None
+        with self._sweeper:
+            self._sweeper.kill()
 
     @property
     def url(self) -> str:
@@ -105,6 +113,7 @@ class DemoCluster:
     def start(self) -> None:
         """Write the configuration files, and start the daemons."""
         install_file(self.folder / KEY_NAME, new_key())
+        write_stand_in(self.folder, program("hashell.demo.switch", str(self.folder)))
         for node in self.nodes:
             node.folder.mkdir()
             write_file(node.folder / CONFIG_NAME, self._toml(node))
@@ -112,15 +121,19 @@ class DemoCluster:
 
     def boot(self, node: DemoNode) -> None:
         """Start the daemon of a node, also after `kill`."""
-        with node.log.open("ab") as log:
-            node.process = subprocess.Popen(  # noqa: S603 - our own interpreter and our own file
-                program("hashelld", "run", "--config", str(node.folder / CONFIG_NAME)),
-                stdin=subprocess.DEVNULL,
-                stdout=log,
-                stderr=log,
-                env=_environment(node),
-                start_new_session=True,  # Ctrl-C at the demo's terminal is not for the daemons.
-            )
+        node.process = _daemon(node, subprocess.DEVNULL)
+
+    def replace_daemon(self, node: DemoNode) -> None:
+        """Kill only the daemon, and start another. That one is loaded before, to be back within `restart_grace`."""
+        assert node.process is not None
+        ours, theirs = socket.socketpair()
+        with ours:
+            with theirs:
+                new = _daemon(node, theirs.fileno(), _READY)
+            ours.recv(1)
+            node.process.kill()
+            node.process.wait()
+            node.process = new
 
     def check_alive(self, nodes: Iterable[DemoNode]) -> None:
         """Raise `Refused`, with the end of the log, if the daemon of one of these nodes has ended."""
@@ -128,15 +141,13 @@ class DemoCluster:
             if node.process is not None and node.process.poll() is not None:
                 raise Refused(f"hashelld of {node.name} ended with code {node.process.returncode}:\n{tail(node)}")
 
-    def kill(self, node: DemoNode) -> int:
+    def kill(self, node: DemoNode, spared: int = 0) -> int:
         """Kill all processes of a node, like a power failure. Returns their number."""
-        count = 0
-        while pids := node.pids():
-            for pid in pids:
-                _signal(pid, signal.SIGKILL)
-            count += len(pids)
-            if node.process is not None:
-                node.process.wait()
+        count = kill_marked(node.folder, spared)
+        if node.process is not None:
+            node.process.kill()  # One that has only just been started may not show its mark yet.
+            node.process.wait()
+        rmtree(node.folder / AGENTS_STATE, ignore_errors=True)  # Like /run, it is empty after a boot.
         return count
 
     def stop(self) -> None:
@@ -144,7 +155,7 @@ class DemoCluster:
         running = [node for node in self.nodes if node.process is not None and node.process.poll() is None]
         for node in running:
             assert node.process is not None
-            _signal(node.process.pid, signal.SIGTERM)
+            node.process.terminate()
         deadline = time.monotonic() + LEAVE_S
         for node in running:
             assert node.process is not None
@@ -164,11 +175,15 @@ class DemoCluster:
             own=own.name,
             settings={
                 "node": {"state": str(own.folder / STATE_NAME), "socket": own.socket, "realtime": False},
-                # No supervisor restarts a killed daemon here, so the others need not wait for it.
+                # A daemon that dies takes its node with it, so the others need not wait for a new one.
                 "cluster": {"restart_grace": "600ms"},
                 # All processes of a node are killed together, so the others need not wait until they stop.
                 "quorum": {"takeover_delay": "0s"},
-                "agents": {"environment": {MARK: str(own.folder)}},
+                "agents": {
+                    "environment": {MARK: str(own.folder)},
+                    "secrets": str(self.folder / SECRETS),
+                    "stand_in": str(self.folder / STAND_IN),
+                },
             },
         )
 
@@ -185,11 +200,18 @@ def _environment(node: DemoNode) -> dict[str, str]:
     return {**os.environ, MARK: str(node.folder), "PYTHONPATH": os.pathsep.join(paths)}
 
 
-def _signal(pid: int, number: signal.Signals) -> None:
-    try:
-        os.kill(pid, number)
-    except ProcessLookupError:
-        return
+def _daemon(node: DemoNode, stdin: int, first: str = "") -> subprocess.Popen[bytes]:
+    command = program("hashelld", "run", "--config", str(node.folder / CONFIG_NAME))
+    command[command.index(_START)] = first + _START
+    with node.log.open("ab") as log:
+        return subprocess.Popen(  # noqa: S603 - our own interpreter and our own file
+            command,
+            stdin=stdin,
+            stdout=log,
+            stderr=log,
+            env=_environment(node),
+            start_new_session=True,  # Ctrl-C at the demo's terminal is not for the daemons.
+        )
 
 
 def tail(node: DemoNode) -> str:

@@ -18,6 +18,7 @@ from hashell.demo.nodes import ADDRESS, NAMES, DemoCluster, program, tails
 from hashell.demo.page import page_of
 from hashell.demo.polling import Poller
 from hashell.demo.script import run_failover
+from hashell.demo.supervisor import Supervisor
 from hashell.errors import HashellError, Refused, TimedOut
 from hashell.outcomes import Message, Outcome
 from hashell.views.progress import Progress
@@ -35,7 +36,9 @@ def run_demo(script: str | None, old: str | None, progress: Progress) -> Outcome
                 return Message(text="", data=msgspec.to_builtins(run_example(cluster, EXAMPLES[old], progress)))
             if script is not None:
                 return Message(text="", data=msgspec.to_builtins(run_failover(cluster, progress)))
-            with page_of(cluster.nodes[0]) as link:
+            progress.text("Starting three daemons on this machine, without root.")
+            cluster.start()
+            with Supervisor(cluster), page_of(cluster.nodes[0]) as link:
                 return _run_prompt(cluster, progress, link)
         except HashellError as failure:
             # The logs are deleted at the end, so their last lines are part of the error.
@@ -43,8 +46,6 @@ def run_demo(script: str | None, old: str | None, progress: Progress) -> Outcome
 
 
 def _run_prompt(cluster: DemoCluster, progress: Progress, link: str) -> Outcome:
-    progress.text("Starting three daemons on this machine, without root.")
-    cluster.start()
     with Watcher(cluster, cluster.nodes[0], progress) as watcher:
         status = watcher.wait_founded()
         progress.event(f"{', '.join(NAMES)} form a cluster: {status.quorum.reason}, DC is {status.dc}")

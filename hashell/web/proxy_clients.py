@@ -68,6 +68,11 @@ class ProxyClient:
         """What answers."""
         return self.client.software
 
+    @property
+    def socket(self) -> str:
+        """The path of the daemon's socket."""
+        return self.client.socket
+
     def refusal(self, level: str, command: str) -> str:
         """Why a command cannot work with this cluster."""
         return self.client.refusal(level, command)

@@ -110,6 +110,7 @@ class Reader:
             environment=agents.environment,
             ocf_root=agents.ocf_root,
             secrets=self._absolute(agents.secrets),
+            stand_in=agents.stand_in and self._absolute(agents.stand_in),
             log_file=log.file and self._absolute(log.file),
         )
         self._check_values(config)

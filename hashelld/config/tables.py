@@ -73,6 +73,7 @@ class AgentsTable(msgspec.Struct):
     environment: dict[str, str] = {}
     ocf_root: str = "/usr/lib/ocf"
     secrets: str = SECRETS_DIR
+    stand_in: str = ""
 
 
 class LogTable(msgspec.Struct):

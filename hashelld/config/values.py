@@ -43,6 +43,8 @@ class DaemonConfig(msgspec.Struct, frozen=True, kw_only=True):
     environment: dict[str, str]
     ocf_root: str
     secrets: str
+    stand_in: str = ""
+    """A shell script that is run in place of every agent, with the agent's command line as its arguments."""
     """The directory with the files that `secret:NAME` refers to."""
     log_file: str = ""
     """The file that gets the log in sentences; empty if there is none."""

@@ -258,11 +258,15 @@ class World:
     def _run_agent(self, effect: RunAgent) -> None:
         if effect.is_unprivileged:
             effect = msgspec.structs.replace(effect, argv=(*self._unprivileged, *effect.argv))
+        if self.config.stand_in:
+            effect = msgspec.structs.replace(effect, argv=("/bin/sh", self.config.stand_in, *effect.argv))
         failed = self.processes.spawn(self.clock.now(), effect)
         if failed is not None:
             self._failed_at_once.append(failed)
 
     def _announce(self, effect: Announce) -> None:
+        if self.config.stand_in:
+            return  # No agent has added the address, and it may belong to another host.
         for address, interface in effect.addresses:
             try:
                 announce(address, interface)

@@ -11,6 +11,7 @@ from hashell.options import Options
 from hashell.outcomes import Outcome
 from hashell.run import run_line
 from hashell.session import Session
+from hashell.settings import SOCKET_DEFAULT
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply, touched
@@ -78,6 +79,7 @@ class MemoryClient:
             daemon_version="0.1.0",
         )
         self.pid: int | None = 100
+        self.path = SOCKET_DEFAULT
         self.settle()
 
     @property
@@ -91,6 +93,10 @@ class MemoryClient:
     @property
     def software(self) -> str:
         return "hashelld"
+
+    @property
+    def socket(self) -> str:
+        return self.path
 
     def refusal(self, level: str, command: str) -> str:
         return ""

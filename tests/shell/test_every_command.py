@@ -69,6 +69,7 @@ class Silence:
     name = "live"
     software = "hashelld"
     has_cluster = True
+    socket = ""
 
     def refusal(self, level: str, command: str) -> str:
         return ""

@@ -15,6 +15,7 @@ BY_HAND = {
     "hashell.packaging": "fills an empty folder, and imports nothing of the shell",
     "hashell.commands.cluster.qdisk": "writes the blocks of a quorum disk in a fixed order",
     "hashell.demo.nodes": "gives each daemon a log to append to",
+    "hashell.demo.stand_in": "links the fence agents of the machine into the folder of the demo",
 }
 """The modules that may write files themselves, and why."""
 _WRITING = re.compile(

@@ -51,6 +51,11 @@ class PacemakerClient:
         """What answers."""
         return "Pacemaker"
 
+    @property
+    def socket(self) -> str:
+        """Empty: no daemon of hashelld is involved."""
+        return ""
+
     def refusal(self, level: str, command: str) -> str:
         """Why a command cannot work with Pacemaker, and what to do instead; empty if it can."""
         return refusal(level, command)

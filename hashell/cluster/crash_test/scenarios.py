@@ -9,6 +9,7 @@ import msgspec
 from hashell.client.port import Programs
 from hashell.cluster.crash_test.snapshot import Snapshot, changes, failures, fencings, look, losses
 from hashell.cluster.crash_test.watch import NotSeen, Watch
+from hashell.cluster.machines import machines_of
 from hashell.configuration.agents import made_of, perform
 from hashell.errors import Refused
 from hashelld.model.ids import NodeId, ResourceId, without_number
@@ -160,7 +161,7 @@ def _break(watch: Watch, task: Task) -> None:
             raise Refused(f"{name} was not killed: {'; '.join(troubles)}.")
         return
     agent, parameters = made_of(watch.session.applied().cib, name)
-    if agent.standard == "systemd":
+    if agent.standard == "systemd" and not machines_of(watch.session).demo:
         watch.begin(f"systemctl kill {agent.type} on {task.node}")
         ended = programs.run(
             ("systemctl", "kill", "--signal=SIGKILL", f"{agent.type.removesuffix('.service')}.service")

@@ -10,6 +10,7 @@ from typing import Final
 
 import msgspec
 
+from hashell.client.connect import BackEnd, connect
 from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Member
 from hashell.cluster.init.checks import Finding
 from hashell.cluster.init.facts import Facts
@@ -19,6 +20,7 @@ from hashell.errors import HashellError, Refused, TimedOut
 from hashell.outcomes import Message, Outcome
 from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
+from hashell.settings import HASHELLD, SOCKET_DEFAULT
 from hashell.views.progress import Progress
 from hashelld import __version__
 from hashelld.wire.client import StatusIs
@@ -144,6 +146,8 @@ def _tell_by_hand(progress: Progress, by_hand: dict[str, str], token: str) -> No
 def _await_cluster(session: Session, plan: Plan, limit_s: float) -> StatusIs:
     """Wait until all nodes are online and there is a DC."""
     wanted = {member.name for member in plan.members if not member.is_arbiter}
+    if session.client.software != HASHELLD:  # Before there was a hashelld.toml, Pacemaker seemed to be the cluster.
+        session.talk_to(connect(BackEnd(HASHELLD, SOCKET_DEFAULT)))
 
     def look() -> StatusIs | NotYet:
         session.forget()

@@ -13,8 +13,9 @@ from hashell.cluster.config_files import Member
 from hashell.cluster.init.checks import Finding, Wanted, findings, is_same_cluster
 from hashell.cluster.init.facts import Facts, probe, read_facts
 from hashell.cluster.init.packages import install_line
+from hashell.cluster.machines import machines_of
 from hashell.cluster.service import service_line
-from hashell.cluster.ssh import error_of, login, on_member, run_at, ssh_to
+from hashell.cluster.ssh import error_of, login, ssh_to
 from hashell.errors import Refused
 from hashell.session import Session
 
@@ -56,10 +57,11 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
 class Steps:
     """The steps for one plan."""
 
-    __slots__ = ("_plan", "_progress", "_session", "_wanted")
+    __slots__ = ("_machines", "_plan", "_progress", "_session", "_wanted")
 
     def __init__(self, session: Session, plan: Plan) -> None:
         self._session = session
+        self._machines = machines_of(session)
         self._plan = plan
         self._progress = session.progress
         self._wanted = Wanted(
@@ -80,13 +82,13 @@ class Steps:
         if tried.code != 0:
             return _last_line(tried)
         # Later commands, such as `cluster start --all`, log in by name: ssh knows the same key under it from now on.
-        run_at(self._session, None, _KNOW_KEY.format(name=member.name, address=address))
+        self._machines.run_at(None, _KNOW_KEY.format(name=member.name, address=address))
         self._progress.event(f"{member.name}: ssh {login(address)} works")
         return ""
 
     def _log_in(self, member: Member) -> Ended:
         with self._progress.waiting(f"{member.name}: logging in by ssh"):
-            return run_at(self._session, member.addresses[0], "true")
+            return self._machines.run_at(member.addresses[0], "true")
 
     def _copy_key(self, address: str) -> None:
         key = Path("~/.ssh/id_ed25519").expanduser()
@@ -112,7 +114,7 @@ class Steps:
 
     def _run(self, member: Member, doing: str, line: str, text: str = "") -> Ended:
         with self._progress.waiting(f"{member.name}: {doing}"):
-            return on_member(self._session, member, line, text, own=self._plan.own)
+            return self._machines.run_on_member(member, line, text, own=self._plan.own)
 
     def add_names(self, member: Member, facts: Facts) -> None:
         """Add the names of nodes that a machine does not know to its /etc/hosts."""

@@ -1,14 +1,14 @@
 """`cluster start`, `stop`, `restart`, `enable`, `disable` and `wait_for_startup`: the daemon on this and other nodes.
 
-They work without a running daemon: hashelld.toml names the nodes.
+They work without a running daemon: hashelld.toml names the nodes. They act on the cluster that the shell talks to.
 """
 
 from __future__ import annotations
 
 from typing import Annotated, Final
 
-from hashell.cluster.service import service_line
-from hashell.cluster.ssh import Machine, all_nodes, on_node, own_node, refuse_failures
+from hashell.cluster.machines import machines_of
+from hashell.cluster.ssh import Machine, refuse_failures
 from hashell.errors import HashellError, Refused, TimedOut, Usage
 from hashell.grammar.kinds import flag, span
 from hashell.grammar.registry import command
@@ -16,15 +16,23 @@ from hashell.outcomes import Message, Outcome
 from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
 from hashelld.cib.resources import resource_names_of
-from hashelld.model.wording import counted
+from hashelld.model.wording import counted, listed
 
 
 STARTUP_MS: Final = 60_000
 TimeLimit = Annotated[int, span("how long to wait (default: 1min)")]
+_DONE: Final = {
+    "start": "Started hashelld on {}.",
+    "stop": "Stopped hashelld on {}.",
+    "restart": "Restarted hashelld on {}.",
+    "enable": "hashelld starts at every boot of {}.",
+    "disable": "hashelld no longer starts at boot of {}.",
+}
+_DOING: Final = {"start": "starting", "stop": "stopping", "restart": "restarting", "enable": "enabling"}
 AllMachines = Annotated[bool, flag("on every node of the cluster")]
 
 
-@command("cluster", "start", examples=("cluster start", "cluster start node2", "cluster start --all"))
+@command("cluster", "start", changes=True, examples=("cluster start", "cluster start node2", "cluster start --all"))
 def cluster_start(session: Session, *nodes: Machine, all_: AllMachines = False) -> Outcome:
     """Start the daemon on nodes (by default on this one) with systemd; the service is created if it is missing."""
     return _unit(session, "start", nodes, is_all=all_)
@@ -32,27 +40,27 @@ def cluster_start(session: Session, *nodes: Machine, all_: AllMachines = False) 
 
 @command("cluster", "stop", stops=True, examples=("cluster stop", "cluster stop node2", "cluster stop --all"))
 def cluster_stop(session: Session, *nodes: Machine, all_: AllMachines = False) -> Outcome:
-    """Stop the daemon on nodes (by default on this one). Their resources move away or stop first."""
-    _refuse_kept(session, nodes, is_all=all_)
-    _confirm_loss(session, nodes, is_all=all_)
+    """Stop the daemon on nodes (by default on this one). Their resources move away or stop first.
+
+    Like start, restart, enable and disable, this acts on hashelld.service. In the demo it acts on the demo's daemons.
+    It is refused if the shell talks to another daemon (--socket), or works on a file or a shadow.
+    """
     return _unit(session, "stop", nodes, is_all=all_)
 
 
 @command("cluster", "restart", stops=True, examples=("cluster restart", "cluster restart node1 node2"))
 def cluster_restart(session: Session, *nodes: Machine, all_: AllMachines = False) -> Outcome:
     """Restart the daemon on nodes (by default on this one). Their resources move away or stop first."""
-    _refuse_kept(session, nodes, is_all=all_)
-    _confirm_loss(session, nodes, is_all=all_)
     return _unit(session, "restart", nodes, is_all=all_)
 
 
-@command("cluster", "enable", examples=("cluster enable", "cluster enable --all"))
+@command("cluster", "enable", changes=True, examples=("cluster enable", "cluster enable --all"))
 def cluster_enable(session: Session, *nodes: Machine, all_: AllMachines = False) -> Outcome:
     """Start the daemon at every boot of nodes (by default of this one); the service is created if it is missing."""
     return _unit(session, "enable", nodes, is_all=all_)
 
 
-@command("cluster", "disable", examples=("cluster disable node2",))
+@command("cluster", "disable", changes=True, examples=("cluster disable node2",))
 def cluster_disable(session: Session, *nodes: Machine, all_: AllMachines = False) -> Outcome:
     """Do not start the daemon at boot of nodes (by default of this one)."""
     return _unit(session, "disable", nodes, is_all=all_)
@@ -82,17 +90,21 @@ def cluster_wait_for_startup(session: Session, limit: TimeLimit = STARTUP_MS) ->
 def _unit(session: Session, verb: str, nodes: tuple[str, ...], *, is_all: bool) -> Outcome:
     if is_all and nodes:
         raise Usage("Name nodes or use --all, not both.")
-    names = all_nodes(session) if is_all else nodes or (own_node(session),)
-    line = service_line(verb)
+    machines = machines_of(session)
+    machines.require_service(verb, nodes)
+    names = machines.all_nodes() if is_all else nodes or machines.default_nodes(verb)
+    if verb in ("stop", "restart"):
+        _refuse_kept(session, names)
+        _confirm_loss(session, names, is_all=is_all)
     answers = []
     for node in names:
-        with session.progress.waiting(f"{node}: systemctl {verb} hashelld"):
-            answers.append(on_node(session, node, line))
-    done = Message(text=f"hashelld on {', '.join(names)}: {verb} is done.", data={"nodes": list(names), "verb": verb})
+        with session.progress.waiting(f"{_DOING.get(verb, 'disabling')} hashelld on {node}"):
+            answers.append((node, machines.service(verb, node)))
+    done = Message(text=_DONE[verb].format(listed(names)), data={"nodes": list(names), "verb": verb})
     return refuse_failures(answers, done)
 
 
-def _refuse_kept(session: Session, nodes: tuple[str, ...], *, is_all: bool) -> None:
+def _refuse_kept(session: Session, nodes: tuple[str, ...]) -> None:
     """Refuse at once if a daemon cannot leave, instead of waiting until systemd kills it."""
     try:
         view = session.view()
@@ -100,7 +112,7 @@ def _refuse_kept(session: Session, nodes: tuple[str, ...], *, is_all: bool) -> N
         return  # Its daemon is down, or on another machine.
     from hashell.planning.preview import left_running
 
-    for node in all_nodes(session) if is_all else nodes or (own_node(session),):
+    for node in nodes:
         running = left_running(view, node)
         if running:
             told = f"{node} cannot leave: {running} runs there and is not managed"
@@ -113,7 +125,7 @@ def _confirm_loss(session: Session, nodes: tuple[str, ...], *, is_all: bool) -> 
         quorum, total = session.status().quorum, len(session.node_names())
     except HashellError:
         return  # A daemon that is down, or on another machine, is not counted: nothing is lost by stopping it.
-    leaving = total if is_all else max(1, len(nodes))
+    leaving = total if is_all else len(nodes)
     if is_all or (quorum.total and (quorum.votes - leaving) * 2 <= quorum.total):
         running = len(resource_names_of(session.applied().cib))
         what = "all nodes" if is_all else f"{leaving} of {total} nodes"

@@ -8,6 +8,7 @@ from typing import Annotated, Final
 
 import hashelld
 from hashell.cluster import config_files
+from hashell.cluster.machines import machines_of
 from hashell.commands.cluster.init import Folder, OwnName, PrintOnly
 from hashell.errors import Refused, Usage
 from hashell.files import read_file
@@ -53,7 +54,7 @@ def cluster_export(
     folder: Out = "",
     *,
     own: OwnName | None = None,
-    dir_: Folder = config_files.DEFAULT_DIR,
+    dir_: Folder | None = None,
     dry_run: PrintOnly = False,
 ) -> Outcome:
     """Write the files with which another cluster software runs the same cluster.
@@ -71,7 +72,7 @@ def cluster_export(
             raise Usage(f"cluster export {kind} needs a folder for the files: cluster export {kind} DIR")
         return move_cluster(session, PACEMAKER, own=own, is_trial=dry_run)
     findings = Findings()
-    origin = _origin(session, dir_)
+    origin = _origin(session, str(machines_of(session).folder(dir_)))
     files = WRITERS[kind](origin, findings)
     if findings.errors:
         raise Refused("\n".join((*findings.errors, *findings.notices)))

@@ -8,6 +8,7 @@ from pathlib import Path as FilePath
 from typing import Annotated, Final
 
 from hashell.cluster import config_files
+from hashell.cluster.machines import machines_of
 from hashell.commands.cluster.init import Folder, OwnName, PrintOnly
 from hashell.errors import Refused, Usage
 from hashell.files import PRIVATE, replace_file
@@ -56,7 +57,7 @@ def cluster_import(
     file: OldFile = "",
     *nodes: Given,
     own: OwnName | None = None,
-    dir_: Folder = config_files.DEFAULT_DIR,
+    dir_: Folder | None = None,
     dry_run: PrintOnly = False,
 ) -> Outcome:
     """Convert a cluster of Heartbeat, corosync, cman with rgmanager, or keepalived, or move a running Pacemaker.
@@ -91,7 +92,7 @@ def cluster_import(
         text = f"# {config_files.CONFIG_NAME}\n{made.toml}"
         text += f"\n# {kind}.crm\n{made.configuration}" if made.configuration else ""
         return Listing(text="".join(f"# {notice}\n" for notice in made.notices) + text, language="text")
-    return _written(session, made.toml, made.configuration, FilePath(dir_).absolute(), kind, made.notices)
+    return _written(session, made.toml, made.configuration, machines_of(session).new_folder(dir_), kind, made.notices)
 
 
 def _written(

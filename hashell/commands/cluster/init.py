@@ -7,6 +7,7 @@ from pathlib import Path as FilePath
 from typing import Annotated
 
 from hashell.cluster import config_files
+from hashell.cluster.machines import machines_of
 from hashell.errors import Refused, Usage
 from hashell.files import read_file
 from hashell.grammar.kinds import Kind, flag, number, path, word
@@ -34,6 +35,7 @@ TokenFile = Annotated[str, path("read the token from a file; - is standard input
 @command(
     "cluster",
     "init",
+    changes=True,
     examples=(
         "cluster init",
         "cluster init node1=10.0.0.1 node2=10.0.0.2 --ssh",
@@ -48,7 +50,7 @@ def cluster_init(
     name: ClusterName = "hashell",
     own: OwnName | None = None,
     arbiter: Arbiter | None = None,
-    dir_: Folder = config_files.DEFAULT_DIR,
+    dir_: Folder | None = None,
     port: Port = config_files.DEFAULT_PORT,
     ssh: BySsh = False,
 ) -> Outcome:
@@ -66,7 +68,10 @@ def cluster_init(
     """
     if not 1 <= port <= 65_535:
         raise Usage(f"{port} is not a port")
-    folder = FilePath(dir_).absolute()
+    machines = machines_of(session)
+    if ssh:
+        machines.require_system("cluster init --ssh")
+    folder = machines.new_folder(dir_)
     if ssh and folder != FilePath(config_files.DEFAULT_DIR):
         raise Usage(f"--ssh starts the service, which has its files in {config_files.DEFAULT_DIR}: leave out --dir")
     is_asked = not (nodes or arbiter) and session.is_interactive and folder == FilePath(config_files.DEFAULT_DIR)
@@ -77,6 +82,7 @@ def cluster_init(
     if ssh or is_asked:
         from hashell.cluster.init.run import init_cluster
 
+        machines.require_system("cluster init")
         return init_cluster(session, name=name, members=members, own=here, port=port)
     toml = config_files.config_text(cluster=name, members=members, port=port, folder=folder, own=here)
     key = config_files.new_key()
@@ -102,9 +108,9 @@ def _start(folder: FilePath, verb: str) -> str:
 
 
 @command("cluster", "token", examples=("cluster token",))
-def cluster_token(session: Session, *, dir_: Folder = config_files.DEFAULT_DIR) -> Outcome:
+def cluster_token(session: Session, *, dir_: Folder | None = None) -> Outcome:
     """Print the token with which other nodes join this cluster. It contains the cluster key: keep it secret."""
-    folder = FilePath(dir_)
+    folder = machines_of(session).folder(dir_)
     toml = read_file(str(folder / config_files.CONFIG_NAME), TOML)
     key = read_file(str(folder / config_files.KEY_NAME), LINES)
     config_files.check_key(key)
@@ -115,6 +121,7 @@ def cluster_token(session: Session, *, dir_: Folder = config_files.DEFAULT_DIR) 
 @command(
     "cluster",
     "join",
+    changes=True,
     examples=("cluster join TOKEN", "cluster join --file token.txt", "cluster join TOKEN --own node2"),
 )
 def cluster_join(
@@ -123,7 +130,7 @@ def cluster_join(
     *,
     file: TokenFile | None = None,
     own: OwnName | None = None,
-    dir_: Folder = config_files.DEFAULT_DIR,
+    dir_: Folder | None = None,
 ) -> Outcome:
     """Join a cluster: write hashelld.toml and the cluster key from the token that `cluster init` printed.
 
@@ -132,7 +139,7 @@ def cluster_join(
     if (token is None) == (file is None):
         raise Usage("cluster join TOKEN, or cluster join --file PATH")
     decoded = config_files.read_token(token if token is not None else read_file(file or "", LINES))
-    folder = FilePath(dir_).absolute()
+    folder = machines_of(session).new_folder(dir_)
     here = _own_name(own, config_files.names_in(decoded.toml), "--own NAME")
     toml = config_files.joined_config(decoded, here, folder)
     config_files.write_files(folder, toml, decoded.key, replaces=session.options.force)

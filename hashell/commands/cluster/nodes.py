@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from pathlib import Path as FilePath
 from typing import Final
 
 from hashell.cluster import config_files
+from hashell.cluster.machines import machines_of
 from hashell.commands.cluster.init import Folder, NodeAddress, PrintOnly
 from hashell.configuration.objects import carry_out
 from hashell.errors import Refused, Usage
@@ -24,9 +24,14 @@ from hashelld.wire.client import QuorumStatus
 SETTLE_S: Final = 10.0
 
 
-@command("cluster", "add", examples=("cluster add node3=10.0.0.3", "cluster add node3=10.0.0.3,10.1.0.3 --dir /etc/ha"))
+@command(
+    "cluster",
+    "add",
+    changes=True,
+    examples=("cluster add node3=10.0.0.3", "cluster add node3=10.0.0.3,10.1.0.3 --dir /etc/ha"),
+)
 def cluster_add(
-    session: Session, node: NodeAddress, *, dir_: Folder = config_files.DEFAULT_DIR, dry_run: PrintOnly = False
+    session: Session, node: NodeAddress, *, dir_: Folder | None = None, dry_run: PrintOnly = False
 ) -> Outcome:
     """Add a node to this machine's hashelld.toml, and print the steps that a running cluster still needs.
 
@@ -37,7 +42,7 @@ def cluster_add(
     links = tuple(addresses.split(","))
     if not equals or not is_id(name) or not all(map(is_address, links)):
         raise Usage(f"'{node}' is not NAME=ADDRESS[,ADDRESS…]; an address is an IP address")
-    path = FilePath(dir_) / config_files.CONFIG_NAME
+    path = machines_of(session).folder(dir_, changes=not dry_run) / config_files.CONFIG_NAME
     before = read_file(str(path), TOML)
     after = config_files.with_member(before, config_files.Member(name, links))
     if not dry_run:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hashell.cluster import config_files
-from hashell.cluster.ssh import toml_here
+from hashell.cluster.machines import machines_of
 from hashell.commands.cluster.nodes import cluster_remove
 from hashell.errors import Refused
 from hashell.grammar.kinds import Cascade, NodeRef
@@ -17,7 +17,7 @@ from hashelld.model.resource import Primitive, value_of
 @command("node", "server", examples=("node server", "node server node2"))
 def node_server(session: Session, *nodes: NodeRef) -> Outcome:
     """Print the addresses of nodes from this machine's hashelld.toml; for remote nodes, the server."""
-    known = {**config_files.addresses_in(toml_here()), **_remote(session.applied().cib)}
+    known = {**config_files.addresses_in(machines_of(session).toml()), **_remote(session.applied().cib)}
     names: tuple[str, ...] = nodes or tuple(dict.fromkeys((*session.node_names(), *known)))
     rows = tuple((name, " ".join(known[name])) for name in names if name in known)
     if nodes and len(rows) < len(nodes):

@@ -7,7 +7,7 @@ from typing import Annotated
 
 from msgspec.structs import replace
 
-from hashell.cluster.ssh import copy_to, run_at
+from hashell.cluster.machines import machines_of
 from hashell.commands.configure.agents import PrimitiveRef
 from hashell.configuration.changes import set_at_once
 from hashell.configuration.objects import resource_of
@@ -78,9 +78,15 @@ def _stash(session: Session, cib: Cib, primitive: str, name: str, value: str) ->
     if referred(value) is not None:
         raise Refused(f"{name} of {primitive} is {value} already.")
     secret = f"{primitive}-{name}"
-    others = tuple(node for node in session.node_names() if node != session.status().node)
+    machines = machines_of(session)
+    # The nodes of a demo share one folder.
+    others = () if machines.demo else tuple(node for node in session.node_names() if node != session.status().node)
+    if not machines.demo:
+        machines.require_login("resource secret stash")
     where = f" and of {', '.join(others)}" if others else ""
-    session.confirm(f"Write {name} of {primitive} into a file of this machine{where}?")
+    session.confirm(
+        f"Write {name} of {primitive} into a file of {'the demo' if machines.demo else 'this machine'}{where}?"
+    )
     path, trouble = session.programs.keep_secret(secret, value)
     troubles = [trouble] if trouble else [told for node in others if (told := _copied(session, path, node))]
     if troubles:
@@ -90,10 +96,10 @@ def _stash(session: Session, cib: Cib, primitive: str, name: str, value: str) ->
 
 def _copied(session: Session, path: str, node: str) -> str:
     """Copy the file to another node; why that was not possible, or nothing."""
-    folder = path.rpartition("/")[0]
+    folder, machines = path.rpartition("/")[0], machines_of(session)
     with session.progress.waiting(f"copying the secret to {node}"):
-        made = run_at(session, node, f"umask 077; mkdir -p -- {quote(folder)}")
-        copied = copy_to(session, node, path) if made.code == 0 else made
+        made = machines.run_at(node, f"umask 077; mkdir -p -- {quote(folder)}")
+        copied = machines.copy_to(node, path) if made.code == 0 else made
     return "" if copied.code == 0 else f"{node}: {copied.err.strip() or f'exit {copied.code}'}"
 
 

@@ -10,7 +10,8 @@ import msgspec
 
 from hashell.client.port import Ended
 from hashell.cluster.config_files import Member
-from hashell.cluster.ssh import error_of, on_member
+from hashell.cluster.machines import machines_of
+from hashell.cluster.ssh import error_of
 from hashell.configuration.files import from_xml
 from hashell.errors import Refused
 from hashell.migration.live.stacks import Stack
@@ -61,7 +62,7 @@ class Nodes:
     def on(self, name: str, line: str, text: str = "") -> Ended:
         """Run a line on a node."""
         member = next(member for member in self.members if member.name == name)
-        return on_member(self._session, member, line, text, own=self.own)
+        return machines_of(self._session).run_on_member(member, line, text, own=self.own)
 
     def everywhere(self, stack: Stack, line: str, text: str = "") -> None:
         """Run a line on every node of this software; `Refused` names those where it failed."""

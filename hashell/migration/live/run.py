@@ -6,6 +6,7 @@ import os
 
 import msgspec
 
+from hashell.cluster.machines import machines_of
 from hashell.errors import Refused
 from hashell.migration.live import record as records
 from hashell.migration.live.nodes import Nodes
@@ -21,6 +22,7 @@ from hashelld.cib.document import Cib
 
 def move_cluster(session: Session, to: str, *, own: str | None, is_trial: bool) -> Outcome:
     """Move the cluster to `to`, or only tell the steps. A move that has begun goes on, or turns round."""
+    machines_of(session).require_system(f"cluster {'import' if to == HASHELLD else 'export'} pacemaker")
     begun = records.load()
     old, new = (PACEMAKER_STACK, HASHELLD_STACK) if to == HASHELLD else (HASHELLD_STACK, PACEMAKER_STACK)
     target = ToHashelld(session) if to == HASHELLD else ToPacemaker(session)

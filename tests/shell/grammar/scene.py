@@ -75,6 +75,10 @@ class MemoryClient:
         self.asked: list[wire.Request] = []
         self.answers: list[wire.Answer | Exception] = []
 
+    @property
+    def socket(self) -> str:
+        return ""
+
     def refusal(self, level: str, command: str) -> str:
         return ""
 

@@ -47,6 +47,11 @@ class SimClient:
         """See `Client`."""
         return "hashelld"
 
+    @property
+    def socket(self) -> str:
+        """See `Client`."""
+        return ""
+
     def refusal(self, level: str, command: str) -> str:
         """See `Client`."""
         return ""

@@ -1,0 +1,38 @@
+"""Which agents really run in a demo, and what the shell says of the others."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from hashelld.cib.document import Cib
+from hashelld.cib.resources import effective_agent
+from hashelld.model.administration import Alert
+from hashelld.model.resource import Agent, Primitive
+
+
+SWITCH: Final = "fence_demo"
+"""The fence agent of the demo's power switch."""
+ALERTS: Final = "alerts.log"
+HARMLESS: Final = ("heartbeat:Delay", "heartbeat:Dummy", "heartbeat:Stateful", "pacemaker:Dummy", "pacemaker:Stateful")
+"""The OCF agents of others that really run: they only keep a state file in the node's folder."""
+
+
+def stand_in_for(agent: Agent) -> str:
+    """What the demo runs in place of an agent, as a sentence; empty if the agent itself runs."""
+    if agent.standard == "stonith":
+        return "" if agent.type == SWITCH else f"the demo does not call {agent}, but its own toy power switch"
+    if agent.standard == "ocf" and (agent.provider == "hashell" or f"{agent.provider}:{agent.type}" in HARMLESS):
+        return ""
+    return f"the demo leaves this machine alone: it runs a stand-in for {agent}, which does nothing"
+
+
+def stand_ins(cib: Cib, changed: set[str], demo: str) -> Iterator[tuple[str, str]]:
+    """The changed objects that the demo does not carry out as they are written, each with a sentence."""
+    for found in cib.objects:
+        if found.id not in changed:
+            continue
+        if isinstance(found, Alert):
+            yield found.id, f"the demo calls no alert agent: it writes the alerts into {demo}/{ALERTS}"
+        elif isinstance(found, Primitive) and (agent := effective_agent(cib, found)) and (told := stand_in_for(agent)):
+            yield found.id, told

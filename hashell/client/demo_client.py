@@ -1,0 +1,117 @@
+"""The client of a demo: there, one kills the very node that one talks to, and wants to see what the others do."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from typing import Final
+
+from hashell.client.daemon import DaemonSocket
+from hashell.client.demo_folder import demo_of, node_of, sockets_of
+from hashell.client.one_shot import OneShotClient
+from hashell.errors import Unreachable
+from hashelld.wire.client import Answer, Changed, Request
+
+
+LOOK_MS: Final = 200
+"""How soon a client that follows events notices that its daemon has ended."""
+
+
+class DemoClient:
+    """Talks to one node of a demo. If it `roams`, it goes on through another one when that daemon has ended."""
+
+    __slots__ = ("_client", "_leader", "_tell", "roams")
+
+    def __init__(
+        self, path: str, tell: Callable[[tuple[str, ...]], None] | None = None, leader: DemoClient | None = None
+    ) -> None:
+        self._client = OneShotClient(path)
+        self._tell = tell
+        self._leader = leader
+        """The client of which this is `another`: it goes where that one goes."""
+        self.roams = leader is not None
+
+    @property
+    def name(self) -> str:
+        """The name for the prompt."""
+        return "demo"
+
+    @property
+    def has_cluster(self) -> bool:
+        """Does a cluster carry out what is committed?"""
+        return True
+
+    @property
+    def software(self) -> str:
+        """What answers."""
+        return "hashelld"
+
+    @property
+    def socket(self) -> str:
+        """The socket of the node that it talks to."""
+        return self._client.socket
+
+    def refusal(self, level: str, command: str) -> str:
+        """Empty: commands that would touch the machine are refused where they would."""
+        return ""
+
+    def daemon_pid(self) -> int | None:
+        """The id of the process that listens on the socket."""
+        return self._client.daemon_pid()
+
+    def another(self) -> DemoClient:
+        """A second connection, for whatever follows the cluster."""
+        return DemoClient(self.socket, leader=self._leader or self)
+
+    def ask(self, request: Request, timeout_ms: int = 10_000) -> Answer:
+        """Send a request and wait for its answer. It is never sent twice."""
+        self.roam()
+        return self._client.ask(request, timeout_ms)
+
+    def events(self, timeout_ms: int) -> Iterator[Changed | None]:
+        """Yield each change, also that of the node; None after each `timeout_ms` without one."""
+        look_ms, silent_ms = min(timeout_ms, LOOK_MS), 0
+        while True:
+            followed = self._client
+            for event in followed.events(look_ms):
+                self.roam()
+                if self._client is not followed:
+                    break
+                silent_ms += look_ms
+                if event is not None or silent_ms >= timeout_ms:
+                    silent_ms = 0
+                    yield event
+                if self._client is not followed:
+                    break
+            yield Changed("status")
+
+    def close(self) -> None:
+        """Close the connections."""
+        self._client.close()
+
+    def go_to(self, socket: str) -> None:
+        """Talk to the node with this socket from now on."""
+        if socket != self.socket:
+            old, self._client = self._client, OneShotClient(socket)
+            old.close()
+
+    def roam(self) -> None:
+        """Go on through another node if this daemon has ended, and say so."""
+        if self._leader is not None and self._leader.socket != self.socket and _listens(self._leader.socket):
+            self.go_to(self._leader.socket)
+        if not self.roams or self._client.is_connected():
+            return
+        try:
+            self._client.connect()
+        except Unreachable:
+            others = [one for one in sockets_of(demo_of(self.socket)).values() if _listens(one)]
+            if not others or _listens(self.socket):
+                raise
+            ended = node_of(self.socket)
+            self.go_to(others[0])
+            if self._tell is not None:
+                told = f"The daemon of {ended} has ended. This shell goes on through {node_of(self.socket)}."
+                self._tell(("\n".join((told, *(f"  hashell --socket {one}" for one in others))),))
+
+
+def _listens(socket: str) -> bool:
+    return DaemonSocket(socket).pid() is not None

@@ -1,0 +1,268 @@
+"""Work on the machines of the nodes: the service, command lines, copies, hashelld.toml.
+
+A command acts on the cluster that the shell talks to. So it gets its machines from `machines_of`, and no other module
+calls systemctl, ssh or scp for it, or decides which hashelld.toml is meant.
+"""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+from typing import Final
+
+from hashell.client.demo_folder import demo_of, node_of, sockets_of
+from hashell.client.port import Ended
+from hashell.cluster import config_files
+from hashell.cluster.service import UNIT, service_line
+from hashell.cluster.ssh import COMMAND_S, scp_to, ssh_to
+from hashell.errors import HashellError, Refused
+from hashell.files import read_file
+from hashell.session import Session
+from hashell.settings import SOCKET_DEFAULT
+from hashelld.model.text import TOML
+
+
+_USUAL: Final = Path(config_files.DEFAULT_DIR)
+
+
+def machines_of(session: Session) -> Machines:
+    """The machines of the cluster that a session talks to."""
+    socket = session.client.socket
+    if demo := demo_of(socket):
+        return DemoMachines(session, demo)
+    if not session.client.has_cluster:
+        return NoMachines(session)
+    return Machines(session) if not socket or is_of_service(socket, _toml_in(_USUAL)) else OtherMachines(session)
+
+
+def is_of_service(socket: str, toml: str) -> bool:
+    """Is this the socket of hashelld.service, which reads this hashelld.toml?"""
+    known = (SOCKET_DEFAULT, str(_USUAL / (config_files.own_socket_in(toml) or SOCKET_DEFAULT)))
+    return os.path.realpath(socket) in [os.path.realpath(one) for one in known]
+
+
+class Machines:
+    """The cluster of this machine: systemd runs its daemons, and ssh reaches the other nodes."""
+
+    __slots__ = ("_session",)
+
+    def __init__(self, session: Session) -> None:
+        self._session = session
+
+    @property
+    def demo(self) -> str:
+        """The folder of the demo, if these are its nodes; else empty."""
+        return ""
+
+    def own_node(self) -> str:
+        """The name of this node."""
+        try:
+            found = str(self._session.status().node)
+        except HashellError:
+            found = ""
+        return found or config_files.own_name_in(self.toml()) or os.uname().nodename
+
+    def all_nodes(self) -> tuple[str, ...]:
+        """The names of all nodes, from the daemon or, if it does not answer, from hashelld.toml."""
+        try:
+            return self._session.node_names()
+        except HashellError as silence:
+            names = config_files.names_in(self.toml())
+            if not names:
+                raise silence from None
+            return names
+
+    def toml(self) -> str:
+        """The text of this node's hashelld.toml; empty if there is none."""
+        try:
+            return _toml_in(self.folder(None))
+        except Refused:
+            return ""
+
+    def folder(self, given: str | None, *, changes: bool = False) -> Path:
+        """The folder of this node's hashelld.toml and key, unless the user has named one. `changes`: to write there."""
+        return _USUAL if given is None else Path(given)
+
+    def new_folder(self, given: str | None) -> Path:
+        """The folder for the files of a new cluster."""
+        return _USUAL if given is None else Path(given).absolute()
+
+    def require_system(self, doing: str) -> None:
+        """Raise `Refused` unless the services of the machines run this cluster. `doing` names the command."""
+
+    def require_service(self, verb: str, nodes: tuple[str, ...]) -> None:
+        """Raise `Refused` unless `service` can do this, before the user is asked or anything is done."""
+        self.require_system(f"cluster {verb}")
+
+    def require_login(self, doing: str) -> None:
+        """Raise `Refused` unless command lines can be run on the nodes."""
+
+    def default_nodes(self, verb: str) -> tuple[str, ...]:
+        """The nodes for `service` if the user names none."""
+        return (self.own_node(),)
+
+    def service(self, verb: str, node: str) -> Ended:
+        """Start, stop, restart, enable or disable the daemon of a node."""
+        self.require_service(verb, (node,))
+        return self.run_on(node, service_line(verb))
+
+    def run_on(self, node: str, line: str) -> Ended:
+        """Run a command line on a node of the running cluster, which ssh knows by its name."""
+        return self.run_at(None if node == self.own_node() else node, line)
+
+    def run_at(self, address: str | None, line: str, text: str = "") -> Ended:
+        """Run a command line with `text` as its input: by ssh at this address or name, or here if it is None."""
+        self.require_login("This")
+        words = ("sh", "-c", line) if address is None else (*ssh_to(address), line)
+        return self._session.programs.run(words, text=text, timeout_s=COMMAND_S)
+
+    def run_on_member(self, member: config_files.Member, line: str, text: str = "", *, own: str) -> Ended:
+        """Run a command line on a node by its first address: it may have no daemon yet, or an unknown name."""
+        return self.run_at(None if member.name == own else member.addresses[0], line, text)
+
+    def copy_to(self, node: str, path: str) -> Ended:
+        """Copy a file of this machine, with its mode, to the same absolute path on a node."""
+        self.require_login("This")
+        return self._session.programs.run(scp_to(node, path), timeout_s=COMMAND_S)
+
+
+class OtherMachines(Machines):
+    """A daemon with a socket of its own. Somebody else has started it: hashelld.service is another daemon."""
+
+    __slots__ = ()
+
+    def folder(self, given: str | None, *, changes: bool = False) -> Path:
+        """The folder of its socket, if hashelld.toml is there, as after `cluster init --dir`."""
+        if given is not None:
+            return Path(given)
+        socket = self._session.client.socket
+        for folder in (Path(socket).absolute().parent, _USUAL):
+            named = config_files.own_socket_in(_toml_in(folder))
+            if named and os.path.realpath(folder / named) == os.path.realpath(socket):
+                return folder
+        raise Refused(f"The hashelld.toml of the daemon at {socket} is not known: name its folder with --dir.")
+
+    def require_system(self, doing: str) -> None:
+        """Refused: it would hit the machine's cluster instead."""
+        client = self._session.client
+        pid = client.daemon_pid()
+        by_hand = f"kill {pid} stops this one cleanly" if pid else "hashelld run --config FILE starts one"
+        raise Refused(
+            f"{doing} acts on {UNIT}, but this shell talks to another daemon, at {client.socket}. Nothing was done. "
+            f"Start and stop such daemons by hand: {by_hand}. For the service, leave out --socket and HASHELL_SOCKET."
+        )
+
+
+class NoMachines(Machines):
+    """A CIB file or a shadow has no machines."""
+
+    __slots__ = ()
+
+    def folder(self, given: str | None, *, changes: bool = False) -> Path:
+        """The files of this machine may be read, but not changed."""
+        if given is None and changes:
+            self.require_system("A change of hashelld.toml")
+        return super().folder(given)
+
+    def require_system(self, doing: str) -> None:
+        """Refused."""
+        _refuse_without_cluster(self._session, doing)
+
+    def require_login(self, doing: str) -> None:
+        """Refused."""
+        _refuse_without_cluster(self._session, doing)
+
+
+class DemoMachines(Machines):
+    """The nodes of a demo: folders and processes that the demo supervises. Nothing else of this machine is touched."""
+
+    __slots__ = ("_demo",)
+
+    def __init__(self, session: Session, demo: str) -> None:
+        super().__init__(session)
+        self._demo = demo
+
+    @property
+    def demo(self) -> str:
+        """The folder of the demo."""
+        return self._demo
+
+    def own_node(self) -> str:
+        """The node that the shell talks to."""
+        return node_of(self._session.client.socket)
+
+    def all_nodes(self) -> tuple[str, ...]:
+        """All nodes of the demo, also if none of them runs."""
+        return tuple(sockets_of(self._demo)) or super().all_nodes()
+
+    def folder(self, given: str | None, *, changes: bool = False) -> Path:
+        """The node's folder, to read it."""
+        return Path(self._demo, self.own_node()) if given is None and not changes else self.new_folder(given)
+
+    def new_folder(self, given: str | None) -> Path:
+        """Only a folder that the user names, and never that of the machine's own cluster."""
+        if given is None or Path(given).resolve() == _USUAL.resolve():
+            raise Refused(
+                f"The demo keeps its nodes, and leaves {_USUAL} of this machine alone. To try this command, name "
+                "another folder with --dir. For a real cluster, run it outside the demo."
+            )
+        return Path(given).absolute()
+
+    def require_system(self, doing: str) -> None:
+        """Refused."""
+        raise Refused(f"{doing} acts on the services of real machines, which the demo leaves alone. Nothing was done.")
+
+    def require_service(self, verb: str, nodes: tuple[str, ...]) -> None:
+        """The demo starts and stops its own daemons."""
+        if not self._session.client.has_cluster:
+            _refuse_without_cluster(self._session, f"cluster {verb}")
+        if verb not in ("start", "stop", "restart"):
+            raise Refused(
+                f"The demo's nodes have no service to {verb}: each starts its daemon when its power comes on. "
+                "Try cluster stop NODE and cluster start NODE."
+            )
+        known = self.all_nodes()
+        if unknown := [node for node in nodes if node not in known]:
+            raise Refused(f"The demo has no node '{unknown[0]}'. Its nodes are {', '.join(known)}.")
+
+    def require_login(self, doing: str) -> None:
+        """Refused."""
+        raise Refused(
+            f"{doing} needs machines to log in to, and the demo calls no ssh. Its nodes are folders in {self._demo}."
+        )
+
+    def default_nodes(self, verb: str) -> tuple[str, ...]:
+        """The prompt leaves a node that is stopped, so `cluster start` means those that do not run."""
+        from hashell.client.demo_control import order
+
+        states = order(self._demo, "look") if verb == "start" else {}
+        return tuple(node for node, state in states.items() if state in ("stopped", "off")) or (self.own_node(),)
+
+    def service(self, verb: str, node: str) -> Ended:
+        """Have the demo start or stop the daemon of a node."""
+        from hashell.client.demo_control import order
+
+        self.require_service(verb, (node,))
+        self._session.intend(f"{verb} hashelld on {node}")
+        try:
+            if verb != "start":
+                order(self._demo, "stop", node)
+            if verb != "stop":
+                order(self._demo, "start", node)
+        except Refused as refusal:
+            return Ended(code=1, err=str(refusal))
+        return Ended(code=0)
+
+
+def _refuse_without_cluster(session: Session, doing: str) -> None:
+    what, back = ("shadow", "Return to the cluster with cib use.") if session.shadow else ("file", "Leave out --cib.")
+    raise Refused(
+        f"{doing} acts on a running cluster, but this shell works on the {what} {session.client.name}. {back}"
+    )
+
+
+def _toml_in(folder: Path) -> str:
+    try:
+        return read_file(str(folder / config_files.CONFIG_NAME), TOML)
+    except Refused:
+        return ""
