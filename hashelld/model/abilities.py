@@ -1,13 +1,15 @@
 """What a fencing agent can do, as its metadata says."""
 
-from __future__ import annotations
-
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 
 from hashelld.model.device import FABRIC
-from hashelld.model.metadata import Metadata
+
+
+if TYPE_CHECKING:
+    # This module imports an XML parser, which a shell that only decodes a status does not need.
+    from hashelld.model.metadata import Metadata
 
 
 class Abilities(msgspec.Struct, frozen=True, kw_only=True):
@@ -36,7 +38,7 @@ def assumed(agent_type: str) -> Abilities:
     return _ASSUMED_FABRIC if agent_type in FABRIC else ASSUMED
 
 
-def abilities_of(metadata: Metadata) -> Abilities:
+def abilities_of(metadata: "Metadata") -> Abilities:
     """What the metadata of a fencing agent says."""
     names = frozenset(parameter.name for parameter in metadata.parameters)
     return Abilities(
