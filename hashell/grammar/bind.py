@@ -28,6 +28,8 @@ WAIT: Final = "--wait"
 """The only option with an optional value: how long to wait at most."""
 DRY_RUN: Final = "--dry-run"
 HELP: Final = ("--help", "-h")
+_NEWER: Final = frozenset({"failback"})
+"""These commands do not take away the abbreviations of older ones: `resource fail` stays `resource failcount`."""
 _SHORT: Final = {"-h": "--help", "-y": "--yes", "-w": "--wait", "-F": "--force"}
 
 
@@ -106,6 +108,7 @@ def names_at(level: str, *, is_below: bool = False) -> dict[str, Target]:
 
 def _abbreviated(line: str, word: Word, level: str, names: dict[str, Target]) -> Target:
     begun = {name: target for name, target in names.items() if word.text and name.startswith(word.text)}
+    begun = {name: target for name, target in begun.items() if name not in _NEWER} or begun
     own = {name: target for name, target in begun.items() if target.level == level and target.command} or begun
     meant = {id(target.command) if target.command else target.level: target for target in own.values()}
     if len(meant) == 1:

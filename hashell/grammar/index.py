@@ -12,6 +12,8 @@ ROWS: Final = r"""
   Try a cluster of three nodes on this machine, without root.
 - events hashell.commands.events
   Show the latest events: commits, changes of the voters, nodes that left; newest last.
+- failback hashell.commands.failback
+  Move resources (by default all) back to their home nodes, and tell how long they were interrupted.
 - metrics hashell.commands.metrics
   Print metrics for Prometheus, or serve them over HTTP.
 - mon hashell.commands.mon
@@ -40,6 +42,8 @@ resource constraints hashell.commands.resource.show
   List the constraints that concern a resource, also through its groups and clones.
 resource demote hashell.commands.resource.start_stop
   Demote all instances of a promotable clone.
+resource failback hashell.commands.resource.failback
+  Move resources back to their home nodes, as `failback` does; or say whether the cluster does that by itself.
 resource failcount hashell.commands.resource.failures
   Show, set or clear the fail counts of a resource on each node.
 resource locate hashell.commands.resource.show

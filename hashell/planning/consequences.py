@@ -36,9 +36,7 @@ class Forecast(msgspec.Struct, frozen=True, kw_only=True):
 
 def forecast(before: ClusterView, intent: Intent, meant_to_stop: Collection[str] = ()) -> Forecast:
     """What the cluster does after a change. Resources that the user stops or demotes by name do not count as lost."""
-    view = replace(before, cib=edited(before.cib, intent.edits))
-    for request in intent.requests:
-        view = _after(view, request)
+    view = changed(before, intent)
     transition, after = until_idle(intent.events[0](view) if intent.events else view, intent.events[1:])
     was, placement = active(before), active(after)
     nowhere, unpromoted = _lost(was, placement)
@@ -57,6 +55,14 @@ def forecast(before: ClusterView, intent: Intent, meant_to_stop: Collection[str]
         )
     whole = replace(planned(transition, was), nowhere=nowhere, unpromoted=unpromoted)
     return Forecast(planned=whole, before=before, after=after, placement=placement)
+
+
+def changed(before: ClusterView, intent: Intent) -> ClusterView:
+    """The view after the cluster has taken the edits and requests of a change, and before it acts."""
+    view = replace(before, cib=edited(before.cib, intent.edits))
+    for request in intent.requests:
+        view = _after(view, request)
+    return view
 
 
 def _lost(before: Placement, after: Placement) -> tuple[tuple[str, ...], tuple[str, ...]]:

@@ -178,7 +178,10 @@ def value_of(sets: tuple[AttributeSet, ...], name: str) -> str | None:
 
 
 def with_value(sets: tuple[AttributeSet, ...], name: str, value: str | None) -> tuple[AttributeSet, ...]:
-    """The sets with one value changed or, if it is new, added to the first set. None removes it from all sets."""
+    """The sets with one value changed or, if it is new, added to the first set. None removes it from all sets.
+
+    A first set with rules gets another before it: a new value is meant to hold at all times.
+    """
     if value is None:
         kept = (msgspec.structs.replace(s, pairs=tuple(p for p in s.pairs if p.name != name)) for s in sets)
         return tuple(s for s in kept if s.pairs or s.id or s.id_ref or s.rules)
@@ -191,6 +194,6 @@ def with_value(sets: tuple[AttributeSet, ...], name: str, value: str | None) -> 
                 *sets[at + 1 :],
             )
     added = NvPair(name, value)
-    if not sets or sets[0].id_ref:
+    if not sets or sets[0].id_ref or sets[0].rules:
         return (AttributeSet((added,)), *sets)
     return (msgspec.structs.replace(sets[0], pairs=(*sets[0].pairs, added)), *sets[1:])

@@ -39,6 +39,8 @@ LINES: Final[dict[str, tuple[str, ...]]] = {
     "resource unmanage": ("resource unmanage web",),
     "resource maintenance": ("resource maintenance web on",),
     "resource move": ("resource move web node2",),
+    "failback": ("failback",),
+    "resource failback": ("resource failback web auto",),
     "resource ban": ("resource ban web",),
     "resource clear": ("resource clear web",),
     "resource cleanup": ("resource cleanup",),

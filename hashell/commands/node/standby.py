@@ -8,9 +8,10 @@ from msgspec.structs import replace
 
 from hashell.configuration.lifetimes import NodesFor, Wish, end_of, read_wish, with_timed, without_timed
 from hashell.configuration.objects import carry_out
-from hashell.errors import Usage
+from hashell.errors import Failed, Refused, Usage
 from hashell.grammar.kinds import NodeRef, Wait, flag
 from hashell.grammar.registry import command
+from hashell.intent import Intent
 from hashell.outcomes import Message, Outcome
 from hashell.session import Session
 from hashelld.cib.document import Cib
@@ -23,6 +24,7 @@ from hashelld.wire.client import Done, SetAttribute, StatusIs
 
 
 AllNodes = Annotated[bool, flag("every node of the cluster")]
+Failback = Annotated[bool, flag("then move back the resources that are at home there")]
 
 
 @command(
@@ -50,14 +52,45 @@ def node_standby(session: Session, *nodes: NodesFor, all_: AllNodes = False, wai
     return _switch(session, wish, "standby", "on", told, wait=wait)
 
 
-@command("node", "online", examples=("node online node1", "node online --all"), remote=True)
-def node_online(session: Session, *nodes: NodeRef, all_: AllNodes = False, wait: Wait = False) -> Outcome:
+@command(
+    "node", "online", examples=("node online node1", "node online node1 --failback", "node online --all"), remote=True
+)
+def node_online(
+    session: Session, *nodes: NodeRef, all_: AllNodes = False, failback: Failback = False, wait: Wait = False
+) -> Outcome:
     """End the standby of nodes: they can run resources again.
 
-    Without names, the node whose daemon answers.
+    Without names, the node whose daemon answers. Resources with stickiness stay where they are, unless you add
+    --failback: then those that are at home on these nodes move back, as with `failback --node`.
     """
     wish = replace(_wish(session, nodes, is_all=all_), is_on=False)
+    if failback:
+        return _online_with_failback(session, wish)
     return _switch(session, wish, "standby", "on", "online again", wait=wait)
+
+
+def _online_with_failback(session: Session, wish: Wish) -> Outcome:
+    from hashell.configuration.failback import check_cluster, fail_back, foresee_failback
+    from hashell.planning.consequences import changed
+
+    check_cluster(session)
+    passing = _passing(session, wish, "standby")
+    cib = session.applied().cib
+    edits = tuple(edit for node in wish.nodes for edit in _edits(session, cib, node, wish, "standby", "on"))
+    if session.options.dry_run:
+        intent = Intent(edits=edits, requests=tuple(SetAttribute(node=node, name="standby") for node in passing))
+        return foresee_failback(session, (), wish.nodes, changed(session.applied_view(), intent))
+    session.options.tells_effects = False
+    waits, session.options.wait = session.options.wait, True
+    _switch(session, wish, "standby", "on", "online again", wait=True)
+    session.options.wait = waits
+    ended = stated(wish.nodes, "is not in standby any more.")
+    try:
+        said = fail_back(session, (), wish.nodes)
+    except Refused as refusal:
+        raise Failed(f"{ended} But {refusal}") from refusal
+    data = {**said.data, "changed": bool(edits or passing or said.data["changed"])}
+    return replace(said, text=f"{stated(wish.nodes, 'is online again.')}\n{said.text}", data=data)
 
 
 @command(

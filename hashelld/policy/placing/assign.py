@@ -23,11 +23,14 @@ from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind, Needs, Stage
 
 
-def place(situation: Situation, colocations: Colocations) -> None:
-    """Set `home` (the node, or None) and `next` (the stage to reach) of every item."""
+def place(situation: Situation, colocations: Colocations, placer: Placer | None = None) -> None:
+    """Set `home` (the node, or None) and `next` (the stage to reach) of every item.
+
+    Another `placer` may choose differently among nodes with equal scores.
+    """
     for item in situation.items:
         _limit(situation, item)
-    placer = Placer(situation, colocations)
+    placer = placer or Placer(situation, colocations)
     items = sort_by_scores(situation, colocations)
     for item in items:
         if item.is_remote_connection:

@@ -1,0 +1,295 @@
+"""Carries out a failback: commits the temporary constraints, waits, deletes them whatever happens, and reports."""
+
+from __future__ import annotations
+
+import signal
+import threading
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from typing import Final
+
+from msgspec.structs import replace
+
+from hashell.configuration.objects import CLI_PREFER, leftovers_of, node_of, resource_of
+from hashell.draft import Conflicted
+from hashell.errors import Failed, HashellError, Refused, TimedOut
+from hashell.outcomes import Change, Message, Outcome, Table
+from hashell.planning.failback import Away, away_from_home
+from hashell.planning.failovers import past_of
+from hashell.planning.failures import failures_of
+from hashell.planning.interruptions import Interruption, interrupted, measured
+from hashell.planning.preview import active, planned, until_idle
+from hashell.planning.wait import settle
+from hashell.planning.way_home import (
+    Way,
+    at_rest,
+    lost_services,
+    not_home,
+    temporary_constraints,
+    way_home,
+    with_constraints,
+)
+from hashell.session import COMMIT_ATTEMPTS_MAX, Session
+from hashell.views.times import TIME_OF_DAY, local_time
+from hashelld.cib.document import Cib
+from hashelld.cib.edit import Delete, Put, apply
+from hashelld.cib.resources import containers_of, members_of
+from hashelld.cib.view import ClusterView
+from hashelld.model.ids import NodeId, Version, without_number
+from hashelld.model.wording import listed, stated
+from hashelld.policy.history.report import failure_text
+from hashelld.wire.client import StatusIs
+
+
+BUSY_MS: Final = 30_000
+"""Without --wait, so long a failback waits for the cluster to finish what it is doing."""
+_SIGNALS: Final = (signal.SIGTERM, signal.SIGHUP)
+
+
+def fail_back(session: Session, resources: Sequence[str], nodes: Sequence[NodeId]) -> Message:
+    """Bring home these resources (none: all) whose home is one of these nodes (none: any)."""
+    _check(session, resources)
+    session.options.tells_effects = False  # The report tells them, and no service is given up.
+    _await_rest(session)
+    if temporary_constraints(session.applied().cib):
+        settle(session, _release(session))
+    view = session.applied_view()
+    way = _way(session, view, resources, nodes)
+    if not way.going:
+        return _nothing(view, way, resources, nodes)
+    if session.shows_waits and not session.options.json:
+        session.progress.outcome(_table(way.planned.changes))
+    before = session.status()
+    version = _go(session, way)
+    return _report(session, way, view, before, version)
+
+
+def foresee_failback(
+    session: Session, resources: Sequence[str], nodes: Sequence[NodeId], view: ClusterView | None = None
+) -> Outcome:
+    """What `fail_back` would do; with a `view`, after the cluster has come to rest in that one."""
+    _check(session, resources)
+    start = view or session.applied_view()
+    left = tuple(Delete(one.id) for one in temporary_constraints(start.cib))
+    start = replace(start, cib=apply(start.cib, left))
+    rested = at_rest(start)
+    way = _way(session, rested, resources, nodes)
+    if not way.going and view is None:
+        return _nothing(rested, way, resources, nodes)
+    transition, _after = until_idle(start, (lambda idle: with_constraints(idle, way.constraints),))
+    whole = planned(transition, active(start))
+    reasons = {(one.verb, one.resource): one.reason for one in way.planned.changes}
+    changes = (replace(one, reason=reasons.get((one.verb, one.resource), one.reason)) for one in whole.changes)
+    return replace(whole, changes=tuple(changes), warnings=tuple(" ".join(one.split()) for one in _staying(way)))
+
+
+def _check(session: Session, resources: Sequence[str]) -> None:
+    for name in resources:
+        resource_of(session.applied().cib, name)
+    check_cluster(session)
+
+
+def check_cluster(session: Session) -> None:
+    """Raise `Refused` unless there is a cluster that can move resources."""
+    if not session.client.has_cluster:
+        raise Refused(
+            "A failback moves what runs now, so it needs a cluster: not a file, a shadow or one of several changes. "
+            "To let the cluster do it by itself: resource failback RESOURCE auto"
+        )
+    if not session.status().quorum.has_quorum:
+        raise Refused("The cluster has no quorum, so it cannot move anything. See: cluster quorum")
+
+
+def _await_rest(session: Session) -> None:
+    """A home may still be joining or probing, and nobody knows where a resource is while it moves."""
+    try:
+        settle(session, timeout_ms=None if session.options.wait else BUSY_MS)
+    except TimedOut as busy:
+        advice = "" if session.options.wait else " To wait longer, add --wait."
+        raise TimedOut(f"{busy} Nothing was moved back.{advice}") from None
+
+
+def _outermost(cib: Cib, name: str) -> str:
+    return (name, *containers_of(cib, name))[-1]
+
+
+def _way(session: Session, view: ClusterView, resources: Sequence[str], nodes: Sequence[NodeId]) -> Way:
+    """Plan for what was named, and for what has to go with it."""
+    away = [one for one in away_from_home(view, past_of(session)) if not nodes or one.home in nodes]
+    names = {_outermost(view.cib, name) for name in resources} or {one.resource for one in away}
+    while more := {name for one in away for name in _together(one) if not names.isdisjoint(_together(one))} - names:
+        names |= more
+    return way_home(view, [one for one in away if one.resource in names])
+
+
+def _together(away: Away) -> tuple[str, ...]:
+    return (away.resource, *away.follows)
+
+
+# Moving.
+
+
+def _go(session: Session, way: Way) -> Version:
+    """Move, and return the version without the constraints."""
+    with _ended_later_by_signals():
+        try:
+            settle(session, session.commit(tuple(Put(one) for one in way.constraints)).version)
+        except TimedOut as late:
+            _release(session, way)
+            raise TimedOut(
+                f"{late}\n  The failback was given up, and its constraints were deleted. To see where that ends: status"
+            ) from None
+        except BaseException:
+            _release(session, way)
+            raise
+        version = _release(session, way)
+    if session.options.wait or _is_unsettled(session, way):
+        settle(session, version)
+    return version
+
+
+def _is_unsettled(session: Session, way: Way) -> bool:
+    """Does the cluster act on the deletion of the constraints? Then the result is not known yet."""
+    view = session.applied_view()
+    return bool(not_home(view, way.going)) or active(at_rest(view)) != active(view)
+
+
+def _release(session: Session, way: Way | None = None) -> Version:
+    """Delete the constraints of this failback; without one, those that another has left."""
+    try:
+        for _attempt in range(COMMIT_ATTEMPTS_MAX):
+            session.forget()
+            left = [one.id for one in temporary_constraints(session.applied().cib)]
+            own = left if way is None else [one.id for one in way.constraints if one.id in left]
+            try:
+                return session.commit(tuple(Delete(name) for name in own)).version
+            except Conflicted:
+                continue
+        raise Refused("Others keep changing them.")
+    except HashellError as error:
+        if way is None:
+            raise
+        raise Failed(
+            f"The constraints of the failback could not be deleted: {error}\n"
+            f"  They have no effect after {local_time(way.until_ms, TIME_OF_DAY)}, and the next failback deletes them."
+        ) from error
+
+
+@contextmanager
+def _ended_later_by_signals() -> Iterator[None]:
+    """SIGTERM and the loss of the terminal interrupt the block as Ctrl-C does, and end the program after it."""
+    is_main = threading.current_thread() is threading.main_thread()
+    fatal = [number for number in _SIGNALS if is_main and signal.getsignal(number) is signal.SIG_DFL]
+    received: list[int] = []
+
+    def interrupt(number: int, _frame: object) -> None:
+        received.append(number)
+        if len(received) == 1:
+            raise KeyboardInterrupt
+
+    for number in fatal:
+        signal.signal(number, interrupt)
+    try:
+        yield
+    finally:
+        for number in fatal:
+            signal.signal(number, signal.SIG_DFL)
+        if received:
+            signal.raise_signal(received[0])
+
+
+# Reporting.
+
+
+def _table(changes: Sequence[Change]) -> Table:
+    rows = tuple(
+        (one.resource, one.verb, " to ".join((listed(one.nodes), *filter(None, [one.to]))), one.reason)
+        for one in changes
+    )
+    names = interrupted(changes)
+    note = f"This interrupts {listed(names)}." if names else "This interrupts nothing."
+    return Table(title="Failback", columns=("resource", "action", "where", "why"), rows=rows, note=note)
+
+
+def _stays(away: Away) -> str:
+    return f"{away.whereabouts} and cannot go home to {away.home}:\n  {away.obstacle}.\n  Next: {away.advice}"
+
+
+def _staying(way: Way) -> list[str]:
+    """What cannot go home, without what only follows another one."""
+    told = {one.resource: one.obstacle for one in way.staying}
+    return [_stays(one) for one in way.staying if not any(told.get(name) == one.obstacle for name in one.follows)]
+
+
+def _nothing(view: ClusterView, way: Way, resources: Sequence[str], nodes: Sequence[NodeId]) -> Message:
+    if way.staying:
+        raise Refused("\n".join(_staying(way)))
+    tops = tuple(dict.fromkeys(_outermost(view.cib, name) for name in resources))
+    running = {without_number(name) for name, _node, _role in active(view)}
+    idle = [name for name in tops if running.isdisjoint((name, *members_of(view.cib, name)))]
+    if nodes:
+        why = f"{stated(tops, 'is not') if tops else 'no resource is'} away from {listed(nodes, 'or')}"
+    elif idle:
+        why = stated(idle, "is not running")
+    else:
+        why = stated(tops, "is at home") if tops else "no resource is away from home"
+    held = [
+        f"{one.resource} stays on {node_of(one)} after resource move, until: resource clear {one.resource}"
+        for one in leftovers_of(view.cib)
+        if one.id == f"{CLI_PREFER}{one.resource}" and not one.rules and (not tops or one.resource in tops)
+    ]
+    return Message(text="\n".join((f"Nothing to do: {why}.", *held)), data={"changed": False, "moved": []})
+
+
+def _report(session: Session, way: Way, view: ClusterView, before: StatusIs, version: Version) -> Message:
+    session.forget()
+    after, now = session.status(), session.applied_view()
+    names = interrupted(way.planned.changes)
+    outages = measured(before, after, names, is_pacemaker=session.client.software == "Pacemaker")
+    missing, lost = not_home(now, way.going), lost_services(view, now)
+    lines = [_arrived(one, view.cib, outages) for one in way.going if one not in missing]
+    own = {name for one in way.going for name in (one.resource, *members_of(view.cib, one.resource))}
+    lines += [f"{one.resource} was interrupted for {_span(one)}." for one in outages if one.resource not in own]
+    if missing or lost:
+        troubles = [*(_missed(one, now) for one in missing), *(f"{name} does not work now." for name in lost)]
+        raise Failed("\n".join((*troubles, *_causes(before, after, missing), *lines, *_staying(way))))
+    data: dict[str, object] = {
+        "changed": True,
+        "version": str(version),
+        "moved": list(way.going),
+        "staying": list(way.staying),
+        "changes": list(way.planned.changes),
+        "outages": outages,
+        "outage_ms": max((one.outage_ms for one in outages), default=0),
+    }
+    return Message(text="\n".join((*lines, *_staying(way))), data=data, is_bad=bool(way.staying))
+
+
+def _arrived(away: Away, cib: Cib, outages: list[Interruption]) -> str:
+    parts = (away.resource, *members_of(cib, away.resource))
+    longest = max((one for one in outages if one.resource in parts), key=lambda one: one.outage_ms, default=None)
+    told = f"{away.resource} is {'promoted on' if away.is_role else 'back on'} {away.home}"
+    told += " again" if away.is_role else ""
+    return f"{told}, without an outage." if longest is None else f"{told}, after an outage of {_span(longest)}."
+
+
+def _span(interruption: Interruption) -> str:
+    span_ms = interruption.outage_ms
+    if not interruption.is_exact:
+        return f"about {max(round(span_ms / 1000), 1)} s"
+    return f"{span_ms} ms" if span_ms < 1000 else f"{span_ms / 1000:.1f} s"
+
+
+def _missed(away: Away, now: ClusterView) -> str:
+    parts = (away.resource, *members_of(now.cib, away.resource))
+    found = (node for name, node, role in active(now) if name in parts and (role == "Promoted" or not away.is_role))
+    where = listed(dict.fromkeys(found))
+    state = f"It {'is promoted' if away.is_role else 'runs'} {f'on {where}' if where else 'nowhere'}."
+    return f"The failback of {away.subject} to {away.home} has failed. {state}"
+
+
+def _causes(before: StatusIs, after: StatusIs, missing: list[Away]) -> list[str]:
+    old = failures_of(before)
+    fresh = [(node, result) for node, result in failures_of(after) if (node, result) not in old]
+    told = [f"  {without_number(result.resource)}: {failure_text(result, node)}" for node, result in fresh]
+    return told or [f"  Next: resource why {one.resource} {one.home}" for one in missing]

@@ -1,0 +1,265 @@
+"""`resource failback R auto|manual`: the stickiness and the rules with which the cluster fails back by itself, or not.
+
+The stickiness of all resources that must run together counts, so all of them get it. What else is written has a name
+that ends in `-failback-window`, `-failback-home`, or is `failback-recheck`; `manual` deletes that again.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator
+from typing import Final
+
+import msgspec
+from msgspec.structs import replace
+
+from hashell.configuration.changes import set_at_once
+from hashell.configuration.lifetimes import now_of
+from hashell.configuration.objects import CLI_BAN, CLI_PREFER, resource_of
+from hashell.errors import Refused
+from hashell.outcomes import Message
+from hashell.planning.failback import away_from_home
+from hashell.planning.failovers import past_of
+from hashell.planning.homes import dependents_of, primaries_of, seats
+from hashell.planning.way_home import observed
+from hashell.session import Session
+from hashelld.cib.diff import difference
+from hashelld.cib.document import PROPERTY, Cib, Properties
+from hashelld.cib.edit import Delete, Put, apply
+from hashelld.cib.resources import containers_of, members_of
+from hashelld.cib.view import ClusterView
+from hashelld.model.constraint import Location
+from hashelld.model.duration import format_duration, parse_duration
+from hashelld.model.ids import ConstraintId, ResourceId
+from hashelld.model.resource import AttributeSet, NvPair, Resource, value_of, with_value
+from hashelld.model.rule import DateSpan, DateTest, Rule
+from hashelld.model.score import INFINITY, Score, format_score
+from hashelld.model.wording import listed
+from hashelld.policy.attributes import Attributes
+from hashelld.policy.placing.location_scores import apply_locations
+from hashelld.policy.placing.read_colocations import read_colocations
+from hashelld.policy.state.items import Item
+from hashelld.policy.state.stages import Kind
+
+
+STICKINESS: Final = "resource-stickiness"
+RECHECK: Final = "cluster-recheck-interval"
+RECHECK_DEFAULT_MS: Final = 900_000
+RECHECK_MS: Final = 60_000
+DAY_MINUTES: Final = 24 * 60
+HOME_SCORE: Final = 100
+_WINDOW, _HOME, _RECHECK_SET = "-failback-window", "-failback-home", "failback-recheck"
+
+
+class Hours(msgspec.Struct, frozen=True):
+    """A part of each day, in minutes after midnight. It goes over midnight if it ends before it begins."""
+
+    begin: int
+    end: int
+
+    def __str__(self) -> str:
+        return " and ".join(f"{minute // 60:02}:{minute % 60:02}" for minute in (self.begin, self.end))
+
+    @property
+    def length_ms(self) -> int:
+        """How long it lasts."""
+        return (self.end - self.begin) % DAY_MINUTES * 60_000
+
+    def shifted(self, minutes: int) -> Hours:
+        """The same hours on a clock that is ahead by so many minutes."""
+        return Hours((self.begin + minutes) % DAY_MINUTES, (self.end + minutes) % DAY_MINUTES)
+
+    def rule(self) -> Rule:
+        """A rule that holds from the beginning until just before the end."""
+        parts = [(self.begin, self.end)] if self.begin < self.end else [(self.begin, DAY_MINUTES), (0, self.end)]
+        tests = tuple(
+            DateTest(operation="date_spec", spec=DateSpan(fields=one)) for part in parts for one in _specs(*part)
+        )
+        return Rule(conditions=tests, operator="or" if len(tests) > 1 else None)
+
+
+def _specs(begin: int, end: int) -> Iterator[tuple[tuple[str, str], ...]]:
+    """The fields of a `date_spec` for the rest of the first hour, the whole hours, and the beginning of the last."""
+    while begin < end:
+        hour, minute = divmod(begin, 60)
+        if not minute and end - begin >= 60:
+            yield (("hours", _range(hour, end // 60 - 1)),)
+            begin = end - end % 60
+        else:
+            until = min(end, (hour + 1) * 60)
+            yield ("hours", str(hour)), ("minutes", _range(minute, (until - 1) % 60))
+            begin = until
+
+
+def _range(first: int, last: int) -> str:
+    return str(first) if first == last else f"{first}-{last}"
+
+
+def set_failback(session: Session, name: str, *, is_auto: bool, hours: Hours | None = None) -> Message:
+    """Let the cluster fail a resource back by itself, always or in these local hours; or leave that to `failback`."""
+    before = session.applied().cib
+    top = (resource_of(before, name).id, *containers_of(before, name))[-1]
+    view = replace(session.view(), cib=before)
+    together = _together(view, top)
+    cib = _without_windows(before, together)
+    notes: list[str] = []
+    if not is_auto:
+        homes = (f"{one.id}{_HOME}" for one in together)
+        cib = apply(cib, tuple(Delete(home) for home in homes if cib.find(home) is not None))
+    elif not _pull(together):
+        home = _home(session, view, together[0])
+        cib = apply(cib, (Put(home),))
+        notes.append(f"No constraint named its home, so {home.id} now prefers {home.node}.")
+    if is_auto and hours is None:
+        cib = _with_stickiness(cib, together, 0, notes)
+    else:
+        cib = _holding(replace(view, cib=cib), top, notes)
+    if hours is not None:
+        cib = _with_window(session, cib, together, hours, notes)
+    elif cib.find(_RECHECK_SET) is not None and not any(_has_window(one) for one in cib.resources):
+        cib = apply(cib, (Delete(_RECHECK_SET),))
+    if len(together) > 1:
+        notes.append(f"This also holds for {listed(one.id for one in together[1:])}, which must run with it.")
+    if not is_auto:
+        text = f"{top} stays where it is after a fail-over, until: failback {top}"
+    else:
+        when = "as soon as that is ready" if hours is None else f"only between {hours}"
+        text = f"{top} goes back to its home by itself, {when}."
+    edits = difference(before, cib)
+    said = set_at_once(session, edits, "")
+    data = {**said.data, "resource": top, "failback": "auto" if is_auto else "manual"}
+    return replace(said, text="\n".join((text, *notes)) if edits else f"Nothing to change: {text}", data=data)
+
+
+def _together(view: ClusterView, name: str) -> list[Item]:
+    """The resource, then the others that move with it; with the scores of their locations, except those of `move`."""
+    moves = (one.id for one in view.cib.constraints if one.id.startswith((CLI_PREFER, CLI_BAN)))
+    situation = observed(replace(view, cib=apply(view.cib, tuple(Delete(one) for one in moves))))
+    read_colocations(situation)
+    apply_locations(situation)
+    found = [situation.by_id[name]]
+    for known in found:
+        others = (*primaries_of(known), *dependents_of(known))
+        found += [one for one in dict.fromkeys(others) if one not in found and not _is_everywhere(one)]
+    return found
+
+
+def _is_everywhere(top: Item) -> bool:
+    """A plain clone has an instance wherever its dependents go, and does not move with them."""
+    return top.kind is Kind.CLONE and not top.is_promotable
+
+
+def _pull(together: list[Item]) -> Score:
+    """The most by which constraints can prefer one node to another for these resources."""
+    total = 0
+    for top in together:
+        parts = top.children if top.kind is Kind.GROUP else [top]
+        tables = [*(part.table for part in parts), *(table for _name, table in top.promotion_scores)]
+        for table in tables:
+            scores = [0, *(score for score in table.scores.values() if score > -INFINITY)]
+            total += max(scores) - min(scores)
+        ties = (tie for part in dict.fromkeys((top, *parts)) for tie in (*part.ties_with, *part.ties_of))
+        total += sum(abs(tie.score) for tie in ties if not tie.is_mandatory)
+    return total
+
+
+def _home(session: Session, view: ClusterView, top: Item) -> Location:
+    """A location for a home that only the past names: the cluster itself goes by constraints."""
+    away = (one for one in away_from_home(view, past_of(session)) if one.resource == top.id)
+    situation = observed(view)
+    present = [situation.node_id(at) for at in seats(top, is_role=top.is_promotable)]
+    home = next((one.home for one in away if one.is_role == top.is_promotable), next(iter(present), None))
+    if home is None or len(present) > 1 or top.is_promotable:
+        role = " role=Promoted" if top.is_promotable else ""
+        raise Refused(
+            f"No constraint names a home for {top.id}, so the cluster would not know where to move it. Name one first: "
+            f"configure location {top.id}-home {top.id}{role} {HOME_SCORE}: {home or 'NODE'}"
+        )
+    return Location(id=ConstraintId(f"{top.id}{_HOME}"), resource=ResourceId(top.id), node=home, score=str(HOME_SCORE))
+
+
+def _holding(view: ClusterView, name: str, notes: list[str]) -> Cib:
+    """The configuration with a stickiness that outweighs the preferences; a finite one lets `resource move` work."""
+    together = _together(view, name)
+    pull = _pull(together)
+    holding = [top for top in together if not top.is_promotable]
+    if not holding and together[0].promotion_scores:
+        raise Refused(
+            f"Stickiness does not hold a promoted role: the location {together[0].promotion_scores[0][0]} decides "
+            f"where {name} is promoted. Without it, the role stays where it is until: failback {name}"
+        )
+    holding = holding or together
+    if sum(min((part.stickiness for part in top.primitives()), default=0) for top in holding) > min(pull, INFINITY - 1):
+        return view.cib
+    return _with_stickiness(view.cib, holding, min(10 ** max(len(str(pull)), 2), INFINITY), notes)
+
+
+def _bearers(cib: Cib, together: list[Item]) -> Iterator[Resource]:
+    """The outermost resources, and those inside that have a stickiness of their own, which would win."""
+    for top in together:
+        yield resource_of(cib, top.id)
+        for name in members_of(cib, top.id):
+            inner = resource_of(cib, name)
+            template = cib.find(getattr(inner, "template", None) or "")
+            sets = (*inner.meta, *(template.meta if isinstance(template, Resource) else ()))
+            if value_of(sets, STICKINESS) is not None:
+                yield inner
+
+
+def _with_stickiness(cib: Cib, together: list[Item], score: Score, notes: list[str]) -> Cib:
+    value = "INFINITY" if score >= INFINITY else format_score(score)
+    changed = []
+    for one in _bearers(cib, together):
+        old = value_of(one.meta, STICKINESS)
+        if old != value:
+            changed.append(Put(replace(one, meta=with_value(one.meta, STICKINESS, value))))
+            notes.append(f"{STICKINESS} of {one.id} is now {value}{'' if old is None else f' (it was {old})'}.")
+    return apply(cib, tuple(changed))
+
+
+def _has_window(resource: Resource) -> bool:
+    return any(one.id == f"{resource.id}{_WINDOW}" for one in resource.meta)
+
+
+def _without_windows(cib: Cib, together: list[Item]) -> Cib:
+    parts = (resource_of(cib, name) for top in together for name in (top.id, *members_of(cib, top.id)))
+    edits = (
+        Put(replace(part, meta=tuple(one for one in part.meta if one.id != f"{part.id}{_WINDOW}")))
+        for part in parts
+        if _has_window(part)
+    )
+    return apply(cib, tuple(edits))
+
+
+def _with_window(session: Session, cib: Cib, together: list[Item], hours: Hours, notes: list[str]) -> Cib:
+    """No stickiness in these hours. Pacemaker reads rules in local time, hashelld in UTC."""
+    if session.view().feature_set:
+        cib = _waking(cib, hours, notes)
+    elif offset := time.localtime(now_of(session) / 1000).tm_gmtoff // 60:
+        hours = hours.shifted(-offset)
+        notes.append(f"The rule says between {hours} UTC, and does not follow daylight saving time.")
+    window = AttributeSet((NvPair(STICKINESS, "0"),), score="INFINITY", rules=(hours.rule(),))
+    edits = (
+        Put(replace(one, meta=(*one.meta, replace(window, id=f"{one.id}{_WINDOW}")))) for one in _bearers(cib, together)
+    )
+    return apply(cib, tuple(edits))
+
+
+def _waking(cib: Cib, hours: Hours, notes: list[str]) -> Cib:
+    """Pacemaker does not wake up for a `date_spec`: it has to look often enough to notice the window."""
+
+    def interval_ms(of: Cib) -> int:
+        given = Attributes(of).cluster(PROPERTY).get(RECHECK)
+        return RECHECK_DEFAULT_MS if given is None else parse_duration(given) or 0
+
+    if not 0 < interval_ms(cib) <= hours.length_ms // 2:
+        wanted = format_duration(min(RECHECK_MS, hours.length_ms // 4))
+        often = Properties(kind=PROPERTY, id=_RECHECK_SET, set=AttributeSet((NvPair(RECHECK, wanted),)))
+        cib = apply(cib, (Put(often),))
+        if not 0 < interval_ms(cib) <= hours.length_ms // 2:
+            raise Refused(
+                f"Pacemaker looks at such a rule only once in {RECHECK}, and could miss these hours. "
+                f"Choose more time, or first: configure property {RECHECK}={wanted}"
+            )
+    notes.append(f"Pacemaker looks at the rule every {format_duration(interval_ms(cib))} ({RECHECK}).")
+    return cib
