@@ -249,7 +249,7 @@ complete -c hashell -n '__hashell_is options' -a wait -d 'Choose whether every c
 complete -c hashell -n '__hashell_is ' -a help -d 'Explain a command or a level; without a topic, list the commands that are available here.'
 complete -c hashell -n '__hashell_has check' -l resource -x -a '(__hashell_ask)' -d 'check only this resource'
 complete -c hashell -n '__hashell_has check' -l node -x -a '(__hashell_ask)' -d 'check only this node'
-complete -c hashell -n '__hashell_has check' -l ignore -x -a '(__hashell_ask)' -d 'leave out findings of this kind: quorum, double, unclean, fencing, stopped, unknown, starting, replanning, node, standby, maintenance, failure, limit, unprotected, pinned, device, blocked, leftover, unsafe, secret, notice, risk, earlier'
+complete -c hashell -n '__hashell_has check' -l ignore -x -a '(__hashell_ask)' -d 'leave out findings of this kind: quorum, double, unclean, fencing, stopped, unknown, starting, replanning, node, standby, maintenance, failure, limit, unprotected, pinned, device, blocked, leftover, away, unsafe, secret, notice, risk, earlier'
 complete -c hashell -n '__hashell_has check' -l warning -x -a '(__hashell_ask)' -d 'warning if a figure is outside a range; nodes=3: means fewer than 3 nodes'
 complete -c hashell -n '__hashell_has check' -l critical -x -a '(__hashell_ask)' -d 'critical if a figure is outside a range; nodes=3: means fewer than 3 nodes'
 complete -c hashell -n '__hashell_has check' -l no-daemon -x -a '(__hashell_ask)' -d 'the state if no cluster answers (default: unknown)'

@@ -14,8 +14,8 @@ from hashell.configuration.objects import CLI_PREFER, leftovers_of, node_of, res
 from hashell.draft import Conflicted
 from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.outcomes import Change, Message, Outcome, Table
-from hashell.planning.failback import Away, away_from_home
-from hashell.planning.failovers import past_of
+from hashell.planning.failback import Away, away_from_home, temporary_constraints
+from hashell.planning.failovers import read_past
 from hashell.planning.failures import failures_of
 from hashell.planning.interruptions import Interruption, interrupted, measured
 from hashell.planning.preview import active, planned, until_idle
@@ -25,7 +25,6 @@ from hashell.planning.way_home import (
     at_rest,
     lost_services,
     not_home,
-    temporary_constraints,
     way_home,
     with_constraints,
 )
@@ -115,7 +114,11 @@ def _outermost(cib: Cib, name: str) -> str:
 
 def _way(session: Session, view: ClusterView, resources: Sequence[str], nodes: Sequence[NodeId]) -> Way:
     """Plan for what was named, and for what has to go with it."""
-    away = [one for one in away_from_home(view, past_of(session)) if not nodes or one.home in nodes]
+    away = [
+        one
+        for one in away_from_home(view, read_past(session.client, session.status()))
+        if not nodes or one.home in nodes
+    ]
     names = {_outermost(view.cib, name) for name in resources} or {one.resource for one in away}
     while more := {name for one in away for name in _together(one) if not names.isdisjoint(_together(one))} - names:
         names |= more

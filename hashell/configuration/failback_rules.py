@@ -19,23 +19,23 @@ from hashell.configuration.objects import CLI_BAN, CLI_PREFER, resource_of
 from hashell.errors import Refused
 from hashell.outcomes import Message
 from hashell.planning.failback import away_from_home
-from hashell.planning.failovers import past_of
+from hashell.planning.failovers import read_past
 from hashell.planning.homes import dependents_of, primaries_of, seats
 from hashell.planning.way_home import observed
 from hashell.session import Session
 from hashelld.cib.diff import difference
 from hashelld.cib.document import PROPERTY, Cib, Properties
 from hashelld.cib.edit import Delete, Put, apply
+from hashelld.cib.properties import RECHECK, properties
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.cib.view import ClusterView
 from hashelld.model.constraint import Location
-from hashelld.model.duration import format_duration, parse_duration
+from hashelld.model.duration import format_duration
 from hashelld.model.ids import ConstraintId, ResourceId
 from hashelld.model.resource import AttributeSet, NvPair, Resource, value_of, with_value
 from hashelld.model.rule import DateSpan, DateTest, Rule
 from hashelld.model.score import INFINITY, Score, format_score
 from hashelld.model.wording import listed
-from hashelld.policy.attributes import Attributes
 from hashelld.policy.placing.location_scores import apply_locations
 from hashelld.policy.placing.read_colocations import read_colocations
 from hashelld.policy.state.items import Item
@@ -43,8 +43,6 @@ from hashelld.policy.state.stages import Kind
 
 
 STICKINESS: Final = "resource-stickiness"
-RECHECK: Final = "cluster-recheck-interval"
-RECHECK_DEFAULT_MS: Final = 900_000
 RECHECK_MS: Final = 60_000
 DAY_MINUTES: Final = 24 * 60
 HOME_SCORE: Final = 100
@@ -165,7 +163,7 @@ def _pull(together: list[Item]) -> Score:
 
 def _home(session: Session, view: ClusterView, top: Item) -> Location:
     """A location for a home that only the past names: the cluster itself goes by constraints."""
-    away = (one for one in away_from_home(view, past_of(session)) if one.resource == top.id)
+    away = (one for one in away_from_home(view, read_past(session.client, session.status())) if one.resource == top.id)
     situation = observed(view)
     present = [situation.node_id(at) for at in seats(top, is_role=top.is_promotable)]
     home = next((one.home for one in away if one.is_role == top.is_promotable), next(iter(present), None))
@@ -247,19 +245,14 @@ def _with_window(session: Session, cib: Cib, together: list[Item], hours: Hours,
 
 def _waking(cib: Cib, hours: Hours, notes: list[str]) -> Cib:
     """Pacemaker does not wake up for a `date_spec`: it has to look often enough to notice the window."""
-
-    def interval_ms(of: Cib) -> int:
-        given = Attributes(of).cluster(PROPERTY).get(RECHECK)
-        return RECHECK_DEFAULT_MS if given is None else parse_duration(given) or 0
-
-    if not 0 < interval_ms(cib) <= hours.length_ms // 2:
+    if not 0 < properties(cib).recheck_ms <= hours.length_ms // 2:
         wanted = format_duration(min(RECHECK_MS, hours.length_ms // 4))
         often = Properties(kind=PROPERTY, id=_RECHECK_SET, set=AttributeSet((NvPair(RECHECK, wanted),)))
         cib = apply(cib, (Put(often),))
-        if not 0 < interval_ms(cib) <= hours.length_ms // 2:
+        if not 0 < properties(cib).recheck_ms <= hours.length_ms // 2:
             raise Refused(
                 f"Pacemaker looks at such a rule only once in {RECHECK}, and could miss these hours. "
                 f"Choose more time, or first: configure property {RECHECK}={wanted}"
             )
-    notes.append(f"Pacemaker looks at the rule every {format_duration(interval_ms(cib))} ({RECHECK}).")
+    notes.append(f"Pacemaker looks at the rule every {format_duration(properties(cib).recheck_ms)} ({RECHECK}).")
     return cib

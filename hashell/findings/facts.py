@@ -7,6 +7,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Final
 
 from hashell.outcomes import Instance, StatusReport
+from hashell.planning.failovers import Past
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import without_number
 from hashelld.model.wording import listed
@@ -24,7 +25,7 @@ class Facts:
     """The state of a cluster. What takes time to work out is worked out once, and only if a source asks for it."""
 
     def __init__(
-        self, report: StatusReport, view: ClusterView, secret_flaw: Callable[[str], str] | None = None
+        self, report: StatusReport, view: ClusterView, past: Past, secret_flaw: Callable[[str], str] | None = None
     ) -> None:
         self.report = report
         self.status = report.status
@@ -33,6 +34,8 @@ class Facts:
         self.view = view
         """The input of the policy engine, with the applied configuration."""
         self.cib = view.cib
+        self.past = past
+        """What the cluster remembers of fail-overs."""
         self.secret_flaw = secret_flaw
         """Tells why the file of a secret cannot be used on this machine; None if this machine does not count."""
 

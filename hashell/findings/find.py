@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Final
 
-from hashell.findings import cluster, fencing, nodes, past, protection, resources
+from hashell.findings import away, cluster, fencing, nodes, past, protection, resources
 from hashell.findings.facts import Facts
 from hashell.findings.labels import LABELS
 from hashell.outcomes import Finding
@@ -32,6 +32,8 @@ _SOURCES: Final[tuple[Source, ...]] = (
     resources.held_back,
     protection.used_up,
     protection.unprotected,
+    away.away,
+    away.unfinished,
     past.earlier,
 )
 """These are asked after every change of the cluster, so none of them may plan more than once."""

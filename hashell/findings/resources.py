@@ -8,6 +8,7 @@ from typing import Final
 from hashell.findings.facts import Facts, some
 from hashell.findings.past import is_planned
 from hashell.outcomes import CRITICAL, UNKNOWN, WARNING, CheckState, Finding, Instance
+from hashell.planning.failback import BAN, PREFER
 from hashell.views.times import WITHOUT_YEAR, local_time, since
 from hashelld.cib.resources import kept_unpromoted, promoted_max_of
 from hashelld.model.ids import without_number
@@ -212,7 +213,7 @@ def held_back(facts: Facts) -> Iterator[Finding]:
         name = without_number(name)
         if name not in told and not reason.startswith(_LIMIT):
             yield Finding(WARNING, "blocked", "BLOCKED", text, name, command=f"resource why {name}")
-    for left in facts.report.leftovers:
+    for left in (one for one in facts.report.leftovers if not one.constraint.startswith((PREFER, BAN))):
         name = left.resource
         text = f"{name} is {'banned from' if left.is_ban else 'bound to'} {left.node}"
         yield Finding(WARNING, "leftover", "MOVED", text, name, left.node, command=f"resource clear {name}")

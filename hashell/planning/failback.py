@@ -13,6 +13,7 @@ import msgspec
 
 from hashell.planning.failovers import Failovers, Past
 from hashell.planning.homes import Homes, dependents_of, leaders_of, primaries_of, seats
+from hashelld.cib.document import Cib
 from hashelld.cib.view import ClusterView
 from hashelld.model.constraint import Colocation, Location
 from hashelld.model.ids import NodeId, ResourceId
@@ -26,6 +27,9 @@ from hashelld.policy.state.stages import Kind, Stage
 
 Obstacle = tuple[str, str]
 """Why a home is not ready, and the command that helps."""
+PREFER: Final = "cli-prefer-failback-"
+BAN: Final = "cli-ban-failback-"
+"""How the names of the constraints begin with which a failback moves a resource."""
 _BAN: Final = "cli-ban-"
 
 
@@ -99,6 +103,12 @@ def away_from_home(view: ClusterView, past: Past) -> tuple[Away, ...]:
             )
         )
     return tuple(found)
+
+
+def temporary_constraints(cib: Cib) -> tuple[Location, ...]:
+    """The constraints of a failback that is under way, or whose shell was killed."""
+    locations = (one for one in cib.constraints if isinstance(one, Location))
+    return tuple(one for one in locations if one.rules and one.id.startswith((PREFER, BAN)))
 
 
 def _has_preferences(situation: Situation) -> bool:

@@ -20,7 +20,7 @@ from hashell.errors import Refused
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Put, touched
 from hashelld.cib.resources import containers_of
-from hashelld.cib.view import ClusterView
+from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.constraint import Location, Order
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import NodeId, without_number
@@ -28,11 +28,11 @@ from hashelld.model.incident import FAILURE, FENCING, LOST, MOVED, OUTAGE, Incid
 from hashelld.model.node import Node
 from hashelld.policy.attributes import Attributes
 from hashelld.policy.settings import truth
-from hashelld.wire.client import Fenced, GetHistory, HistoryEntry, HistoryIs
+from hashelld.wire.client import Fenced, GetHistory, HistoryEntry, HistoryIs, StatusIs
 
 
 if TYPE_CHECKING:
-    from hashell.session import Session
+    from hashell.client.port import Client
 
 
 COMMITS_MAX: Final = 16
@@ -71,23 +71,32 @@ class _Trouble(msgspec.Struct, frozen=True):
         return self.resource in ("", resource) and self.from_ms - SLACK_MS <= at_ms <= self.until_ms
 
 
-def past_of(session: Session) -> Past:
+def past_in(status: StatusIs) -> Past:
+    """What a status alone tells: the last day."""
+    return Past(incidents=status.incidents or None, fenced=status.fenced)
+
+
+def read_past(client: Client, status: StatusIs) -> Past:
     """Ask the cluster what it remembers. A user who may not read the history gets what the status has."""
-    status = session.status()
-    known = Past(incidents=status.incidents or None, fenced=status.fenced)
-    if len(status.nodes) < 2 or (session.client.software == "Pacemaker" and not _may_have_moved(session.view())):
+    known = past_in(status)
+    if not status.node or len(status.nodes) < 2:
+        return known
+    is_pacemaker = status.view is not None and bool(status.view.feature_set)
+    if is_pacemaker and not _may_have_moved(status.nodes):
         return known
     try:
-        history = session.expect(GetHistory(COMMITS_MAX, with_incidents=True), HistoryIs)
+        history = client.ask(GetHistory(COMMITS_MAX, with_incidents=True))
     except Refused:
+        return known
+    if not isinstance(history, HistoryIs):
         return known
     return Past(incidents=history.incidents, commits=history.entries, fenced=status.fenced)
 
 
-def _may_have_moved(view: ClusterView) -> bool:
+def _may_have_moved(nodes: tuple[NodeView, ...]) -> bool:
     """Has a resource been stopped on a node, or has a node been away since one was started?"""
-    newest = _newest_results(view)
-    if any(not node.online and not node.is_remote for node in view.nodes):
+    newest = _newest_results(nodes)
+    if any(not node.online and not node.is_remote for node in nodes):
         return bool(newest)
     for results in newest.values():
         arrivals = [one.ended_ms for one in results.values() if one.operation in ("start", "migrate_from", "promote")]
@@ -96,10 +105,10 @@ def _may_have_moved(view: ClusterView) -> bool:
     return False
 
 
-def _newest_results(view: ClusterView) -> dict[str, dict[NodeId, ActionResult]]:
+def _newest_results(nodes: tuple[NodeView, ...]) -> dict[str, dict[NodeId, ActionResult]]:
     """For each primitive and node the newest operation that does not recur."""
     found: defaultdict[str, dict[NodeId, ActionResult]] = defaultdict(dict)
-    for node in view.nodes:
+    for node in nodes:
         for result in sorted(node.status.operations, key=lambda one: one.call):
             if not result.interval_ms and result.ended_ms and not result.is_failure_record:
                 found[without_number(result.resource)][node.node] = result
@@ -112,7 +121,7 @@ class Failovers:
     def __init__(self, view: ClusterView, past: Past) -> None:
         self._cib = view.cib
         self._past = past
-        self._newest = _newest_results(view)
+        self._newest = _newest_results(view.nodes)
         self._troubles = sorted((*_standbys(view, past), *_losses(view, past)), key=lambda one: one.from_ms)
         self._incidents: defaultdict[tuple[str, str], list[Incident]] = defaultdict(list)
         for one in past.incidents or ():

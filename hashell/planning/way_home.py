@@ -14,10 +14,9 @@ import msgspec
 from msgspec.structs import replace
 
 from hashell.outcomes import Planned
-from hashell.planning.failback import Away
+from hashell.planning.failback import BAN, PREFER, Away
 from hashell.planning.homes import PROMOTION_SCORE, has_bonus, promotion_score, seats
 from hashell.planning.preview import active, foresee, until_idle
-from hashelld.cib.document import Cib
 from hashelld.cib.edit import Put, apply
 from hashelld.cib.view import ClusterView
 from hashelld.model.constraint import Location
@@ -32,8 +31,6 @@ from hashelld.policy.state.expand import expand
 from hashelld.policy.state.situation import Situation
 
 
-PREFER: Final = "cli-prefer-failback-"
-BAN: Final = "cli-ban-failback-"
 SPARE_MS: Final = 60_000
 """The constraints last so much longer than the timeouts of all steps together."""
 
@@ -63,12 +60,6 @@ def way_home(view: ClusterView, wanted: Sequence[Away]) -> Way:
         staying += [replace(one, obstacle=why, advice=advice) for one, (why, advice) in refused.items()]
         going = [one for one in going if one not in refused]
     return Way(staying=tuple(staying))
-
-
-def temporary_constraints(cib: Cib) -> tuple[Location, ...]:
-    """The constraints of a failback that is under way, or whose shell was killed."""
-    locations = (one for one in cib.constraints if isinstance(one, Location))
-    return tuple(one for one in locations if one.rules and one.id.startswith((PREFER, BAN)))
 
 
 def at_rest(view: ClusterView) -> ClusterView:

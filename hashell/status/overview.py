@@ -25,6 +25,7 @@ from hashelld.model.wording import listed
 
 
 if TYPE_CHECKING:
+    from hashell.planning.failovers import Past
     from hashelld.policy.history.report import InstanceState
     from hashelld.wire.client import StatusIs
 
@@ -42,9 +43,12 @@ _ACTIVITIES = {
 
 def report(session: Session, words: tuple[str, ...] = (), *, is_thorough: bool = False) -> StatusReport:
     """Everything that the status shows; with words, what they ask for. `is_thorough`: also the slower findings."""
-    has_cluster = session.client.has_cluster
+    from hashell.planning.failovers import read_past
+
+    has_cluster, status = session.client.has_cluster, session.status()
     flaw = session.programs.secret_flaw if is_thorough else None
-    shown = report_of(session.status(), session.applied().cib, has_cluster=has_cluster, secret_flaw=flaw)
+    cib, past = session.applied().cib, read_past(session.client, status)
+    shown = report_of(status, cib, past=past, has_cluster=has_cluster, secret_flaw=flaw)
     shown = replace(shown, words=words)
     if "ops" in words or "timing" in words:
         from hashell.status.operations import operations
@@ -58,11 +62,17 @@ def report(session: Session, words: tuple[str, ...] = (), *, is_thorough: bool =
 
 
 def report_of(
-    status: StatusIs, cib: Cib, *, has_cluster: bool = True, secret_flaw: Callable[[str], str] | None = None
+    status: StatusIs,
+    cib: Cib,
+    *,
+    past: Past | None = None,
+    has_cluster: bool = True,
+    secret_flaw: Callable[[str], str] | None = None,
 ) -> StatusReport:
     """The same from values. With a way to look at the secrets of this machine, the search for findings is thorough."""
     from hashell.findings.facts import Facts
     from hashell.findings.find import find
+    from hashell.planning.failovers import past_in
 
     found = _instances(status, cib, has_cluster=has_cluster)
     shown = StatusReport(
@@ -80,7 +90,7 @@ def report_of(
         ),
         is_in_maintenance=properties(cib).is_in_maintenance,
     )
-    facts = Facts(shown, view_of(status, cib), secret_flaw)
+    facts = Facts(shown, view_of(status, cib), past or past_in(status), secret_flaw)
     return replace(shown, findings=find(facts, is_thorough=secret_flaw is not None))
 
 

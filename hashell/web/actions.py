@@ -87,11 +87,17 @@ def preview(client: Client, lines: Sequence[str], agents: AgentSource | None = N
     if len(lines) != 1:
         original, cib = _collected(client, lines, agents)
         return _of_commit(session, command, original.version, cib)
-    _admit(session, lines[0])
+    call = _admit(session, lines[0])
+    # A failback makes several commits, so the first one does not show what it does.
+    is_rehearsed = "failback" in (call.command.name, *call.options) and "dry_run" not in call.options
+    session.options.dry_run = is_rehearsed
     try:
         outcome = run_line(session, lines[0]).outcome
     except Stopped as stopped:
         return _foretold(session, command, stopped.request, tuple(questions))
+    if isinstance(outcome, Planned) and is_rehearsed:
+        version = str(session.applied().version)
+        return Question(command=command, changes=outcome, warnings=outcome.warnings, version=version)
     if isinstance(outcome, Planned):
         return Question(command=command, changes=outcome, refusal="With --dry-run nothing is changed.")
     return Question(command=command, refusal=_text(outcome) or "This changes nothing.")
@@ -139,14 +145,15 @@ def _newest(messenger: ChangingClient) -> str:
     return str(messenger.committed[-1]) if messenger.committed else ""
 
 
-def _admit(session: Session, line: str) -> None:
-    """Raise an error unless the line is a command that is possible here."""
+def _admit(session: Session, line: str) -> Call:
+    """The command of a line; raises an error unless it is possible here."""
     session.begin(line.strip())
     call = call_of(line, session)
     if not isinstance(call, Call):
         raise Usage(f"'{line.strip()}' is not a command")
     if not call.command.is_remote:
         raise Refused(f"{call.command.path} is possible only in the shell, on a node.")
+    return call
 
 
 def _run_one(session: Session, line: str) -> Outcome | None:

@@ -26,6 +26,7 @@ from hashelld.model.score import Score, parse_score
 
 
 FENCING: Final = "stonith-enabled"
+RECHECK: Final = "cluster-recheck-interval"
 MAINTENANCE: Final = "maintenance-mode"
 NO_QUORUM_POLICY: Final = "no-quorum-policy"
 WATCHDOG_TIMEOUT: Final = "stonith-watchdog-timeout"
@@ -105,6 +106,8 @@ class ClusterProperties(msgspec.Struct, frozen=True, kw_only=True):
     """Both limits are 0 if none is set."""
     locks_on_shutdown: bool
     lock_limit_ms: int
+    recheck_ms: int
+    """How often Pacemaker plans without an event; 0: never."""
     placement: str
     health_strategy: str
     health_base: Score
@@ -199,6 +202,7 @@ def read_properties(written: Mapping[str, str]) -> ClusterProperties:
         node_action_limit=_count(values, "node-action-limit"),
         locks_on_shutdown=_flag(values, "shutdown-lock"),
         lock_limit_ms=_span_ms(values, "shutdown-lock-limit"),
+        recheck_ms=_span_ms(values, RECHECK),
         placement=_word(values, "placement-strategy"),
         health_strategy=_word(values, "node-health-strategy"),
         health_base=_score(values, "node-health-base"),

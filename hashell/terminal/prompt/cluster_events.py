@@ -87,9 +87,10 @@ class Watch(Follower):
             self.status, self.cib, self.trouble = status, cib, ""
             self._looked.set()
             if cib is not None:
+                from hashell.planning.failovers import read_past
                 from hashell.status.overview import report_of
 
-                self.report = report_of(status, cib.cib, has_cluster=not self._is_file)
+                self.report = report_of(status, cib.cib, past=read_past(client, status), has_cluster=not self._is_file)
             self._changed()
 
 

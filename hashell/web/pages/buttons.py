@@ -17,6 +17,7 @@ _CONFIGURE: Final = "configure "
 _LABELS: Final = {
     "node standby": "Standby {}",
     "node online": "Online {}",
+    "node online --failback": "Online {} and fail back",
     "node maintenance": "Maintain {}",
     "node ready": "End maintenance of {}",
     "node fence": "Fence {}",
@@ -28,6 +29,7 @@ _LABELS: Final = {
     "resource demote": "Demote {}",
     "resource move": "Move {} to {}",
     "resource ban": "Ban {} from {}",
+    "failback": "Fail back {}",
     "resource clear": "Clear constraints of {}",
     "resource cleanup": "Clean up {}",
     "resource manage": "Manage {}",
@@ -100,7 +102,7 @@ def _form_of(command: str) -> tuple[str, tuple[str, ...]]:
     words = [word.text for word in split(command)]
     options = [word for word in words if word.startswith("--")]
     names = [word for word in words if not word.startswith("--")]
-    for size in (3, 2):
+    for size in (3, 2, 1):
         form = " ".join((*names[:size], *options))
         if form in _LABELS and _LABELS[form].count("{}") == len(names[size:]):
             return form, tuple(names[size:])

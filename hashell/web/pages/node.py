@@ -58,6 +58,7 @@ def _deeds(viewer: Viewer, node: NodeLine) -> Html | None:
     return buttons(
         viewer,
         f"node online {name}" if node.state == "standby" else f"node standby {name}",
+        f"node online {name} --failback" if node.state == "standby" else "",
         f"node ready {name}" if node.state == "maintenance" else f"node maintenance {name}",
         f"node fence {name}",
     )

@@ -6,7 +6,7 @@ from msgspec.structs import replace
 
 from hashell.outcomes import Message
 from hashell.planning.failback import Away, away_from_home
-from hashell.planning.failovers import past_of
+from hashell.planning.failovers import read_past
 from hashell.planning.preview import active
 from hashelld.model.ids import NodeId
 from hashelld.wire import client as wire
@@ -86,7 +86,7 @@ class Cluster(Shell):
 
     def away(self) -> tuple[Away, ...]:
         self.session.forget()
-        return away_from_home(self.session.applied_view(), past_of(self.session))
+        return away_from_home(self.session.applied_view(), read_past(self.client, self.session.status()))
 
     def homes(self) -> dict[str, str]:
         return {one.resource: one.home for one in self.away()}

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from hashell.errors import Failed, Refused, TimedOut, Unreachable
 from hashell.grammar.bind import Call, call_of
 from hashell.outcomes import Message, Planned
-from hashell.planning.way_home import temporary_constraints
+from hashell.planning.failback import temporary_constraints
 from hashell.views.as_json import to_json
 from hashelld.cib.view import ClusterView
 from hashelld.model.history import NodeStatus
