@@ -94,13 +94,13 @@ def interpret(action: Action, rc: int, stdout: str, stderr: str) -> tuple[int, s
     A degraded instance counts as running; the reason says that it is degraded.
     """
     if rc in _DEGRADED:
-        return _DEGRADED[rc], _reason(stdout, stderr) or "degraded"
+        return _DEGRADED[rc], last_words(stdout, stderr) or "degraded"
     if rc < 0 or rc > _RC_MAX:
         return OCF_ERR_GENERIC, f"ended by signal {-rc}" if rc < 0 else f"invalid return code {rc}"
-    return rc, "" if rc in (OCF_OK, action.expected_rc) else _reason(stdout, stderr)
+    return rc, "" if rc in (OCF_OK, action.expected_rc) else last_words(stdout, stderr)
 
 
-def _reason(stdout: str, stderr: str) -> str:
+def last_words(stdout: str, stderr: str) -> str:
     """The agent's `ocf-exit-reason` or, if there is none, the last line of its output."""
     given = [line for line in stderr.splitlines() if line.startswith(_REASON_PREFIX)]
     if given:

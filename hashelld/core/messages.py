@@ -113,7 +113,7 @@ class Messages:
                 dc.on_status(peer, body)
             case OrderResult(call=call, result=result):
                 self._machines.state.send(peer, ResultHeard(call))
-                dc.controller.on_result(peer, call, result)
+                dc.on_result(peer, call, result)
             case LeaveRequest():
                 dc.on_leave_request(now, peer)
             case Forward(ticket=ticket, author=author, request=request):
@@ -171,6 +171,7 @@ class Messages:
                 return
         self._role.picture = self._read[1]
         self._role.summary, self._role.told_by = body.plan, peer
+        self._role.memory = body.memory
         own = next((view for view in self._role.picture if view.node == self._machines.state.node), None)
         if own is not None:
             self._machines.member.on_picture(own.status.serial)

@@ -363,7 +363,7 @@ class Node:
         state.note("dc.elected", epoch=str(state.epoch), alone=change is not None)
         if forced is not None:
             dc.quorum_changes.expect(state.log.version.serial + 1, forced.origin, forced.told)
-        dc.recorder.remember(self.role.picture)
+        dc.recorder.remember(now, self.role.picture, self.role.memory, self.role.told_until_ms(now))
         dc.nodes.arrivals.remember(self.role.picture)
         dc.begin(wall_ms, founding=founding, alone=change, confirmed=confirmed)
         self.role.begin(dc)

@@ -79,6 +79,13 @@ class NodeState:
         known = self.remembered.get(node)
         return max(heard, known.incarnation) if known is not None else heard
 
+    def own_wall_ms(self, node: NodeId, at_ms: int) -> int:
+        """Convert a time of a node's wall clock to this node's; it stays as it is if the difference is not known."""
+        if node == self.node or node not in self.membership.peers:
+            return at_ms
+        offset_ms = self.membership.last_wall_offset_ms(node)
+        return at_ms if offset_ms is None else at_ms - offset_ms + self.wall_offset_ms
+
     # -- who votes
 
     @property

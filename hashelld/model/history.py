@@ -52,6 +52,8 @@ OCF_RUNNING_PROMOTED = 8
 OCF_FAILED_PROMOTED = 9
 CANNOT_RUN = frozenset({OCF_ERR_ARGS, OCF_ERR_INSTALLED})
 """From a probe, these mean that the resource is stopped, and cannot run on this node."""
+LAST_WORDS: Final = "; its last words: "
+"""In the reason of an operation that timed out, this stands before what the agent said last."""
 
 
 class ActionResult(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, gc=False):
@@ -99,6 +101,11 @@ class ActionResult(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
             and self.status is not OpStatus.CANCELLED
             and (self.status is not OpStatus.COMPLETE or self.rc != self.expected_rc)
         )
+
+    @property
+    def is_under_way(self) -> bool:
+        """Is it a single operation that has not ended?"""
+        return self.status is OpStatus.PENDING and not self.interval_ms
 
     @property
     def finds_stopped(self) -> bool:

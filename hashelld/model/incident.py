@@ -89,7 +89,7 @@ class Incident(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     is_planned: bool = False
     """An outage that a user or the configuration asked for: by standby, a move, a clean leave, a restart."""
     service: str = ""
-    """The group that contains the resource; empty if there is none, or an older daemon answers."""
+    """The group that contains the resource; empty if there is none, or an older daemon recorded it."""
     acknowledged_by: str = ""
     """The user who has taken note of it after it was over."""
 

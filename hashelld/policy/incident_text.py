@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Final
+
+from msgspec.structs import replace
 
 from hashelld.model.history import ActionResult, OpStatus
 from hashelld.model.ids import NodeId, ResourceId
@@ -70,6 +73,51 @@ def span_text(span_ms: int) -> str:
     raise AssertionError("a minute or more has a unit")
 
 
+def by_service(incidents: Iterable[Incident]) -> list[Incident]:
+    """The incidents as people count them: outages of a group's members that overlap are one outage of the group."""
+    return [merged(together) for together in grouped(incidents)]
+
+
+def grouped(incidents: Iterable[Incident]) -> list[list[Incident]]:
+    """The incidents of each entry of `by_service`, oldest first."""
+    found: list[list[Incident]] = []
+    newest: dict[str, list[Incident]] = {}
+    for one in sorted(incidents, key=lambda one: one.at_ms):
+        is_member = one.kind == OUTAGE and bool(one.service)
+        before = newest.get(one.service, []) if is_member else []
+        if any(not other.is_over or one.at_ms <= other.ended_ms for other in before):
+            before.append(one)
+            continue
+        found.append([one])
+        if is_member:
+            newest[one.service] = found[-1]
+    return found
+
+
+def merged(together: list[Incident]) -> Incident:
+    """One incident for those that count as one; its resource is their group.
+
+    The cause is that of the first failure. In a planned move it is that of the member that stopped last: the others
+    only follow that one.
+    """
+    first = together[0]
+    if first.kind != OUTAGE or not first.service:
+        return first
+    cause = next((one for one in together if not one.is_planned), together[-1])
+    last = max(together, key=lambda one: (not one.is_over, one.ended_ms))
+    unseen = [one for one in together if not one.acknowledged_by]
+    return replace(
+        last,
+        id=first.id,
+        at_ms=first.at_ms,
+        resource=first.service,
+        node=cause.node,
+        reason=cause.reason,
+        is_planned=cause.is_planned,
+        acknowledged_by="" if unseen else first.acknowledged_by,
+    )
+
+
 def lasted(incident: Incident) -> str:
     """How long it lasted; empty while it lasts."""
     return span_text(incident.ended_ms - incident.at_ms) if incident.is_over else ""
@@ -122,6 +170,10 @@ def told(incident: Incident) -> str:
     match incident.kind:
         case kind if kind == FAILURE:
             return f"{incident.resource}: {cause_of(incident)}{often}; {outcome_of(incident)}"
+        case kind if kind == OUTAGE and incident.is_planned and took:
+            is_moved = incident.outcome == MOVED
+            done = f"moved from {incident.node} to {incident.to}" if is_moved else f"restarted on {incident.node}"
+            return f"{incident.resource} {done} as planned, in {took}: {incident.reason}"
         case kind if kind == OUTAGE:
             span = f"did not work for {took}" if took else "has not worked since"
             return f"{incident.resource} {span}: {incident.reason}; {outcome_of(incident)}"

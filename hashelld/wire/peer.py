@@ -176,6 +176,8 @@ class Picture(msgspec.Struct, frozen=True, array_like=True, tag="picture"):
     """The incidents that are new or have changed."""
     digest: str = ""
     """Digest of all incidents that the DC knows. Empty from a DC that does not record them."""
+    memory: bytes = b""
+    """What the next DC needs to continue the record of incidents (core.dc.recorder). Empty from an older DC."""
 
 
 class LeaveRequest(msgspec.Struct, frozen=True, array_like=True, tag="leave"):

@@ -67,4 +67,4 @@ class Replanning(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     since_ms: int
     """When the first of them was replaced."""
     reasons: tuple[str, ...] = ()
-    """What changed, in words, the most frequent first: `attributes changed on node2`."""
+    """What changed, in words, the most frequent first: `the attribute pingd changed on node2`."""

@@ -94,6 +94,8 @@ class SimWorld:
         self.checkers = Checkers(self)
         self.promises = Promises(self)
         self.sequence: SequenceWatch | None = None
+        self.on_ended: list[Callable[[NodeId, Process, int | None], None]] = []
+        """Each of these is told of every agent that ends."""
         self.hostile: Hostile | None = None
         self._asked: dict[tuple[NodeId, int], Asked] = {}
         self._ticket = self._commits = 0
@@ -354,6 +356,8 @@ class SimWorld:
         self.promises.ended(machine, process, rc)
         if self.sequence is not None:
             self.sequence.ended(machine, process, rc)
+        for listener in self.on_ended:
+            listener(machine, process, rc)
 
     def scores(self, machine: NodeId, instance: str, words: str) -> None:
         """See `Surroundings`."""

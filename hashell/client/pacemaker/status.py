@@ -17,11 +17,12 @@ from hashelld.cib.properties import properties
 from hashelld.cib.resources import stopped_by
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.cib.xml.status import view_of
-from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED, ActionResult, OpStatus
+from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, OCF_RUNNING_PROMOTED, ActionResult
 from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.resource import Primitive
 from hashelld.wire import client as wire
 from hashelld.wire.unknown import Unknown
+from hashelld.wire.work import UnderWay
 
 
 IDLE, EXECUTING, ELECTING = "idle", "executing", "electing"
@@ -49,7 +50,7 @@ class StatusReader:
         fenced, begun, phase = _at_work(view)
         here, votes = self.here(view), votes_here()
         in_flight = tuple(
-            _label(node.node, one) for node in view.nodes for one in node.status.operations if _is_begun(one)
+            _label(node.node, one) for node in view.nodes for one in node.status.operations if one.is_under_way
         )
         members = tuple(node for node in view.nodes if not node.is_remote)
         return wire.StatusIs(
@@ -68,6 +69,7 @@ class StatusReader:
                 if node.unclean or node.pending
             ),
             in_flight=in_flight,
+            under_way=_under_way(view) if in_flight else (),
             blocked=_blocked(view),
             notices=tuple(_lost(node.node) for node in members if node.unclean and not node.online and not begun),
             fencing=begun,
@@ -166,8 +168,10 @@ def _link(node: NodeView) -> wire.LinkStatus:
     return wire.LinkStatus(node=node.node, presence=presence)
 
 
-def _is_begun(result: ActionResult) -> bool:
-    return result.status is OpStatus.PENDING and not result.interval_ms
+def _under_way(view: ClusterView) -> tuple[UnderWay, ...]:
+    from hashelld.policy.pending import pending_operations
+
+    return pending_operations(view.cib, (node for node in view.nodes if node.online), view.now_ms)
 
 
 def _label(node: NodeId, result: ActionResult) -> str:

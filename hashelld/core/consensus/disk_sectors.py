@@ -76,6 +76,11 @@ class Sectors:
         """Forget when the sectors changed: this node was not running, or reads another disk now."""
         self._seen.clear()
 
+    def dc_moved_ms(self) -> Millis | None:
+        """When the sector of another node that says it is a DC with a quorum changed last; None: there is none."""
+        moves = (self._seen.get(place) for place, sector in self._others() if sector.is_quorate_dc)
+        return max((seen.moved_ms for seen in moves if seen is not None), default=None)
+
     def has_dc_since(self, moment: Millis) -> bool:
         """Did the sector of another node that says it is a DC with a quorum change after this moment?"""
         return any(sector.is_quorate_dc and self._seen[place].moved_ms > moment for place, sector in self._others())

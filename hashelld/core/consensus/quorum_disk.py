@@ -119,6 +119,13 @@ class QuorumDiskVote:
         known_ms = since_ms + self._settings.interval_ms  # What is read before that may be older than the loss.
         return not self._sectors.has_dc_since(known_ms)
 
+    def vote_due_ms(self, since_ms: Millis) -> Millis | None:
+        """About when this node may get the disk's vote, for people; None if the DC that is missed since then lives."""
+        if self._settings is None or not self.is_undecided(since_ms):
+            return None
+        moved_ms = self._sectors.dc_moved_ms()
+        return (since_ms if moved_ms is None else moved_ms) + (STILL_ROUNDS + 1) * self._settings.interval_ms
+
     def granted(self, number: int) -> frozenset[NodeId]:
         """The disk, if it voted for this node with this number."""
         return self._named if self._granted is not None and self._granted[0] == number else NO_VOTE

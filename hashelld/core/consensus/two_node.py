@@ -32,6 +32,7 @@ from hashelld.core.quorum.ping_nodes import Reach
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Incarnation, Millis, NodeId
 from hashelld.takeover.devices import leaves_running
+from hashelld.wire import work
 
 
 RETRY_MS: Final = 5_000
@@ -177,6 +178,16 @@ class TwoNodeClaim:
         is_fencing = properties(self._state.log.cib).has_fencing
         moments = (self._retry_ms, self._heard_by_ms) if is_fencing else (self._takeover_ms(peer),)
         return min((moment for moment in moments if moment is not None and moment > now), default=None)
+
+    def waiting(self, peer: NodeId) -> tuple[str, Millis | None]:
+        """What a claim that is wanted waits for (`Takeover.waits_for`), and until when if time ends the wait."""
+        if self.confirmed is not None:
+            return work.ELECTION, None
+        if _SILENT in self._state.notices:
+            return work.CONFIRMATION, None
+        if properties(self._state.log.cib).has_fencing:
+            return self._fencer.waiting(peer)
+        return work.TAKEOVER_DELAY, self._takeover_ms(peer)
 
     def on_confirmed_by_hand(self, peer: NodeId, user: str) -> bool:
         """The administrator confirms that the peer is off. False: this node is not waiting for that."""

@@ -23,7 +23,9 @@ from hashelld.core.dc.fencing import DcFencing
 from hashelld.core.dc.moves import Moves
 from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.dc.orders import Ordered, unsettled
+from hashelld.core.dc.replanning import ReplacedPlans
 from hashelld.core.dc.summary import Phase, Summary
+from hashelld.core.dc.takeovers import takeovers_of
 from hashelld.core.dc.voters import Voters
 from hashelld.core.effects import Effect
 from hashelld.core.fencing.fencer import Fencer
@@ -42,6 +44,7 @@ from hashelld.policy.graph import Transition
 from hashelld.policy.plan import Planner
 from hashelld.wire.log import Confirmation, Departure, Entry
 from hashelld.wire.peer import Join, LeaveGranted, Order
+from hashelld.wire.work import Takeover
 
 
 _SWITCH: Final = -2
@@ -73,6 +76,9 @@ class Controller:
         """
         self.plan_reasons: tuple[str, ...] = ()
         """Why the newest plan was made, for people: what had changed since the plan before it."""
+        self._replaced = ReplacedPlans()
+        self._is_abandoned = False
+        """The newest plan was abandoned before it was carried out."""
         self._has_news = False
         """An order of an earlier transition ended since the newest plan was made: plan again when this one is done."""
         self._given_up: dict[int, TransitionRun] = {}
@@ -98,28 +104,34 @@ class Controller:
 
     # -- state
 
-    @property
-    def phase(self) -> Phase:
+    def phase(self, now: Millis) -> Phase:
         """What the DC is doing."""
         if self._execution is not None:
             return Phase.EXECUTING
         if not self.nodes.replication.has_barrier:
             return Phase.JOINING
         waiting = self.orders or self._fencer.in_progress() or self.nodes.needs_plan
-        return Phase.WAITING if waiting else Phase.IDLE
+        return Phase.WAITING if waiting or any(one.due_ms for one in self._takeovers(now)) else Phase.IDLE
 
-    def summary(self) -> Summary:
+    def _takeovers(self, now: Millis) -> tuple[Takeover, ...]:
+        return takeovers_of(now, self._state, self.nodes, self._fencer, self.dc_fencing.survivors)
+
+    def summary(self, now: Millis) -> Summary:
         """What the DC is doing, for people."""
+        offset_ms = self._state.wall_offset_ms
         pending = self._execution.remaining if self._execution is not None else 0
         return Summary(
-            phase=self.phase.value,
+            phase=self.phase(now).value,
             version=self._state.log.acknowledged,
             in_flight=tuple(order.action.label for order in self.orders),
             pending=pending,
             blocked=(*self.nodes.told_kept(), *(f"{b.resource}: {b.reason}" for b in self._transition.blocked)),
             fencing=self._fencer.in_progress(),
-            fenced=self._fencer.history.told(self._state.wall_offset_ms),
+            fenced=self._fencer.history.told(offset_ms),
             starting=self.orders.starting(),
+            under_way=self.orders.under_way(offset_ms),
+            takeovers=self._takeovers(now),
+            replanning=self._replaced.report(now, offset_ms),
         )
 
     def is_planning_due(self, now: Millis) -> bool:
@@ -152,7 +164,7 @@ class Controller:
         if order is None:
             return
         if self.orders.is_news(order, self.transition_number):
-            self.nodes.replan("the last probe ended")
+            self.nodes.replan("the last probe ended", is_routine=True)
         is_recorded = order.action.operation not in UNRECORDED
         if order.action.kind is ActionKind.RESOURCE and is_recorded:
             # The node's status may come later. Without the result, a plan would see neither the order nor its effect.
@@ -302,11 +314,12 @@ class Controller:
             if not is_ok:
                 self.nodes.replan("an action of an earlier plan failed")
             elif self._execution is None and is_news:
-                self.nodes.replan("an action ended outside a plan")
+                self.nodes.replan("an action ended outside a plan", is_routine=True)
             return
         self._execution.on_done(index, is_ok)
         if not is_ok:
-            self.nodes.replan("an action failed")
+            failed = self._transition.actions[index]
+            self.nodes.replan(_failure_reason(failed), is_routine=failed.kind is not ActionKind.RESOURCE)
             self._give_up("an action failed")
 
     # -- actions
@@ -328,8 +341,10 @@ class Controller:
         self._repeat(now)
 
     def _plan(self, now: Millis, wall_ms: int, *, is_leaving: bool) -> None:
+        if self.nodes.disturbances and (self._is_abandoned or self.orders):
+            self._replaced.on_replaced(now, self.nodes.disturbances, (order.action.label for order in self.orders))
         self.plan_reasons = self.nodes.take_replan_reasons()
-        self._has_news, self._planned_ms = False, now
+        self._has_news, self._is_abandoned, self._planned_ms = False, False, now
         view = self.nodes.view(now, wall_ms, self._lrm.status(), is_leaving=is_leaving)
         view = msgspec.structs.replace(view, nodes=tuple(map(self.orders.shown, view.nodes)))
         transition = self._planner.plan(view)
@@ -346,13 +361,15 @@ class Controller:
                 actions=len(transition.actions),
                 epoch=str(self.nodes.replication.epoch),
             )
+        elif not self.orders:
+            self._replaced.on_idle(now)
 
     def _give_up(self, reason: str) -> None:
         """Order nothing more of this transition. Actions under way stay pending until they are answered."""
         if self._execution is not None and self._execution.has_notifications:
             self._execution.abort()
             self._given_up[self.transition_number] = self._execution
-        self._execution = None
+        self._execution, self._is_abandoned = None, True
         self._state.note("plan.aborted", number=self.transition_number, reason=reason)
 
     def _walk(self, now: Millis, wall_ms: int) -> None:
@@ -369,7 +386,7 @@ class Controller:
                 self._execution = None
                 # If a plan only notified agents, nothing has changed: the next plan would notify them again, and so on.
                 if execution.has_effects or self._has_news:
-                    self.nodes.replan("the last plan was carried out")
+                    self.nodes.replan("the last plan was carried out", is_routine=True)
             if not ready:
                 return
 
@@ -411,6 +428,7 @@ class Controller:
                 return
         node, action = action.node, self._moves.marked(action)
         call = self.orders.add(Ordered(index, transition, action, state.incarnation_of(node), now))
+        self._replaced.on_ordered(now, action.label)
         state.note("action.ordered", action=action.label, reason=action.reason)
         if node == state.node:
             key = OrderKey(self.nodes.replication.epoch, call)
@@ -468,3 +486,12 @@ class Controller:
             call = self.orders.add(Ordered(-1, 0, addressed, self._state.incarnation_of(node), now))
             self._state.send(node, Order(call, addressed))
         self.nodes.replan("a cleanup was requested")
+
+
+def _failure_reason(action: Action) -> str:
+    """That an action has not ended as planned, for people."""
+    if action.kind is not ActionKind.RESOURCE:
+        return "an action failed"
+    if action.operation == "monitor" and not action.interval_ms:
+        return f"the probe of {action.resource} on {action.node} had an unexpected result"
+    return f"{action.operation} of {action.resource} failed on {action.node}"

@@ -23,12 +23,16 @@ from hashelld.core.dc.moves import Moves
 from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.dc.quorum_changes import QuorumChanges
 from hashelld.core.dc.recorder import Recorder
+from hashelld.core.dc.summary import Phase
 from hashelld.core.dc.voters import Voters
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.log import LEFT
 from hashelld.core.lrm.lrm import Lrm
+from hashelld.core.lrm.results import UNRECORDED
 from hashelld.core.membership.presence import Presence, PresenceChanged
 from hashelld.core.state import NodeState
+from hashelld.model.action import ActionKind
+from hashelld.model.history import ActionResult
 from hashelld.model.ids import NO_VERSION, Millis, NodeId, Version
 from hashelld.wire.client import Answer
 from hashelld.wire.log import ElectorateChange, Entry, Founding
@@ -63,7 +67,7 @@ class Dc:
         """The newest stored and the newest acknowledged version at the last round of replication."""
         self._told_ms: Millis = now - PICTURE_INTERVAL_MS
         self._picture_ms: Millis = -PICTURE_REFRESH_MS
-        self._picture: tuple[bytes, bytes] | None = None
+        self._picture: tuple[bytes, bytes, bytes] | None = None
         self._is_owed = False
         """`tell` was called too soon after the last time: there may be news that the members have not been sent."""
 
@@ -108,6 +112,13 @@ class Dc:
         if message.incidents is not None:
             self.recorder.incident_log.on_copy(message.incidents)
 
+    def on_result(self, peer: NodeId, call: int, result: ActionResult) -> None:
+        """A node answered an order."""
+        order = self.controller.orders.get(peer, call)
+        if order is not None and order.action.kind is ActionKind.RESOURCE and result.operation not in UNRECORDED:
+            self.recorder.on_result(peer, result)
+        self.controller.on_result(peer, call, result)
+
     def on_leave_request(self, now: Millis, peer: NodeId) -> None:
         """A node wants to leave: its resources move away first. A node that was never added runs nothing."""
         state = self._state
@@ -151,7 +162,7 @@ class Dc:
         self.controller.on_time(now, is_leaving=is_leaving)
         self._replicate(now)  # After the steps above, so that the entries that they ordered are sent in this round.
         self.recorder.on_status(state.node, self._lrm.status())
-        self.recorder.work(now, has_all=self.nodes.has_all(now))
+        self.recorder.work(now, has_all=self.nodes.has_all(now), is_idle=self.controller.phase(now) is Phase.IDLE)
         return ()
 
     def is_busy(self, now: Millis) -> bool:
@@ -180,9 +191,12 @@ class Dc:
             if is_news or self.nodes.replication.is_due(now, peer):
                 self.nodes.replication.send(now, peer)
 
-    def tell(self, now: Millis) -> None:
-        """Send the members the state of the cluster, if it changed or was last sent `PICTURE_REFRESH_MS` ago."""
-        self._is_owed = now - self._told_ms < PICTURE_INTERVAL_MS
+    def tell(self, now: Millis, *, is_last: bool = False) -> None:
+        """Send the members the state of the cluster, if it changed or was last sent `PICTURE_REFRESH_MS` ago.
+
+        `is_last`: this DC is about to hand over, so the news cannot wait.
+        """
+        self._is_owed = not is_last and now - self._told_ms < PICTURE_INTERVAL_MS
         if self._is_owed:
             return
         self._told_ms = now
@@ -190,13 +204,14 @@ class Dc:
         wall_ms = now + state.wall_offset_ms
         view = self.nodes.view(now, wall_ms, self._lrm.status(), is_leaving=state.is_leaving)
         self.views = view.nodes
-        self.summary = msgspec.msgpack.encode(self.controller.summary())
-        picture = (msgspec.msgpack.encode(view.nodes), self.summary)
+        self.summary = msgspec.msgpack.encode(self.controller.summary(now))
+        nodes, memory = msgspec.msgpack.encode(view.nodes), self.recorder.memory()
+        picture = (nodes, self.summary, memory)
         incident_log = self.recorder.incident_log
         if picture == self._picture and not incident_log.has_news and now - self._picture_ms < PICTURE_REFRESH_MS:
             return
         self._picture_ms, self._picture = now, picture
-        message = Picture(*picture, incident_log.take_news(), state.incidents.digest)
+        message = Picture(nodes, self.summary, incident_log.take_news(), state.incidents.digest, memory)
         for peer in self.nodes.configured:
             if self.nodes.is_joined(peer):
                 state.send(peer, message)

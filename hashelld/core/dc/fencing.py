@@ -294,7 +294,7 @@ class DcFencing:
             steps.rest_until(now + FENCE_RETRY_MS)
         if waiting is not None:
             steps.finished(steps.transition_number, waiting, is_ok=False)
-        cluster_nodes.replan(f"fencing of {done.target} failed")
+        cluster_nodes.replan(f"fencing of {done.target} failed", is_routine=True)
 
     # -- for a node
 
@@ -408,7 +408,7 @@ class DcFencing:
             self._say(node, names, state, wall_ms)
         steps.rest_until(now + FENCE_RETRY_MS)
         steps.finished(unfencing.transition, unfencing.index, is_ok=False)
-        self._nodes.replan(f"unfencing of {node} failed")
+        self._nodes.replan(f"unfencing of {node} failed", is_routine=True)
 
     def _end(self, now: Millis, node: NodeId, unfencing: NodeUnfencing, *, ok: bool) -> None:
         """Add the outcome of an unfencing to the fencing history."""

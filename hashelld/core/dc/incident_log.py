@@ -1,6 +1,6 @@
 """Where the DC writes incidents: into this node's copy, and into the next message to the other nodes.
 
-- Writing an incident that is over as if it still lasted has no effect.
+- Writing an incident that is over as if it still lasted has no effect. An outage that is over is never changed.
 - Each change of an incident raises its revision, by which the nodes' copies are merged.
 - Only what this DC writes itself is marked `is_first`, not what it takes from another node's copy.
 - Results that an earlier DC knew begin no incident.
@@ -13,7 +13,9 @@ from collections.abc import Iterable
 from msgspec.structs import replace
 
 from hashelld.core.state import NodeState
-from hashelld.model.incident import Incident
+from hashelld.model.ids import without_number
+from hashelld.model.incident import OUTAGE, Incident
+from hashelld.model.resource import Group
 
 
 REASON_LENGTH_MAX = 500
@@ -49,13 +51,19 @@ class IncidentLog:
     def write(self, incident: Incident) -> None:
         """Write a new incident, or the new state of a known one. What is written already is not written again."""
         known = self._state.incidents.get(incident.id)
-        if incident == known or (known is not None and known.is_over and not incident.is_over):
+        incident = replace(incident, service=self._group_of(incident.resource) if known is None else known.service)
+        is_final = known is not None and known.is_over and (known.kind == OUTAGE or not incident.is_over)
+        if incident == known or is_final:
             return
         if self.is_replaying and (known is None or known.is_over or incident.ended_ms <= known.at_ms):
             return
         revision = 0 if known is None else known.revision + 1
         cut = replace(incident, revision=revision, reason=incident.reason[:REASON_LENGTH_MAX])
         self._take((cut,), is_first=True)
+
+    def _group_of(self, resource: str) -> str:
+        parent = self._state.log.cib.parent_of(without_number(resource)) if resource else None
+        return parent.id if isinstance(parent, Group) else ""
 
     def on_copy(self, copy: tuple[Incident, ...]) -> None:
         """Merge another node's copy, which differs from this one, and send all members what that copy lacks."""

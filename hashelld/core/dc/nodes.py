@@ -113,23 +113,29 @@ class ClusterNodes:
         """The members when the last view was made. An electorate that names another node needs a new plan."""
         self.hand_over_to: NodeId | None = None
         """Other nodes hear a node that this DC has lost: the DC role is to go to one of them."""
-        self._replan_reasons: dict[str, None] = {"a new DC was elected": None}
-        """What has changed since the last plan was made: a set that keeps its order."""
+        self._replan_reasons: dict[str, bool] = {"a new DC was elected": True}
+        """What has changed since the last plan was made, in order, and whether that is routine."""
 
     # -- reasons for a new plan
 
-    def replan(self, reason: str) -> None:
+    def replan(self, reason: str, *, is_routine: bool = False) -> None:
         """Something that plans depend on has changed: the controller abandons its transition, and plans again.
 
-        The reason is a short text for people. It names at most one node and no resource, so that the number of pending
-        reasons is limited by the number of nodes.
+        The reason is a short text for people. Pending reasons are kept until the next plan, so each
+        says what changed, but not to which value. `is_routine`: it belongs to the DC's own work, or the status tells of
+        it in another way, so it is no sign that the cluster does not come to rest.
         """
-        self._replan_reasons[reason] = None
+        self._replan_reasons[reason] = is_routine
 
     @property
     def needs_plan(self) -> bool:
         """Has anything changed since the last plan was made?"""
         return bool(self._replan_reasons)
+
+    @property
+    def disturbances(self) -> tuple[str, ...]:
+        """What has changed since the last plan was made, apart from routine."""
+        return tuple(reason for reason, is_routine in self._replan_reasons.items() if not is_routine)
 
     def take_replan_reasons(self) -> tuple[str, ...]:
         """A plan is made now: returns what has changed since the last one, in the order in which it happened."""
@@ -201,9 +207,11 @@ class ClusterNodes:
         if before.failures != status.failures:
             self.replan(f"fail counts changed on {node}")
         if before.attributes != status.attributes:
-            self.replan(f"attributes changed on {node}")
+            names = before.attributes.keys() | status.attributes.keys()
+            name = min(name for name in names if before.attributes.get(name) != status.attributes.get(name))
+            self.replan(f"the attribute {name} changed on {node}")
         if len(before.operations) > len(status.operations):
-            self.replan(f"{node} removed operations from its history")
+            self.replan(f"{node} removed operations from its history", is_routine=True)
 
     def merge_result(self, node: NodeId, result: ActionResult) -> None:
         """Add the result of an order to the node's status, because the status that contains it may come later.
@@ -314,7 +322,7 @@ class ClusterNodes:
         for node in self.places:
             if not self.is_lost(now, node) or state.off_nodes.is_off(node) or node in self._confirming:
                 continue
-            if now >= self._takeover_ms(node) and self._may_take_over(now, node):
+            if now >= self.takeover_ms(node) and self._may_take_over(now, node):
                 self.confirm(node, state.incarnation_of(node), TAKEOVER_DELAY, wall_ms)
 
     def _recheck_ms(self, node: NodeId) -> Millis:
@@ -336,7 +344,7 @@ class ClusterNodes:
             self.hand_over_to = successor
         return successor is None
 
-    def _takeover_ms(self, node: NodeId) -> Millis:
+    def takeover_ms(self, node: NodeId) -> Millis:
         """When a lost node counts as off without fencing.
 
         The delay begins no earlier than this DC's election: under the DC before, the node may have been part of a
@@ -363,7 +371,7 @@ class ClusterNodes:
             elif state.membership.presence(node) is Presence.NEVER and not self.is_lost(now, node):
                 moments.append(self._awaits_ms + state.settings.initdead_ms)
             elif self.is_lost(now, node) and node not in self._confirming and not state.off_nodes.is_off(node):
-                moments += [self._takeover_ms(node), self._recheck_ms(node)]
+                moments += [self.takeover_ms(node), self._recheck_ms(node)]
         return min((m for m in moments if m > now), default=None)
 
     # -- acknowledged entries

@@ -20,6 +20,7 @@ from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import ActionResult, OpStatus
 from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId
 from hashelld.policy.graph import Transition
+from hashelld.wire.work import UnderWay
 
 
 _STARTING: Final = frozenset({"start", "migrate_from"})
@@ -28,7 +29,7 @@ _STARTING: Final = frozenset({"start", "migrate_from"})
 class Ordered:
     """An order that was not answered yet."""
 
-    __slots__ = ("action", "incarnation", "index", "sent_ms", "transition")
+    __slots__ = ("action", "incarnation", "index", "ordered_ms", "sent_ms", "transition")
 
     def __init__(self, index: int, transition: int, action: Action, incarnation: Incarnation, now: Millis) -> None:
         self.index = index
@@ -36,7 +37,7 @@ class Ordered:
         """The number of the transition whose action `index` waits for the answer. A later one may take it over."""
         self.action = action
         self.incarnation = incarnation
-        self.sent_ms = now
+        self.ordered_ms = self.sent_ms = now
 
     def is_same(self, action: Action) -> bool:
         """Does the order ask for this action, apart from its reason and from what it waits for in its transition?"""
@@ -68,8 +69,7 @@ class Orders:
         One may be removed only when the node has answered it, or can no longer begin it. Otherwise the DC could start a
         resource elsewhere while a late start is still on its way.
         """
-        self.reasons: dict[tuple[NodeId | None, ResourceId | None], str] = {}
-        """Why resources were last ordered to stop or to be demoted."""
+        self._endings: list[Action] = []
 
     def __iter__(self) -> Iterator[Ordered]:
         return iter(self._orders.values())
@@ -84,15 +84,24 @@ class Orders:
     def add(self, order: Ordered) -> int:
         """Add an order; returns its number."""
         if order.action.operation in ENDING:
-            self.reasons[order.action.node, order.action.resource] = order.action.reason
+            self._endings.append(order.action)
         self.newest += 1
         self._orders[self.newest] = order
         return self.newest
 
+    def take_endings(self) -> list[Action]:
+        """The stops and demotions that were ordered since this was last called, for the record of incidents."""
+        endings, self._endings = self._endings, []
+        return endings
+
+    def get(self, node: NodeId, call: int) -> Ordered | None:
+        """The open order of this node with this number."""
+        order = self._orders.get(call)
+        return order if order is not None and order.action.node == node else None
+
     def answered(self, node: NodeId, call: int) -> Ordered | None:
         """A node answered: returns its order, which is done. None: this node has no such order."""
-        order = self._orders.get(call)
-        return self._orders.pop(call) if order is not None and order.action.node == node else None
+        return self._orders.pop(call) if self.get(node, call) is not None else None
 
     @property
     def looked_at(self) -> frozenset[NodeId]:
@@ -129,6 +138,21 @@ class Orders:
             (action.node, action.resource)
             for action in orders
             if action.node is not None and action.resource is not None
+        )
+
+    def under_way(self, wall_offset_ms: int) -> tuple[UnderWay, ...]:
+        """The open orders that run an agent, for people. The time that one may take includes its start-delay."""
+        return tuple(
+            UnderWay(
+                resource=action.resource,
+                operation=action.operation,
+                node=action.node,
+                interval_ms=action.interval_ms,
+                began_ms=order.ordered_ms + wall_offset_ms,
+                timeout_ms=action.start_delay_ms + action.timeout_ms,
+            )
+            for order in self._orders.values()
+            if (action := order.action).kind is ActionKind.RESOURCE and action.resource and action.node
         )
 
     def shown(self, view: NodeView) -> NodeView:

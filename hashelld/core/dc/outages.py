@@ -3,7 +3,7 @@
 - An outage begins when a service that is wanted works on no node any more. Fencing devices have none.
 - After a failure it counts from when the service last worked; after the loss of a node, from when that was last heard.
 - A planned stop is recorded only when the service is back, or fails to come back. It is not recorded if the service is
-  not wanted any more by then.
+  not wanted any more by then. It stops being planned if a failure or the loss of a node prolongs it.
 - A node that is only assumed to be off may still run its services. They are remembered until it reports, so that a time
   on two nodes is recorded afterwards.
 - Times are by the DC's clock. `told_ms` only makes the id of an outage: for a result, it is by the clock of the node
@@ -14,18 +14,15 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Set as AbstractSet
-from typing import Final
 
 from msgspec.structs import replace
 
 from hashelld.cib.document import Cib
+from hashelld.core.dc.causes import Cause
 from hashelld.core.dc.incident_log import IncidentLog
 from hashelld.core.dc.services import Gap, Nature, Service, nature_of
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import ASSUMED_OFF, DOUBLE, LOST, MOVED, OUTAGE, RECOVERED, RESTARTED, STOPPED, Incident
-
-
-WITHOUT_DC: Final = "it was stopped while there was no DC"
 
 
 class Outages:
@@ -33,17 +30,17 @@ class Outages:
 
     def __init__(self, incident_log: IncidentLog) -> None:
         self._incident_log = incident_log
-        self._services: defaultdict[str, Service] = defaultdict(Service)
+        self.services: defaultdict[str, Service] = defaultdict(Service)
         self._suspects: set[str] = set()
         """Services that may work on two nodes at once."""
 
     def is_up(self, name: str, node: NodeId) -> bool:
         """Is the service known to work on this node?"""
-        return node in self._services[name].up
+        return node in self.services[name].up
 
     def last_node(self, name: str) -> NodeId | None:
         """Where a service works, or worked before it was interrupted; None if it was not wanted, or is new."""
-        service = self._services[name]
+        service = self.services[name]
         if service.up:
             return next(iter(service.up))
         if service.gap is not None:
@@ -52,7 +49,7 @@ class Outages:
 
     def on_up(self, name: str, nature: Nature, node: NodeId, at_ms: int, *, is_migrated: bool, is_found: bool) -> None:
         """A service was started on a node, or found working there."""
-        service = self._services[name]
+        service = self.services[name]
         since_ms = service.assumed_off.pop(node, at_ms) if is_found else at_ms
         if is_migrated:
             service.up.clear()
@@ -68,40 +65,53 @@ class Outages:
         if nature.is_single and not nature.is_device and len(service.up) > 1:
             self._suspects.add(name)
 
-    def on_down(self, name: str, nature: Nature, node: NodeId, at_ms: int, told_ms: int, reason: str) -> None:
-        """A service was stopped on a node, or found not working there."""
-        service = self._services[name]
+    def on_down(self, name: str, nature: Nature, node: NodeId, at_ms: int, told_ms: int, cause: Cause | None) -> None:
+        """A service was stopped on a node, or found not working there. Without a cause, no outage begins."""
+        service = self.services[name]
         assumed_ms = service.assumed_off.pop(node, None)
         if assumed_ms is not None and nature.is_single and not nature.is_device and service.up:
             self._tell_past_double(name, service, node, max(assumed_ms, min(service.up.values())), at_ms)
         since_ms = service.up.pop(node, None)
         self._end_double(name, service, at_ms)
-        if since_ms is not None and not service.up and nature.is_wanted and not nature.is_device:
-            service.gap = Gap(max(at_ms, since_ms), node, told_ms, reason or WITHOUT_DC)
+        if cause is not None and since_ms is not None and _is_missed(service, nature):
+            service.gap = Gap(max(at_ms, since_ms), node, told_ms, cause.reason, cause.is_planned)
 
     def on_failed(self, name: str, nature: Nature, node: NodeId, good_ms: int, told_ms: int, reason: str) -> None:
         """A service failed on a node; `good_ms` is when it is last known to have worked."""
-        service = self._services[name]
+        service = self.services[name]
         since_ms = service.up.pop(node, None)
         gap, service.gap = service.gap, None
         if gap is not None:  # It was to be back at once, but its start has failed.
-            self._begin(name, replace(gap, reason=reason))
-        elif since_ms is not None and not service.up and nature.is_wanted and not nature.is_device:
+            self._begin(name, replace(gap, reason=reason, is_planned=False))
+        elif since_ms is not None and _is_missed(service, nature):
             self._begin(name, Gap(max(since_ms, good_ms), node, told_ms, reason))
         self._end_double(name, service, good_ms)
 
     def on_off(self, cib: Cib, node: NodeId, at_ms: int, *, is_assumed: bool) -> None:
         """A lost node counts as off, and what was working there as down since the node was heard last."""
-        for name, service in self._services.items():
+        for name, service in self.services.items():
             since_ms = service.up.pop(node, None)
             if since_ms is None:
                 continue
             if is_assumed:
                 service.assumed_off[node] = since_ms
             nature = nature_of(cib, name)
-            if not service.up and nature.is_wanted and not nature.is_device:
+            if _is_missed(service, nature):
                 self._begin(name, Gap(max(at_ms, since_ms), node, at_ms, f"{node} was lost"))
             self._end_double(name, service, at_ms)
+
+    def on_gone(self, cib: Cib, node: NodeId, at_ms: int, cause: Cause) -> None:
+        """A node runs nothing any more, although this DC has not read the stops of all that was working there."""
+        for name, service in self.services.items():
+            if node in service.up:
+                self.on_down(name, nature_of(cib, name), node, at_ms, at_ms, cause)
+
+    def prolong(self, names: AbstractSet[str], reason: str) -> None:
+        """Those of these services that were stopped to be back at once have to wait: that was not planned."""
+        for name in names & self.services.keys():
+            gap, self.services[name].gap = self.services[name].gap, None
+            if gap is not None:
+                self._begin(name, replace(gap, reason=reason, is_planned=False) if gap.is_planned else gap)
 
     def compare(self) -> None:
         """Record the services that work on two nodes at once. Call this after all results that came together.
@@ -111,16 +121,16 @@ class Outages:
         """
         suspects, self._suspects = self._suspects, set()
         for name in suspects:
-            if len(self._services[name].up) > 1:
-                self._begin_double(name, self._services[name])
+            if len(self.services[name].up) > 1:
+                self._begin_double(name, self.services[name])
 
     def end_past(self, heard: AbstractSet[NodeId], at_ms: int) -> None:
         """End the incidents that are over, but whose end another DC, perhaps across a split, did not see."""
         for incident in self._incident_log.lasting(DOUBLE):
             if heard >= {*incident.nodes}:
-                self._end_double(incident.resource, self._services[incident.resource], at_ms)
+                self._end_double(incident.resource, self.services[incident.resource], at_ms)
         for incident in self._incident_log.lasting(OUTAGE):
-            up = self._services[incident.resource].up
+            up = self.services[incident.resource].up
             if up:
                 node = max(up, key=up.__getitem__)
                 outcome = RECOVERED if incident.node == node else MOVED
@@ -130,7 +140,7 @@ class Outages:
 
     def on_returned(self, node: NodeId, at_ms: int, cib: Cib) -> None:
         """A node that was assumed to be off has reported: what it did not stop has worked there all the time."""
-        for name, service in self._services.items():
+        for name, service in self.services.items():
             if node in service.assumed_off:
                 self.on_up(name, nature_of(cib, name), node, at_ms, is_migrated=False, is_found=True)
         self.compare()
@@ -140,9 +150,11 @@ class Outages:
         for incident in self._incident_log.lasting(OUTAGE):
             if not nature_of(cib, incident.resource).is_wanted:
                 self._incident_log.write(replace(incident, ended_ms=max(at_ms, incident.at_ms), outcome=STOPPED))
-        for name, service in self._services.items():
+        for name, service in list(self.services.items()):
             if service.gap is not None and not nature_of(cib, name).is_wanted:
                 service.gap = None
+            if not (service.up or service.assumed_off or service.gap):
+                del self.services[name]
 
     # -- records
 
@@ -206,7 +218,18 @@ class Outages:
             )
 
 
+def _is_missed(service: Service, nature: Nature) -> bool:
+    """Does it work nowhere, although somebody needs it?"""
+    return not service.up and nature.is_wanted and not nature.is_device
+
+
 def _outage(name: str, gap: Gap) -> Incident:
     return Incident(
-        id=f"outage.{name}.{gap.told_ms}", kind=OUTAGE, at_ms=gap.at_ms, resource=name, node=gap.node, reason=gap.reason
+        id=f"outage.{name}.{gap.told_ms}",
+        kind=OUTAGE,
+        at_ms=gap.at_ms,
+        resource=name,
+        node=gap.node,
+        reason=gap.reason,
+        is_planned=gap.is_planned,
     )

@@ -1,26 +1,28 @@
 """Notices incidents on the DC, from what it hears anyway.
 
 - It only observes. No plan, order or fencing depends on it or waits for it.
-- A new DC begins with what the last one reported, so that an outage is measured across the change.
+- A new DC continues with the `Memory` of the last one, so that an outage is measured across the change, and keeps its
+  cause. An older DC passes none on: then its last report of the nodes tells where resources are working.
 - The id of a failure comes from what its node reported, so that two DCs that notice it write the same record.
-- Results are converted to the DC's clock, and read in the order of their times. A new DC holds them back until all
-  connected nodes have joined, `initdead` has passed, or a node is confirmed off: a start that is read before the stop
-  that preceded it looks like a resource on two nodes.
+- A new DC holds results back until all connected nodes have joined, `initdead` has passed, or a node is off. Only then
+  can it put them in order.
 """
 
 from __future__ import annotations
 
-from collections import deque
 from typing import Final
 
+import msgspec
 from msgspec.structs import replace
 
 from hashelld.cib.view import NodeView
+from hashelld.core.dc.causes import WITHOUT_DC, Cause, Causes, is_in_standby
 from hashelld.core.dc.fencing import DcFencing
 from hashelld.core.dc.incident_log import IncidentLog
 from hashelld.core.dc.orders import Orders
 from hashelld.core.dc.outages import Outages
-from hashelld.core.dc.services import Change, Nature, change_by, is_result, nature_of, new_results
+from hashelld.core.dc.results import Bookmark, Known, Results
+from hashelld.core.dc.services import Change, Nature, Service, change_by, nature_of
 from hashelld.core.fencing.history import Ended, History
 from hashelld.core.log import LEFT, TAKEOVER_DELAY
 from hashelld.core.membership.presence import Presence
@@ -30,6 +32,7 @@ from hashelld.model.ids import Millis, NodeId, without_number
 from hashelld.model.incident import (
     ASSUMED_OFF,
     DONE,
+    DOUBLE,
     FAILED,
     FAILURE,
     FENCED,
@@ -44,7 +47,7 @@ from hashelld.model.incident import (
     Incident,
 )
 from hashelld.policy.state.findings import failure_text
-from hashelld.wire.log import Commit, Confirmation, Entry
+from hashelld.wire.log import Commit, Confirmation, Departure, Entry
 
 
 BY_ADMIN: Final = "admin "
@@ -52,6 +55,17 @@ BY_ADMIN: Final = "admin "
 PROBED_MS: Final = 60_000
 """A node that returns has probed its resources within this time."""
 _STARTS: Final = frozenset({"start", "migrate_from"})
+_NO_CAUSES: Final = Causes()
+
+
+class Memory(msgspec.Struct, frozen=True):
+    """What one DC passes on to the next. Daemons of different versions exchange it: a new field needs a default."""
+
+    dc: NodeId
+    """The node by whose clock the times of the services are."""
+    services: dict[str, Service]
+    causes: Causes
+    bookmarks: dict[NodeId, Bookmark]
 
 
 class Recorder:
@@ -64,9 +78,8 @@ class Recorder:
         self._dc_fencing = dc_fencing
         self.incident_log = IncidentLog(state)
         self._outages = Outages(self.incident_log)
-        self._statuses: dict[NodeId, NodeStatus] = {}
-        self._waiting: list[tuple[int, NodeId, ActionResult]] = []
-        """Results that are not read yet, each with its end by this node's clock, and its node."""
+        self._results = Results(state)
+        self._causes = Causes()
         self._joined: dict[NodeId, None] = {}
         self.has_presence_changed = True
         """A node may have been lost since `work` last looked at the nodes."""
@@ -75,22 +88,44 @@ class Recorder:
         """Where a primitive works, or worked before it was interrupted."""
         return self._outages.last_node(name)
 
-    def remember(self, picture: tuple[NodeView, ...]) -> None:
-        """Learn from the last DC's report where resources are working, without beginning any incident."""
-        for view in picture:
-            self.on_status(view.node, view.status)
+    def memory(self) -> bytes:
+        """What the next DC needs to continue, encoded."""
+        known = Memory(self._state.node, self._outages.services, self._causes, self._results.bookmarks)
+        return msgspec.msgpack.encode(known)
+
+    def remember(self, now: Millis, picture: tuple[NodeView, ...], encoded: bytes, told_ms: Millis) -> None:
+        """Continue with what the last DC reported until `told_ms`, without beginning any incident."""
+        state, memory = self._state, _decoded(encoded)
+        wall_ms = now + state.wall_offset_ms
         self.incident_log.is_replaying = True
-        self._read()
+        if memory is None:
+            for view in picture:
+                self._results.on_status(view.node, view.status)
+            self._read()
+        else:
+            ahead_ms = state.own_wall_ms(memory.dc, 0)
+            self._outages.services.update({name: one.shifted(ahead_ms) for name, one in memory.services.items()})
+            self._causes = memory.causes
+        for node in state.membership.peers:
+            if state.off_nodes.is_off(node):
+                cause = _leaving(node) if self._has_left(node) else Cause(f"{node} was lost")
+                self._outages.on_gone(state.log.cib, node, self._heard_ms(node, wall_ms), cause)
         self.incident_log.is_replaying = False
+        bookmarks = self._results.bookmarks if memory is None else memory.bookmarks
+        self._results.begin(bookmarks, told_ms + state.wall_offset_ms if picture else 0, wall_ms)
 
     def on_status(self, node: NodeId, status: NodeStatus) -> None:
         """The status of a node, which may contain new results."""
-        before = self._statuses.get(node)
+        before = self._results.statuses.get(node)
         if status is before:
             return
-        self._statuses[node] = status
-        fresh = new_results(before.operations if before is not None else (), status.operations)
-        self._waiting += [(self._here(node, result.ended_ms), node, result) for result in fresh if is_result(result)]
+        if before is not None and before.attributes != status.attributes and not self._orders.calls_on(node):
+            self._causes.on_attributes(before, status)
+        self._results.on_status(node, status)
+
+    def on_result(self, node: NodeId, result: ActionResult) -> None:
+        """A node has answered an order."""
+        self._results.on_result(node, result)
 
     def on_join(self, node: NodeId, status: NodeStatus) -> None:
         """A node has joined, and reports its whole status."""
@@ -104,7 +139,11 @@ class Recorder:
             case Confirmation(node=node, by=by):
                 self._read()  # First: a start on the node that is read later would count as still working.
                 self._on_off(node, by, wall_ms)
+            case Departure(node=node):
+                self._read()
+                self._outages.on_gone(self._state.log.cib, node, wall_ms, _leaving(node))
             case Commit():
+                self._causes.on_configured()
                 self._outages.on_configured(self._state.log.cib, wall_ms)
                 for incident in self.incident_log.lasting(FAILURE):
                     if nature_of(self._state.log.cib, without_number(incident.resource)).is_stopped:
@@ -112,7 +151,7 @@ class Recorder:
             case _:
                 pass
 
-    def work(self, now: Millis, *, has_all: bool) -> None:
+    def work(self, now: Millis, *, has_all: bool, is_idle: bool) -> None:
         """Write what has happened. Until all connected nodes have reported, the order of events is not known."""
         wall_ms = now + self._state.wall_offset_ms
         if has_all:
@@ -131,20 +170,47 @@ class Recorder:
         self._look_at_keys(wall_ms)
         for ended in self._history.take_unrecorded():
             self._on_fenced(ended)
+        self._judge_orders()
+        if is_idle and has_all and self._causes != _NO_CAUSES and not self._is_under_way():
+            self._causes = Causes()
+
+    # -- causes
+
+    def _judge_orders(self) -> None:
+        """Note the causes of the stops that were just ordered."""
+        state, cib = self._state, self._state.log.cib
+        for action in self._orders.take_endings():
+            assert action.node is not None
+            for double in self.incident_log.lasting(DOUBLE):
+                self._causes.on_failed(cib, double.resource)
+            status = self._results.statuses.get(action.node) or NodeStatus(node=action.node)
+            is_leaving = state.is_leaving if action.node == state.node else action.node in state.membership.leaving
+            self._causes.on_ordered(cib, action, is_vacated=is_leaving or is_in_standby(cib, status))
+
+    def _is_under_way(self) -> bool:
+        """Does a connected node still carry out what an earlier DC has ordered?"""
+        statuses = self._results.statuses
+        nodes = statuses.keys() & {self._state.node, *self._state.membership.heard}
+        return any(result.is_under_way for node in nodes for result in statuses[node].operations)
 
     # -- operations
 
     def _read(self) -> None:
-        if not self._waiting:
-            return
-        waiting, self._waiting = self._waiting, []
-        for at_ms, node, result in in_order(waiting):
+        log = self.incident_log
+        is_replaying = log.is_replaying
+        for (at_ms, node, result), known in self._results.take():
             name = without_number(result.resource)
             nature = nature_of(self._state.log.cib, name)
+            log.is_replaying = is_replaying or known is not Known.NO
+            if not result.is_failed:
+                self._settle_all(name, nature, node, result, at_ms)
+            if known is Known.WHOLLY:
+                continue
             if result.is_failed:
                 self._on_failure(name, nature, node, result, at_ms)
             else:
-                self._on_success(name, nature, node, result, at_ms)
+                self._on_success(name, nature, node, result, at_ms, is_past=known is Known.ELSEWHERE)
+        log.is_replaying = is_replaying
         self._outages.compare()
 
     def _on_failure(self, name: str, nature: Nature, node: NodeId, result: ActionResult, at_ms: int) -> None:
@@ -166,24 +232,34 @@ class Recorder:
             self.incident_log.write(noticed)
         elif same.id != noticed.id:
             self.incident_log.write(replace(same, times=same.times + 1))
-        good_ms = self._here(node, result.good_ms or result.started_ms - result.interval_ms)
+        if not self.incident_log.is_replaying:
+            self._causes.on_failed(self._state.log.cib, name)
+        good_ms = self._state.own_wall_ms(node, result.good_ms or result.started_ms - result.interval_ms)
         reason = failure_text(result, node)
         self._outages.on_failed(name, nature, node, min(good_ms, at_ms), result.ended_ms, reason)
 
-    def _on_success(self, name: str, nature: Nature, node: NodeId, result: ActionResult, at_ms: int) -> None:
-        change = change_by(result, is_promotable=nature.is_promotable)
+    def _settle_all(self, name: str, nature: Nature, node: NodeId, result: ActionResult, at_ms: int) -> None:
         for incident in self.incident_log.lasting(FAILURE):
             if without_number(incident.resource) == name:
-                self._settle(incident, nature, node, result, at_ms, is_up=change is Change.UP)
+                is_up = change_by(result, is_promotable=nature.is_promotable) is Change.UP
+                self._settle(incident, nature, node, result, at_ms, is_up=is_up)
+
+    def _on_success(
+        self, name: str, nature: Nature, node: NodeId, result: ActionResult, at_ms: int, *, is_past: bool
+    ) -> None:
+        """`is_past`: a stop was ordered by a DC whose reasons are unknown, and which has recorded its outage."""
+        change = change_by(result, is_promotable=nature.is_promotable)
         if change is Change.UP:
             is_found = result.operation == "monitor"
             is_migrated = result.operation == "migrate_from"
             self._outages.on_up(name, nature, node, at_ms, is_migrated=is_migrated, is_found=is_found)
         elif change is Change.DOWN:
             is_found = result.operation == "monitor"
-            began_ms = self._missed_ms(name, node, at_ms) if is_found else self._here(node, result.started_ms)
-            reason = self._orders.reasons.get((node, result.resource), "")
-            self._outages.on_down(name, nature, node, began_ms, result.started_ms, reason)
+            began_ms = (
+                self._missed_ms(name, node, at_ms) if is_found else self._state.own_wall_ms(node, result.started_ms)
+            )
+            cause = WITHOUT_DC if is_found else self._causes.take(node, result)
+            self._outages.on_down(name, nature, node, began_ms, result.started_ms, None if is_past else cause)
 
     def _missed_ms(self, name: str, node: NodeId, at_ms: int) -> int:
         """When a service ended that a monitor finds stopped: at the loss of its node, if that was lost just before."""
@@ -219,6 +295,7 @@ class Recorder:
         lasting = [incident for incident in self.incident_log.lasting(LOST) if incident.node == node]
         if state.membership.presence(node) is Presence.LOST:
             if not lasting and not self._has_left(node):
+                self._causes.on_lost()
                 token = state.membership.incarnation(node).token
                 at_ms = self._heard_ms(node, wall_ms)
                 self.incident_log.write(Incident(id=f"lost.{node}.{token}.{at_ms}", kind=LOST, at_ms=at_ms, node=node))
@@ -270,7 +347,10 @@ class Recorder:
                 outcome=DONE,
             )
             self.incident_log.write(noticed)
-        self._statuses.pop(node, None)  # If it was alive after all, all that it reports is news.
+        if not is_assumed:
+            self._results.forget(node)  # If it was alive after all, all that it reports is news.
+        self._causes.on_lost()
+        self._outages.prolong(self._causes.interrupted, f"{node} was lost")
         self._look_at(node, wall_ms)
         for incident in (*self.incident_log.lasting(LOST), *self.incident_log.lasting(FAILURE)):
             if incident.node == node and not (is_assumed and incident.kind == FAILURE):
@@ -304,14 +384,6 @@ class Recorder:
 
     # -- times
 
-    def _here(self, node: NodeId, at_ms: int) -> int:
-        """Convert a time of a node's clock to this node's; it stays as it is if the offset is not known."""
-        state = self._state
-        if node == state.node or node not in state.membership.peers:
-            return at_ms
-        offset_ms = state.membership.wall_offset_ms(node)
-        return at_ms if offset_ms is None else at_ms - offset_ms + state.wall_offset_ms
-
     def _heard_ms(self, node: NodeId, wall_ms: int) -> int:
         """When a node was heard last."""
         state = self._state
@@ -319,14 +391,16 @@ class Recorder:
         return wall_ms if heard_ms is None else heard_ms + state.wall_offset_ms
 
 
-def in_order(results: list[tuple[int, NodeId, ActionResult]]) -> list[tuple[int, NodeId, ActionResult]]:
-    """Sort results by time. Those of one node keep their order, even if its clock was set back meanwhile."""
-    next_ms: dict[NodeId, int] = {}
-    adjusted = deque[tuple[int, NodeId, ActionResult]]()
-    for at_ms, node, result in reversed(results):
-        next_ms[node] = min(at_ms, next_ms.get(node, at_ms))
-        adjusted.appendleft((next_ms[node], node, result))
-    return sorted(adjusted, key=lambda timed: timed[0])
+def _decoded(encoded: bytes) -> Memory | None:
+    """None if there is no memory, or none that this release can read."""
+    try:
+        return msgspec.msgpack.decode(encoded, type=Memory)
+    except (msgspec.MsgspecError, ValueError):
+        return None
+
+
+def _leaving(node: NodeId) -> Cause:
+    return Cause(f"{node} is leaving", is_planned=True)
 
 
 def _is_again(noticed: Incident, known: Incident) -> bool:

@@ -63,6 +63,8 @@ class DcRole:
         """
         self.summary = b""
         """The encoded `Summary` that the DC last reported."""
+        self.memory = b""
+        """What the last DC, perhaps this node, knew of services and results. Only the record of incidents uses it."""
         self.missed_ms: Millis | None = now
         """Since when no DC with a quorum is heard; None while one is.
 
@@ -107,6 +109,10 @@ class DcRole:
         if self.told_by is not None:
             self.told_by, self.untold_ms = None, now
 
+    def told_until_ms(self, now: Millis) -> Millis:
+        """Until when `picture` and `memory` were current."""
+        return now if self.told_by is not None else self.untold_ms
+
     def on_gap(self, now: Millis) -> None:
         """This node was not running: it is not DC any more, and a DC is missed from now on."""
         self.end(now, "the daemon was blocked")
@@ -129,7 +135,7 @@ class DcRole:
         if dc is None:
             return
         self._state.note("dc.ended", epoch=str(dc.nodes.replication.epoch), reason=reason)
-        self.picture = dc.views
+        self.picture, self.memory = dc.views, dc.recorder.memory()
         self._forget_picture(now)
         self._heard = None
         self.missed_ms = now
@@ -140,6 +146,8 @@ class DcRole:
     def hand_over(self, now: Millis, successor: NodeId | None) -> None:
         """Hand the DC role over to a successor, if there is one."""
         if successor is not None:
+            if self.dc is not None:
+                self.dc.tell(now, is_last=True)
             self.end(now, f"handed over to {successor}")
             self._election.hand_over(now, successor)
 

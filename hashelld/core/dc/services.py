@@ -43,22 +43,29 @@ class Gap(msgspec.Struct, frozen=True):
     told_ms: int
     """The time from which the outage gets its id: by the node's own clock, if the node reported it."""
     reason: str
+    is_planned: bool = False
 
 
-class Service:
+class Service(msgspec.Struct, omit_defaults=True):
     """Where a primitive works, with all its instances; for a promotable clone, where it is promoted."""
 
-    __slots__ = ("assumed_off", "found", "gap", "up")
+    up: dict[NodeId, int] = {}
+    """Where it works, and since when."""
+    found: set[NodeId] = set()
+    """The nodes on which no DC saw it start, so that it may have worked there for longer."""
+    assumed_off: dict[NodeId, int] = {}
+    """The lost, unfenced nodes on which it was working, and since when: it may still work there."""
+    gap: Gap | None = None
+    """It was stopped while it is wanted, and has not been started again yet."""
 
-    def __init__(self) -> None:
-        self.up: dict[NodeId, int] = {}
-        """Where it works, and since when."""
-        self.found: set[NodeId] = set()
-        """The nodes on which this DC did not see it start, so that it may have worked there for longer."""
-        self.assumed_off: dict[NodeId, int] = {}
-        """The lost, unfenced nodes on which it was working, and since when: it may still work there."""
-        self.gap: Gap | None = None
-        """It was stopped while it is wanted, and has not been started again yet."""
+    def shifted(self, by_ms: int) -> Service:
+        """The same by a clock that is so much ahead."""
+        return Service(
+            up={node: since_ms + by_ms for node, since_ms in self.up.items()},
+            found=self.found,
+            assumed_off={node: since_ms + by_ms for node, since_ms in self.assumed_off.items()},
+            gap=None if self.gap is None else msgspec.structs.replace(self.gap, at_ms=self.gap.at_ms + by_ms),
+        )
 
 
 class Nature(msgspec.Struct, frozen=True):

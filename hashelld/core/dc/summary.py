@@ -14,6 +14,7 @@ import msgspec
 
 from hashelld.model.ids import NO_VERSION, NodeId, ResourceId, Version
 from hashelld.wire.client import Fenced
+from hashelld.wire.work import Replanning, Takeover, UnderWay
 
 
 class Phase(Enum):
@@ -49,6 +50,10 @@ class Summary(msgspec.Struct, frozen=True):
     """
     starting: tuple[tuple[NodeId, ResourceId], ...] = ()
     """Resources that were ordered to become active, without an answer yet: they may be active."""
+    under_way: tuple[UnderWay, ...] = ()
+    """The open orders for operations of resources. Times, here and below, are by the DC's wall clock."""
+    takeovers: tuple[Takeover, ...] = ()
+    replanning: Replanning | None = None
 
 
 NO_SUMMARY: Final = Summary("", NO_VERSION, (), 0, (), ())

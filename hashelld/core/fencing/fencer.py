@@ -44,6 +44,7 @@ from hashelld.core.settings import Settings
 from hashelld.model.ids import Incarnation, Millis, NodeId
 from hashelld.takeover.devices import Device, levels_for, steps_of, why_none
 from hashelld.takeover.topology import chosen_levels
+from hashelld.wire.work import FENCING, FENCING_DELAY, WATCHDOG
 
 
 Draw = Callable[[Millis], Millis]
@@ -216,6 +217,15 @@ class Fencer:
         words = {r.key: r.current.operation if r.path is None else "cut off" for r in self._requests.values()}
         called = tuple(f"{r.target} {words[r.key]}: {r.device.id}" for r in self._requests.values())
         return called if self._watchdog_fencing is None else (*called, *self._watchdog_fencing.in_progress())
+
+    def waiting(self, target: NodeId) -> tuple[str, Millis | None]:
+        """What the fencing of a lost node waits for (`Takeover.waits_for`), and until when if time ends the wait."""
+        reset_ms = None if self._watchdog_fencing is None else self._watchdog_fencing.reset_by_ms(target)
+        if reset_ms is not None:
+            return WATCHDOG, reset_ms
+        delays = (self._requests[key].due for key in _about(self._requests, target))
+        due_ms = min((moment for moment in delays if moment is not None), default=None)
+        return (FENCING if due_ms is None else FENCING_DELAY), due_ms
 
     def is_called(self, target: NodeId) -> bool:
         """Was a device called for this node, and is its result still missing?"""

@@ -106,6 +106,11 @@ class WatchdogFencing:
             for wait in self._waits.values()
         )
 
+    def reset_by_ms(self, target: NodeId) -> Millis | None:
+        """When a lost node counts as reset; None if that is not waited for."""
+        wait = self._waits.get(target)
+        return None if wait is None else self._due_ms(wait)
+
     def is_told(self, target: NodeId) -> bool:
         """Was the node told to reset itself?"""
         wait = self._waits.get(target)

@@ -8,12 +8,13 @@ import msgspec
 
 from hashelld.agents.classes import interpret
 from hashelld.agents.kinds import Exists, Read, Surroundings
-from hashelld.agents.ocf import agent_path, reloadable
+from hashelld.agents.ocf import agent_path, last_words, reloadable
 from hashelld.cib.digest import restart_digest
 from hashelld.core.events import AgentEnded
 from hashelld.model.action import Action
 from hashelld.model.duration import format_duration
 from hashelld.model.history import (
+    LAST_WORDS,
     OCF_ERR_GENERIC,
     OCF_ERR_INSTALLED,
     OCF_FAILED_PROMOTED,
@@ -67,7 +68,8 @@ def result_of_agent(began: Began, ended_wall_ms: int, event: AgentEnded, exists:
     if event.error:
         result = result_of(began, ended_wall_ms, OpStatus.ERROR, OCF_ERR_INSTALLED, event.error)
     elif event.rc is None:
-        reason = f"timed out after {format_duration(action.timeout_ms)}"
+        words = last_words("", event.stderr)
+        reason = f"timed out after {format_duration(action.timeout_ms)}{LAST_WORDS + words if words else ''}"
         result = result_of(began, ended_wall_ms, OpStatus.TIMED_OUT, OCF_ERR_GENERIC, reason)
     else:
         rc, reason = interpret(action, event.rc, event.stdout, event.stderr, exists)

@@ -159,6 +159,16 @@ class Membership:
         """Its clock minus this node's CLOCK_BOOTTIME; None if it is not heard."""
         return self._peers[peer].wall_offset_ms if self.is_heard(peer) else None
 
+    def last_wall_offset_ms(self, peer: NodeId) -> int | None:
+        """The same as it was when the peer was heard last; None if it never was."""
+        return self._peers[peer].wall_offset_ms
+
+    def grace_ends_ms(self, peer: NodeId) -> Millis:
+        """When a silent peer is lost at the latest, unless its daemon comes back."""
+        found, settings = self._peers[peer], self._settings
+        span_ms = settings.deadtime_ms if found.refused_ms is None else settings.restart_grace_ms
+        return (found.since_ms if found.heard_ms is None else found.heard_ms) + span_ms
+
     def incarnation(self, peer: NodeId) -> Incarnation:
         """The newest incarnation heard."""
         found = self._peers.get(peer)

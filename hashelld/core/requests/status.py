@@ -20,6 +20,7 @@ from hashelld.core.membership.presence import Presence
 from hashelld.core.properties import self_fence_ms, unsafe_reasons
 from hashelld.core.quorum.electorate import awaited, disagreements, is_pair_without_mode
 from hashelld.core.requests.unknown import nodes_of, unknown_of
+from hashelld.core.requests.work import replanning_of, under_way_of, waiting_takeovers
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import NO_INCARNATION, Millis, NodeId, ResourceId
 from hashelld.model.resource import Primitive, value_of
@@ -49,12 +50,12 @@ def addresses_of(cib: Cib, active: AbstractSet[ResourceId]) -> tuple[tuple[str, 
     return tuple(found)
 
 
-def phase_of(machines: Machines) -> str:
+def phase_of(machines: Machines, now: Millis) -> str:
     """What the node is doing, in one word."""
     if machines.state.is_leaving:
         return Phase.LEAVING.value
     if machines.role.dc is not None:
-        return machines.role.dc.controller.phase.value
+        return machines.role.dc.controller.phase(now).value
     if machines.role.heard is not None:
         summary = summary_of(machines)
         is_current = summary.version >= machines.state.log.acknowledged
@@ -85,7 +86,7 @@ def status_of(machines: Machines, now: Millis) -> StatusIs:
         node=state.node,
         dc=machines.role.heard,
         epoch=state.epoch,
-        phase=phase_of(machines),
+        phase=phase_of(machines, now),
         version=state.log.acknowledged,
         quorum=msgspec.structs.replace(
             quorum,
@@ -97,6 +98,9 @@ def status_of(machines: Machines, now: Millis) -> StatusIs:
         nodes=nodes,
         unknown=unknown_of(machines, nodes, summary),
         in_flight=summary.in_flight,
+        under_way=under_way_of(machines, now, nodes, summary),
+        takeovers=waiting_takeovers(machines, summary),
+        replanning=replanning_of(machines, summary),
         pending=summary.pending,
         blocked=summary.blocked,
         fencing=summary.fencing or machines.fencer.in_progress(),

@@ -7,6 +7,7 @@ from typing import Final
 import msgspec
 
 from hashelld.model.history import (
+    LAST_WORDS,
     OCF_ERR_INSTALLED,
     OCF_NOT_RUNNING,
     OCF_OK,
@@ -92,5 +93,6 @@ def cause_text(failed: Failure | ActionResult) -> str:
 def failure_text(failed: Failure | ActionResult, node: NodeId) -> str:
     """Describes a failure: `start timed out on n1`, `monitor failed on n1: not running (port 80 refused)`."""
     if failed.status is OpStatus.TIMED_OUT:
-        return f"{failed.operation} timed out on {node}"
+        words = failed.reason.partition(LAST_WORDS)[2]
+        return f"{failed.operation} timed out on {node}{f' ({words})' if words else ''}"
     return f"{failed.operation} failed on {node}: {cause_text(failed)}"

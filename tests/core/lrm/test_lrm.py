@@ -14,6 +14,7 @@ from hashelld.model.history import ActionResult, FailureCount, OpStatus
 from hashelld.model.ids import Epoch, NodeId, ResourceId
 from hashelld.model.resource import Agent
 from hashelld.model.score import INFINITY
+from hashelld.policy.state.findings import failure_text
 from tests.core.lrm.lrm_rig import DUMMY, EPOCH, FENCE, NODE, VIP, WALL_MS, WEB, Rig, act, probe, watch
 
 
@@ -97,6 +98,21 @@ def test_a_timeout_is_a_failure_with_a_reason(rig):
     rig.end("vip_start", rc=None)
     result = rig.done[1]
     assert (result.status, result.rc, result.reason) == (OpStatus.TIMED_OUT, 1, "timed out after 20s")
+
+
+@pytest.mark.parametrize(
+    ("rc", "stderr", "told"),
+    [
+        (1, "ocf-exit-reason:no such nic\nnoise\n", "start failed on node1: error (no such nic)"),
+        (1, "first\nport 80 is taken\n\n", "start failed on node1: error (port 80 is taken)"),
+        (None, "waiting for the journal\n", "start timed out on node1 (waiting for the journal)"),
+        (None, "", "start timed out on node1"),
+    ],
+)
+def test_the_status_has_the_last_words_of_an_agent_that_failed(rig, rc, stderr, told):
+    rig.order(act())
+    rig.end("vip_start", rc=rc, stderr=stderr)
+    assert [failure_text(result, NODE) for result in rig.lrm.status().operations] == [told]
 
 
 def test_an_agent_that_cannot_be_executed_is_an_error(rig):

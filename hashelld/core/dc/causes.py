@@ -1,0 +1,93 @@
+"""Why resources were ordered to stop, and whether that was planned or a part of a repair.
+
+The DC works in spells, from one idle moment to the next. A stop is planned unless something went wrong in its spell:
+
+- The resource has failed, or another one of its group or clone has.
+- Another resource has failed, or a node was lost, and the configuration was not changed after that.
+- An attribute of its node has changed by itself, as when the node's ping resource loses the gateway.
+
+On a node that is in standby or leaves, only the first of these counts. Nothing but the record of incidents uses this.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from hashelld.cib.document import Cib
+from hashelld.cib.resources import containers_of
+from hashelld.model.action import Action
+from hashelld.model.history import ActionResult, NodeStatus
+from hashelld.model.ids import NodeId, without_number
+from hashelld.model.option import parse_boolean
+from hashelld.model.resource import value_of
+
+
+_SET_BY_USERS: Final = frozenset({"standby", "maintenance"})
+
+
+class Cause(msgspec.Struct, frozen=True):
+    """Why a resource was stopped or demoted."""
+
+    reason: str
+    is_planned: bool = False
+
+
+WITHOUT_DC: Final = Cause("it was stopped while there was no DC")
+
+
+class Causes(msgspec.Struct, omit_defaults=True):
+    """What the DC remembers of its present spell of work. The next DC takes it over."""
+
+    ordered: dict[str, Cause] = {}
+    """The causes of the stops and demotions whose results were not read yet."""
+    interrupted: set[str] = set()
+    """The primitives that were ordered to stop or to be demoted."""
+    failed: set[str] = set()
+    """The outermost resources in which something has failed."""
+    changed: set[NodeId] = set()
+    """The nodes whose attributes have changed by themselves."""
+    is_repairing: bool = False
+
+    def on_failed(self, cib: Cib, name: str) -> None:
+        """A primitive has failed, or runs on too many nodes."""
+        self.failed.add(_outermost(cib, name))
+        self.is_repairing = True
+
+    def on_lost(self) -> None:
+        """A node is lost."""
+        self.is_repairing = True
+
+    def on_configured(self) -> None:
+        """A user has changed the configuration."""
+        self.is_repairing = False
+
+    def on_attributes(self, before: NodeStatus, after: NodeStatus) -> None:
+        """A node that carries out no order has reported its attributes."""
+        names = (before.attributes.keys() | after.attributes.keys()) - _SET_BY_USERS
+        if any(before.attributes.get(name) != after.attributes.get(name) for name in names):
+            self.changed.add(after.node)
+
+    def on_ordered(self, cib: Cib, action: Action, *, is_vacated: bool) -> None:
+        """A stop or a demotion was ordered. `is_vacated`: its node is in standby, or leaves."""
+        name = without_number(action.resource or "")
+        is_troubled = self.is_repairing or action.node in self.changed
+        is_planned = _outermost(cib, name) not in self.failed and (is_vacated or not is_troubled)
+        self.ordered[f"{action.node} {action.resource} {action.operation}"] = Cause(action.reason, is_planned)
+        self.interrupted.add(name)
+
+    def take(self, node: NodeId, result: ActionResult) -> Cause:
+        """Why the operation with this result was carried out."""
+        return self.ordered.pop(f"{node} {result.resource} {result.operation}", WITHOUT_DC)
+
+
+def is_in_standby(cib: Cib, status: NodeStatus) -> bool:
+    """Has a user put the node into standby, for good or until its reboot?"""
+    node = cib.node(status.node)
+    given = status.attributes.get("standby") or (None if node is None else value_of(node.attributes, "standby"))
+    return parse_boolean(given or "") is True
+
+
+def _outermost(cib: Cib, name: str) -> str:
+    return (name, *containers_of(cib, name))[-1]

@@ -1,0 +1,59 @@
+"""What the DC waits for before it starts the resources of a lost node elsewhere. Only the status uses this."""
+
+from __future__ import annotations
+
+from hashelld.cib.properties import properties
+from hashelld.core.dc.nodes import ClusterNodes
+from hashelld.core.dc.survivors import Survivors
+from hashelld.core.fencing.fencer import Fencer
+from hashelld.core.membership.presence import Presence
+from hashelld.core.state import NodeState
+from hashelld.model.ids import Millis, NodeId
+from hashelld.model.option import parse_boolean
+from hashelld.model.resource import value_of
+from hashelld.wire.work import CONFIRMATION, QUORUM_DISK, RESTART_GRACE, TAKEOVER_DELAY, Takeover
+
+
+Waiting = tuple[str, Millis | None]
+"""What is waited for (`Takeover.waits_for`), and when that ends."""
+
+
+def takeover(state: NodeState, node: NodeId, waiting: Waiting) -> Takeover:
+    """A wait as it is reported, with its time by the wall clock."""
+    waits_for, due_ms = waiting
+    return Takeover(node=node, waits_for=waits_for, due_ms=0 if due_ms is None else due_ms + state.wall_offset_ms)
+
+
+def is_replaceable(state: NodeState, node: NodeId) -> bool:
+    """Is it another node that is not heard, and whose resources would start elsewhere once it counts as off?"""
+    if node == state.node or node not in state.members or state.is_arbiter(node) or state.membership.is_heard(node):
+        return False
+    if state.off_nodes.is_off(node) or properties(state.log.cib).is_in_maintenance:
+        return False
+    configured = state.log.cib.node(node)
+    return configured is None or not parse_boolean(value_of(configured.attributes, "maintenance") or "")
+
+
+def takeovers_of(
+    now: Millis, state: NodeState, cluster_nodes: ClusterNodes, fencer: Fencer, survivors: Survivors
+) -> tuple[Takeover, ...]:
+    """The takeovers that this DC waits with."""
+    found = []
+    for node in cluster_nodes.places:
+        if not is_replaceable(state, node):
+            continue
+        if state.membership.presence(node) is Presence.SILENT:
+            found.append(takeover(state, node, (RESTART_GRACE, state.membership.grace_ends_ms(node))))
+        elif cluster_nodes.is_lost(now, node):
+            found.append(takeover(state, node, _for_lost(now, node, state, cluster_nodes, fencer, survivors)))
+    return tuple(found)
+
+
+def _for_lost(
+    now: Millis, node: NodeId, state: NodeState, cluster_nodes: ClusterNodes, fencer: Fencer, survivors: Survivors
+) -> Waiting:
+    if properties(state.log.cib).has_fencing:
+        return (CONFIRMATION, None) if survivors.has_given_up(node) else fencer.waiting(node)
+    due_ms = cluster_nodes.takeover_ms(node)
+    needs_disk = state.electorate.arbiter is not None and not state.has_quorum(state.reliable)
+    return (QUORUM_DISK, None) if needs_disk and now >= due_ms else (TAKEOVER_DELAY, due_ms)

@@ -1,0 +1,221 @@
+"""Every interruption of a service is recorded once, with its true times and cause, whichever node is DC meanwhile."""
+
+from __future__ import annotations
+
+import pytest
+
+from hashell.run import run_line
+from hashell.session import Session
+from hashelld.cib.edit import Put
+from hashelld.model.ids import NodeId
+from hashelld.model.incident import DOUBLE, FAILURE, LOST, OUTAGE, Incident
+from hashelld.wire.client import Acknowledge, Done, Refused, SetAttribute
+from tests.build import configuration
+from tests.sim.checks.witness import SimClient
+from tests.sim.faults.settings import Faults
+from tests.sim.machines.agents import Process
+from tests.sim.machines.host import WALL_MS
+from tests.sim.scenarios.record_steps import crash, home, told, told_by_all
+from tests.sim.scenarios.steps import finish, leave, other, pair, settled, status_of
+from tests.sim.world import SimWorld
+
+
+SOON_MS = 8_000
+SLACK_MS = 150
+"""A node knows another one's clock only as exactly as heartbeats are fast."""
+SERVICES = ("alpha", "beta", "gamma", "disk", "service")
+LOSSY = Faults(loss=0.02, message_loss=0.03, duplicate=0.02, latency_max_ms=30)
+
+
+class Interruptions:
+    """What really happens: from the beginning of each stop until a start or a probe finds it working."""
+
+    def __init__(self, world: SimWorld) -> None:
+        self._world = world
+        self._stopped: dict[str, int] = {}
+        self.seen: list[tuple[str, int, int]] = []
+        world.on_ended.append(self._on_ended)
+
+    def _on_ended(self, _machine: NodeId, process: Process, rc: int | None) -> None:
+        name = process.instance
+        if name in SERVICES and process.operation == "stop":
+            self._stopped.setdefault(name, process.began_ms)
+        elif name in self._stopped and process.operation in ("start", "monitor") and rc == 0:
+            self.seen.append((name, WALL_MS + self._stopped.pop(name), WALL_MS + self._world.timeline.now))
+
+    def check(self, recorded: list[Incident]) -> None:
+        """The record has just these, with their times."""
+        found = sorted((one.resource, one.at_ms, one.ended_ms) for one in recorded)
+        assert self.seen
+        assert [name for name, _, _ in found] == sorted(name for name, _, _ in self.seen)
+        for (name, at_ms, ended_ms), (_, began_ms, back_ms) in zip(found, sorted(self.seen), strict=True):
+            assert abs(at_ms - began_ms) < SLACK_MS, name
+            assert abs(ended_ms - back_ms) < SLACK_MS, name
+
+
+def say(world: SimWorld, line: str) -> None:
+    run_line(Session(SimClient(world, NodeId(world.dc()))), line)
+    world.run(SOON_MS)
+
+
+def stop_cleanly(world: SimWorld, node: str) -> None:
+    """The node leaves and comes back; the record has every move that follows, as a planned one."""
+    truth, before = Interruptions(world), told_by_all(world, OUTAGE)
+    leave(world, node)
+    world.run(SOON_MS)
+    world.host(node).start_daemon()
+    world.run(3 * SOON_MS)
+    recorded = told_by_all(world, OUTAGE)
+    assert recorded[: len(before)] == before
+    truth.check(recorded[len(before) :])
+    lost_ms = min((one.at_ms for one in told_by_all(world, LOST)), default=None)
+    assert lost_ms is None or world.faults.message_loss
+    assert all(one.is_planned for one in recorded if lost_ms is None or one.ended_ms < lost_ms), recorded
+    assert told_by_all(world, DOUBLE) == []
+
+
+@pytest.mark.parametrize("stonith", [True, False])
+def test_every_move_is_recorded_when_a_node_of_two_stops_cleanly(stonith: bool) -> None:
+    world = settled(2, stonith=stonith)
+    for node in pair(world):
+        stop_cleanly(world, node)
+    services = {one.resource: one.service for one in told_by_all(world, OUTAGE)}
+    assert services == {"alpha": "", "beta": "", "gamma": "", "disk": "stack", "service": "stack"}
+
+
+@pytest.mark.seeds
+@pytest.mark.parametrize("seed", range(24))
+def test_every_move_is_recorded_whichever_node_stops_cleanly(seed: int) -> None:
+    world = settled(2 + seed % 3 // 2, seed=seed, stonith=seed % 2 == 0, faults=LOSSY if seed % 4 > 1 else Faults())
+    stop_cleanly(world, home(world, "disk"))
+    stop_cleanly(world, world.dc())
+
+
+@pytest.mark.parametrize("after_ms", [100, 400, 900, 1_500])
+def test_a_move_keeps_its_cause_when_the_dc_changes_in_the_middle_of_it(after_ms: int) -> None:
+    world = settled(3)
+    dc, member = pair(world)
+    for host in world.hosts.values():
+        host.agents.slow_ms |= {("*", "stop"): 600, ("*", "start"): 600}
+    truth = Interruptions(world)
+    world.ask(member, SetAttribute(node=NodeId(member), name="standby", value="on"))
+    world.run(after_ms)
+    world.host(dc).crash_daemon(restart_after_ms=300)
+    world.run(3 * SOON_MS)
+    recorded = told_by_all(world, OUTAGE)
+    truth.check(recorded)
+    assert all(one.is_planned for one in recorded)
+    assert {one.reason for one in recorded if one.node == member} == {f"{member} in standby"}
+
+
+def test_new_dcs_leave_outages_as_they_are_and_make_none_of_what_a_user_stopped() -> None:
+    world = settled(3)
+    crash(world, "alpha")
+    world.run(SOON_MS)
+    say(world, f"resource move beta {other(world, home(world, 'beta'))}")
+    say(world, "resource stop gamma")
+    say(world, "resource start gamma")
+    before = told_by_all(world, OUTAGE)
+    for _ in range(3):
+        world.host(world.dc()).crash_daemon(restart_after_ms=100)
+        world.run(2 * SOON_MS)
+    for name in world.names:
+        world.host(name).crash_daemon(restart_after_ms=100)
+        world.run(300)
+    world.run(2 * SOON_MS)
+    assert told_by_all(world, OUTAGE) == before
+
+
+def test_a_change_of_parameters_and_a_move_are_planned() -> None:
+    world = settled(3)
+    say(world, "resource param disk set state on --force")
+    say(world, f"resource move alpha {other(world, home(world))}")
+    recorded = told_by_all(world, OUTAGE)
+    assert {one.resource for one in recorded} >= {"alpha", "disk", "service"}
+    assert all(one.is_planned for one in recorded)
+
+
+def test_what_restarts_because_another_resource_failed_is_not_planned() -> None:
+    world = settled(3)
+    say(world, "configure order first Mandatory: stack alpha")
+    crash(world, "disk")
+    world.run(2 * SOON_MS)
+    planned = {one.resource: one.is_planned for one in told_by_all(world, OUTAGE)}
+    assert planned == {"disk": False, "service": False, "alpha": False}
+    say(world, f"node standby {home(world, 'disk')}")
+    assert told_by_all(world, OUTAGE, "disk")[-1].is_planned
+
+
+def test_a_move_away_from_a_node_that_has_lost_its_gateway_is_not_planned() -> None:
+    world = settled(3)
+    say(world, "configure location linked alpha rule -inf: defined pingd and pingd lte 0")
+    node = home(world)
+    world.ask(node, SetAttribute(node=NodeId(node), name="pingd", value="0"))
+    world.run(SOON_MS)
+    assert [one.is_planned for one in told_by_all(world, OUTAGE, "alpha")] == [False]
+
+
+@pytest.mark.parametrize("trouble", ["the start fails", "the node is lost"])
+def test_a_planned_move_that_goes_wrong_is_an_outage(trouble: str) -> None:
+    world = settled(3)
+    target = next(name for name in world.names if name not in (home(world), world.dc()))
+    agents = world.host(target).agents
+    agents.slow_ms["alpha", "start"] = 3_000
+    agents.broken.add(("alpha", "start"))
+    world.commit(world.dc(), *map(Put, configuration(f"location there alpha inf: {target}").objects))
+    world.until(lambda: agents.is_active("alpha"), what="alpha is being started")
+    if trouble == "the node is lost":
+        world.host(target).power_cut()
+    world.run(SOON_MS)
+    assert not told(world, world.dc(), OUTAGE, "alpha")[0].is_planned
+
+
+# -- acknowledgements
+
+
+def acknowledged(world: SimWorld) -> list[str]:
+    return [one.acknowledged_by for one in told_by_all(world, FAILURE)]
+
+
+@pytest.mark.parametrize("is_at_dc", [True, False])
+def test_an_acknowledgement_reaches_all_nodes_at_once_and_survives_restarts(is_at_dc: bool) -> None:
+    world = settled(3)
+    for _ in range(2):
+        crash(world, "alpha")
+        world.run(SOON_MS)
+    node, first = pair(world)[not is_at_dc], told_by_all(world, FAILURE)[0]
+    version = status_of(world, node).version
+    assert world.answer(node, Acknowledge((first.id,))) == Done("acknowledged 1 incident")
+    world.run(200)
+    assert acknowledged(world) == ["sim", ""]
+    assert status_of(world, node).version == version
+    assert {one.kind for one in status_of(world, node).incidents} == {FAILURE, OUTAGE}
+    for name in world.names:
+        world.host(name).crash_daemon(restart_after_ms=1_000)
+    world.run(2 * SOON_MS)
+    assert acknowledged(world) == ["sim", ""]
+
+
+def test_an_acknowledgement_on_a_node_that_is_cut_off_reaches_the_others_later() -> None:
+    world = settled(3, stonith=False)
+    crash(world, "alpha")
+    world.run(SOON_MS)
+    (failure,), (_, member) = told_by_all(world, FAILURE), pair(world)
+    world.isolate(member)
+    world.run(SOON_MS)
+    assert isinstance(world.answer(member, Acknowledge((failure.id,))), Done)
+    finish(world)
+    assert acknowledged(world) == ["sim"]
+
+
+def test_what_is_unknown_or_not_over_cannot_be_acknowledged() -> None:
+    world = settled(3)
+    for host in world.hosts.values():
+        host.agents.broken.add(("alpha", "start"))
+    crash(world, "alpha")
+    world.run(2 * SOON_MS)
+    (outage,) = told_by_all(world, OUTAGE, "alpha")
+    for name, why in ((outage.id, "is not over"), ("outage.nothing.1", "there is no incident")):
+        answer = world.answer(world.dc(), Acknowledge((name,)))
+        assert isinstance(answer, Refused)
+        assert why in answer.text
