@@ -43,6 +43,7 @@ class Session:
         "_applied",
         "_ask_user",
         "_live",
+        "_make_progress",
         "_programs",
         "_progress",
         "_status",
@@ -79,6 +80,7 @@ class Session:
         programs: Programs | None = None,
         patience: retry.Patience | None = None,
         shows_waits: bool = False,
+        make_progress: Callable[[], Progress] | None = None,
     ) -> None:
         self.client = self._live = client
         self.shadow = ""
@@ -87,6 +89,7 @@ class Session:
         self.patience = patience or retry.Patience()
         self.shows_waits = shows_waits
         """May a command draw on standard error while it waits? Not where something else owns the screen."""
+        self._make_progress = make_progress
         self._progress: Progress | None = None
         self.level = ""
         self.command_line = ""
@@ -212,6 +215,8 @@ class Session:
     @property
     def progress(self) -> Progress:
         """Shows the progress of the current command; its module is imported at first use."""
+        if self._progress is None and self._make_progress is not None:
+            self._progress = self._make_progress()
         if self._progress is None:
             from hashell.views.progress import progress_here
 

@@ -16,9 +16,14 @@ from hashell.settings import read
 def mon(session: Session) -> Outcome:
     """Show the cluster on a full screen that follows it, with keys to act.
 
-    The arrow keys select a node or a resource. s puts a node into standby (or ends it), m moves a resource, c cleans it
-    up, w explains why it is where it is, n sorts by node, q quits. Before a change, you see what would happen and are
-    asked. On a dumb terminal the status is printed again whenever it changes.
+    The arrow keys select a node or a resource, and Enter describes it: why it runs there, its failures with the last
+    words of its agent, its dependencies and its operations. / filters the list, : runs any command, and ? lists all
+    keys. The newest events stand below the list.
+
+    s puts a node into standby (or ends it). u starts a resource, x stops it, r restarts it, m moves it, f moves it
+    back to its home, and c cleans it up. Each of these keys shows its command and what it would do, and asks.
+
+    On a dumb terminal the status is printed again whenever it changes.
     """
     if not (sys.stdin.isatty() and sys.stdout.isatty()):
         raise Usage("mon needs a terminal; see status --watch and events --follow")

@@ -25,12 +25,9 @@ def render_help(page: Help, theme: Theme) -> list[str]:
     """The parts of the help, with an empty line between them."""
     if not theme.has_colour:
         return page.text.split("\n")
-    from copy import copy
-
     from hashell.views.rich_text import drawn
 
-    narrow = copy(theme)
-    narrow.width = min(theme.width, WIDTH_MAX)
+    narrow = theme.with_width(min(theme.width, WIDTH_MAX))
     lines: list[str] = []
     for part in page.parts:
         lines += ["", theme.paint(f"{part.title}:", Style.HEADING)] if part.title else [""]

@@ -18,7 +18,7 @@ from hashelld.model.wording import counted
 
 
 _GOOD_ROLES: Final = frozenset({"Started", "Promoted", "Unpromoted"})
-_AGENT_AT: Final = 4
+AGENT_AT: Final = 4
 """The column of the agents; narrow terminals do not show it."""
 _NODE_STYLES: Final = {
     "online": Style.GOOD,
@@ -34,14 +34,18 @@ _NODE_STYLES: Final = {
 
 def render_status(report: StatusReport, theme: Theme) -> list[str]:
     """The screen's lines."""
-    lines = [] if "noheaders" in report.words else [*_head(report, theme)]
+    lines = [] if "noheaders" in report.words else [*head_lines(report, theme)]
     if report.findings:
         lines += ["", *render_findings(report.findings, theme, is_full="full" in report.words)]
     if "bynode" in report.words:
         lines += ["", *_by_node(report, theme)]
     else:
         if report.nodes:
-            lines += ["", theme.paint("Nodes", Style.HEADING), *columns(theme, [_node(n, theme) for n in report.nodes])]
+            lines += [
+                "",
+                theme.paint("Nodes", Style.HEADING),
+                *columns(theme, [node_cells(n, theme) for n in report.nodes]),
+            ]
         if report.instances:
             lines += ["", theme.paint("Resources", Style.HEADING), *_resources(report, theme)]
         else:
@@ -77,7 +81,8 @@ def _operation(done: OperationLine, *, has_times: bool) -> list[Cell]:
     return [Cell(done.resource, Style.NAME), Cell(done.node), Cell(done.operation), outcome, *times]
 
 
-def _head(report: StatusReport, theme: Theme) -> Iterator[str]:
+def head_lines(report: StatusReport, theme: Theme) -> Iterator[str]:
+    """The name of the cluster, its quorum, its DC, and what it is doing."""
     status = report.status
     quorum = status.quorum
     parts = [
@@ -109,7 +114,8 @@ def _activity(report: StatusReport) -> str:
     return f"{begun} under way, {status.pending} pending" if status.pending else f"{begun} under way"
 
 
-def _node(node: NodeLine, theme: Theme) -> list[Cell]:
+def node_cells(node: NodeLine, theme: Theme) -> list[Cell]:
+    """The row of a node."""
     style = _NODE_STYLES.get(node.state, Style.PLAIN)
     mark = {Style.GOOD: "on", Style.BAD: "bad"}.get(style, "off")
     load = counted(node.resources, "resource") if node.resources else ""
@@ -132,14 +138,15 @@ def _resources(report: StatusReport, theme: Theme) -> list[str]:
             headings.append(f"  {clean(container) or 'group'} {theme.paint(clean(group), Style.NAME)}")
         for instance in members:
             headings.append(None)
-            rows.append(_instance(instance, theme))
+            rows.append(instance_cells(instance, theme))
     if table_width(rows) > theme.width:
-        rows = [[*row[:_AGENT_AT], *row[_AGENT_AT + 1 :]] for row in rows]
+        rows = [[*row[:AGENT_AT], *row[AGENT_AT + 1 :]] for row in rows]
     block_of = iter(blocks(theme, rows))
     return [line for heading in headings for line in ([heading] if heading is not None else next(block_of))]
 
 
-def _instance(instance: Instance, theme: Theme) -> list[Cell]:
+def instance_cells(instance: Instance, theme: Theme) -> list[Cell]:
+    """The row of a resource: mark, name, role, nodes, agent, and perhaps notes."""
     is_up = instance.role in _GOOD_ROLES and bool(instance.nodes)
     is_known = instance.role != UNKNOWN
     role, nodes = role_of(instance)
@@ -162,12 +169,12 @@ def _instance(instance: Instance, theme: Theme) -> list[Cell]:
 
 def _by_node(report: StatusReport, theme: Theme) -> Iterator[str]:
     for node in report.nodes:
-        yield from columns(theme, [_node(node, theme)[:4]], indent="")
-        rows = [_instance(i, theme) for i in report.instances if node.node in role_of(i)[1]]
+        yield from columns(theme, [node_cells(node, theme)[:4]], indent="")
+        rows = [instance_cells(i, theme) for i in report.instances if node.node in role_of(i)[1]]
         yield from columns(theme, [[row[0], row[1], row[2], *row[4:]] for row in rows], indent="    ")
     idle = [i for i in report.instances if not role_of(i)[1]]
     for title, is_known in (("Unknown", False), ("Not running", True)):
-        rows = [_instance(i, theme) for i in idle if (i.role != UNKNOWN) is is_known]
+        rows = [instance_cells(i, theme) for i in idle if (i.role != UNKNOWN) is is_known]
         if rows:
             yield ""
             yield theme.paint(title, Style.HEADING)

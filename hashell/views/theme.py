@@ -65,6 +65,12 @@ class Theme:
         self._codes = PALETTES.get(palette, _CODES)
         self._marks = _FANCY if has_unicode else _PLAIN
 
+    def with_width(self, width: int) -> Theme:
+        """The same for another number of columns."""
+        other = Theme(has_colour=self.has_colour, has_unicode=self.has_unicode, width=max(width, 1))
+        other._codes = self._codes
+        return other
+
     def mark(self, name: str) -> str:
         """The character for `on`, `off`, `bad`, `dot` or `arrow`."""
         return self._marks[name]

@@ -41,13 +41,13 @@ def _grow(tree: Tree, branches: Iterable[Branch], theme: Theme) -> None:
 
 
 def _label(branch: Branch, theme: Theme) -> Text:
-    """The name and the state, and beside or below them how the two resources are related."""
+    """The name and the state, and below them how the two resources are related."""
     style = Style.GOOD if branch.nodes else Style.WARN if branch.state else Style.PLAIN
     parts = [
         styled(theme, branch.name, Style.NAME),
         styled(theme, branch.container, Style.DIM),
         styled(theme, "(see above)", Style.DIM) if branch.is_repeated else styled(theme, branch.state, style),
-        styled(theme, branch.relation, Style.DIM),
         styled(theme, f"more: resource tree {branch.name}" if branch.has_more else "", Style.WARN),
     ]
-    return Text("  ").join(part for part in parts if part)
+    lines = (Text("  ").join(part for part in parts if part), styled(theme, branch.relation, Style.DIM))
+    return Text("\n").join(line for line in lines if line)

@@ -1,127 +1,203 @@
-"""The connections of the `mon` screen to the cluster: one thread follows events, another runs commands from keys.
+"""The threads of `mon`: one follows the cluster, and each job has another.
 
 Each thread has its own connection, so the screen stays current while a command waits for the cluster.
 """
 
 from __future__ import annotations
 
+import io
 import queue
 import sys
 import threading
 import time
-from collections.abc import Callable
-from contextlib import nullcontext
+from collections.abc import Callable, Iterator
+from contextlib import closing, contextmanager, nullcontext, suppress
 from typing import Final
 
-import msgspec
+from msgspec.structs import replace
 
 from hashell.client.follow import Follower
 from hashell.client.port import Client
-from hashell.errors import message_of
-from hashell.outcomes import Outcome, StatusReport
+from hashell.errors import HashellError, message_of
+from hashell.outcomes import StatusReport
 from hashell.run import run_line
 from hashell.session import Session
-from hashelld.wire.client import Changed, StatusIs
+from hashell.terminal.follow import News
+from hashell.terminal.mon.jobs import Asks, Done, Happened, Job, Looked, Lost, Result, Said, Told, Waits, has_changed
+from hashell.terminal.mon.lines import result_of
+from hashell.views.progress import Progress
+from hashelld.wire.client import Changed, GetStatus, StatusIs
 
 
 EVENT_MS: Final = 150
 PAUSE_S: Final = 0.1
 """The shortest pause between two requests for the status, however many events arrive."""
-RETRY_S: Final = 2.0
+BUSY_S: Final = 1.0
+"""The status is read this often while seconds are counted in it."""
+QUIET_S: Final = 3.0
+"""Otherwise it is read this often: a daemon that was killed sends no event."""
+RETRY_S: Final = 1.0
+ANSWER_MS: Final = 5_000
+"""Without a status for so long, the screen says that it is not current."""
+BACKLOG: Final = 50
 
-
-class Done(msgspec.Struct, frozen=True):
-    """The result of a command line: an outcome or an error."""
-
-    outcome: Outcome | None = None
-    error: str = ""
-
-
-Then = Callable[[Done], None]
+Tell = Callable[[Told], None]
 
 
 class Worker(Follower):
-    """Runs both threads; while they run, nothing else may use the sessions.
+    """Runs the threads, which all call `tell`. While they run, nothing else may use the session."""
 
-    Other threads may read its attributes at any time: their values are replaced, never modified.
-    """
+    __slots__ = ("_answers", "_changing", "_looked_s", "_news", "_report", "_session", "_tell")
 
-    __slots__ = ("_changed", "_jobs", "_looked_s", "_running", "_serving", "_session", "report", "trouble", "words")
-
-    def __init__(self, session: Session, changed: Callable[[], None]) -> None:
+    def __init__(self, session: Session, tell: Tell) -> None:
         super().__init__("hashell-mon", lambda: nullcontext(session.client), silence_ms=EVENT_MS, retry_s=RETRY_S)
         self._session = session
-        self._serving = Session(session.client.another(), session.options, agents=session.agents)
-        self._changed = changed
-        self._jobs: queue.SimpleQueue[tuple[str, Then] | None] = queue.SimpleQueue()
+        self._tell = tell
         self._looked_s = 0.0
-        self._running = threading.Thread(target=self._serve, name="hashell-mon-keys", daemon=True)
-        self.report: StatusReport | None = None
-        self.trouble = ""
-        self.words: tuple[str, ...] = ()
-        """Arguments of the status command: bynode, full."""
-
-    def start(self) -> None:
-        """Start both threads."""
-        super().start()
-        self._running.start()
+        self._report: StatusReport | None = None
+        self._news: News | None = None
+        self._changing: list[threading.Thread] = []
+        self._answers: list[queue.SimpleQueue[bool]] = []
 
     def stop(self, timeout_s: float | None = None) -> None:
         """End the threads and wait for them; then the caller may use the session again. Ctrl-C ends the waiting."""
-        self._jobs.put(None)
+        self._ended.set()
+        for answers in self._answers:
+            answers.put(item=False)
         super().stop(timeout_s)
-        self._running.join(PAUSE_S)
-        if not self._running.is_alive():
+        for thread in self._changing:
+            thread.join(PAUSE_S)
+        if not any(thread.is_alive() for thread in self._changing):
             return
         try:
             sys.stderr.write("Waiting for the last command to finish. To leave without waiting: Ctrl-C\n")
-            self._running.join()
+            for thread in self._changing:
+                thread.join()
         except KeyboardInterrupt:
             sys.stderr.write("The cluster still carries out the last command.\n")
 
-    def submit(self, line: str, then: Then) -> None:
-        """Queue a command line; the thread that runs it calls `then` with the result."""
-        self._jobs.put((line, then))
+    def submit(self, job: Job) -> None:
+        """Begin a job."""
+        thread = threading.Thread(target=self._serve, args=(job,), name="hashell-mon-job", daemon=True)
+        if not job.only_reads:
+            self._changing = [*(one for one in self._changing if one.is_alive()), thread]
+        thread.start()
 
     def on_connected(self, client: Client) -> None:
-        """Show the present state."""
+        """Tell the present state, and what has happened."""
         self._look()
+        self._read_news()
 
     def on_event(self, client: Client, event: Changed | None) -> None:
-        """Show the new state after an event, and also without one after `wake`."""
-        if event is None and not self._woken.is_set():
+        """Tell the new state after an event, after `wake`, and after some time."""
+        before = self._report
+        is_busy = before is not None and bool(before.status.in_flight or before.status.takeovers)
+        is_due = time.monotonic() - self._looked_s >= (BUSY_S if is_busy else QUIET_S)
+        if event is None and not self._woken.is_set() and not is_due:
             return
         self._woken.clear()
-        if event is not None and event.what == "cib" and self.report is not None:
+        if event is not None and event.what == "cib" and before is not None:
             # The configuration is here sooner than the status, which may need several questions.
-            self._look(self.report.status)
+            self._look(before.status)
         # What was read last is drawn before other questions take the processor.
         self._woken.wait(max(0.0, self._looked_s + PAUSE_S - time.monotonic()))
         self._look()
+        if event is not None or before is None or self._report is None or has_changed(before, self._report):
+            self._read_news()
 
     def on_lost(self, error: Exception) -> None:
-        """Show that the screen is not current."""
-        self.trouble = message_of(error).partition("\n")[0]
-        self._changed()
+        """Tell that the screen is not current."""
+        self._tell(Lost(message_of(error)))
 
     def _look(self, status: StatusIs | None = None) -> None:
-        """Show the present configuration, with this status or with the present one."""
-        outcome = run_line(self._session, " ".join(("status", *self.words)), status).outcome
+        """Tell the present configuration, with this status or with the present one."""
+        status = status or self._session.expect(GetStatus(), StatusIs, ANSWER_MS)
+        outcome = run_line(self._session, "status", status).outcome
         if isinstance(outcome, StatusReport):
-            self.report, self.trouble = outcome, ""
-            self._changed()
+            self._report = outcome
+            self._tell(Looked(outcome))
         self._looked_s = time.monotonic()
 
-    def _serve(self) -> None:
-        while (job := self._jobs.get()) is not None:
-            line, then = job
-            then(self._done(line))
-            self.wake()
-            self._changed()
-        self._serving.client.close()
+    def _read_news(self) -> None:
+        if self._news is None:
+            news = News(self._session)
+            events, self._news = news.latest(self._session, BACKLOG), news
+        else:
+            events = self._news.fresh(self._session)
+        if events:
+            self._tell(Happened(tuple(events)))
 
-    def _done(self, line: str) -> Done:
+    def _serve(self, job: Job) -> None:
         try:
-            return Done(run_line(self._serving, line).outcome)
-        except Exception as error:  # noqa: BLE001 - the next key must work, even if this one failed
-            return Done(error=message_of(error))
+            with closing(self._session.client.another()) as client:
+                results = run_job(job, self._session, client, self._tell, self._ask)
+        except Exception as error:  # noqa: BLE001 - the screen waits for the end of every job
+            results = tuple(Result(error=message_of(error)) for _line in job.lines)
+        self._tell(Done(job.ticket, results))
+        if not job.only_reads:
+            self.wake()
+
+    def _ask(self, ticket: int, question: str) -> bool:
+        """Wait for the user's answer. Once the screen is left, the answer is no."""
+        answers: queue.SimpleQueue[bool] = queue.SimpleQueue()
+        self._answers.append(answers)
+        if self._ended.is_set():
+            return False
+        self._tell(Asks(ticket, question, answers.put))
+        return answers.get()
+
+
+def run_job(
+    job: Job, outer: Session, client: Client, tell: Tell, ask: Callable[[int, str], bool]
+) -> tuple[Result, ...]:
+    """Run the lines of a job in a session of their own, with the user's options."""
+    session = Session(
+        client,
+        replace(outer.options, json=False, yes=outer.options.yes or job.is_agreed),
+        ask_user=None if job.only_reads else lambda question: ask(job.ticket, question),
+        agents=outer.agents,
+        programs=outer.probes,
+        patience=outer.patience,
+        make_progress=lambda: _Telling(job.ticket, tell),
+    )
+    session.window = outer.window
+    status = None
+    if len(job.lines) > 1:
+        with suppress(HashellError):  # Each line then tells the error.
+            status = session.status()
+    results = tuple(result_of(session, line, status) for line in job.lines)
+    if not job.only_reads:
+        outer.window = session.window
+    return results
+
+
+class _Stream(io.StringIO):
+    def __init__(self, written: Callable[[str], None]) -> None:
+        super().__init__()
+        self._written = written
+
+    def write(self, text: str) -> int:
+        self._written(text)
+        return len(text)
+
+
+class _Telling(Progress):
+    """The progress of a job, which goes to the screen."""
+
+    __slots__ = ("_tell", "_ticket")
+
+    def __init__(self, ticket: int, tell: Tell) -> None:
+        super().__init__(_Stream(lambda text: tell(Said(ticket, text))))
+        self._ticket = ticket
+        self._tell = tell
+
+    @contextmanager
+    def waiting(self, text: str) -> Iterator[None]:
+        self.update(text)
+        try:
+            yield
+        finally:
+            self.update("")
+
+    def update(self, text: str) -> None:
+        self._tell(Waits(self._ticket, text))

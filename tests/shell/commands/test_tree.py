@@ -31,9 +31,11 @@ def test_a_resource_is_shown_with_both_directions():
     assert drawn(STACK, "resource tree web") == [
         "web  Started on node1",
         "├── needs",
-        "│   └── vip  Started on node1  web runs with vip and starts after it",
+        "│   └── vip  Started on node1",
+        "│       web runs with vip and starts after it",
         "└── is needed by",
-        "    └── apps  group of cache and queue  Started on node2  apps starts after web",
+        "    └── apps  group of cache and queue  Started on node2",
+        "        apps starts after web",
     ]
 
 
@@ -47,7 +49,9 @@ def test_without_a_name_each_resource_stands_below_what_it_needs():
     assert [line[:12].rstrip() for line in drawn(STACK, "resource tree", has_unicode=False)] == [
         "vip  Started",
         "`-- web  Sta",
+        "    web runs",
         "    `-- apps",
+        "        apps",
         "Below a reso",
     ]
 

@@ -38,6 +38,7 @@ END
 """
 PAGES = {"name": "Pages", "title": "A server of pages", "required": "port", "shortdesc": "Port to listen at"}
 STORE = {"name": "Store", "title": "A place for data", "required": "path", "shortdesc": "Folder of the data"}
+UP = "\x1b[A"
 DOWN, TAB, ENTER, END_OF_INPUT, DROP_LINE = "\x1b[B", "\t", "\r", "\x04", "\x15"
 SIZES = [pytest.param(size, "xterm-256color", id="{}x{}".format(*size)) for size in ((80, 24), (40, 10))]
 DUMB = [pytest.param(size, "dumb", id="{}x{}-dumb".format(*size)) for size in ((80, 24), (40, 10))]
@@ -194,7 +195,17 @@ def test_mon(terminal, folder, size, kind):
     screen.shot("why it is where it is")
     screen.send("n")
     screen.shot("by node")
-    screen.send("q")
+    screen.send("n/db" + ENTER)
+    screen.shot("filtered")
+    screen.send(ENTER)
+    screen.shot("described")
+    screen.send(ENTER + ":resource lo")
+    screen.shot("a command is completed")
+    screen.send("cate db" + ENTER)
+    screen.shot("its output")
+    screen.send(":" + UP + UP)
+    screen.shot("the history has the commands of keys")
+    screen.send(DROP_LINE + "q" + ENTER)
     screen.shot("back at the prompt")
     screen.send("quit" + ENTER)
     assert screen.end() == 0

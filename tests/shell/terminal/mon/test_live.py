@@ -45,6 +45,9 @@ def test_the_screen_follows_a_move_and_a_node_that_leaves(cluster, tmp_path):
         screen.await_text("✗ node2  offline", "● tick  Started  node1")
         cluster["node1"].end(signal.SIGTERM)
         screen.await_text("NOT CURRENT:")
+        cluster["node1"].start()
+        cluster["node2"].start()
+        screen.await_text("quorum (2 of 2", "● node1  online", "● node2  online")
         screen.send("q")
         assert screen.end() == 0
     finally:

@@ -1,0 +1,185 @@
+"""Draw the screen of `mon` as lines with colours. Only the positions of scrolling are written back to the state."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final
+
+from hashell.outcomes import StatusReport
+from hashell.planning.activity import under_way
+from hashell.terminal.mon.fitting import cut, rule, shown_width
+from hashell.terminal.mon.footer import footer_of
+from hashell.terminal.mon.panes import Kind, Pane, lines_of
+from hashell.terminal.mon.state import Monitor
+from hashell.views.events import line_of
+from hashell.views.findings import render_findings
+from hashell.views.layout import clean, one_line, pad, paragraph
+from hashell.views.status import head_lines
+from hashell.views.steps import fitting
+from hashell.views.theme import Style, Theme
+from hashell.views.times import TIME_OF_DAY, local_time
+from hashelld.model.wording import counted
+
+
+WIDE: Final = 140
+"""With this many columns, a description stands beside the list."""
+LIST_MIN: Final = 3
+EVENTS_MIN: Final = 3
+ROOMY: Final = 16
+"""With fewer lines, and above a pane, empty lines and events only get the room that the list leaves."""
+_PAGES: Final = (Kind.DESCRIPTION, Kind.PROBLEMS, Kind.EVENTS, Kind.HELP)
+
+
+class Drawing:
+    """Draws one monitor again and again. It keeps the lines of the pane, which may be thousands."""
+
+    def __init__(self, monitor: Monitor) -> None:
+        self._monitor = monitor
+        self._made_of: tuple[object, ...] = ()
+        self._lines: list[str] = []
+
+    def screen(self, columns: int, rows: int) -> list[str]:
+        """All lines of a screen of this size. While something is typed, the last line is left to the caller."""
+        monitor = self._monitor
+        theme = monitor.theme.with_width(columns)
+        footer = footer_of(monitor, theme)[-max(rows // 2, 1) :]
+        head = _head(monitor, theme, rows)[: max(rows - len(footer) - 1, 0)]
+        room = max(rows - len(head) - len(footer), 0)
+        body = self._body(theme, room)[:room]
+        footer = footer_of(monitor, theme)[-len(footer) :]  # The hints depend on whether the pane covers the list.
+        lines = [cut(line, theme) for line in (*head, *body, *[""] * (room - len(body)), *footer)]
+        return lines[: rows - 1] if monitor.typing else lines
+
+    def _body(self, theme: Theme, room: int) -> list[str]:
+        monitor, pane = self._monitor, self._monitor.pane
+        if pane is not None and pane.kind is Kind.DESCRIPTION and theme.width >= WIDE:
+            return self._beside(pane, theme, room)
+        monitor.resize(theme.width)
+        monitor.is_covered = False
+        if pane is None:
+            return _overview(monitor, theme, room)
+        wanted = len(self._pane_lines(pane, theme)) + 1
+        if pane.kind in _PAGES or (pane.kind is Kind.OUTPUT and wanted > max(room // 2, room - len(monitor.rows) - 4)):
+            monitor.is_covered = True
+            return self._pane(pane, theme, room)
+        height = min(wanted, room - LIST_MIN if room >= 3 * LIST_MIN else max(room - 1, 1))
+        return [*_overview(monitor, theme, room - height), *self._pane(pane, theme, height)]
+
+    def _beside(self, pane: Pane, theme: Theme, room: int) -> list[str]:
+        monitor = self._monitor
+        left = theme.with_width(theme.width // 2 - 2)
+        monitor.resize(left.width)
+        monitor.is_covered = False
+        overview = _overview(monitor, left, room)
+        described = self._pane(pane, theme.with_width(theme.width - left.width - 3), room)
+        bar = theme.paint("│" if theme.has_unicode else "|", Style.DIM)
+        lines = (cut(line, left) for line in overview)
+        return [
+            f"{line}{' ' * (left.width - shown_width(line))} {bar} {right}"
+            for line, right in zip(lines, _filled(described, room), strict=True)
+        ]
+
+    def _pane(self, pane: Pane, theme: Theme, room: int) -> list[str]:
+        lines, height = self._pane_lines(pane, theme), max(room - 1, 0)
+        if pane.ticket and not pane.is_live:
+            pane.first = len(lines)  # The progress of a command is followed.
+        pane.first = max(min(pane.first, len(lines) - height), 0)
+        if pane.kind is not Kind.NOTE or pane.has_failed:
+            self._monitor.page = max(height - 1, 1)
+        place = f"{pane.first + 1}-{pane.first + height} of {len(lines)}" if len(lines) > height else ""
+        return [rule(one_line(pane.title), place, theme), *lines[pane.first : pane.first + height]][:room]
+
+    def _pane_lines(self, pane: Pane, theme: Theme) -> list[str]:
+        report = self._monitor.report if pane.kind in (Kind.DESCRIPTION, Kind.PROBLEMS) else None
+        made_of = (pane, pane.ticket, pane.said, pane.waits, pane.results, report, theme.width)
+        if made_of != self._made_of:
+            self._made_of, self._lines = made_of, lines_of(pane, report, theme)
+        return self._lines
+
+
+def _head(monitor: Monitor, theme: Theme, rows: int) -> list[str]:
+    """Quorum and DC; or in their place, why they are not known."""
+    report = monitor.report
+    if monitor.trouble:
+        when = "" if report is None else local_time(report.status.wall_ms, TIME_OF_DAY)
+        old = "" if report is None else f"NOT CURRENT: {f'this is the state of {when}. ' if when else ''}"
+        lines = paragraph(theme, f"{old}{one_line(monitor.trouble)}")[: max(rows // 6, 1)]
+        return [theme.paint(line, Style.BAD) for line in lines]
+    if report is None:
+        return [theme.paint("asking the cluster", Style.DIM)]
+    return list(head_lines(report, theme))[: 2 if rows > ROOMY else 1]
+
+
+def _overview(monitor: Monitor, theme: Theme, room: int) -> list[str]:
+    """Problems, the list, and events, in exactly `room` lines."""
+    report = monitor.report
+    if report is None or room <= 0:
+        return [""] * room
+    is_roomy = room >= ROOMY and (monitor.pane is None or monitor.pane.item is not None)
+    gap = [""] if is_roomy or room > len(monitor.rows) + 4 else []
+    most = max(room // 4, room - len(monitor.rows) - 2 * len(gap) - (EVENTS_MIN + 1 if is_roomy else 0), 1)
+    problems = [] if monitor.trouble or room <= LIST_MIN else _problems(report, theme, most)
+    above = [*gap, *problems, *gap] if problems else gap
+    left = room - len(above)
+    spare = left - max(len(monitor.rows), 1) - 1
+    height = min(max(spare, room // 4 if is_roomy else 0), room // 2) if monitor.shows_events else 0
+    events = _events(monitor, report, theme, height) if height >= EVENTS_MIN else []
+    return [*above, *_filled(_list(monitor, theme, left - len(events)), left - len(events)), *events]
+
+
+def _problems(report: StatusReport, theme: Theme, room: int) -> list[str]:
+    """The findings in full if they fit; else the worst, with one line each."""
+    lines = render_findings(report.findings, theme)
+    if len(lines) <= room:
+        return lines
+    wide = theme.with_width(1 << 16)
+    shown = report.findings if len(report.findings) <= room else report.findings[: max(room - 1, 1)]
+    lines = [render_findings([one], wide)[0] for one in shown]
+    more = counted(len(report.findings) - len(shown), "more problem")
+    return (
+        [*lines, theme.paint(f"{'':9}and {more}; p shows all", Style.WARN)][:room]
+        if shown != report.findings
+        else lines
+    )
+
+
+def _list(monitor: Monitor, theme: Theme, room: int) -> list[str]:
+    """The rows around the selected one. Where rows are out of sight, or filtered, a last line says so."""
+    rows, selected = monitor.rows, monitor.selected
+    has_remark = (len(rows) > room or bool(monitor.wanted)) and room > LIST_MIN
+    height = room - has_remark
+    at = next((at for at, row in enumerate(rows) if row.item is not None and row.item == selected), 0)
+    margin = min(2, (height - 1) // 2)
+    monitor.top = max(min(max(monitor.top, at + margin + 1 - height), at - margin, len(rows) - height), 0)
+    monitor.page = max(height - 1, 1)
+    lines = []
+    for row in rows[monitor.top : monitor.top + height]:
+        if row.item is not None and row.item == selected:
+            lines.append(f"\x1b[7m{pad(cut(clean(row.text), theme), theme.width)}\x1b[0m")
+        else:
+            lines.append(theme.paint(clean(row.text), Style.DIM) if monitor.trouble else row.text)
+    return [*lines, _remark(monitor, theme, height)] if has_remark else lines
+
+
+def _remark(monitor: Monitor, theme: Theme, height: int) -> str:
+    rows = monitor.rows
+    hidden = ((rows[: monitor.top], "above"), (rows[monitor.top + height :], "below"))
+    counts = ((sum(row.item is not None for row in part), where) for part, where in hidden)
+    parts = [theme.paint(f"{number} more {where}", Style.DIM) for number, where in counts if number]
+    if monitor.wanted:
+        found = f"{len(monitor.items)} of {monitor.total}" if monitor.items else "nothing matches"
+        parts.insert(0, theme.paint(f"/{one_line(monitor.wanted)}: {found}", Style.WARN))
+    return "  " + f" {theme.mark('dot')} ".join(parts)
+
+
+def _events(monitor: Monitor, report: StatusReport, theme: Theme, room: int) -> list[str]:
+    """The newest events, and below them what the cluster is doing."""
+    steps = () if monitor.trouble else fitting(under_way(report.status), max((room - 1) // 2, 1))
+    doing = [theme.paint(f"{'now':<8}  {step.mark(theme)} {step.told}", Style.WARN) for step in steps]
+    lines = [line_of(event, theme) for event in list(monitor.events)[-room:]]
+    lines = [*lines, *doing][-(room - 1) :] or [theme.paint("Nothing has happened yet.", Style.DIM)]
+    return _filled([rule("Events", "", theme), *lines], room)
+
+
+def _filled(lines: Sequence[str], room: int) -> list[str]:
+    return [*lines[:room], *[""] * (room - len(lines))]
