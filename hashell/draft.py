@@ -37,6 +37,8 @@ class Draft(msgspec.Struct, frozen=True, kw_only=True):
     base: Version
     original: Cib
     cib: Cib
+    made_by: str = ""
+    """The command line of its last change."""
 
     @property
     def is_dirty(self) -> bool:
@@ -88,12 +90,20 @@ class Drafts:
         draft = self._current
         return draft is not None and draft.is_dirty
 
-    def change(self, cib: Cib) -> Draft:
-        """Replace the configuration of the draft, as one step for `undo`."""
+    @property
+    def new_ids(self) -> frozenset[str]:
+        """The objects that the draft adds."""
+        draft = self._current
+        if draft is None:
+            return frozenset()
+        return frozenset(found.id for found in draft.cib.objects) - {found.id for found in draft.original.objects}
+
+    def change(self, cib: Cib, line: str) -> Draft:
+        """Replace the configuration of the draft because of a command line, as one step for `undo`."""
         before = self.current
         self._undo.append(before)
         self._redo.clear()
-        return self._set(msgspec.structs.replace(before, cib=cib))
+        return self._set(msgspec.structs.replace(before, cib=cib, made_by=line))
 
     @contextmanager
     def trial(self) -> Iterator[None]:
@@ -105,19 +115,20 @@ class Drafts:
         finally:
             self._current, self._undo, self._redo, self._is_trial = before
 
-    def undo(self) -> Draft:
-        """Undo the last change of the draft."""
+    def undo(self) -> str:
+        """Undo the last change of the draft. Returns the command line that made it."""
         if not self._undo:
             raise Refused("There is nothing to undo.")
         self._redo.append(self.current)
-        return self._set(self._undo.pop())
+        self._set(self._undo.pop())
+        return self._redo[-1].made_by
 
-    def redo(self) -> Draft:
-        """Redo the change that was undone last."""
+    def redo(self) -> str:
+        """Redo the change that was undone last. Returns the command line that made it."""
         if not self._redo:
             raise Refused("There is nothing to redo.")
         self._undo.append(self.current)
-        return self._set(self._redo.pop())
+        return self._set(self._redo.pop()).made_by
 
     def merge(self, *, prefers_ours: bool | None = None) -> tuple[str, ...]:
         """Merge the draft with the applied configuration. Returns the ids of the objects that both sides changed.
@@ -164,7 +175,7 @@ class Drafts:
 
     def resume(self, saved: SavedDraft) -> None:
         """Resume a saved draft, and merge it with the applied configuration if nobody changed the same objects."""
-        self._current = Draft(base=saved.base, original=saved.original, cib=saved.cib)
+        self._current = Draft(base=saved.base, original=saved.original, cib=saved.cib, made_by="resume")
         self.merge()
 
     def _set(self, draft: Draft) -> Draft:
@@ -221,4 +232,4 @@ def _merged(draft: Draft, applied: wire.CibIs, *, prefers_ours: bool | None) -> 
         Delete(conflict.id) if conflict.ours is None else Put(conflict.ours) for conflict in conflicts if prefers_ours
     )
     merged = edited(applied.cib, (*edits, *ours))
-    return Draft(base=applied.version, original=applied.cib, cib=merged), names
+    return Draft(base=applied.version, original=applied.cib, cib=merged, made_by="merge"), names

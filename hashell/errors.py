@@ -4,7 +4,11 @@ from __future__ import annotations
 
 import errno
 import os
-from typing import ClassVar
+from typing import ClassVar, Final
+
+
+NEXT_ERROR: Final = "\nerror: "
+"""Joins several errors into one text. Whoever shows it labels the first."""
 
 
 class HashellError(Exception):
@@ -52,6 +56,13 @@ class Usage(HashellError):
 
     exit_code = 2
     kind = "usage"
+
+
+class Incomplete(Usage):
+    """A command lacks something. `words` is what follows the command in its usage."""
+
+    def __init__(self, command: str, needed: str, words: str) -> None:
+        super().__init__(f"{command} needs {needed}.\n  usage: {command} {words}")
 
 
 class Unreachable(HashellError):

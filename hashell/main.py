@@ -231,6 +231,7 @@ def _session(arguments: Arguments, back_end: BackEnd) -> Session:
     options.width = min(os.get_terminal_size(sys.stdout.fileno()).columns or 80, 80) if is_terminal else 80
     client = connect(back_end, None if arguments.values.keys() & {"complete", "names"} else _warn)
     session = Session(client, options, ask_user=_ask_user if is_asked else None, shows_waits=True)
+    session.file = back_end.path if back_end.kind == FILE else ""
     if is_asked or _concerns_shadows(arguments):
         _add_stores(session, arguments, back_end.identity)
     return session

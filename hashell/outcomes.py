@@ -60,6 +60,8 @@ class Listing(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag
 
     text: str
     language: str = "crm"
+    told: str = ""
+    """For people, beside the text: what the cluster would do because of a difference. Printed to standard error."""
 
 
 class HelpPart(msgspec.Struct, frozen=True, kw_only=True):

@@ -18,6 +18,10 @@ from hashelld.wire.client import StatusIs
 
 CONFIGURE = "configure"
 DRY_RUN = "dry_run"
+_COPIES = frozenset(
+    {"configure save", "configure graph", "cib export", "cib new", "cluster export", "report", "simulate"}
+)
+"""Commands that write what they read to another place. A CIB file that does not exist is an error for them, too."""
 
 
 class Ran(msgspec.Struct, frozen=True):
@@ -39,10 +43,18 @@ class Ran(msgspec.Struct, frozen=True):
 def run_line(session: Session, line: str, status: StatusIs | None = None) -> Ran:
     """Run one line, with this status of the cluster if one is given. Raises the errors of `hashell.errors`."""
     session.begin(line.strip(), status)
-    wanted = call_of(line, session)
+    outer, session.needs_file = session.needs_file, not session.is_dirty
+    try:
+        return _run(session, call_of(line, session))
+    finally:
+        session.needs_file = outer
+
+
+def _run(session: Session, wanted: Call | Target | None) -> Ran:
     if wanted is None:
         return Ran()
     if isinstance(wanted, Target):
+        session.needs_file = False
         session.enter(wanted.level)
         return Ran(_left_behind(session) if wanted.level == CONFIGURE and session.is_interactive else None)
     if "--help" in wanted.common:
@@ -63,11 +75,13 @@ def run_line(session: Session, line: str, status: StatusIs | None = None) -> Ran
 def _through_gate(session: Session, call: Call) -> Outcome | None:
     """Carry out a command so that all its changes pass the gate."""
     is_dry = session.options.dry_run
+    if call.command.changes and call.command.path not in _COPIES:
+        session.needs_file = False
     gate = Gate()
     session.gate = gate.admit
     if not is_dry:
         outcome = _carry_out(session, call)
-        _wait(session)
+        _wait(session, gate)
         return gate.told(session, outcome)
     from hashell.changing.dry_run import rehearse
 
@@ -75,15 +89,17 @@ def _through_gate(session: Session, call: Call) -> Outcome | None:
     options = {name: value for name, value in call.options.items() if name not in (DRY_RUN, "wait")}
     if call.command.has_own_dry_run:
         options[DRY_RUN] = True
-    return rehearse(session, lambda: _carry_out(session, msgspec.structs.replace(call, options=options)))
+    tried = msgspec.structs.replace(call, options=options)
+    return rehearse(session, lambda: _carry_out(session, tried), has_own_preview=call.command.has_own_dry_run)
 
 
-def _wait(session: Session) -> None:
-    """With --wait, wait after a commit until the cluster is idle. Raise `Failed` if the cluster could not do it."""
-    if session.options.wait and session.committed is not None and session.client.has_cluster:
-        from hashell.planning.wait import settle
+def _wait(session: Session, gate: Gate) -> None:
+    """With --wait, wait after a change until the cluster is idle. Raise `Failed` if the cluster could not do it."""
+    is_open = session.committed is not None or (gate.settings and not session.has_waited)
+    if session.options.wait and is_open and session.client.has_cluster:
+        from hashell.planning.wait import settle, showing
 
-        settle(session, session.committed)
+        settle(session, session.committed, shows_change=showing(gate.settings))
     if session.before is not None:
         from hashell.status.failed_actions import complain
 

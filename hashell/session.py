@@ -15,9 +15,10 @@ from hashell import retry
 from hashell.draft import Conflicted, Draft, Drafts, Settled, Stayed, edited
 from hashell.errors import NoSuch, Refused, SignedOut, TimedOut, Usage
 from hashell.intent import Event, Intent, intent_of, is_change
+from hashell.names import refuse_new_options, refuse_option
 from hashell.options import Options, Window
-from hashelld.cib.document import Cib
-from hashelld.cib.edit import Edit, touched
+from hashelld.cib.document import Cib, Object
+from hashelld.cib.edit import Edit, Put, touched
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import Version
 from hashelld.wire import client as wire
@@ -53,11 +54,13 @@ class Session:
         "committed",
         "draft_store",
         "drafts",
+        "file",
         "gate",
         "has_waited",
         "is_finished",
         "level",
         "meant_to_stop",
+        "needs_file",
         "on_leave",
         "options",
         "patience",
@@ -102,6 +105,10 @@ class Session:
         """The resources that the current command stops or demotes by name: the user is not asked about them."""
         self.has_waited = False
         """Has the current command waited until the cluster was idle?"""
+        self.file = ""
+        """The CIB file that stands for the cluster, if the user named one."""
+        self.needs_file = False
+        """Is it an error if that file does not exist? It counts as empty for a command that would create it."""
         self.gate: Callable[[Session, Intent], None] | None = None
         """Sees each change of the current command before it is made."""
         self.is_finished = False
@@ -135,6 +142,10 @@ class Session:
 
         Raises `Refused` if the cluster refuses, and `TimedOut` if the result is unknown.
         """
+        if self.file and self.needs_file and not os.path.exists(self.file):  # noqa: PTH110 - pathlib is slow to load
+            raise NoSuch(f"{self.file}: No such file or directory")
+        if isinstance(request, wire.SetAttribute) and request.value is not None:
+            refuse_option(request.name)
         if is_change(request):
             self._admit(intent_of(request))
         answer = retry.ask(self.client, request, timeout_ms, self.patience, lambda: self.progress)
@@ -180,6 +191,10 @@ class Session:
         """The configured nodes, then others that the cluster reports."""
         names = (*(node.id for node in self.cib().nodes), *(node.node for node in self.status().nodes))
         return tuple(dict.fromkeys(map(str, names)))
+
+    def uncommitted_ids(self) -> frozenset[str]:
+        """The objects that the draft adds."""
+        return self.drafts.new_ids
 
     def shadow_names(self) -> tuple[str, ...]:
         """The names of the shadow configurations."""
@@ -232,7 +247,7 @@ class Session:
     def check_shadow(self, name: str) -> None:
         """Raise `Refused` if the session cannot switch to this shadow: there is none, or a draft has changes."""
         if self.is_dirty:
-            raise Refused("The draft has uncommitted changes: commit them, or discard them with refresh.")
+            raise Refused("The draft has uncommitted changes: commit or discard them.")
         if name and (self.shadows is None or self.shadows.find(name) is None):
             raise NoSuch(f"There is no shadow '{name}'. List them with cib list, or create one with cib new.")
 
@@ -321,7 +336,9 @@ class Session:
 
     def edit(self, edits: tuple[Edit, ...]) -> Draft:
         """Apply edits to the draft, as one step for `undo`."""
-        return self.drafts.change(edited(self.draft.cib, edits))
+        after = edited(self.draft.cib, edits)
+        refuse_new_options(self.draft.cib.objects, after.objects)
+        return self.drafts.change(after, self.command_line)
 
     def discard(self) -> None:
         """Delete the draft and its saved copy; the next one starts from what the cluster has then."""
@@ -370,7 +387,10 @@ class Session:
         since = self.applied().version if base is None else base
         if not edits:
             return Settled(since)
-        self.touched |= touched(edits)
+        ids = touched(edits)
+        if base is None:  # Edits with a base come from a draft or a shadow, and were looked at when they were made.
+            refuse_new_options((one for one in self.applied().cib.objects if one.id in ids), _put(edits))
+        self.touched |= ids
         if self.options.wait and self.client.has_cluster:
             self.before = self.before or self.status()
         request = wire.MakeCommit(
@@ -401,9 +421,13 @@ class Session:
             if self.is_dirty and self.on_leave is not None and not self.on_leave():
                 raise Stayed
             if self.is_dirty:
-                raise Usage("The draft has uncommitted changes: commit them, or discard them with refresh.")
+                raise Usage("The draft has uncommitted changes: commit or discard them.")
             self.discard()
         self.level = level
+
+
+def _put(edits: tuple[Edit, ...]) -> tuple[Object, ...]:
+    return tuple(edit.object for edit in edits if isinstance(edit, Put))
 
 
 def view_of(status: wire.StatusIs, cib: Cib) -> ClusterView:

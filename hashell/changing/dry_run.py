@@ -13,6 +13,7 @@ from hashell.changing.sentences import deed_of
 from hashell.configuration.checks import check_change, check_commit
 from hashell.configuration.masking import shown_pair
 from hashell.draft import edited
+from hashell.errors import Unreachable
 from hashell.intent import Foreseen, Intent
 from hashell.outcomes import Outcome, Planned
 from hashell.planning.consequences import forecast
@@ -22,7 +23,7 @@ from hashelld.cib.document import Cib
 from hashelld.policy.graph import Transition
 
 
-def rehearse(session: Session, call: Callable[[], Outcome | None]) -> Outcome | None:
+def rehearse(session: Session, call: Callable[[], Outcome | None], *, has_own_preview: bool) -> Outcome | None:
     """Call a command until its first change. The draft is as before afterwards, and no file is written.
 
     A command that comes to its end without a change, such as one that only shows something, keeps its own outcome.
@@ -36,7 +37,7 @@ def rehearse(session: Session, call: Callable[[], Outcome | None]) -> Outcome | 
         else:
             if session.drafts.cib is not drafted and (before := drafted or session.applied().cib) != session.cib():
                 outcome = preview_draft(session, before)
-    if not paths:
+    if not paths or has_own_preview:
         return outcome
     planned = outcome if isinstance(outcome, Planned) else Planned(transition=Transition(), has_plan=False)
     return replace(planned, deeds=(*(f"write {path}" for path in paths), *planned.deeds))
@@ -48,12 +49,18 @@ def preview(session: Session, intent: Intent) -> Planned:
     deeds = intent.deeds or tuple(map(deed_of, intent.requests))
     if deeds and not intent.concerns_cluster:
         return Planned(transition=Transition(), deeds=deeds, has_plan=False)
-    view = session.applied_view()
+    try:
+        view = session.applied_view()
+    except Unreachable:
+        if intent.edits or intent.requests or not deeds:
+            raise
+        return Planned(transition=Transition(), deeds=deeds, has_plan=False)  # Such as the start of the first daemon.
     after = edited(view.cib, intent.edits)
     warnings = check_commit(session, view.cib, after) if intent.edits else ()
     found = forecast(view, intent, session.meant_to_stop)
-    is_draft = session.level == "configure" and session.is_dirty
-    diff = unified(*shown_pair(session, view.cib, after), "applied", "draft" if is_draft else "with this")
+    diff = unified(
+        *shown_pair(session, view.cib, after), "applied", "draft" if session.level == "configure" else "with this"
+    )
     return replace(found.planned, diff=diff, deeds=deeds, warnings=(*warnings, *cautions(session, found)))
 
 

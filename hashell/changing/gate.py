@@ -15,6 +15,7 @@ from hashell.intent import Foreseen, Intent
 from hashell.outcomes import Message, Outcome
 from hashell.session import Session
 from hashelld.cib.view import ClusterView
+from hashelld.wire.client import SetAttribute, SetTicket
 
 
 if TYPE_CHECKING:
@@ -24,13 +25,15 @@ if TYPE_CHECKING:
 class Gate:
     """Sees the changes of one command."""
 
-    __slots__ = ("_forecast", "_is_told", "_seen")
+    __slots__ = ("_forecast", "_is_told", "_seen", "settings")
 
     def __init__(self) -> None:
         self._seen: tuple[ClusterView, Intent, frozenset[str]] | None = None
         """The first change that concerns the cluster, the view before it, and what the user stops by name."""
         self._forecast: Forecast | None = None
         self._is_told = False
+        self.settings: list[SetAttribute | SetTicket] = []
+        """What was set without a commit, so that no version shows when the cluster has it."""
 
     def admit(self, session: Session, intent: Intent) -> None:
         """Return if the change may be made. Raises `Foreseen` in a dry run, and `Refused` if the user says no."""
@@ -44,6 +47,9 @@ class Gate:
             question = self._look(session, view, intent)
         if question:
             session.confirm(question)
+        self.settings += (request for request in intent.requests if isinstance(request, SetAttribute | SetTicket))
+        if self.settings and session.options.wait and session.client.has_cluster:
+            session.before = session.before or session.status()
 
     def _look(self, session: Session, view: ClusterView, intent: Intent) -> str:
         """Note a change, and return the question about it. If nobody is asked, the change does not wait for a plan."""

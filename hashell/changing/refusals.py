@@ -11,6 +11,7 @@ from hashell.intent import Intent
 from hashell.session import Session
 from hashell.settings import PACEMAKER
 from hashelld.cib.properties import properties
+from hashelld.takeover.electorate import NotPossible, changed
 from hashelld.wire import client as wire
 
 
@@ -48,30 +49,43 @@ def _reasons(session: Session, intent: Intent) -> Iterator[str]:
 
 
 def _of_hashelld(session: Session, status: wire.StatusIs, request: wire.Request) -> Iterator[str]:
-    heard = {status.node, *(view.node for view in status.nodes if view.online or view.pending)}
+    silent = {view.node for view in status.nodes if not view.online and not view.pending}
+    heard = {status.node, *(view.node for view in status.nodes if view.node not in silent)}
+    heard |= {link.node for link in status.links if link.presence == "alive"} - silent  # Such as the arbiter.
     if status.dc is None and isinstance(request, _NEED_QUORUM):
         yield _NO_QUORUM
     match request:
+        case wire.ChangeQuorum() if status.setup is not None:
+            try:
+                changed(status.setup.electorate, request, heard)
+            except NotPossible as refusal:
+                yield str(refusal)
         case wire.SetTicket():
             yield "hashelld does not manage tickets: resources that need one stay stopped"
         case wire.Cleanup(node=node) | wire.SetAttribute(node=node) if node is not None and node not in heard:
             yield f"node '{node}' is not online"
-        case wire.FenceNode(node=node) if node == status.quorum.arbiter:
-            yield f"{node} is the arbiter: it runs no resources and need not be fenced"
-        case wire.FenceNode(node=node, confirm=True) if node in heard:
-            yield f"{node} is alive: it cannot be confirmed off"
-        case wire.FenceNode(node=node, confirm=False):
-            if status.dc is None:
-                yield _NO_QUORUM
-            if len(status.nodes) == 1:
-                yield "the only node of a cluster cannot be fenced"
-            if not properties(session.applied().cib).has_fencing:
-                yield (
-                    "fencing is disabled (stonith-enabled=false): configure a device and enable fencing, or "
-                    f"power off {node} by hand and confirm it: node fence {node} --confirm"
-                )
+        case wire.FenceNode():
+            yield from _of_fencing(session, status, request, is_heard=request.node in heard)
         case _:
             pass
+
+
+def _of_fencing(session: Session, status: wire.StatusIs, request: wire.FenceNode, *, is_heard: bool) -> Iterator[str]:
+    node = request.node
+    if node == status.quorum.arbiter:
+        yield f"{node} is the arbiter: it runs no resources and need not be fenced"
+    if request.confirm:
+        if is_heard:
+            yield f"{node} is alive: it cannot be confirmed off"
+    elif status.dc is None:
+        yield _NO_QUORUM
+    elif len(status.nodes) == 1:
+        yield "the only node of a cluster cannot be fenced"
+    elif not properties(session.applied().cib).has_fencing:
+        yield (
+            "fencing is disabled (stonith-enabled=false): configure a device and enable fencing, or "
+            f"power off {node} by hand and confirm it: node fence {node} --confirm"
+        )
 
 
 def _of_pacemaker(session: Session, status: wire.StatusIs, intent: Intent) -> Iterator[str]:

@@ -38,7 +38,7 @@ def losses(planned: Planned, modal: str = "") -> str:
 
 def effect(session: Session, found: Forecast) -> str:
     """What the cluster does after a change; after a wait, what it did. Only a terminal is told that this is nothing."""
-    changes = found.planned.changes
+    changes = [change for change in found.planned.changes if change.verb != "let go"]  # The command has said that.
     if not changes:
         return "No resource starts, stops or moves." if session.is_interactive else ""
     if session.has_waited and (surprise := _surprise(session, found)):

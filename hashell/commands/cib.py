@@ -220,7 +220,7 @@ def _make(session: Session, name: str, saved: SavedDraft) -> None:
     if shadows.find(name) is not None and not session.options.force:
         raise Refused(f"The shadow '{name}' exists. Use it with: cib use {name}, or replace it with --force.")
     if session.is_dirty:
-        raise Refused("The draft has uncommitted changes: commit them, or discard them with refresh.")
+        raise Refused("The draft has uncommitted changes: commit or discard them.")
     verb = "create" if shadows.find(name) is None else "replace"
     session.intend(f"{verb} the shadow {name} with {counted(len(saved.cib.objects), 'object')}, and work on it")
     shadows.put(name, saved)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Annotated
 
 from hashell.configuration.agents import agents_of, validate
-from hashell.errors import Refused, Usage
+from hashell.errors import Incomplete, Refused
 from hashell.grammar.kinds import AgentName, choice, word
 from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import command
@@ -87,7 +87,7 @@ def ra_validate(session: Session, agent: AgentName, *parameters: str) -> Outcome
         raise Refused(f"There is no agent '{agent}' here. ra classes and ra list show what there is.")
     pairs = dict(word.partition("=")[::2] for word in parameters)
     if not all("=" in word for word in parameters):
-        raise Usage("ra validate AGENT NAME=VALUE …")
+        raise Incomplete("ra validate", "each parameter with its value", "AGENT NAME=VALUE …")
     objection = validate(session, found, "validate", pairs)
     if objection:
         raise Refused(objection)

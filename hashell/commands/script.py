@@ -8,7 +8,7 @@ from typing import Annotated
 from hashell.configuration.checks import Origin, check_change, refuse, resolver
 from hashell.configuration.objects import carry_out
 from hashell.configuration.recipes import BUILT_IN, Recipe, read_recipe
-from hashell.errors import NoSuch, Usage
+from hashell.errors import Incomplete, NoSuch
 from hashell.files import read_file
 from hashell.grammar.kinds import Kind, Wait
 from hashell.grammar.mistake import did_you_mean
@@ -83,7 +83,7 @@ def script_run(session: Session, script: ScriptName, *values: Value, wait: Wait 
 def _made(session: Session, name: str, values: tuple[str, ...]) -> tuple[str, tuple[Edit, ...], tuple[str, ...]]:
     """The statements of a script with its values, as edits, and the warnings about them; errors are `Refused`."""
     if not all("=" in value for value in values):
-        raise Usage(f"script run {name} NAME=VALUE …")
+        raise Incomplete(f"script run {name}", "each parameter with its value", "NAME=VALUE …")
     text = _find(name).with_values(dict(value.partition("=")[::2] for value in values))
     cib = session.applied().cib
     statements, found = parse_text(text)

@@ -96,6 +96,7 @@ Picture = Annotated[
         "simulate --json cib.xml",
         "simulate --date '2026-07-01 12:00' cib.xml",
     ),
+    changes=True,
 )
 def simulate(
     session: Session,

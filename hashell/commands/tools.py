@@ -47,7 +47,7 @@ def tools_install(session: Session, folder: Folder, *programs: Name, dry_run: On
     kept = tuple(name for name, place in places.items() if place is Place.FOREIGN)
     new = tuple(name for name, place in places.items() if place in (Place.FREE, Place.OLD))
     installed = tuple(name for name in scripts if name not in kept)
-    if new and not dry_run:
+    if new:  # A dry run writes no file, but tells if it could not.
         write(where, {name: scripts[name] for name in new})
     lines = [_summary("Would write" if dry_run else "Wrote", new, f"into {where}")]
     if not new and installed:

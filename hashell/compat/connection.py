@@ -20,5 +20,5 @@ def session_here(options: Options | None = None, ask_user: Callable[[str], bool]
     if file and not Path(file).exists():
         raise Refused(f"CIB_file names {file}, which does not exist.")
     options = options or Options(yes=True, wait=True)
-    options.tells_effects = False
+    options.tells_effects, options.is_script = False, True
     return Session(connect(choose(os.environ, cib=file)), options, ask_user=ask_user)

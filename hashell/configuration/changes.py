@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from hashell.configuration.objects import UNCHANGED, carry_out
+from hashell.names import refuse_new_options
 from hashell.outcomes import Message
 from hashell.session import Session
 from hashelld.cib.document import Cib
@@ -42,7 +43,9 @@ def replace_draft(session: Session, cib: Cib, text: str, *, origin: Origin | Non
         if session.options.dry_run:
             session.intend()  # The preview says that nothing would happen.
         return Message(text=UNCHANGED, data={"changed": False})
-    session.drafts.change(cib)
+    if not session.options.force:  # A configuration that was stored with such a name can be brought back.
+        refuse_new_options(before.objects, cib.objects, " Use --force to keep it anyway.")
+    session.drafts.change(cib, session.command_line)
     if session.level != CONFIGURE:
         return _changed(session, text, origin)
     where = {} if origin is None else {"origin": origin}

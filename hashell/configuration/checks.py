@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Sequence
 import msgspec
 
 from hashell.configuration.secret_references import findings
-from hashell.errors import Refused, Unreachable
+from hashell.errors import NEXT_ERROR, Refused, Unreachable
 from hashell.grammar.secrecy import secrets_of
 from hashell.session import Session
 from hashelld.cib.document import OP_DEFAULTS, Cib, Properties
@@ -71,7 +71,7 @@ def _shown(diagnostics: Sequence[Diagnostic], origin: Origin) -> str:
     places = [f"{origin.name}:{d.line}:{d.column}: " if origin.name and d.line else "" for d in located]
     # The caller shows the severity, so it is removed here.
     texts = [render(d, origin.text).removeprefix(d.severity.value) for d in located]
-    return "\n".join(place + text for place, text in zip(places, texts, strict=True))
+    return NEXT_ERROR.join(place + text for place, text in zip(places, texts, strict=True))
 
 
 def _first_line(diagnostics: Sequence[Diagnostic], origin: Origin) -> int:

@@ -28,7 +28,7 @@ WAIT: Final = "--wait"
 """The only option with an optional value: how long to wait at most."""
 DRY_RUN: Final = "--dry-run"
 HELP: Final = ("--help", "-h")
-_NEWER: Final = frozenset({"failback"})
+_NEWER: Final = frozenset({"failback", "discard"})
 """These commands do not take away the abbreviations of older ones: `resource fail` stays `resource failcount`."""
 _SHORT: Final = {"-h": "--help", "-y": "--yes", "-w": "--wait", "-F": "--force"}
 
@@ -245,8 +245,8 @@ class _Binder:
         needed = next((one for one in rest if not one.is_optional), None)
         if needed is not None and "--help" not in self.common:
             end = len(self.line.rstrip())
-            text = f"{self.command.path} needs {needed.name}"
-            hint = f"usage: {self.command.usage}"
+            text = f"{self.command.path} needs {needed.in_words}"
+            hint = f"see: help {self.command.path}" if needed.kind.is_rest else f"usage: {self.command.usage}"
             self.mistakes.append(Mistake(text=text, start=end + 1, end=end + 2, hint=hint))
 
     def _wrong(self, word: Word, text: str, hint: str = "") -> None:
@@ -296,10 +296,18 @@ class _Binder:
             if equals and not (name == DRY_RUN and given.lower() in ("yes", "true", "on", "1")):
                 self._wrong(word, f"{name} takes no value")
             self.options[parameter.variable] = True
-            return True
-        if not equals and self.at >= len(self.words):
-            self._wrong(word, f"{name} needs a value")
-            return True
+        else:
+            self._option_value(word, parameter)
+        return True
+
+    def _option_value(self, word: Word, parameter: Parameter) -> None:
+        """Another option is no value: `--name --dry-run` must not make a cluster of that name."""
+        name, equals, given = word.text.partition("=")
+        is_missing = not equals and (self.at >= len(self.words) or self.words[self.at].text.startswith("--"))
+        if is_missing or given.startswith("--"):
+            if all(one.text != HELP[0] for one in self.words):
+                self._wrong(word, f"{name} needs a value")
+            return
         if not equals:
             word = self.words[self.at]
             given = word.text
@@ -309,7 +317,6 @@ class _Binder:
             before = cast("tuple[object, ...]", self.options.get(parameter.variable, ()))
             value = (*before, value)
         self.options[parameter.variable] = value
-        return True
 
 
 def is_time(text: str) -> bool:

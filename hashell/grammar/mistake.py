@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 import msgspec
 
-from hashell.errors import Usage
+from hashell.errors import NEXT_ERROR, Usage
 
 
 class Mistake(msgspec.Struct, frozen=True, kw_only=True):
@@ -29,7 +29,7 @@ class BadLine(Usage):
 
 def render(line: str, mistakes: Iterable[Mistake]) -> str:
     """A message for each mistake, with the line and carets below the place."""
-    return "\n".join(_one(line, mistake) for mistake in mistakes)
+    return NEXT_ERROR.join(_one(line, mistake) for mistake in mistakes)
 
 
 def _one(line: str, mistake: Mistake) -> str:

@@ -16,6 +16,7 @@ import msgspec
 
 from hashell.grammar.index import ROWS
 from hashell.grammar.kinds import DRY_RUN, Integer, Kind, Word
+from hashelld.model.wording import listed
 
 
 EVERYWHERE: Final = "*"
@@ -127,6 +128,18 @@ LEVELS: Final[dict[str, Level]] = {
 
 CHOICE_MAX: Final = 40
 """A longer list of literal words is not shown in the usage, but below it."""
+_NAMED: Final = frozenset({"resource", "primitive", "group", "node", "shadow", "script"})
+"""The kinds of things that are given by their names."""
+_IN_WORDS: Final = {
+    "id": "the id of an object",
+    "new": "the new id",
+    "line": "a command line",
+    "node": "a node with its address",
+    "source": "what to import",
+    "statement": "the rest of the statement",
+    "type": "the type of an agent",
+    "shadow": "a name for the shadow",
+}
 
 
 class Parameter(msgspec.Struct, frozen=True, kw_only=True):
@@ -148,6 +161,17 @@ class Parameter(msgspec.Struct, frozen=True, kw_only=True):
         if self.is_repeated:
             return f"[{self.placeholder} …]"
         return f"[{self.placeholder}]" if self.is_optional else self.placeholder
+
+    @property
+    def in_words(self) -> str:
+        """What it is, to follow "needs": `the name of a resource`, `set, delete or show`."""
+        if self.kind.words:
+            return listed((word.text for word in self.kind.words), "or")
+        if self.kind.is_path and self.name == "path":
+            return "the path of a file"
+        if self.kind.name in _NAMED:
+            return f"the name of a {self.kind.name}"
+        return _IN_WORDS.get(self.name) or f"{'an' if self.name[0] in 'aeio' else 'a'} {self.name}"
 
     @property
     def placeholder(self) -> str:

@@ -44,5 +44,8 @@ class Scope(Protocol):
     def agents(self) -> AgentSource:
         """The agents installed on this machine."""
 
+    def uncommitted_ids(self) -> frozenset[str]:
+        """The objects that the draft adds."""
+
     def shadow_names(self) -> tuple[str, ...]:
         """The names of the shadow configurations."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from typing import Final
 
 from msgspec.structs import replace
@@ -14,12 +14,15 @@ from hashell.retry import EventClock, NotYet, wait_until
 from hashell.session import Session
 from hashell.views.steps import fitting
 from hashelld.cib.properties import properties
+from hashelld.cib.view import TicketState
 from hashelld.model.action import ActionKind
 from hashelld.model.duration import format_duration
+from hashelld.model.history import read_fail_count_name
 from hashelld.model.ids import Version
+from hashelld.model.score import parse_score
 from hashelld.model.wording import counted
 from hashelld.policy.plan import plan
-from hashelld.wire.client import StatusIs
+from hashelld.wire.client import SetAttribute, SetTicket, StatusIs
 
 
 QUIET_S: Final = 3.0
@@ -79,6 +82,25 @@ def _headline(status: StatusIs, awaited: tuple[str, ...]) -> str:
     if not status.dc:
         return "waiting for a DC"
     return f"{_WAITING}, {counted(status.pending, 'action')} to come" if status.pending else _WAITING
+
+
+def showing(settings: Sequence[SetAttribute | SetTicket]) -> Callable[[StatusIs], bool]:
+    """The `shows_change` for transient attributes, fail counts and tickets that were set."""
+    return lambda status: all(_shows(status, setting) for setting in settings)
+
+
+def _shows(status: StatusIs, setting: SetAttribute | SetTicket) -> bool:
+    if isinstance(setting, SetTicket):
+        state = (status.view.tickets if status.view else {}).get(setting.ticket, TicketState())
+        return setting.is_granted in (None, state.is_granted) and setting.is_standby in (None, state.is_standby)
+    node = next((view.status for view in status.nodes if view.node == setting.node and view.online), None)
+    if node is None:
+        return True
+    if (failed := read_fail_count_name(setting.name)) is None:
+        return node.attributes.get(setting.name) == setting.value
+    counts = (one.count for one in node.failures if (one.resource, one.operation, one.interval_ms) == failed)
+    count, wanted = next(counts, 0), parse_score(setting.value or "0") or 0
+    return count >= wanted if wanted else not count
 
 
 def _unfinished(session: Session, seen_ms: Mapping[str, int]) -> str:

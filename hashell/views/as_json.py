@@ -55,8 +55,8 @@ def plain(value: object) -> Json:
                 "rows": [dict(zip(value.columns, row, strict=True)) for row in value.rows],
                 "note": value.note,
             }
-        case Help():
-            return _struct(Listing(text=value.text, language=value.language))
+        case Help() | Listing():
+            return {"type": "listing", "text": value.text, "language": value.language}
         case Incidents():
             return {"type": "incidents", "incidents": plain(value.incidents)}
         case msgspec.Struct():

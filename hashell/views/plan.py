@@ -10,7 +10,9 @@ from hashell.views.listing import render_diff
 from hashell.views.messages import fitted
 from hashell.views.theme import Style, Theme
 from hashelld.model.action import ActionKind
+from hashelld.model.ids import ResourceId, without_number
 from hashelld.model.wording import counted, times
+from hashelld.policy.graph import Blocked
 
 
 _STYLES: Final = {
@@ -24,6 +26,11 @@ _STYLES: Final = {
     "migrate": Style.WARN,
     "fence": Style.BAD,
 }
+_HEADINGS: Final = ("step", "action", "resource", "where", "why")
+_HEADINGS_WIDTH: Final = 60
+"""In fewer columns, only the steps have a heading: the others would take room from their cells."""
+NOWHERE: Final = "These would run nowhere"
+UNPROMOTED: Final = "These would have no promoted instance"
 NAMES_MAX: Final = 8
 """At most this many unchanged resources are listed by name."""
 
@@ -54,7 +61,8 @@ def render_changes(planned: Planned, theme: Theme, title: str) -> list[str]:
     """The changes of each resource and node with their steps, the unchanged resources, and the number of probes."""
     if not planned.changes:
         return [*paragraph(theme, f"{title} do nothing{beside(planned)}."), *_unchanged(planned, theme)]
-    rows = [_row(change, theme) for change in planned.changes]
+    headings = _HEADINGS if theme.width >= _HEADINGS_WIDTH else _HEADINGS[:1]
+    rows = [[Cell(word, Style.DIM) for word in headings], *(_row(change, theme) for change in planned.changes)]
     more = beside(planned)
     lines = [theme.paint(title, Style.HEADING), *columns(theme, rows)]
     if more:
@@ -108,20 +116,31 @@ def _unchanged(planned: Planned, theme: Theme) -> list[str]:
 
 
 def render_blocked(planned: Planned, theme: Theme) -> list[str]:
-    """The blocked actions; each reason is shown only once."""
-    found = blocked_by_reason(planned)
-    if not found:
-        return []
+    """The resources that would run nowhere, then the other blocked actions; each reason is shown only once."""
+    lines: list[str] = []
+    for title, found in hindered(planned).items():
+        rows = [
+            [Cell(", ".join(names), Style.NAME), Cell(node), Cell(reason, Style.WARN)]
+            for (node, reason), names in found.items()
+        ]
+        lines += ["", theme.paint(title, Style.HEADING), *columns(theme, rows)]
+    return lines
+
+
+def hindered(planned: Planned) -> dict[str, dict[tuple[str, str], tuple[str, ...]]]:
+    """What a plan leaves undone: under each heading, the resources for each node and reason."""
+    transition = planned.transition
+    running = {without_number(name) for name in (*planned.unchanged, *(one.resource for one in transition.placement))}
     rows = [
-        [Cell(", ".join(names), Style.NAME), Cell(node), Cell(reason, Style.WARN)]
-        for (node, reason), names in found.items()
+        (NOWHERE if one.node is None and without_number(one.resource) not in running else "It cannot", one)
+        for one in transition.blocked
     ]
-    return ["", theme.paint("It cannot", Style.HEADING), *columns(theme, rows)]
-
-
-def blocked_by_reason(planned: Planned) -> dict[tuple[str, str], tuple[str, ...]]:
-    """For each node and reason the resources that are blocked."""
-    found: dict[tuple[str, str], dict[str, None]] = {}
-    for blocked in planned.transition.blocked:
-        found.setdefault((blocked.node or "", blocked.reason), {})[blocked.resource] = None
-    return {key: tuple(names) for key, names in found.items()}
+    told = {without_number(one.resource) for title, one in rows if title == NOWHERE}
+    why: dict[str, str] = {without_number(one.resource): one.reason for one in planned.changes if one.verb == "stop"}
+    lost = (name for name in planned.nowhere if name not in told)
+    rows += [(NOWHERE, Blocked(ResourceId(name), None, why.get(name, ""))) for name in lost]
+    rows += [(UNPROMOTED, Blocked(ResourceId(name), None, "")) for name in planned.unpromoted]
+    found: dict[str, dict[tuple[str, str], dict[str, None]]] = {NOWHERE: {}, UNPROMOTED: {}}
+    for title, one in rows:
+        found.setdefault(title, {}).setdefault((one.node or "", one.reason), {})[one.resource] = None
+    return {title: {key: tuple(names) for key, names in part.items()} for title, part in found.items() if part}

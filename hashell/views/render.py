@@ -64,6 +64,8 @@ def show(outcome: Outcome, stream: TextIO, *, as_json: bool = False, is_tty: boo
     aside = ""
     if isinstance(outcome, Planned):
         warn(outcome.warnings)
+    elif isinstance(outcome, Listing) and not as_json:
+        aside = outcome.told
     elif isinstance(outcome, Message):
         tell(*_warned(outcome.warnings), *outcome.notes)
         if not is_tty and not as_json:  # Scripts read standard output, which has only the message.

@@ -9,7 +9,7 @@ from hashell.views.theme import Style, Theme
 
 def render_said(said: Message, theme: Theme) -> list[str]:
     """The lines of the message, unchanged; then what the cluster does."""
-    lines = clean(said.text).split("\n") if said.text else []
+    lines = clean(said.text).replace("→", theme.mark("arrow")).split("\n") if said.text else []
     return [*lines, *paragraph(theme, clean(said.effect))] if said.effect else lines
 
 

@@ -57,7 +57,11 @@ _TAKEN: Final = {
 """What can be given with each action."""
 
 
-@command("web", examples=("web", "web --listen 127.0.0.1:8080", "web link", "web token backup --for 90d", "web tokens"))
+@command(
+    "web",
+    examples=("web", "web --listen 127.0.0.1:8080", "web link", "web token backup --for 90d", "web tokens"),
+    changes=True,
+)
 def web(
     session: Session,
     action: Action = "",
@@ -86,6 +90,7 @@ def web(
         return answer(session, action, name=name, user=user, for_ms=for_)
     if find_spec("tornado") is None:
         raise Refused(f"The page needs Tornado, which is not installed. Install it: {_installer()}")
+    session.intend(f"serve the page{' at ' if listen else ''}{', '.join(listen)} until it is ended")
     from hashell.web.server import serve, service
     from hashell.web.server.sessions import Person
 

@@ -37,11 +37,15 @@ def test_undo_and_redo_go_back_and_forth():
     session = session_of()
     session.edit((Put(NEW),))
     session.edit((Delete("db"),))
-    assert session.drafts.undo().cib.find("db") is not None
-    assert not session.drafts.undo().is_dirty
-    assert session.drafts.redo().cib.find("new") == NEW
+    session.drafts.undo()
+    assert session.cib().find("db") is not None
+    session.drafts.undo()
+    assert not session.is_dirty
+    session.drafts.redo()
+    assert session.cib().find("new") == NEW
+    session.drafts.undo()
     with pytest.raises(Refused):
-        session.drafts.undo() and session.drafts.undo()
+        session.drafts.undo()
 
 
 def test_a_new_edit_ends_redo():

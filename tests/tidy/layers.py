@@ -20,7 +20,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("configuration",),
         ("planning",),
         ("session",),
-        ("draft", "intent", "retry", "graphs"),
+        ("draft", "intent", "names", "retry", "graphs"),
         ("client",),
         ("grammar", "views"),
         ("settings",),

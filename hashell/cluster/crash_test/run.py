@@ -24,6 +24,7 @@ from hashelld.model.duration import format_duration
 from hashelld.model.ids import NodeId
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Primitive, value_of
+from hashelld.policy import whatif
 from hashelld.wire.client import ISOLATION_MS_MAX, ISOLATION_MS_MIN, StatusIs
 
 
@@ -45,13 +46,25 @@ def crash_test(session: Session, test: str, target: str, clock: Clock, *, for_ms
                 ("The test was not started, because of these problems:", *wrong, "Use --force to do it anyway.")
             )
         )
-    session.confirm(_question(test, task, status, cib, before))
+    _intend(session, test, task, _question(test, task, status, cib, before))
     watch = Watch(session, clock, within_ms)
     try:
         SCENARIOS[test](watch, task, before)
     except NotSeen as missing:
         watch.miss(str(missing))
     return _verdict(test, task, watch)
+
+
+def _intend(session: Session, test: str, task: Task, question: str) -> None:
+    """Ask; a dry run tells what would be broken and what is expected, and for a lost node also the plan."""
+    lost = NodeId({"fence": task.target, "split": task.node}.get(test, ""))
+    is_foreseen = lost and session.options.dry_run and not (test == "split" and session.status().quorum.two_node)
+    session.intend(
+        f"run the crash test {test}. {question.removesuffix(' Continue?')}",
+        events=(lambda view: whatif.node_failed(view, lost),) if is_foreseen else (),
+        question=question,
+    )
+    session.options.tells_effects = False  # The test tells each step itself.
 
 
 def _let_finish(session: Session) -> None:

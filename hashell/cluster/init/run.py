@@ -23,6 +23,7 @@ from hashell.session import Session
 from hashell.settings import HASHELLD, SOCKET_DEFAULT
 from hashell.views.progress import Progress
 from hashelld import __version__
+from hashelld.model.wording import listed
 from hashelld.wire.client import StatusIs
 
 
@@ -48,6 +49,13 @@ def carry_out(session: Session, plan: Plan, ask: Ask | None, *, is_agreed_to: bo
 
     `is_agreed_to`: the user has already said that the other nodes are to be set up by ssh.
     """
+    others = listed(member.name for member in plan.others)
+    session.intend(
+        *([f"log in to {others} by ssh, check the machines, and install hashell there"] if others else []),
+        "add the names of the nodes to /etc/hosts where they are missing",
+        f"write {CONFIG_NAME} and the cluster key into {plan.folder} on every node",
+        f"enable and start hashelld on {listed(member.name for member in plan.members)}",
+    )
     steps, progress = Steps(session, plan), session.progress
     if is_agreed_to or ask is None or not plan.others or is_agreed(ask, _question(plan)):
         by_hand = _reach_all(steps, plan, progress, may_ask=ask is not None)
@@ -96,9 +104,9 @@ def _ask_on_terminal(question: str, default: str) -> str:
 
 def asked(session: Session, ask: Ask, begun: Plan) -> Plan:
     """Ask for the cluster's name and its nodes."""
-    listed = session.programs.run(("ip", "-o", "address", "show", "scope", "global")).out
+    printed = session.probes.run(("ip", "-o", "address", "show", "scope", "global")).out
     name = ask_name(ask, begun.name)
-    return msgspec.structs.replace(begun, name=name, members=ask_members(ask, begun.own, first_address(listed)))
+    return msgspec.structs.replace(begun, name=name, members=ask_members(ask, begun.own, first_address(printed)))
 
 
 def _question(plan: Plan) -> str:

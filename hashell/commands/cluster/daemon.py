@@ -12,6 +12,7 @@ from hashell.cluster.ssh import Machine, refuse_failures
 from hashell.errors import HashellError, Refused, TimedOut, Usage
 from hashell.grammar.kinds import flag, span
 from hashell.grammar.registry import command
+from hashell.intent import Event
 from hashell.outcomes import Message, Outcome
 from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
@@ -27,6 +28,10 @@ _DONE: Final = {
     "restart": "Restarted hashelld on {}.",
     "enable": "hashelld starts at every boot of {}.",
     "disable": "hashelld no longer starts at boot of {}.",
+}
+_DEEDS: Final = {
+    "enable": "have hashelld start at every boot of {}",
+    "disable": "no longer start hashelld at boot of {}",
 }
 _DOING: Final = {"start": "starting", "stop": "stopping", "restart": "restarting", "enable": "enabling"}
 AllMachines = Annotated[bool, flag("on every node of the cluster")]
@@ -93,15 +98,36 @@ def _unit(session: Session, verb: str, nodes: tuple[str, ...], *, is_all: bool) 
     machines = machines_of(session)
     machines.require_service(verb, nodes)
     names = machines.all_nodes() if is_all else nodes or machines.default_nodes(verb)
+    question = ""
     if verb in ("stop", "restart"):
         _refuse_kept(session, names)
-        _confirm_loss(session, names, is_all=is_all)
+        question = _about_loss(session, names, is_all=is_all)
+    session.intend(
+        _DEEDS.get(verb, f"{verb} hashelld on {{}}").format(listed(names)),
+        events=_events(session, verb, names),
+        question=question,
+    )
     answers = []
     for node in names:
         with session.progress.waiting(f"{_DOING.get(verb, 'disabling')} hashelld on {node}"):
             answers.append((node, machines.service(verb, node)))
     done = Message(text=_DONE[verb].format(listed(names)), data={"nodes": list(names), "verb": verb})
     return refuse_failures(answers, done)
+
+
+def _events(session: Session, verb: str, nodes: tuple[str, ...]) -> tuple[Event, ...]:
+    """What the cluster sees of it: one node after the other leaves or joins, and the quorum follows."""
+    if verb not in ("start", "stop", "restart"):
+        return ()
+    from hashell.planning.membership import joining, leaving
+
+    try:
+        status = session.status()
+    except HashellError:
+        return ()  # No daemon answers here yet.
+    if verb == "restart":
+        return tuple(event for node in nodes for event in (*leaving(status, (node,)), *joining(status, (node,))))
+    return (leaving if verb == "stop" else joining)(status, nodes)
 
 
 def _refuse_kept(session: Session, nodes: tuple[str, ...]) -> None:
@@ -119,14 +145,15 @@ def _refuse_kept(session: Session, nodes: tuple[str, ...]) -> None:
             raise Refused(f"{told}. Stop it first, or keep everything running with: maintenance on")
 
 
-def _confirm_loss(session: Session, nodes: tuple[str, ...], *, is_all: bool) -> None:
-    """Ask before a stop after which resources have no node left, or the other nodes no quorum."""
+def _about_loss(session: Session, nodes: tuple[str, ...], *, is_all: bool) -> str:
+    """The question before a stop after which no node is left, or the other nodes have no quorum; else empty."""
     try:
         quorum, total = session.status().quorum, len(session.node_names())
     except HashellError:
-        return  # A daemon that is down, or on another machine, is not counted: nothing is lost by stopping it.
+        return ""  # A daemon that is down, or on another machine, is not counted: nothing is lost by stopping it.
     leaving = total if is_all else len(nodes)
     if is_all or (quorum.total and (quorum.votes - leaving) * 2 <= quorum.total):
         running = len(resource_names_of(session.applied().cib))
         what = "all nodes" if is_all else f"{leaving} of {total} nodes"
-        session.confirm(f"Stop {what}? The rest has no quorum, and {counted(running, 'resource')} may stop.")
+        return f"Stop {what}? The rest has no quorum, and {counted(running, 'resource')} may stop."
+    return ""

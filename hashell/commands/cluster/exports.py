@@ -47,6 +47,7 @@ _SHARED: Final = "_daemons"
         "cluster export heartbeat /root/ha.d",
         "cluster export pacemaker --dry-run",
     ),
+    changes=True,
 )
 def cluster_export(
     session: Session,
@@ -80,11 +81,11 @@ def cluster_export(
         files = (*files, *_agents(origin))
     out = FilePath(folder).absolute()
     data: dict[str, object] = {"folder": str(out), "written": not dry_run, "notices": list(findings.notices)}
+    contents = {out / file.path: (_content(file), file.mode) for file in files}
+    replaced = config_files.write_all(contents, replaces=session.options.force)  # A dry run only tells if it could not.
     if dry_run:
         shown = [{"path": file.path, "text": file.text, "new_secret": bool(file.new_secret)} for file in files]
         return Message(text=_preview(files), data={**data, "files": shown}, warnings=findings.notices)
-    contents = {out / file.path: (_content(file), file.mode) for file in files}
-    replaced = config_files.write_all(contents, replaces=session.options.force)
     text = "\n".join((f"Wrote into {out}:", *(f"  {file.path}" for file in files), "", NEXT[kind]))
     told = tuple(f"replaced {name}" for name in replaced)
     data["files"] = [{"path": file.path} for file in files]

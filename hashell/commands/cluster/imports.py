@@ -50,6 +50,7 @@ Given = Annotated[
         "cluster import heartbeat /etc/ha.d --dry-run",
         "cluster import pacemaker --dry-run",
     ),
+    changes=True,
 )
 def cluster_import(
     session: Session,

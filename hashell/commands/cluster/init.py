@@ -8,7 +8,7 @@ from typing import Annotated
 
 from hashell.cluster import config_files
 from hashell.cluster.machines import machines_of
-from hashell.errors import Refused, Usage
+from hashell.errors import Incomplete, Refused, Usage
 from hashell.files import read_file
 from hashell.grammar.kinds import Kind, flag, number, path, word
 from hashell.grammar.registry import command
@@ -137,7 +137,7 @@ def cluster_join(
     This node is the one with the name of this machine (uname -n), or the one given with --own.
     """
     if (token is None) == (file is None):
-        raise Usage("cluster join TOKEN, or cluster join --file PATH")
+        raise Incomplete("cluster join", "either the token or a file that has it", "TOKEN | --file PATH")
     decoded = config_files.read_token(token if token is not None else read_file(file or "", LINES))
     folder = machines_of(session).new_folder(dir_)
     here = _own_name(own, config_files.names_in(decoded.toml), "--own NAME")

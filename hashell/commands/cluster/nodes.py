@@ -42,11 +42,10 @@ def cluster_add(
     links = tuple(addresses.split(","))
     if not equals or not is_id(name) or not all(map(is_address, links)):
         raise Usage(f"'{node}' is not NAME=ADDRESS[,ADDRESS…]; an address is an IP address")
-    path = machines_of(session).folder(dir_, changes=not dry_run) / config_files.CONFIG_NAME
+    path = machines_of(session).folder(dir_, changes=True) / config_files.CONFIG_NAME
     before = read_file(str(path), TOML)
     after = config_files.with_member(before, config_files.Member(name, links))
-    if not dry_run:
-        config_files.replace_config(path, after)
+    config_files.replace_config(path, after)  # A dry run writes no file, but tells if it could not.
     text = (
         f"{path} names {name}{' after this' if dry_run else ' now'}. Then:\n\n"
         f"  on every other node        hashell cluster add {node}\n"
@@ -74,9 +73,10 @@ def cluster_remove(session: Session, node: NodeRef, *, cascade: Cascade = False)
     view = next((one for one in session.status().nodes if one.node == node), None)
     if view is not None and view.online:
         raise Refused(f"{node} is online. Stop it first: cluster stop {node}")
-    session.confirm(f"Remove {node} and its whole configuration?")
     cib = session.applied().cib
     edits = attempt(lambda: delete(cib, (f"node:{node}",), cascade=cascade)) if cib.node(node) else ()
+    question = f"Remove {node} and its whole configuration?"
+    session.intend(f"remove {node} from the configuration and from the voters", edits=edits, question=question)
     said = carry_out(session, edits, f"Removed {node} from the configuration.")
     quorum = _without(session, node)
     is_out = node not in quorum.voters

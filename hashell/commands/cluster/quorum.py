@@ -9,7 +9,7 @@ from typing import Annotated, Final
 
 import msgspec
 
-from hashell.errors import Usage
+from hashell.errors import Incomplete, Usage
 from hashell.grammar.kinds import Kind, choice
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
@@ -17,6 +17,7 @@ from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session import Session
 from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.ids import NodeId
+from hashelld.model.wording import counted
 from hashelld.wire.client import ChangeQuorum, Done, ForceStart, QuorumStatus, StatusIs, WatchdogStatus
 from hashelld.wire.log import HIGHEST, LOWEST
 
@@ -191,15 +192,18 @@ def cluster_quorum(
             return Message(text=quorum_text(status), data=quorum_data(status))
         case "force-start":
             if option is not None:
-                raise Usage("cluster quorum force-start has no further words")
+                raise Usage("cluster quorum force-start takes no further words")
             return _force_start(session)
         case "votes":
-            return _changed(session, ChangeQuorum(votes=_votes((option or "", *values))))
+            votes = _votes((option or "", *values))
+            told = (f"give {node} {counted(count, 'vote')}" for node, count in votes.items())
+            return _changed(session, ChangeQuorum(votes=votes), *told)
         case _:
-            return _changed(session, _wish(option, values))
+            return _changed(session, _wish(option, values), f"set {option} to {' '.join(values)}")
 
 
-def _changed(session: Session, wish: ChangeQuorum) -> Outcome:
+def _changed(session: Session, wish: ChangeQuorum, *deeds: str) -> Outcome:
+    session.intend(*deeds, requests=(wish,))
     with session.progress.waiting("waiting until the nodes have stored the change"):
         done = session.expect(wish, Done, CHANGE_MS)
     session.forget()
@@ -219,13 +223,13 @@ def _force_start(session: Session) -> Outcome:
 def _votes(words: tuple[str, ...]) -> dict[NodeId, int]:
     numbers = words[1::2]
     if not words[0] or len(words) % 2 or not all(word.isdigit() for word in numbers):
-        raise Usage("cluster quorum votes NODE NUMBER [NODE NUMBER …]")
+        raise Incomplete("cluster quorum votes", "a number for each node", "NODE NUMBER [NODE NUMBER …]")
     return dict(zip(map(NodeId, words[::2]), map(int, numbers), strict=True))
 
 
 def _wish(option: str | None, values: tuple[str, ...]) -> ChangeQuorum:
     if option not in _OPTIONS or not values or (len(values) > 1 and option != "auto_tie_breaker"):
-        raise Usage(f"cluster quorum set OPTION VALUE, where OPTION is one of {', '.join(_OPTIONS)}")
+        raise Incomplete("cluster quorum set", f"one of {', '.join(_OPTIONS)}, and its value", "OPTION VALUE")
     if option == "auto_tie_breaker":
         return ChangeQuorum(tie_order=() if values == ("off",) else tuple(values))
     if option == "last_man_standing_window":

@@ -15,6 +15,7 @@ from hashell.grammar.kinds import Kind, Path, flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Listing, Message, Outcome, Table
 from hashell.session import Session
+from hashelld.model.wording import listed
 
 
 Command = Annotated[str, Kind(name="command", help="a shell command, in quotes")]
@@ -25,7 +26,9 @@ Checksum = Annotated[bool, flag("compare checksums, not lines")]
 def cluster_run(session: Session, line: Command, *nodes: Machine) -> Outcome:
     """Run the same command on nodes (by default all), by ssh; exit code 1 if it fails on one of them."""
     machines = _logged_in(session, "cluster run")
-    return _table([(node, _run_on(session, machines, node, line)) for node in nodes or machines.all_nodes()])
+    names = nodes or machines.all_nodes()
+    session.intend(f"run this on {listed(names)}: {line}")
+    return _table([(node, _run_on(session, machines, node, line)) for node in names])
 
 
 @command(
@@ -40,13 +43,15 @@ def cluster_copy(session: Session, path: Path, *nodes: Machine) -> Outcome:
     if not os.path.exists(path):  # noqa: PTH110 - pathlib would cost start-up time
         raise Refused(f"{path}: no such file")
     full = os.path.abspath(path)  # noqa: PTH100 - as above
+    names = nodes or [name for name in machines.all_nodes() if name != machines.own_node()]
+    if not names:
+        raise Refused("There is no other node to copy to.")
+    session.intend(f"copy {full} to {listed(names)}")
     answers = []
-    for node in nodes or [name for name in machines.all_nodes() if name != machines.own_node()]:
+    for node in names:
         with session.progress.waiting(f"copying {path} to {node}"):
             ended = machines.copy_to(node, full)
         answers.append((node, Ended(code=ended.code, out="copied", err=ended.err)))
-    if not answers:
-        raise Refused("There is no other node to copy to.")
     return _table(answers)
 
 

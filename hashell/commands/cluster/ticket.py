@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from hashell.errors import Usage
+from hashell.errors import Incomplete
 from hashell.grammar.kinds import Kind, choice
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
@@ -48,7 +48,7 @@ def cluster_ticket(session: Session, action: Action | None = None, ticket: Ticke
         rows = tuple((one.ticket, one.state) for one in tickets(session))
         return Table(columns=("ticket", "state"), rows=rows, note="" if rows else "There are no tickets.")
     if ticket is None:
-        raise Usage(f"cluster ticket {action} TICKET")
+        raise Incomplete(f"cluster ticket {action}", "the name of a ticket", "TICKET")
     questions = {
         "grant": f"Grant {ticket}? If another site has it, both sites run its resources.",
         "revoke": f"Revoke {ticket}? Resources that need it are stopped, or whatever their loss-policy says.",

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from functools import partial
 
 from msgspec.structs import replace
@@ -9,19 +10,23 @@ from msgspec.structs import replace
 from hashell.configuration.changes import CONFIGURE, change_draft
 from hashell.configuration.checks import Origin, attempt, check_change, refuse, resolver, told
 from hashell.configuration.masking import refuse_stars
-from hashell.grammar.secrecy import unmasked
+from hashell.configuration.redefinition import redefined
+from hashell.grammar.secrecy import STARS, repeated, unmasked
 from hashell.outcomes import Outcome
 from hashell.session import Session
 from hashelld.cib.containing import following
 from hashelld.cib.diff import difference
-from hashelld.cib.document import DEFAULT_SETS, Cib, key_of
+from hashelld.cib.document import DEFAULT_SETS, PROPERTY, RSC_DEFAULTS, Cib, Properties, key_of
 from hashelld.cib.edit import Edit, Put, apply
 from hashelld.cib.lang.lower import Mode, lower
 from hashelld.cib.lang.parse import parse_text
 from hashelld.cib.lang.tree import Statement
+from hashelld.cib.properties import properties
 from hashelld.cib.setting import unset_property
 from hashelld.cib.spelling import respelled
 from hashelld.cib.upgrade import accepted, is_refused
+from hashelld.model.options import meta_attribute, operation_attribute
+from hashelld.model.resource import value_of
 from hashelld.model.wording import stated
 
 
@@ -33,7 +38,9 @@ def add(session: Session, keyword: str, rest: str, mode: Mode = Mode.CREATE) -> 
     text = f"{keyword} {rest}"
     statements, found = parse_text(text)
     force = session.options.force
-    base = _without_wrong(session, statements)
+    # In a script, an id that is defined twice is more likely a mistake than a correction.
+    again = set() if session.options.is_script else redefined(session.draft.cib, statements, session.uncommitted_ids())
+    base = _without(session, statements, again if mode is Mode.CREATE else set())
     edits, more = lower(statements, base, mode, resolver(session), is_forced=force)
     if mode is Mode.UPDATE:
         edits = _with_old_parts(base, edits)
@@ -43,15 +50,45 @@ def add(session: Session, keyword: str, rest: str, mode: Mode = Mode.CREATE) -> 
     origin = Origin(text, tuple(statements))
     refuse((*found, *more), origin)
     refuse_stars(Cib(tuple(edit.object for edit in edits if isinstance(edit, Put))))
-    name = statements[0].item.id if statements else ""
-    what = f"{keyword} {name}" if name != keyword else keyword
-    done = f"{what} is in the draft." if session.level == CONFIGURE else f"{what} is configured."
+    done = _done(session, keyword, statements, edits, is_again=bool(again))
     more_edits = following(session.draft.cib, edits)
     said = change_draft(session, (*edits, *more_edits), done, origin=origin)
     return replace(
         said,
         warnings=(*told((*found, *more), origin), *spelled, *left_out, *map(_followed, more_edits), *said.warnings),
     )
+
+
+def _done(
+    session: Session, keyword: str, statements: list[Statement], edits: tuple[Edit, ...], *, is_again: bool
+) -> str:
+    """What a statement has done: for properties and defaults, each value before and after."""
+    item, is_drafted = statements[0].item if statements else None, session.level == CONFIGURE
+    if isinstance(item, Properties) and not item.set.rules and item.set.pairs:
+        before = session.draft.cib
+        lines = _values(before, apply(before, edits), item)
+        return "\n".join(f"{line} (in the draft)" if is_drafted else line for line in lines)
+    what = keyword if item is None or item.id == keyword else f"{keyword} {item.id}"
+    if not is_drafted:
+        return f"{what} is configured."
+    return f"{what} is replaced in the draft." if is_again else f"{what} is in the draft."
+
+
+def _values(before: Cib, after: Cib, said: Properties) -> Iterator[str]:
+    for name in dict.fromkeys(pair.name for pair in said.set.pairs):
+        old, new = (repeated(name, _value(cib, said, name)) for cib in (before, after))
+        yield f"{name}: {new}, as before" if before == after or old == new != STARS else f"{name}: {old} → {new}"
+
+
+def _value(cib: Cib, said: Properties, name: str) -> str:
+    """The value in the set that a statement is about; else the one that holds without it."""
+    own = next((one.set for one in cib.objects if isinstance(one, Properties) and key_of(one) == key_of(said)), None)
+    found = None if own is None else value_of((own,), name)
+    if found is None and said.kind == PROPERTY:
+        found = properties(cib).values.given_or_default(name)
+    elif found is None and (option := (meta_attribute if said.kind == RSC_DEFAULTS else operation_attribute)(name)):
+        found = option.default
+    return "not set" if found is None else found or '""'
 
 
 def _with_old_parts(before: Cib, edits: tuple[Edit, ...]) -> tuple[Edit, ...]:
@@ -82,16 +119,14 @@ def _accepted(before: Cib, edits: tuple[Edit, ...]) -> tuple[tuple[Edit, ...], t
     return difference(before, after), told
 
 
-def _without_wrong(session: Session, statements: list[Statement]) -> Cib:
-    """The draft without what these statements correct: new objects of this draft that could not be committed."""
+def _without(session: Session, statements: list[Statement], replaced: set[str]) -> Cib:
+    """The draft without what these statements replace, and what they correct: new objects that cannot be committed."""
     draft = session.draft
-    named = {found.id for one in statements for found in one.objects}
-    again = named & {found.id for found in draft.cib.objects} - {found.id for found in draft.original.objects}
-    if not again:
-        return draft.cib
-    checked = check_change(session, draft.original, draft.cib)
-    wrong = again & {found.object for found in (*checked.errors, *checked.objections)}
-    return Cib(tuple(found for found in draft.cib.objects if found.id not in wrong))
+    gone = set(replaced)
+    if again := ({found.id for one in statements for found in one.objects} & session.uncommitted_ids()) - replaced:
+        checked = check_change(session, draft.original, draft.cib)
+        gone |= again & {found.object for found in (*checked.errors, *checked.objections)}
+    return Cib(tuple(found for found in draft.cib.objects if found.id not in gone)) if gone else draft.cib
 
 
 def _followed(edit: Edit) -> str:

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from hashell.configuration.agents import DONE, NOT_RUNNING, PROMOTED, made_of, meaning_of, perform, validate
 from hashell.configuration.changes import CONFIGURE, change_draft
 from hashell.configuration.objects import resource_of
-from hashell.errors import Refused
+from hashell.errors import NEXT_ERROR, Refused
 from hashell.grammar.kinds import Kind, resource_candidates
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
@@ -53,7 +53,7 @@ def configure_validate_all(session: Session, primitive: PrimitiveRef, *more: Pri
         if complaint:
             wrong.append(f"{name}: {complaint}")
     if wrong:
-        raise Refused("\n".join(wrong))
+        raise Refused(NEXT_ERROR.join(wrong))
     return Message(
         text=f"The agents accept the parameters of {', '.join((primitive, *more))}.", data={"objections": []}
     )

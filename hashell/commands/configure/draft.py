@@ -8,6 +8,7 @@ from hashell.configuration.changes import CONFIGURE
 from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import flag
 from hashell.grammar.registry import command
+from hashell.grammar.secrecy import without_secrets
 from hashell.outcomes import Message, Outcome
 from hashell.session import Session
 from hashell.views.times import TO_THE_MINUTE, local_time
@@ -16,18 +17,16 @@ from hashell.views.times import TO_THE_MINUTE, local_time
 @command(CONFIGURE, "undo", examples=("undo",), changes=True)
 def configure_undo(session: Session) -> Outcome:
     """Undo the last change of the draft."""
-    session.drafts.undo()
-    return Message(text="Undone." + changes_left(session))
+    return _taken(session, "Undone", session.drafts.undo())
 
 
 @command(CONFIGURE, "redo", examples=("redo",), changes=True)
 def configure_redo(session: Session) -> Outcome:
     """Redo the change that was undone last."""
-    session.drafts.redo()
-    return Message(text="Done again." + changes_left(session))
+    return _taken(session, "Done again", session.drafts.redo())
 
 
-@command(CONFIGURE, "refresh", examples=("refresh",), changes=True)
+@command(CONFIGURE, "refresh", aliases=("discard",), examples=("discard", "refresh"), changes=True)
 def configure_refresh(session: Session) -> Outcome:
     """Discard the draft, and start again from the cluster's configuration."""
     if session.is_dirty:
@@ -67,7 +66,7 @@ def configure_merge(session: Session, *, mine: Mine = False, theirs: Theirs = Fa
 def configure_resume(session: Session) -> Outcome:
     """Resume the draft that you left without a commit, in this shell or an earlier one."""
     if session.is_dirty:
-        raise Refused("The draft has changes: commit them, or discard them with refresh.")
+        raise Refused("The draft has changes: commit or discard them.")
     if session.level != CONFIGURE:
         raise Usage("Drafts are resumed at the level configure: enter configure, then resume.")
     session.drafts.set_aside()
@@ -79,6 +78,8 @@ def configure_resume(session: Session) -> Outcome:
     return Message(text=f"The draft of {when} is back: diff shows what it changes.", data={"at_ms": saved.at_ms})
 
 
-def changes_left(session: Session) -> str:
-    """A sentence about what the draft still changes."""
-    return " The draft differs from the cluster's configuration." if session.is_dirty else " The draft changes nothing."
+def _taken(session: Session, what: str, line: str) -> Message:
+    """The command that was undone or done again, and whether the draft still changes something."""
+    told = without_secrets(line)
+    left = "differs from the cluster's configuration" if session.is_dirty else "changes nothing"
+    return Message(text=f"{what}: {told}\nThe draft {left}.", data={"command": told})

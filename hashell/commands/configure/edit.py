@@ -12,7 +12,7 @@ from hashell.configuration.changes import CONFIGURE, replace_draft
 from hashell.configuration.checks import TYPED, Origin, refuse, resolver, told
 from hashell.configuration.files import as_xml, from_xml
 from hashell.configuration.selection import Selector, part, selected
-from hashell.errors import Refused, Usage
+from hashell.errors import Incomplete, Refused, Usage
 from hashell.grammar.kinds import Kind
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
@@ -84,7 +84,7 @@ def configure_filter(session: Session, program: Program, *selection: Selector) -
     except ValueError as error:
         raise Usage(f"'{program}' is not a command line: {error}") from None
     if not words:
-        raise Usage("configure filter PROGRAM [SELECTION …]")
+        raise Incomplete("configure filter", "a program", "PROGRAM [SELECTION …]")
     chosen = selected(session, tuple(word for word in selection if word != "xml"))
     visible = part(session.draft.cib, chosen)
     text = as_xml(visible) if "xml" in selection else format_cib(visible)

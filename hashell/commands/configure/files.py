@@ -14,9 +14,10 @@ from hashell.files import PRIVATE, replace_file
 from hashell.grammar.kinds import DryRun, Path, flag
 from hashell.grammar.registry import command
 from hashell.grammar.secrecy import obscured
+from hashell.intent import Intent
 from hashell.outcomes import Listing, Message, Outcome
 from hashell.session import Session
-from hashelld.cib.diff import unified
+from hashelld.cib.diff import difference, unified
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.lang.format import format_cib
 from hashelld.model.wording import counted
@@ -42,14 +43,27 @@ def configure_apply(session: Session, path: Path, *, prune: Prune = False, dry_r
     after = with_other_nodes(session, before, in_old_order(before, loaded.cib)) if prune else loaded.cib
     results = _results(before, after, loaded.named)
     is_changed = before != after
-    if dry_run:
-        text = unified(*shown_pair(session, before, after), "applied", loaded.origin.name or path)
-        return Listing(text=text, language="diff") if text else Message(text="unchanged", data={"changed": False})
+    if dry_run and not is_changed:
+        return Message(text="unchanged", data={"changed": False})
     told = "\n".join((*(f"{name}: {result}" for name, result in results.items()), _word(is_changed)))
     if not is_changed:
         return Message(text=told, data={"changed": False, "objects": results})
     said = replace_draft(session, after, told, origin=loaded.origin)
+    if dry_run and not session.is_interactive and session.level != CONFIGURE:
+        return _as_diff(session, before, after, loaded.origin.name or path)
     return Message(text=said.text, data={"changed": True, "objects": results}, warnings=said.warnings)
+
+
+def _as_diff(session: Session, before: Cib, after: Cib, name: str) -> Listing:
+    """The dry run for scripts, which read nothing but the difference."""
+    from hashell.changing.dry_run import preview
+    from hashell.changing.sentences import actions, losses
+
+    planned = preview(session, Intent(edits=difference(before, after)))
+    session.drafts.set_aside()
+    effect = f"The cluster would: {actions(planned.changes)}. {losses(planned, 'would')}" if planned.changes else ""
+    text = unified(*shown_pair(session, before, after), "applied", name)
+    return Listing(text=text, language="diff", told=effect.rstrip())
 
 
 def _results(before: Cib, after: Cib, named: tuple[str, ...]) -> dict[str, str]:

@@ -7,7 +7,7 @@ from typing import Annotated
 
 from hashell.configuration.changes import CONFIGURE, change_draft, replace_draft, with_members
 from hashell.configuration.checks import attempt
-from hashell.errors import Usage
+from hashell.errors import Incomplete
 from hashell.grammar.kinds import Cascade, GroupRef, Kind, ObjectRef, choice, flag, word
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
@@ -81,7 +81,7 @@ def configure_modgroup(session: Session, group: GroupRef, action: Membership, me
     side, beside = (words[-2], words[-1]) if words[-2:-1] in (("before",), ("after",)) else ("", "")
     added = words[:-2] if side else words
     if not added:
-        raise Usage("configure modgroup GROUP add PRIMITIVE [before|after MEMBER]")
+        raise Incomplete("configure modgroup", "a primitive to add", "GROUP add PRIMITIVE [before|after MEMBER]")
     edits = attempt(lambda: change.group_add(cib, group, added, **({side: beside} if side else {})))
     return change_draft(session, edits, f"{' '.join(added)} joined {group}.")
 

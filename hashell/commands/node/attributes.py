@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from hashell.configuration.changes import set_at_once
 from hashell.configuration.masking import shown_values
 from hashell.configuration.objects import with_attribute
-from hashell.errors import Refused, Usage
+from hashell.errors import Incomplete, Refused
 from hashell.grammar.kinds import NodeRef, SetVerb
 from hashell.grammar.registry import command
 from hashell.grammar.secrecy import repeated
@@ -100,5 +100,6 @@ def _told(node: str, name: str, value: str | None) -> str:
 def option_name(what: str, verb: str, name: str | None, value: str | None) -> str:
     """The name in `show`, `set` and `delete`; `Usage` when it is missing, or a value is."""
     if name is None or (verb == "set") != (value is not None):
-        raise Usage(f"node {what} NODE set NAME VALUE | delete NAME | show [NAME]")
+        needed = "a name and a value to set" if verb == "set" else "a name to delete, and no value"
+        raise Incomplete(f"node {what}", needed, "NODE set NAME VALUE | delete NAME | show [NAME]")
     return name

@@ -13,6 +13,7 @@ from hashell.outcomes import Candidate, Outcome, Table
 from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import fencing_devices
+from hashelld.policy import whatif
 
 
 def _devices(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
@@ -50,8 +51,15 @@ def node_power(session: Session, node: NodeRef, action: Action, *devices: Device
     if unknown is not None:
         raise NoSuch(f"'{unknown}' is not a fencing device that is in use.")
     chosen = devices or _chosen(session, cib, node, action)
+    named = " ".join(chosen)
     if action == "off":
-        session.confirm(f"Switch {node} off with {' '.join(chosen)}? Everything that runs there is interrupted.")
+        session.intend(
+            f"switch {node} off with {named}",
+            events=(lambda view: whatif.node_failed(view, node),),
+            question=f"Switch {node} off with {named}? Everything that runs there is interrupted.",
+        )
+    else:
+        session.intend(f"ask {named} about {node} ({action})" if action in _ASKS else f"switch {node} on with {named}")
     answers = [switch(session, cib, device, action, node) for device in chosen]
     failed = [f"{answer.device}: {answer.reason}" for answer in answers if answer.reason]
     if failed:

@@ -20,7 +20,7 @@ from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
 from hashelld.model.resource import value_of, with_value
 from hashelld.model.wording import stated
-from hashelld.wire.client import Done, SetAttribute, StatusIs
+from hashelld.wire.client import Done, SetAttribute
 
 
 AllNodes = Annotated[bool, flag("every node of the cluster")]
@@ -153,22 +153,11 @@ def _switch(session: Session, wish: Wish, name: str, value: str, told: str, *, w
 
 
 def _set_passing(session: Session, nodes: tuple[NodeId, ...], name: str, value: str | None, text: str) -> Message:
-    """Set a transient attribute, or (None) delete it. With --wait, return when the cluster has acted on that."""
-
-    def shows_change(status: StatusIs) -> bool:
-        there = (view for view in status.nodes if view.node in nodes and view.online)
-        return all(view.status.attributes.get(name) == value for view in there)
-
-    before = session.status()
+    """Set a transient attribute, or (None) delete it."""
     requests = tuple(SetAttribute(node=node, name=name, value=value) for node in nodes)
     session.intend(requests=requests)
     for request in requests:
         session.expect(request, Done)
-    if session.options.wait and session.client.has_cluster:
-        from hashell.planning.wait import settle
-
-        session.before = before
-        settle(session, shows_change=shows_change)
     return Message(text=text, data={"changed": True})
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Annotated
 
 from hashell.configuration.objects import resource_of, settle
-from hashell.errors import Refused, Usage
+from hashell.errors import Incomplete, Refused, Usage
 from hashell.grammar.kinds import Kind, NodeRef, ResourceRef, Wait, choice
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome, Table
@@ -21,7 +21,7 @@ from hashelld.model.wording import times
 from hashelld.wire.client import Cleanup, Done, SetAttribute
 
 
-USAGE = "resource failcount RESOURCE set NODE COUNT [OPERATION [INTERVAL]] | delete [NODE [OPERATION [INTERVAL]]]"
+USAGE = "RESOURCE set NODE COUNT [OPERATION [INTERVAL]] | delete [NODE [OPERATION [INTERVAL]]]"
 
 
 def set_count(
@@ -30,7 +30,8 @@ def set_count(
     """`set NODE COUNT [OPERATION [INTERVAL]]`, or `delete NODE OPERATION [INTERVAL]`."""
     count, more = (words[0], words[1:]) if verb == "set" and words else ("0", words)
     if node is None or len(more) > 2 or (verb == "set" and not words):
-        raise Usage(USAGE)
+        needed = "a node and a count" if verb == "set" else "a node"
+        raise Incomplete("resource failcount", f"{needed}, then at most an operation and its interval", USAGE)
     failures = parse_score(count)
     if failures is None or failures < 0:
         raise Usage(f"'{count}' is not a count: a number from 0, or INFINITY")

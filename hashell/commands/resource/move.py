@@ -59,7 +59,10 @@ def resource_move(
     edits = _bound(session, cib, resource, target, wish)
     if keep or wish.for_ms or not session.client.has_cluster:
         told = f"{resource} moves to {target} and stays there {_until(resource, wish)}"
-        return carry_out(session, edits, told, wait=wait)
+        said = carry_out(session, edits, told, wait=wait or session.options.wait)
+        if session.has_waited and active_nodes(session, resource) == (target,):
+            return replace(said, text=f"{resource} runs on {target} and stays there {_until(resource, wish)}")
+        return said
     session.intend(edits=edits)
     said = carry_out(session, edits, "", wait=True)
     return _settled(session, resource, target, said)

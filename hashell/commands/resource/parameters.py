@@ -11,7 +11,7 @@ from hashell.commands.configure.agents import PrimitiveRef
 from hashell.configuration.changes import set_at_once
 from hashell.configuration.masking import shown_values
 from hashell.configuration.objects import resource_of
-from hashell.errors import Refused, Usage
+from hashell.errors import Incomplete, Refused
 from hashell.grammar.kinds import ResourceRef, SetVerb
 from hashell.grammar.registry import command
 from hashell.grammar.secrecy import repeated
@@ -102,7 +102,8 @@ def _tuned(
         given = shown_values(session, {p.name: p.value or "" for p in pairs_of(sets)})
         return _pairs(resource, tuple(given.items()), name)
     if name is None or (verb == "set") != (value is not None):
-        raise Usage(f"resource {kind.word} RESOURCE set NAME VALUE | delete NAME | show [NAME]")
+        needed = "a name and a value to set" if verb == "set" else "a name to delete, and no value"
+        raise Incomplete(f"resource {kind.word}", needed, "RESOURCE set NAME VALUE | delete NAME | show [NAME]")
     found = resource_of(session.applied().cib, resource)
     before = value_of(kind.sets_of(found), name)
     if verb == "delete" and before is None:

@@ -12,7 +12,7 @@ from hashell.commands.configure.agents import PrimitiveRef
 from hashell.configuration.changes import set_at_once
 from hashell.configuration.objects import resource_of
 from hashell.configuration.secret_references import flaws, references
-from hashell.errors import Refused, Usage
+from hashell.errors import Incomplete, Refused
 from hashell.grammar.kinds import choice
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome, Table
@@ -52,7 +52,7 @@ def resource_secret(session: Session, primitive: PrimitiveRef, action: Verb, nam
     if action == "check":
         return _checked(session, primitive, name)
     if name is None:
-        raise Usage(f"resource secret RESOURCE {action} NAME")
+        raise Incomplete("resource secret", f"the name of the parameter to {action}", f"RESOURCE {action} NAME")
     cib = session.applied().cib
     value = value_of(resource_of(cib, primitive).params, name)
     if value is None:
@@ -84,9 +84,8 @@ def _stash(session: Session, cib: Cib, primitive: str, name: str, value: str) ->
     if not machines.demo:
         machines.require_login("resource secret stash")
     where = f" and of {', '.join(others)}" if others else ""
-    session.confirm(
-        f"Write {name} of {primitive} into a file of {'the demo' if machines.demo else 'this machine'}{where}?"
-    )
+    what = f"{name} of {primitive} into a file of {'the demo' if machines.demo else 'this machine'}{where}"
+    session.intend(f"write {what}", edits=(_put(cib, primitive, name, f"secret:{secret}"),), question=f"Write {what}?")
     path, trouble = session.programs.keep_secret(secret, value)
     troubles = [trouble] if trouble else [told for node in others if (told := _copied(session, path, node))]
     if troubles:
@@ -113,9 +112,13 @@ def _unstash(session: Session, cib: Cib, primitive: str, name: str, value: str) 
     return _changed(session, cib, primitive, name, found)
 
 
-def _changed(session: Session, cib: Cib, primitive: str, name: str, value: str) -> Message:
+def _put(cib: Cib, primitive: str, name: str, value: str) -> Put:
     found = resource_of(cib, primitive)
-    put = Put(replace(found, params=with_value(found.params, name, value)))
+    return Put(replace(found, params=with_value(found.params, name, value)))
+
+
+def _changed(session: Session, cib: Cib, primitive: str, name: str, value: str) -> Message:
+    put = _put(cib, primitive, name, value)
     if referred(value) is None:
         return set_at_once(session, (put,), f"{name} of {primitive} is in the configuration again.")
     said = set_at_once(session, (put,), f"{name} of {primitive} is {value}.")

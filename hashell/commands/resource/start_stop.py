@@ -33,13 +33,14 @@ def resource_start(session: Session, resource: ResourceRef, *more: ResourceRef, 
         wanted += [(m, None) for m in members_of(cib, name) if _meta(cib, m, TARGET_ROLE) == "Stopped"]
         for each, value in wanted:
             edits.update((each, edit) for edit in with_meta(cib, each, TARGET_ROLE, value))
-    told = f"Starting {listed((resource, *more))}."
+    advice = ""
     for name in (resource, *more):
         if stopped := [outer for outer in containers_of(cib, name) if _meta(cib, outer, TARGET_ROLE) == "Stopped"]:
             which = f"{listed(sorted(stopped))}, which {by_count(len(stopped), 'is', 'are')} stopped"
-            told += f" {name if more else 'It'} is part of {which}: resource start {min(stopped)}"
+            advice = f" {name if more else 'It'} is part of {which}: resource start {min(stopped)}"
             break
-    return carry_out(session, tuple(edits.values()), told, wait=wait)
+    said = carry_out(session, tuple(edits.values()), f"Starting {listed((resource, *more))}.{advice}", wait=wait)
+    return _as_it_is(session, said, (resource, *more), "Started", advice)
 
 
 @command("resource", "stop", stops=True, examples=("resource stop web", "resource stop web --wait"), remote=True)
@@ -134,12 +135,38 @@ def _meta(cib: Cib, name: str, option: str) -> str | None:
 
 def _set_role(session: Session, names: tuple[ResourceId, ...], role: str, told: str, *, wait: bool) -> Outcome:
     session.touched |= set(names)
-    return _set_meta(session, names, TARGET_ROLE, role, told, wait=wait)
+    return _as_it_is(session, _set_meta(session, names, TARGET_ROLE, role, told, wait=wait), names, role)
+
+
+def _as_it_is(session: Session, said: Message, names: tuple[str, ...], role: str, advice: str = "") -> Message:
+    """After a wait, the message says what the status shows instead of what was asked for."""
+    if session.options.wait and session.committed is not None:
+        settle(session, session.committed)
+    if not session.has_waited:
+        return said
+    by_state: dict[str, list[str]] = {}
+    for name in names:
+        by_state.setdefault(_state(session, name, role), []).append(name)
+    return replace(said, text=" ".join(stated(same, f"{state}.") for state, same in by_state.items()) + advice)
+
+
+def _state(session: Session, name: str, role: str) -> str:
+    """What a resource is now that was asked to have this role: `is stopped`, `is running on node1`."""
+    parts = (name, *members_of(session.applied().cib, name))
+    where = whereabouts(session, name)
+    if where == "nowhere":
+        return "is stopped" if role == "Stopped" else "is not running"
+    if role in ("Started", "Stopped"):
+        return f"is {'still ' if role == 'Stopped' else ''}running {where}"
+    promoted = (one for one in instances(session) if one.resource in parts and one.role == "Promoted")
+    if nodes := tuple(dict.fromkeys(node for one in promoted for node in one.nodes)):
+        return f"is {'' if role == 'Promoted' else 'still '}promoted on {listed(nodes)}"
+    return f"is running {where}, but not promoted" if role == "Promoted" else "is demoted"
 
 
 def _set_meta(
     session: Session, names: tuple[ResourceId, ...], option: str, value: str | None, told: str, *, wait: bool = False
-) -> Outcome:
+) -> Message:
     cib = session.applied().cib
     edits = tuple(edit for name in names for edit in with_meta(cib, name, option, value))
     return carry_out(session, edits, stated(names, f"{told}."), wait=wait)

@@ -153,6 +153,10 @@ class WatchedScope:
             names.extend(str(node.node) for node in self._watch.status.nodes)
         return tuple(dict.fromkeys(names))
 
+    def uncommitted_ids(self) -> frozenset[str]:
+        """The objects that the draft adds."""
+        return self._session.uncommitted_ids()
+
     def shadow_names(self) -> tuple[str, ...]:
         """The names of the shadow configurations."""
         return self._session.shadow_names()

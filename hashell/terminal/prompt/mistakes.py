@@ -9,6 +9,7 @@ from typing import Final
 
 import msgspec
 
+from hashell.configuration.redefinition import redefined
 from hashell.errors import HashellError
 from hashell.grammar.bind import bind, resolve
 from hashell.grammar.complete import complete, expects_path, word_start
@@ -84,7 +85,9 @@ def remarks(line: str, cursor: int, scope: Scope) -> tuple[Remark, ...]:
 def _statement(text: str, scope: Scope) -> list[Diagnostic]:
     """Check a statement of the configure language, by itself and together with the configuration."""
     statements, wrong = parse_text(text)
-    cib = _without_wrong(scope.cib(), {found.id for one in statements for found in one.objects}, scope)
+    again = redefined(scope.cib(), statements, scope.uncommitted_ids())
+    cib = Cib(tuple(found for found in scope.cib().objects if found.id not in again)) if again else scope.cib()
+    cib = _without_wrong(cib, {found.id for one in statements for found in one.objects}, scope)
     edits, refused = lower(
         statements, cib, Mode.CREATE, lambda type_: scope.agents.resolve(type_) or default_agent(type_)
     )

@@ -176,7 +176,7 @@ class Prompt:
 
     def _print_remarks(self, remarks: tuple[Remark, ...]) -> None:
         """Print the mistakes of a statement that is now in the draft: a commit would refuse it, or warn."""
-        tell(*(f"{'warning' if one.is_warning else 'wrong'}: {one.text_with_hint}" for one in remarks))
+        tell(*(f"{'warning' if one.is_warning else 'error'}: {one.text_with_hint}" for one in remarks))
 
     def _read(self) -> str:
         if self._prompt is None:
@@ -261,8 +261,7 @@ class Prompt:
             sys.stdout.flush()
             match sys.stdin.readline().strip().lower():
                 case "c" | "commit":
-                    settled = self._session.commit_draft()
-                    sys.stdout.write(f"Committed as {settled.version}.\n")
+                    self._show(self._run_line(self._session, "commit"))
                     return True
                 case "d" | "discard":
                     self._session.discard()

@@ -5,13 +5,23 @@ from __future__ import annotations
 import pwd
 from pathlib import Path
 
-from hashell.errors import NoSuch, Refused, Usage
+from hashell.errors import Incomplete, NoSuch, Refused, Usage
 from hashell.outcomes import Message, Outcome, Table
 from hashell.session import Session
 from hashell.views.times import TO_THE_MINUTE, local_time
 from hashell.web.access.values import ADDRESS
 from hashelld.model.duration import format_duration
-from hashelld.wire.access_tokens import SESSION_MS, AccessToken, ListTokens, MakeToken, RevokeToken, TokenIs, TokensAre
+from hashelld.wire.access_tokens import (
+    SESSION_MS,
+    VALID_MS_MAX,
+    VALID_MS_MIN,
+    AccessToken,
+    ListTokens,
+    MakeToken,
+    RevokeToken,
+    TokenIs,
+    TokensAre,
+)
 from hashelld.wire.client import Done
 
 
@@ -39,6 +49,7 @@ def link(session: Session, user: str, for_ms: int, address: Path = Path(ADDRESS)
             "The web service does not run on this node. Start it with systemctl enable --now hashell-web, or serve the "
             "page yourself with hashell web."
         ) from None
+    session.intend(f"make a link that signs {user or 'you'} in at {server}")
     made = session.expect(MakeToken(user=user, for_ms=for_ms or SESSION_MS, is_link=True), TokenIs)
     url = f"{server}/sign-in?key={made.token}"
     until = format_duration(made.about.ends_ms - made.about.made_ms)
@@ -50,6 +61,9 @@ def token(session: Session, name: str, user: str, for_ms: int) -> Outcome:
     """An access token for a script."""
     if not for_ms:
         raise Usage("Say how long the token is to be valid, such as --for 90d.")
+    if session.options.dry_run and not VALID_MS_MIN <= for_ms <= VALID_MS_MAX:
+        raise Refused("an access token is valid for at least a minute, and at most a year (366d)")
+    session.intend(f"make an access token with the rights of {user or 'your user'} for {format_duration(for_ms)}")
     made = session.expect(MakeToken(user=user, for_ms=for_ms, purpose=name or "script"), TokenIs)
     end = local_time(made.about.ends_ms, TO_THE_MINUTE)
     text = (
@@ -72,7 +86,10 @@ def listed(session: Session) -> Outcome:
 def revoke(session: Session, name: str) -> Outcome:
     """End an access token, or a session in a browser."""
     if not name:
-        raise Usage("web revoke ID: hashell web tokens lists the ids")
+        raise Incomplete("web revoke", "the id of a token, as web tokens lists them", "ID")
+    if session.options.dry_run and all(one.id != name for one in session.expect(ListTokens(), TokensAre).tokens):
+        raise Refused(f"you have no access token '{name}'")
+    session.intend(f"revoke the access token {name}")
     session.expect(RevokeToken(name), Done)
     return Message(text=f"{name} is revoked.", data={"id": name})
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hashell.outcomes import Change, Planned
-from hashell.views.plan import beside, blocked_by_reason
+from hashell.views.plan import beside, hindered
 from hashell.web.pages.change import difference
 from hashell.web.pages.markup import Html, Inside, joined, tag
 from hashell.web.pages.parts import grid
@@ -32,10 +32,11 @@ def _row(change: Change) -> tuple[Inside, ...]:
 
 
 def _cannot(planned: Planned) -> Html | None:
-    found = [(", ".join(names), node, reason) for (node, reason), names in blocked_by_reason(planned).items()]
-    if not found:
-        return None
-    return joined(tag("p", "It cannot:"), grid(("resource", "node", "why"), found, label="What it cannot do"))
+    parts = []
+    for title, found in hindered(planned).items():
+        rows = [(", ".join(names), node, reason) for (node, reason), names in found.items()]
+        parts += [tag("p", f"{title}:"), grid(("resource", "node", "why"), rows, label=title)]
+    return joined(*parts) if parts else None
 
 
 def _difference(planned: Planned) -> Html | None:

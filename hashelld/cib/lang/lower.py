@@ -251,7 +251,7 @@ class _Lowering:
             hint = "add the new levels to them with edit fencing_topology"
         else:
             message = f"the {kind_name(old)} '{old.id}' already exists"
-            hint = "choose another id, or change the existing object with edit, set or load update"
+            hint = "choose another id, or change it with set or edit; to replace it, write update before the statement"
         self._report(statement.name, "id-in-use", message, hint)
 
     def _with_agent(self, statement: Statement, item: Object) -> Object | None:

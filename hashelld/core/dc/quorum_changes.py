@@ -14,8 +14,9 @@ from hashelld.cib.properties import properties
 from hashelld.core.clients.connections import Origin
 from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.dc.voters import Voters
-from hashelld.core.quorum.electorate import NotPossible, changed, is_pair_without_mode, told_change
+from hashelld.core.quorum.electorate import is_pair_without_mode, told_change
 from hashelld.core.state import NodeState
+from hashelld.takeover.electorate import NotPossible, changed
 from hashelld.wire.client import Answer, ChangeQuorum, Done, Refused
 from hashelld.wire.log import Author, ElectorateChange, Entry
 

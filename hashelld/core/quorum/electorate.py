@@ -1,10 +1,8 @@
-"""Which electorate may follow another one, and where a node's hashelld.toml differs. Without IO."""
+"""How an electorate grows and is told, and where a node's hashelld.toml differs. Without IO."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from collections.abc import Set as AbstractSet
-from typing import Final
 
 import msgspec
 
@@ -13,18 +11,7 @@ from hashelld.core.log import members_of
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import counted
-from hashelld.takeover.votes import is_joint_quorum, is_shrinking, votes_of
-from hashelld.wire.client import ChangeQuorum
-from hashelld.wire.log import HIGHEST, LOWEST, Checkpoint, Electorate
-
-
-VOTES_MAX: Final = 100
-WINDOW_MS: Final = 10_000
-"""last_man_standing_window if none was given."""
-
-
-class NotPossible(Exception):
-    """This electorate is not possible, or not now; the text says why, and what to do."""
+from hashelld.wire.log import Checkpoint, Electorate
 
 
 def with_joined(electorate: Electorate, node: NodeId, votes: int) -> Electorate:
@@ -32,98 +19,6 @@ def with_joined(electorate: Electorate, node: NodeId, votes: int) -> Electorate:
     after = electorate.with_votes({**electorate.votes, node: votes})
     is_pair = len(after.votes) <= 2 and all(count == 1 for count in after.votes.values())
     return after if is_pair else msgspec.structs.replace(after, two_node=False)
-
-
-def changed(
-    electorate: Electorate,
-    wish: ChangeQuorum,
-    present: AbstractSet[NodeId],
-    uncounted: AbstractSet[NodeId] = frozenset(),
-) -> Electorate:
-    """The electorate that an administrator asks for; `NotPossible` if its parts exclude each other.
-
-    The nodes in `present` have to be a quorum of it, and of the current one: otherwise the change would stop the
-    cluster. The nodes in `uncounted` are connected, but have not reported yet that they may vote, as in the moment
-    after they were added.
-    """
-    for name in wish.votes:
-        if name not in electorate.votes:
-            known = ", ".join(sorted(electorate.votes))
-            raise NotPossible(f"{name} has no vote (voters: {known}); to add a node: configure node NAME")
-    if electorate.network_arbiter in wish.votes:
-        raise NotPossible(
-            f"{electorate.network_arbiter} is the arbiter: it has a vote only while the votes of the others are even"
-        )
-    if wish.last_man_standing_window_ms is not None and not (wish.last_man_standing or is_shrinking(electorate)):
-        raise NotPossible("last_man_standing is off: switch it on first")
-    after = msgspec.structs.replace(
-        electorate,
-        two_node=electorate.two_node if wish.two_node is None else wish.two_node,
-        wait_for_all=_wait_for_all(electorate, wish),
-        tie_order=electorate.tie_order if wish.tie_order is None else wish.tie_order,
-        tie_breaker=electorate.tie_breaker if wish.tie_order is None else None,
-        last_man_standing_ms=_window_ms(electorate, wish),
-    ).with_votes({**electorate.votes, **wish.votes})
-    for reason in _contradictions(after, wish):
-        raise NotPossible(reason)
-    if not is_joint_quorum(after, electorate, present, is_settled=False):
-        total = sum(after.votes.values())
-        told = f"the connected nodes would have no quorum: {votes_of(after, present)} of {total} votes"
-        joining = f" without {' '.join(sorted(uncounted))}, whose vote is not confirmed as stored yet: try again"
-        raise NotPossible(told + joining * bool(uncounted))
-    return after
-
-
-def _wait_for_all(electorate: Electorate, wish: ChangeQuorum) -> bool:
-    if wish.two_node and not electorate.two_node:
-        return False  # There it is always on, and has no option of its own.
-    return electorate.wait_for_all if wish.wait_for_all is None else wish.wait_for_all
-
-
-def _window_ms(electorate: Electorate, wish: ChangeQuorum) -> int | None:
-    if wish.last_man_standing is False:
-        return None
-    if wish.last_man_standing_window_ms is not None:
-        return wish.last_man_standing_window_ms
-    return electorate.last_man_standing_ms or (WINDOW_MS if wish.last_man_standing else None)
-
-
-def _contradictions(after: Electorate, wish: ChangeQuorum) -> Iterator[str]:
-    """What excludes each other, as in the file that creates a cluster (hashelld-arbitration(7))."""
-    if any(not 0 <= votes <= VOTES_MAX for votes in after.votes.values()):
-        yield f"a node has 0 to {VOTES_MAX} votes"
-    if not sum(after.votes.values()):
-        yield "no node would have a vote"
-    words = [word for word in after.tie_order if word not in (LOWEST, HIGHEST)]
-    voters = sorted(name for name, votes in after.votes.items() if votes)
-    for word in words if wish.tie_order is not None else ():
-        if word not in voters:
-            yield (
-                f"'{word}' is not a node with a vote: auto_tie_breaker is lowest, highest or some of "
-                f"{', '.join(voters)}"
-            )
-    if len(set(after.tie_order)) != len(after.tie_order) or (len(after.tie_order) > 1 and len(words) == 0):
-        yield "auto_tie_breaker is lowest, or highest, or names of nodes, each once"
-    if after.two_node:
-        yield from _of_a_pair(after, wish)
-    has_arbiter = after.arbiter is not None or after.network_arbiter is not None
-    if has_arbiter and after.tie_order:
-        yield "auto_tie_breaker and an arbiter exclude each other"
-
-
-def _of_a_pair(after: Electorate, wish: ChangeQuorum) -> Iterator[str]:
-    is_alone = len(after.votes) == 1 and not wish.two_node  # One of a pair, whose peer is off.
-    if (len(after.votes) != 2 and not is_alone) or any(votes != 1 for votes in after.votes.values()):
-        told = ", ".join(f"{name} {votes}" for name, votes in sorted(after.votes.items()))
-        yield f"two_node is for two nodes with one vote each, but the votes are {told}"
-    if after.tie_order:
-        yield "auto_tie_breaker and two_node exclude each other: switch the other off first"
-    if after.last_man_standing_ms is not None:
-        yield "last_man_standing and two_node exclude each other: switch the other off first"
-    if wish.wait_for_all is False:
-        yield "wait_for_all cannot be switched off with two_node: a node that starts could fence its peer for nothing"
-    if after.arbiter is not None or after.network_arbiter is not None:
-        yield "an arbiter and two_node exclude each other"
 
 
 def is_pair_without_mode(electorate: Electorate) -> bool:

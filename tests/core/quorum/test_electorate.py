@@ -6,9 +6,10 @@ import pytest
 
 from hashelld.cib.document import Cib
 from hashelld.core.log import advance, members_of
-from hashelld.core.quorum.electorate import NotPossible, awaited, changed, disagreements, told_change, with_joined
+from hashelld.core.quorum.electorate import awaited, disagreements, told_change, with_joined
 from hashelld.model.ids import Epoch, NodeId, Version
 from hashelld.model.node import Node
+from hashelld.takeover.electorate import NotPossible, changed
 from hashelld.wire.client import ChangeQuorum
 from hashelld.wire.log import LOWEST, Change, Checkpoint, Electorate, ElectorateChange, Entry, Founding
 

@@ -98,7 +98,7 @@ def test_common_options_can_come_before_the_rest():
 @pytest.mark.parametrize(
     ("function", "text", "expected"),
     [
-        (stop, "", [("resource stop needs resource", 5)]),
+        (stop, "", [("resource stop needs the name of a resource", 5)]),
         (stop, "wbe", [("no resource 'wbe'", 5)]),
         (stop, "web web", [("no resource 'web' again", 9)]),
         (stop, "wbe vpi", [("no resource 'wbe'", 5), ("no resource 'vpi'", 9)]),

@@ -140,7 +140,7 @@ def test_words_are_taken_literally(run, tmp_path, value):
         (["nosuch"], 2),
         (["configure", "property", "stonith-enabled=perhaps"], 1),
         (["configure", "delete", "nosuch"], 2),
-        (["configure", "show"], 0),
+        (["configure", "node", "n1"], 0),
     ],
 )
 def test_exit_codes(run, words, code):

@@ -17,7 +17,7 @@ LIMIT_S = 60
 BLOCKS = {
     "single commands with root's prompt": (
         "# crm configure property stonith-enabled=false\n# crm configure rsc_defaults resource-stickiness=200\n",
-        "rsc_defaults rsc-options is in the draft",
+        "resource-stickiness: .* 200 .in the draft",
     ),
     "a session with prompts": (
         """\
@@ -39,7 +39,7 @@ property $id="cib-bootstrap-options" \\
 	no-quorum-policy="ignore" \\
 	default-action-timeout="60s"
 """,
-        "cib-bootstrap-options is in the draft",
+        "no-quorum-policy: stop .* ignore .in the draft",
     ),
     "replicated storage": (
         """\

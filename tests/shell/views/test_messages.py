@@ -32,5 +32,5 @@ def test_the_marks_stay_below_their_word(columns):
 
 
 def test_no_word_is_cut():
-    text = "wrong: the agent ocf:heartbeat:Dummmy is not installed; did you mean 'ocf:heartbeat:Dummy'?"
+    text = "error: the agent ocf:heartbeat:Dummmy is not installed; did you mean 'ocf:heartbeat:Dummy'?"
     assert fitted(text, 60).split() == text.split()

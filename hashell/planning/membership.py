@@ -1,0 +1,45 @@
+"""What the cluster sees when daemons are stopped or started on purpose."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from msgspec.structs import replace
+
+from hashell.intent import Event
+from hashelld.cib.view import ClusterView
+from hashelld.model.ids import NodeId
+from hashelld.policy import whatif
+from hashelld.takeover.votes import is_quorum, is_shrinking
+from hashelld.wire.client import StatusIs
+
+
+def leaving(status: StatusIs, nodes: Collection[str]) -> tuple[Event, ...]:
+    """The nodes hand their resources over; when they are gone, the others may have no quorum."""
+
+    def ask_to_leave(view: ClusterView) -> ClusterView:
+        marked = (replace(one, is_leaving=True) if one.node in nodes and one.online else one for one in view.nodes)
+        return replace(view, nodes=tuple(marked))
+
+    return ask_to_leave, lambda view: replace(view, has_quorum=view.has_quorum and _has_quorum(status, view))
+
+
+def joining(status: StatusIs, nodes: Collection[str]) -> tuple[Event, ...]:
+    """The nodes come online, which may bring the quorum back."""
+
+    def join(view: ClusterView) -> ClusterView:
+        for name in [one.node for one in view.nodes if one.node in nodes]:
+            view = whatif.node_up(view, name)
+        return replace(view, has_quorum=view.has_quorum or _has_quorum(status, view))
+
+    return (join,)
+
+
+def _has_quorum(status: StatusIs, view: ClusterView) -> bool:
+    """Are the nodes that are online enough? An arbiter is taken to be there."""
+    online = {one.node for one in view.nodes if one.online and not one.is_remote}
+    if status.setup is None:
+        return status.quorum.two_node or 2 * len(online) > sum(not one.is_remote for one in view.nodes)
+    electorate = status.setup.electorate
+    arbiters = {name for name in (electorate.arbiter, electorate.network_arbiter) if name is not None}
+    return electorate.two_node or is_shrinking(electorate) or is_quorum(electorate, {*online, *map(NodeId, arbiters)})
