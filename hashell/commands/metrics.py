@@ -11,7 +11,7 @@ from hashell.grammar.kinds import flag, word
 from hashell.grammar.registry import command
 from hashell.monitoring.cluster_metrics import cluster_metrics
 from hashell.monitoring.exposition import Metric, exposition
-from hashell.monitoring.own_metrics import incident_metrics, own_metrics, up
+from hashell.monitoring.own_metrics import finding_metrics, incident_metrics, own_metrics, up
 from hashell.outcomes import Listing, Message, Outcome
 from hashell.session import Session
 from hashell.status.overview import report
@@ -70,6 +70,7 @@ def _all(session: Session) -> Iterator[Metric]:
     changed_ms = _changed_ms(history) or _changed_ms(session.expect(GetHistory(limit=_ALL), HistoryIs))
     yield from cluster_metrics(found, cib, changed_ms)
     yield from own_metrics(found)
+    yield from finding_metrics(found.findings)
     yield from incident_metrics(history.incidents or ())
     yield _scraped(is_done=True)
 

@@ -39,8 +39,11 @@ def earlier(facts: Facts) -> Iterator[Finding]:
     is_harmless = counts.keys() <= {_MOVE, _BREAK}
     text = f"in the last 24 hours there {verb} {summary_of(counts)}"
     text += "" if is_harmless else f"; {by_count(counts.total(), 'it is', 'all are')} over"
-    advice = "to clear this note: acknowledge" if status.can_acknowledge else ""
-    yield Finding(NOTE, "earlier", "EARLIER", text, command="history events --since 24h", advice=advice)
+    look = "history events --since 24h"
+    if status.can_acknowledge:
+        yield Finding(NOTE, "earlier", "EARLIER", f"{text}. See {look}", command="acknowledge")
+    else:
+        yield Finding(NOTE, "earlier", "EARLIER", text, command=look)
 
 
 def is_open_to_acknowledge(one: Incident) -> bool:

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
 
+from hashell.findings.labels import KINDS
 from hashell.findings.resources import is_down
 from hashell.monitoring.exposition import Metric
-from hashell.outcomes import UNKNOWN, StatusReport
+from hashell.outcomes import UNKNOWN, Finding, StatusReport
 from hashelld.model.incident import DONE, FENCING, OUTAGE, Incident
 
 
@@ -53,6 +55,25 @@ def own_metrics(report: StatusReport) -> Iterator[Metric]:
         tuple(({"kind": one.kind}, one.count) for one in status.drops),
         "counter",
     )
+
+
+def finding_metrics(findings: Sequence[Finding]) -> Iterator[Metric]:
+    """The findings, and the verdict of `check`. Their texts have times, so they would make new series all the time."""
+    worst = max((one.state.exit_code for one in findings), default=0)
+    yield Metric("hashell_check_state", "The verdict of hashell check: 0 OK, 1 warning, 2 critical", (({}, worst),))
+    counts = Counter((one.severity, one.kind, one.label, one.resource, one.node) for one in findings)
+    yield Metric(
+        "hashell_findings",
+        "What is wrong, as hashell cluster health lists it; how many findings have these labels",
+        tuple(
+            ({"severity": severity, "kind": kind, "label": label, "meaning": KINDS[kind], **_about(resource, node)}, n)
+            for (severity, kind, label, resource, node), n in counts.items()
+        ),
+    )
+
+
+def _about(resource: str, node: str) -> dict[str, str]:
+    return {name: value for name, value in (("resource", resource), ("node", node)) if value}
 
 
 def incident_metrics(incidents: Iterable[Incident]) -> Iterator[Metric]:

@@ -23,6 +23,27 @@ groups:
         annotations:
           summary: "{{ $labels.resource }} is not running on any node"
           description: "Find out why: hashell resource why {{ $labels.resource }}"
+      - alert: ClusterResourceDoubled
+        expr: max by (resource, severity, job) (hashell_findings{kind="double"}) > 0
+        annotations:
+          summary: "{{ $labels.resource }} runs or ran on several nodes at the same time"
+          description: "Compare its data on them (hashell history splits), then: hashell acknowledge double"
+      - alert: ClusterCritical
+        expr: max by (label, meaning, job) (hashell_findings{severity="critical", kind!~"double|quorum|unclean"}) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.label }}: {{ $labels.meaning }}"
+          description: "For details and advice: hashell cluster health"
+      - alert: ClusterAtRisk
+        expr: >-
+          max by (label, meaning, job)
+          (hashell_findings{severity="warning", kind!~"double|node|standby|maintenance|unsafe|failure|pinned"}) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.label }}: {{ $labels.meaning }}"
+          description: "For details and advice: hashell cluster health"
       - alert: ClusterNodeUnclean
         expr: max by (node, job) (ha_cluster_pacemaker_nodes{status="unclean"}) == 1
         for: 1m

@@ -34,6 +34,8 @@ _LABELS: Final = {
     "resource cleanup": "Clean up {}",
     "resource manage": "Manage {}",
     "resource unmanage": "Unmanage {}",
+    "acknowledge": "Acknowledge what is over",
+    "acknowledge double": "Acknowledge that {} ran twice",
     "maintenance on": "Maintain the cluster",
     "maintenance off": "End maintenance of the cluster",
     "configure revert": "Take back version {}",

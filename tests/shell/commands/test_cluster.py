@@ -17,7 +17,7 @@ from hashelld.io import keys
 from hashelld.model.ids import NodeId
 from hashelld.model.score import INFINITY
 from hashelld.wire.client import LinkStatus, QuorumStatus, WatchdogStatus
-from tests.shell.findings_of import examine
+from tests.shell.findings.examine import examine
 from tests.shell.memory import Shell
 
 

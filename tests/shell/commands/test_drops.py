@@ -5,7 +5,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from hashelld.wire.drops import DROPS, Dropped
-from tests.shell.findings_of import examine
+from tests.shell.findings.examine import examine
 from tests.shell.memory import MemoryClient
 
 

@@ -16,7 +16,7 @@ from hashelld.io.qdisk import QuorumDisk
 from hashelld.model.ids import Epoch, Incarnation, NodeId, Version
 from hashelld.wire.client import QuorumStatus
 from hashelld.wire.sector import BLOCK_BYTES, Sector, image_bytes, offset_of
-from tests.shell.findings_of import examine
+from tests.shell.findings.examine import examine
 from tests.shell.memory import Shell
 
 
