@@ -50,5 +50,9 @@ def settings(facts: Facts) -> Iterator[Finding]:
         yield Finding(WARNING, "maintenance", "PAUSED", text, resources=everything, command="maintenance off")
     for text in facts.status.quorum.unsafe:
         yield Finding(WARNING, "unsafe", "UNSAFE", text, advice="configure fencing, or accept that data may be lost")
+    # Some notices repeat what has a finding of its own here; they are meant for shells of earlier releases.
+    unclean = [name for name, state in facts.states.items() if state == "UNCLEAN"]
+    told = tuple(text for name in unclean for text in (f"fencing of {name} failed (", f"{name} is lost and may still "))
     for text in facts.status.notices:
-        yield Finding(WARNING, "notice", "NOTICE", text, advice="see the log of the cluster's daemon")
+        if not text.startswith(told):
+            yield Finding(WARNING, "notice", "NOTICE", text, advice="see the log of the cluster's daemon")

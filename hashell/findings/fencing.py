@@ -8,19 +8,30 @@ from hashell.findings.facts import Facts
 from hashell.outcomes import CRITICAL, WARNING, Finding
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import is_device
+from hashelld.model.incident import FAILED, FENCING, Incident
 from hashelld.wire.client import NODE_LEVEL, StatusIs
 
 
 def attempts(facts: Facts) -> Iterator[Finding]:
     """Fencing that is under way, and nodes whose last fencing failed."""
-    advice = "see: help node fence"
     for text in facts.status.fencing:
-        yield Finding(WARNING, "fencing", "FENCING", f"fencing is under way: {text}", advice=advice)
+        yield Finding(WARNING, "fencing", "FENCING", f"fencing is under way: {text}", advice="see: help node fence")
     for done in {one.target: one for one in facts.status.fenced if one.level == NODE_LEVEL}.values():
-        if not done.ok:
-            text = f"fencing {done.target} failed: {done.reason or done.device}"
-            command = f"node power {done.target} status"
-            yield Finding(CRITICAL, "fencing", "FENCING", text, node=done.target, command=command, advice=advice)
+        if done.ok:
+            continue
+        name = done.target
+        text = f"fencing of {name} failed: {done.reason or done.device}"
+        if facts.states.get(name) == "UNCLEAN":
+            text += "; its resources are not started elsewhere"
+        elif facts.status.can_acknowledge:
+            if not any(_is_open_failure(one, name) for one in facts.status.incidents):
+                continue
+            text += f". When the device works again: acknowledge fencing {name}"
+        yield Finding(CRITICAL, "fencing", "FENCING", text, node=name, command=f"node power {name} status")
+
+
+def _is_open_failure(one: Incident, node: str) -> bool:
+    return one.kind == FENCING and one.node == node and one.outcome == FAILED and not one.acknowledged_by
 
 
 def devices(facts: Facts) -> Iterator[Finding]:
@@ -37,9 +48,11 @@ def devices(facts: Facts) -> Iterator[Finding]:
 
     coverage = Coverage(cib, facts.status)
     for cover in coverage.unfenceable():
-        text = f"{cover.text}; if it is lost, its resources do not start elsewhere"
+        text = f"{cover.text}. If it is lost, its resources do not start elsewhere; {cover.advice}"
         there = tuple(one.resource for one in facts.instances if cover.node in one.nodes)
-        yield Finding(WARNING, "device", "NO FENCE", text, node=cover.node, resources=there, advice=cover.advice)
+        yield Finding(
+            WARNING, "device", "NO FENCE", text, node=cover.node, resources=there, advice="see: help node power"
+        )
     for one in coverage.strangers():
         command = f"configure edit {one.device}"
         yield Finding(WARNING, "device", "NO FENCE", f"{one.text}; {one.advice}", one.device, command=command)

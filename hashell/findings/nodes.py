@@ -6,10 +6,11 @@ from collections.abc import Iterator
 from math import ceil
 from typing import Final
 
-from hashell.findings.facts import Facts
+from hashell.findings.facts import Facts, some
 from hashell.outcomes import CRITICAL, WARNING, Finding, NodeLine
 from hashell.views.times import TIME_OF_DAY, local_time, since
 from hashelld.model.incident import ASSUMED_OFF, LOST
+from hashelld.model.wording import by_count
 from hashelld.wire.client import LinkStatus
 from hashelld.wire.work import CONFIRMATION, RESTART_GRACE, Takeover
 
@@ -54,7 +55,9 @@ def _unclean(facts: Facts, node: NodeLine, takeover: Takeover | None) -> Finding
     text = f"{name} {state}, and may still run its resources"
     if takeover is not None and takeover.waits_for != CONFIRMATION:
         text += f". {_wait(takeover, facts.status.wall_ms)}"
-    if not facts.status.fencing and (takeover is None or not takeover.due_ms):
+    is_automatic = facts.status.fencing or (takeover is not None and takeover.due_ms)
+    would_help = facts.status.dc is not None or facts.status.quorum.two_node
+    if would_help and not is_automatic:
         text += f". Once you have made sure that it is powered off: node fence {name} --confirm"
     return Finding(CRITICAL, "unclean", "UNCLEAN", text, node=name, advice="see: help node fence")
 
@@ -91,4 +94,8 @@ def resting(facts: Facts) -> Iterator[Finding]:
         if node.state == "standby":
             yield Finding(WARNING, "standby", "STANDBY", text, node=name, command=f"node online {name}")
         elif node.state == "maintenance":
-            yield Finding(WARNING, "maintenance", "PAUSED", text, node=name, command=f"node ready {name}")
+            there = tuple(one.resource for one in facts.instances if name in one.nodes)
+            text += f": {some(there)} {by_count(len(there), 'is', 'are')} not managed" if there else ""
+            yield Finding(
+                WARNING, "maintenance", "PAUSED", text, node=name, resources=there, command=f"node ready {name}"
+            )

@@ -11,7 +11,7 @@ from hashell.outcomes import NOTE, Finding
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import containers_of
 from hashelld.model.ids import without_number
-from hashelld.model.incident import DOUBLE, FAILURE, FENCING, LOST, MOVED, OUTAGE, Incident
+from hashelld.model.incident import DOUBLE, FAILED, FAILURE, FENCING, LOST, MOVED, OUTAGE, Incident
 from hashelld.model.wording import by_count, counted, listed
 from hashelld.wire.client import StatusIs
 
@@ -24,18 +24,20 @@ WORDS: Final = {
     LOST: "lost node",
 }
 """The kinds of incidents that the status tells when they are over, and what one of them is called."""
+_VAIN: Final = "failed fencing"
 _MOVE: Final = "planned move"
 _BREAK: Final = "planned interruption"
 
 
 def earlier(facts: Facts) -> Iterator[Finding]:
-    """How much went wrong in the last day, and was repaired. A double run has a finding of its own."""
+    """How much went wrong in the last day, and was repaired. Double runs and failed fencing are told apart."""
     status = facts.status
     over = [one for one in status.incidents if is_open_to_acknowledge(one) and one.kind != DOUBLE]
+    over = [one for one in over if not (one.kind == FENCING and one.outcome == FAILED)]
     counts = counts_of(over, status, facts.cib)
     if not counts:
         return
-    verb = by_count(next(iter(counts.values())), "was", "were")
+    verb = by_count(counts.total(), "was", "were")
     is_harmless = counts.keys() <= {_MOVE, _BREAK}
     text = f"in the last 24 hours there {verb} {summary_of(counts)}"
     text += "" if is_harmless else f"; {by_count(counts.total(), 'it is', 'all are')} over"
@@ -59,21 +61,29 @@ def is_planned(outage: Incident, status: StatusIs) -> bool:
 
 
 def counts_of(incidents: Iterable[Incident], status: StatusIs, cib: Cib) -> Counter[str]:
-    """How many there are of each sort. The outages of a group's members at the same time are one."""
+    """How many there are of each sort. What happened to the members of a group at the same time counts once."""
     counts = Counter[str]()
     seen: dict[tuple[str, str], list[Incident]] = {}
     for one in incidents:
         word = WORDS[one.kind]
-        if one.kind == OUTAGE:
-            word = word if not is_planned(one, status) else _MOVE if one.outcome == MOVED else _BREAK
-            name = without_number(one.resource)
-            others = seen.setdefault((one.service or (name, *containers_of(cib, name))[-1], word), [])
+        if one.kind == OUTAGE and is_planned(one, status):
+            word = _MOVE if one.outcome == MOVED else _BREAK
+        elif one.kind == FENCING and one.outcome == FAILED:
+            word = _VAIN
+        if one.kind in (OUTAGE, DOUBLE):
+            others = seen.setdefault((service_of(one, cib), word), [])
             is_part = any(_overlap(one, other) for other in others)
             others.append(one)
             if is_part:
                 continue
         counts[word] += 1
-    return Counter({word: counts[word] for word in (*WORDS.values(), _MOVE, _BREAK) if counts[word]})
+    return Counter({word: counts[word] for word in (*WORDS.values(), _VAIN, _MOVE, _BREAK) if counts[word]})
+
+
+def service_of(incident: Incident, cib: Cib) -> str:
+    """The outermost group or clone around the resource of an incident, or the resource itself."""
+    name = without_number(incident.resource)
+    return (incident.service or name, *containers_of(cib, name))[-1]
 
 
 def summary_of(counts: Counter[str]) -> str:

@@ -17,13 +17,13 @@ def used_up(facts: Facts) -> Iterator[Finding]:
     """Nodes on which a resource may not run any more, because it failed there."""
     if not any(one.fail_counts or one.failures for one in facts.instances):
         return
-    running = {one.resource: one for one in facts.instances if one.nodes}
+    running = {one.resource: one for one in facts.instances if one.nodes and one.is_managed}
     failures = (one for one in facts.status.incidents if one.kind == FAILURE)
     last = {(str(without_number(one.resource)), one.node): one for one in failures}
     for limit in facts.prospects.limits():
         name, node = limit.resource, limit.node
         if name not in running:
-            continue  # It is down, or meant to be stopped.
+            continue  # It is down, stuck, or meant to be stopped.
         until = f"resource cleanup {name}"
         if limit.until_ms:
             until = f"{local_time(limit.until_ms, WITHOUT_YEAR)}, or {until}"
@@ -38,31 +38,29 @@ def unprotected(facts: Facts) -> Iterator[Finding]:
     """Services that would run nowhere after the loss of their node. Those with the same reason are one finding."""
     if not facts.has_state or not facts.status.quorum.has_quorum or not any(one.nodes for one in facts.instances):
         return
-    alike: dict[tuple[str, str, bool], list[str]] = {}
+    alike: dict[tuple[str, bool], list[str]] = {}
     for one in facts.prospects.stranded(_indispensable(facts)):
-        alike.setdefault((one.reason, one.role, one.is_pinned), []).append(one.service)
-    for (reason, role, is_pinned), names in alike.items():
-        goal = "no other instance that could be promoted" if role else "no other node to go to"
-        text = f"{some(names)} {by_count(len(names), 'has', 'have')} {goal}: {reason}"
+        if facts.states.get(one.node) not in ("UNCLEAN", "pending", "offline"):
+            goal = "no other instance that could be promoted" if one.role else "no other node to go to"
+            alike.setdefault((f"{goal}: {one.reason}" if one.reason else "", one.is_pinned), []).append(one.service)
+    for (trouble, is_pinned), names in alike.items():
+        text, command = f"{some(names)} {by_count(len(names), 'has', 'have')} {trouble}", f"resource why {names[0]}"
+        if not trouble:
+            whose = by_count(len(names), "its", "their")
+            text = f"{some(names)} would stop with the loss of {whose} node: the other nodes would have no quorum"
+            command = "cluster quorum"
+        kind, advice = ("pinned", "if that is intended: check --ignore pinned") if is_pinned else ("unprotected", "")
         yield Finding(
-            WARNING,
-            "pinned" if is_pinned else "unprotected",
-            "EXPOSED",
-            text,
-            names[0],
-            resources=facts.within(names),
-            command=f"resource why {names[0]}",
-            advice="if that is intended: check --ignore pinned" if is_pinned else "",
+            WARNING, kind, "EXPOSED", text, names[0], resources=facts.within(names), command=command, advice=advice
         )
 
 
-def _indispensable(facts: Facts) -> dict[str, str]:
-    """The nodes without which the others have no majority, each with that reason.
+def _indispensable(facts: Facts) -> frozenset[str]:
+    """The nodes without which the others have no majority.
 
-    Tie breakers and the like make this depend on more than votes; there, `cluster readiness` tells.
+    With tie breakers and the like, this depends on more than votes; `cluster readiness` takes those into account.
     """
     quorum = facts.status.quorum
     if quorum.rule != "majority" or quorum.modes or not quorum.decision:
-        return {}
-    reason = "the cluster loses its quorum with the next node"
-    return {name: reason for name, votes in quorum.voters.items() if quorum.votes - votes < quorum.needed}
+        return frozenset()
+    return frozenset(name for name, votes in quorum.voters.items() if quorum.votes - votes < quorum.needed)

@@ -6,14 +6,16 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from hashell.findings.facts import Facts, some
-from hashell.findings.past import is_planned
+from hashell.findings.past import counts_of, is_planned, service_of
 from hashell.outcomes import CRITICAL, UNKNOWN, WARNING, CheckState, Finding, Instance
 from hashell.planning.failback import BAN, PREFER
 from hashell.views.times import WITHOUT_YEAR, local_time, since
 from hashelld.cib.resources import kept_unpromoted, promoted_max_of
 from hashelld.model.ids import without_number
 from hashelld.model.incident import DOUBLE, FAILURE, OUTAGE, Incident
-from hashelld.model.wording import by_count, listed
+from hashelld.model.option import parse_boolean
+from hashelld.model.resource import Resource, value_of
+from hashelld.model.wording import by_count, listed, times
 from hashelld.policy.incident_text import cause_of, failure_on, lasted
 
 
@@ -29,25 +31,34 @@ def is_down(one: Instance) -> bool:
 
 
 def doubles(facts: Facts) -> Iterator[Finding]:
-    """Resources that run on several nodes, or did so in the last day."""
-    told = set()
+    """Services that run on several nodes, or did so in the last day while nobody has acknowledged it."""
+    alike: dict[tuple[str, bool], list[Incident]] = {}
     for one in facts.status.incidents:
         if one.kind == DOUBLE and not one.acknowledged_by:
-            name = without_number(one.resource)
-            began = local_time(one.at_ms, WITHOUT_YEAR)
-            verb, span = ("was", f"for {lasted(one)}, from {began}") if one.is_over else ("is", since(one.at_ms))
-            text = f"{name} {verb} running on {listed(one.nodes)} at the same time {span}: compare its data there"
-            if one.is_over:
-                command = f"acknowledge double {name}" if facts.status.can_acknowledge else "history splits"
-                yield Finding(WARNING, "double", "DOUBLE", text, name, command=command)
-            else:
-                told.add(name)
-                yield Finding(CRITICAL, "double", "DOUBLE", text, name, command="history splits")
+            alike.setdefault((service_of(one, facts.cib), one.is_over), []).append(one)
+    told: set[str] = set()
+    for (name, is_over), incidents in alike.items():
+        names = tuple(dict.fromkeys(without_number(one.resource) for one in incidents))
+        told.update(() if is_over else names)
+        yield _double(facts, name, names, incidents)
     for found in facts.instances:
         if len(found.nodes) > 1 and found.resource not in told and len(found.nodes) > _most(facts, found):
             state = "promoted" if found.role == "Promoted" else "running"
             text = f"{found.resource} is {state} on {listed(found.nodes)} at the same time: compare its data there"
             yield Finding(CRITICAL, "double", "DOUBLE", text, found.resource, command=f"resource why {found.resource}")
+
+
+def _double(facts: Facts, service: str, names: tuple[str, ...], incidents: Sequence[Incident]) -> Finding:
+    first, last = incidents[0], incidents[-1]
+    where = f"running on {listed(sorted({node for one in incidents for node in one.nodes}))} at the same time"
+    if not first.is_over:
+        text = f"{service} is {where} {since(first.at_ms)}: compare its data there"
+        return Finding(CRITICAL, "double", "DOUBLE", text, names[0], resources=names, command="history splits")
+    often = counts_of(incidents, facts.status, facts.cib).total()
+    span = f"for {lasted(last)}, from {local_time(last.at_ms, WITHOUT_YEAR)}"
+    text = f"{service} was {where} {span if often == 1 else f'{times(often)}, last {span}'}: compare its data there"
+    command = f"acknowledge double {service}" if facts.status.can_acknowledge else "history splits"
+    return Finding(WARNING, "double", "DOUBLE", text, names[0], resources=names, command=command)
 
 
 def _most(facts: Facts, one: Instance) -> int:
@@ -90,9 +101,7 @@ def not_running(facts: Facts) -> Iterator[Finding]:
         if not missing:
             continue
         outage = next((outages[one.resource] for one in missing if one.resource in outages), None)
-        nodes: tuple[str, ...] = tuple(
-            dict.fromkeys(node for one in missing if not one.activity for node in one.may_run_on)
-        )
+        nodes = tuple(sorted({str(node) for one in missing for node in one.may_run_on if node not in one.busy_on}))
         if outage is None and _is_coming(facts, missing):
             yield _about(name, missing, WARNING, "starting", "STARTING", _coming(facts, name, missing))
         elif nodes:
@@ -156,6 +165,8 @@ def _down(facts: Facts, name: str, missing: Sequence[Instance], outage: Incident
     if outage is not None:
         state = f"{by_count(many, 'has', 'have')} not worked {since(outage.at_ms)}"
     why = facts.blocked.get(first.resource) or (outage and outage.reason) or "; ".join(first.failures) or first.note
+    if not why and (unclean := [node for node, state in facts.states.items() if state == "UNCLEAN"]):
+        why = f"{listed(unclean)} {by_count(len(unclean), 'has', 'have')} to be fenced first"
     busy = next((f"; {one.activity.lower()} on {listed(one.busy_on)}" for one in missing if one.activity), "")
     return f"{subject} {state}{f': {why}' if why else ''}{busy}"
 
@@ -187,31 +198,32 @@ def unpromoted(facts: Facts) -> Iterator[Finding]:
 
 
 def _last_words(facts: Facts, parts: Sequence[Instance], told: str) -> str:
-    """What the agent said last about one of these primitives, unless that is told already."""
+    """What the agent said last about one of these primitives, or how it failed last; unless that is told already."""
     names = {one.resource for one in parts}
     said = [
-        (result.ended_ms, view.node, result.reason)
+        (result.ended_ms, result.reason.strip(), f"Its agent said on {view.node}: {result.reason.strip()}")
         for view in facts.status.nodes
         for result in view.status.operations
-        if result.reason and without_number(result.resource) in names
-        if result.interval_ms or result.operation != "monitor"
+        if result.reason.strip() and without_number(result.resource) in names
+        if result.interval_ms or result.operation != "monitor"  # A probe only tells that it did not run yet.
     ]
     said += [
-        (one.at_ms, one.node, one.reason)
+        (one.at_ms, one.reason.strip() or cause_of(one), f"On {local_time(one.at_ms, WITHOUT_YEAR)}, {cause_of(one)}")
         for one in facts.status.incidents
-        if one.kind == FAILURE and one.reason and without_number(one.resource) in names
+        if one.kind == FAILURE and without_number(one.resource) in names
     ]
-    _, node, words = max(said, default=(0, "", ""))
-    return f". Its agent said on {node}: {words.strip()}" if words.strip() not in told else ""
+    _, words, sentence = max(said, default=(0, "", ""))
+    return "" if words in told else f". {sentence}"
 
 
 def held_back(facts: Facts) -> Iterator[Finding]:
     """What the cluster cannot do, or was told not to do."""
     told = {one.resource for one in facts.instances if facts.has_state and is_down(one)}
+    failed = {(one.resource, text) for one in facts.instances for text in one.failures}
     for text in facts.status.blocked:
         name, _, reason = text.partition(": ")
         name = without_number(name)
-        if name not in told and not reason.startswith(_LIMIT):
+        if name not in told and not reason.startswith(_LIMIT) and (name, reason) not in failed:
             yield Finding(WARNING, "blocked", "BLOCKED", text, name, command=f"resource why {name}")
     for left in (one for one in facts.report.leftovers if not one.constraint.startswith((PREFER, BAN))):
         name = left.resource
@@ -224,13 +236,19 @@ def held_back(facts: Facts) -> Iterator[Finding]:
 def _unmanaged(facts: Facts) -> Iterator[Finding]:
     for name, parts in facts.services.items():
         loose = [one for one in parts if not one.is_managed]
-        if not loose:
-            continue
+        if not loose or any(facts.states.get(node) == "maintenance" for one in loose for node in one.nodes):
+            continue  # The finding of the node tells it.
         names = tuple(dict.fromkeys(one.resource for one in loose))
         subjects = (name,) if len(loose) == len(parts) else names
-        paused = [node for one in loose for node in one.nodes if facts.states.get(node) == "maintenance"]
-        command = f"resource manage {' '.join(subjects)}"
-        if paused or any(one.failures for one in loose):
-            command = f"node ready {paused[0]}" if paused else f"resource cleanup {name}"
         text = f"{some(subjects)} {by_count(len(subjects), 'is', 'are')} not managed"
+        command = f"resource manage {' '.join(subjects)}"
+        if any(one.failures for one in loose):
+            command = f"resource cleanup {name}"
+        elif kept := next((one for one in (name, *names) if _is_in_maintenance(facts, one)), ""):
+            command = f"maintenance off {kept}"
         yield Finding(WARNING, "maintenance", "PAUSED", text, names[0], resources=names, command=command)
+
+
+def _is_in_maintenance(facts: Facts, name: str) -> bool:
+    found = facts.cib.find(name)
+    return isinstance(found, Resource) and parse_boolean(value_of(found.meta, "maintenance") or "") is True

@@ -6,7 +6,7 @@ an order that cannot be kept, is not found here.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator
 from functools import cached_property
 
 import msgspec
@@ -45,6 +45,7 @@ class Stranded(msgspec.Struct, frozen=True):
     service: str
     node: NodeId
     reason: str
+    """Why no other node can take it; empty if one could, but not without the node that it runs on."""
     role: str = ""
     """"Promoted" if only this role has no other node."""
     is_pinned: bool = False
@@ -129,8 +130,8 @@ class Prospects:
 
     # -- Other nodes
 
-    def stranded(self, indispensable: Mapping[str, str]) -> Iterator[Stranded]:
-        """The services that could go nowhere. `indispensable`: nodes whose loss stops everything, with the reason."""
+    def stranded(self, indispensable: Collection[str]) -> Iterator[Stranded]:
+        """The services that could go nowhere. `indispensable`: nodes whose loss stops everything."""
         for top in self._situation.top:
             parts = [part for part in _bearers(top) if _is_service(part)]
             nodes = {at for part in parts for at in part.active}
@@ -145,12 +146,12 @@ class Prospects:
                 yield found
 
     def _stranded(
-        self, top: Item, bars: _Bars, here: int, indispensable: Mapping[str, str], role: str = ""
+        self, top: Item, bars: _Bars, here: int, indispensable: Collection[str], role: str = ""
     ) -> Stranded | None:
         node = self._situation.node_id(here)
         others = [at for at in self._nodes if at != here and not self._is_in_bundle(at)]
         if any(at not in bars for at in others):
-            return Stranded(top.id, node, indispensable[node], role) if node in indispensable else None
+            return Stranded(top.id, node, "", role) if node in indispensable else None
         if not others:
             return Stranded(top.id, node, "the cluster has one node")
         alike: dict[str, list[str]] = {}

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import NamedTuple
 
+from hashell.options import Options
 from hashell.outcomes import Outcome
 from hashell.run import run_line
 from hashell.session import Session
@@ -28,14 +29,14 @@ DUMMY = "ocf:heartbeat:Dummy"
 class Scene:
     """A simulated cluster with alpha, beta, gamma and the group stack, and a shell on one of its nodes."""
 
-    def __init__(self, nodes: int = 3, *, stonith: bool = True, mode: Mode = Mode.PLAIN) -> None:
-        self.world: SimWorld = settled(nodes, stonith=stonith, mode=mode)
+    def __init__(self, nodes: int = 3, *, stonith: bool = True, mode: Mode = Mode.PLAIN, **timers: int) -> None:
+        self.world: SimWorld = settled(nodes, stonith=stonith, mode=mode, timers=timers)
         self.viewer = self.world.dc()
 
     @property
     def session(self) -> Session:
         client = SimClient(self.world, NodeId(self.viewer))
-        return Session(client, agents=TestAgents(), programs=TestPrograms(), patience=Hasty())
+        return Session(client, Options(force=True), agents=TestAgents(), programs=TestPrograms(), patience=Hasty())
 
     def ask(self, line: str) -> Outcome:
         """Run a command; no time passes afterwards."""
@@ -140,10 +141,10 @@ def running_twice() -> Scene:
 
 def waiting_takeover() -> Scene:
     """Two nodes with a quorum disk and no fencing, just after the one with the group was cut off."""
-    scene = Scene(2, stonith=False, mode=Mode.DISK)
+    scene = Scene(2, stonith=False, mode=Mode.DISK, takeover_ms=20_000)
     scene.run(f"resource move stack {scene.peer()}").run("resource clear stack")
     scene.world.isolate(scene.home("disk") if scene.home("disk") != scene.viewer else scene.peer())
-    return scene.wait(2_500)
+    return scene.wait(5_000)
 
 
 def slow_start() -> Scene:
@@ -247,10 +248,12 @@ SITUATIONS: dict[str, Situation] = {
     "a takeover waits": Situation(waiting_takeover, 2, "LOST,UNKNOWN"),
     "there is no quorum": Situation(_without_quorum, 2, "QUORUM"),
     "a resource has used up a node": Situation(used_up, 1, "LIMIT"),
-    "a start failed on one node": Situation(_start_fails_here, 1, "LIMIT,FAILED"),
+    "a start failed on one node": Situation(_start_fails_here, 1, "LIMIT"),
     "a start fails everywhere": Situation(lambda: Scene().breaks("alpha", "start").crash(), 2, "DOWN,FAILED"),
-    "the last member of a group fails": Situation(lambda: Scene().breaks("service", "start").crash("service"), 2, "DOWN"),
-    "a stop failed, and nothing fences": Situation(_stop_fails, 2, "FAILED,UNKNOWN"),
+    "the last member of a group fails": Situation(
+        lambda: Scene().breaks("service", "start").crash("service"), 2, "DOWN"
+    ),
+    "a stop failed, and nothing fences": Situation(_stop_fails, 1, "FAILED,PAUSED"),
     "no node may run a resource": Situation(
         lambda: Scene().configure("location nowhere alpha rule -inf: defined #uname"), 2, "DOWN"
     ),
