@@ -37,9 +37,8 @@ def earlier(facts: Facts) -> Iterator[Finding]:
     counts = counts_of(over, status, facts.cib)
     if not counts:
         return
-    verb = by_count(counts.total(), "was", "were")
     is_harmless = counts.keys() <= {_MOVE, _BREAK}
-    text = f"in the last 24 hours there {verb} {summary_of(counts)}"
+    text = f"in the last 24 hours the cluster had {summary_of(counts)}"
     text += "" if is_harmless else f"; {by_count(counts.total(), 'it is', 'all are')} over"
     look = "history events --since 24h"
     if status.can_acknowledge:

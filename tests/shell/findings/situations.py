@@ -12,6 +12,7 @@ from hashell.session import Session
 from hashelld.cib.edit import Put
 from hashelld.cib.lang.lower import read_cib
 from hashelld.model.ids import NodeId
+from hashelld.wire.client import Cleanup
 from tests.shell.memory import TestAgents, TestPrograms
 from tests.shell.patience import Hasty
 from tests.sim.checks.witness import SimClient, runs_on
@@ -67,6 +68,10 @@ class Scene:
     def crash(self, resource: str = "alpha", then_ms: int = SOON_MS) -> Scene:
         self.world.host(self.home(resource)).agents.running[resource] = Running.NO
         return self.wait(then_ms)
+
+    def cleanup(self) -> Scene:
+        self.world.answer(self.viewer, Cleanup())
+        return self.wait()
 
     def breaks(self, resource: str, operation: str, *nodes: str) -> Scene:
         for name in nodes or self.world.names:
@@ -136,12 +141,12 @@ def running_twice() -> Scene:
     scene = Scene().run("resource meta alpha set multiple-active block")
     scene.world.is_unsafe = True
     scene.world.host(other(scene.world, scene.home())).agents.running["alpha"] = Running.YES
-    return scene.run("resource cleanup alpha")
+    return scene.cleanup()
 
 
 def waiting_takeover() -> Scene:
     """Two nodes with a quorum disk and no fencing, just after the one with the group was cut off."""
-    scene = Scene(2, stonith=False, mode=Mode.DISK, takeover_ms=20_000)
+    scene = Scene(2, stonith=False, mode=Mode.DISK, takeover_delay_ms=20_000)
     scene.run(f"resource move stack {scene.peer()}").run("resource clear stack")
     scene.world.isolate(scene.home("disk") if scene.home("disk") != scene.viewer else scene.peer())
     return scene.wait(5_000)
@@ -185,7 +190,7 @@ def _promoted_alone() -> Scene:
     return scene.wait()
 
 
-def _fencing_fails() -> Scene:
+def fencing_fails() -> Scene:
     scene = Scene().breaks("*", "reboot").breaks("*", "off")
     scene.run(f"resource move alpha {scene.peer()}").run("resource clear alpha")
     return _lost(scene, 2 * SOON_MS)
@@ -244,7 +249,7 @@ SITUATIONS: dict[str, Situation] = {
     "one of five nodes was lost and fenced": Situation(lambda: _lost(Scene(5)), 1, "LOST"),
     "one of two nodes was lost": Situation(lambda: _lost(Scene(2)), 1, "LOST,EXPOSED"),
     "the daemon of a node has ended": Situation(_daemon_ended, 2, "SILENT,UNKNOWN"),
-    "a lost node cannot be fenced": Situation(_fencing_fails, 2, "UNCLEAN,FENCING,UNKNOWN"),
+    "a lost node cannot be fenced": Situation(fencing_fails, 2, "UNCLEAN,FENCING,UNKNOWN"),
     "a takeover waits": Situation(waiting_takeover, 2, "LOST,UNKNOWN"),
     "there is no quorum": Situation(_without_quorum, 2, "QUORUM"),
     "a resource has used up a node": Situation(used_up, 1, "LIMIT"),
