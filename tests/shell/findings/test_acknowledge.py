@@ -41,7 +41,8 @@ def test_a_double_run_is_not_ok_until_it_is_acknowledged_and_then_on_every_node(
     assert "EARLIER" in labels(scene)
     said(scene, "acknowledge")
     scene.wait()
-    for scene.viewer in scene.world.names:
+    for name in scene.world.names:
+        scene.viewer = name
         assert verdict(scene) is CheckState.OK
         assert "EARLIER" not in labels(scene)
     kept = scene.ask("history splits alpha")

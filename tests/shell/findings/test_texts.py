@@ -15,7 +15,7 @@ from hashell.views.as_json import to_json
 from hashell.views.check import render_check
 from hashell.views.render import render
 from hashell.views.theme import Theme
-from hashelld.cib.xml.tree import parse
+from hashelld.cib.xml.tree import read_tree
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import ResourceId
 from hashelld.wire.client import StatusIs
@@ -172,7 +172,7 @@ def test_the_status_of_two_nodes_says_that_one_goes_on() -> None:
 def test_status_xml_is_that_of_crm_mon() -> None:
     listing = Shell().run("status xml")
     assert isinstance(listing, Listing)
-    root = parse(listing.text)
+    root = read_tree(listing.text)
     assert root.tag == "crm_mon"
     assert '<resource id="web"' in listing.text
 
