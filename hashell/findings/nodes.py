@@ -64,9 +64,11 @@ def _unclean(facts: Facts, node: NodeLine, takeover: Takeover | None) -> Finding
 
 def _absent(facts: Facts, node: NodeLine, link: LinkStatus | None) -> Finding:
     name, presence = node.node, "" if link is None else link.presence
-    start = "" if node.state == "arbiter lost" else f"cluster start {name}"
+    is_pacemaker = bool(facts.view.feature_set)
+    start = "" if node.state == "arbiter lost" or is_pacemaker else f"cluster start {name}"
 
     def found(label: str, text: str, command: str = start, advice: str = _UNHEARD) -> Finding:
+        advice = f"on {name}, run: systemctl start pacemaker" if is_pacemaker and not advice else advice
         return Finding(WARNING, "node", label, text, node=name, command=command, advice=advice)
 
     lost = [one for one in facts.status.incidents if one.kind == LOST and one.node == name and not one.is_over]

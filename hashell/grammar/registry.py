@@ -41,6 +41,7 @@ LEVELS: Final[dict[str, Level]] = {
             "hashell.commands.verify",
             "hashell.commands.status",
             "hashell.commands.check",
+            "hashell.commands.acknowledge",
             "hashell.commands.metrics",
             "hashell.commands.mon",
             "hashell.commands.failback",

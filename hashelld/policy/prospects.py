@@ -27,6 +27,7 @@ from hashelld.policy.placing.read_colocations import read_colocations
 from hashelld.policy.placing.tickets import apply_tickets
 from hashelld.policy.state.expand import expand
 from hashelld.policy.state.items import ColocationPair, Item
+from hashelld.policy.state.node import Node
 from hashelld.policy.state.stages import Kind, Stage
 
 
@@ -75,7 +76,7 @@ class Prospects:
         self._colocations = Colocations(situation)
         self._nodes = range(len(situation.nodes))
         # Placing changes scores and nodes, so what they forbid by themselves is read before.
-        self._troubles = {node.index: _Bar(_trouble(node.trouble)) for node in situation.nodes if not node.is_usable}
+        self._troubles = {node.index: _Bar(_trouble(node)) for node in situation.nodes if not node.is_usable}
         self._own = {item.index: self._own_bars(item) for item in situation.primitives()}
         self._bars: dict[int, _Bars] = {}
 
@@ -290,8 +291,13 @@ def _bar(source: str | None, item: Item) -> _Bar:
     return _Bar(source if not item.tallies else f"{item.called}: {source}")
 
 
-def _trouble(text: str) -> str:
-    return text.replace(" in standby", " is in standby").replace(" in maintenance", " is in maintenance")
+def _trouble(node: Node) -> str:
+    """Why a node takes no resources."""
+    if node.is_pending and not node.is_unclean:
+        return f"{node.id} is not in the cluster"  # It may be joining, or wait to be taken over.
+    if node.trouble in (f"{node.id} in standby", f"{node.id} in maintenance"):
+        return f"{node.id} is in {'standby' if node.is_standby else 'maintenance'}"
+    return node.trouble
 
 
 def _about(reason: str, nodes: list[str]) -> str:

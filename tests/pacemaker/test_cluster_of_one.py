@@ -20,6 +20,7 @@ LIMIT_S = 30.0
 LINES_LIMIT_S = 900.0
 """For a hundred commands, on a machine that has other work."""
 REFUSED = {
+    "acknowledge": "resource cleanup",
     "resource move": "already runs on node1",
     "resource secret": "cibsecret",
     "node power": "fence_x",

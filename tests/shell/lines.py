@@ -14,6 +14,7 @@ INIT: Final = f"cluster init node1=127.0.0.1 node2=127.0.0.2 --own node1 {DIRECT
 LINES: Final[dict[str, tuple[str, ...]]] = {
     "status": ("status full",),
     "check": ("check --ignore node",),
+    "acknowledge": ("acknowledge outage web",),
     "metrics": ("metrics",),
     "verify": ("verify",),
     "version": ("version",),

@@ -77,6 +77,7 @@ class MemoryClient:
             nodes=(),
             wall_ms=NOON_MS,
             daemon_version="0.1.0",
+            can_acknowledge=True,
         )
         self.pid: int | None = 100
         self.path = SOCKET_DEFAULT
@@ -126,6 +127,12 @@ class MemoryClient:
                 return wire.HistoryIs(tuple(self.entries[-limit:]), self.incidents if with_incidents else None)
             case wire.Cleanup(resource=resource, node=node):
                 return self._cleanup(resource, node)
+            case wire.Acknowledge(ids=ids):
+                self.incidents = tuple(
+                    replace(one, acknowledged_by="adam") if one.id in ids else one for one in self.incidents or ()
+                )
+                self.status = replace(self.status, incidents=self.incidents)
+                return wire.Done()
             case wire.SetAttribute(node=node, name=name, value=value):
                 self._set_attribute(node, name, value)
                 return wire.Done()

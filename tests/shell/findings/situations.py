@@ -11,7 +11,7 @@ from hashell.run import run_line
 from hashell.session import Session
 from hashelld.cib.edit import Put
 from hashelld.cib.lang.lower import read_cib
-from hashelld.model.ids import NodeId
+from hashelld.model.ids import NodeId, ResourceId
 from hashelld.wire.client import Cleanup
 from tests.shell.memory import TestAgents, TestPrograms
 from tests.shell.patience import Hasty
@@ -70,7 +70,7 @@ class Scene:
         return self.wait(then_ms)
 
     def cleanup(self) -> Scene:
-        self.world.answer(self.viewer, Cleanup())
+        self.world.answer(self.viewer, Cleanup(ResourceId("alpha")))
         return self.wait()
 
     def breaks(self, resource: str, operation: str, *nodes: str) -> Scene:

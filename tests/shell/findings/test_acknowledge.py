@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 
 import pytest
+from msgspec.structs import replace
 
 from hashell.errors import NoSuch, Refused
 from hashell.outcomes import Checked, CheckState, Incidents, Message
@@ -96,6 +97,7 @@ def test_a_wrong_word_is_refused() -> None:
 
 def test_an_older_daemon_is_not_sent_what_it_cannot_read() -> None:
     shell = Shell()
+    shell.client.status = replace(shell.client.status, can_acknowledge=False)
     with pytest.raises(Refused, match="too old for acknowledge: run it on a node that has been updated"):
         shell.run("acknowledge")
 
