@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import Annotated, Final
 
 from hashell.errors import NoSuch, Refused
+from hashell.findings.facts import DAY_MS
 from hashell.findings.past import WORDS, counts_of, is_open_to_acknowledge, summary_of
 from hashell.grammar.kinds import DryRun, Kind, node_candidates, resource_candidates
 from hashell.grammar.registry import command
@@ -21,8 +22,6 @@ from hashelld.policy.incident_text import told
 from hashelld.wire.client import Acknowledge, Done, GetHistory, HistoryIs
 
 
-_DAY_MS: Final = 86_400_000
-"""The status shows what is over for so long."""
 _TOLD_MAX: Final = 10
 
 
@@ -55,7 +54,7 @@ def acknowledge(session: Session, *what: What, dry_run: DryRun = False) -> Messa
         raise Refused(_why_not(session))
     known = session.expect(GetHistory(limit=1, with_incidents=True), HistoryIs).incidents or ()
     recent = [
-        one for one in known if one.kind in WORDS and (not one.is_over or one.ended_ms >= status.wall_ms - _DAY_MS)
+        one for one in known if one.kind in WORDS and (not one.is_over or one.ended_ms >= status.wall_ms - DAY_MS)
     ]
     meant = _meant(session, recent, what)
     over, lasting = [one for one in meant if is_open_to_acknowledge(one)], [one for one in meant if not one.is_over]

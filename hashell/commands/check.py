@@ -82,7 +82,8 @@ def check(
     """Check the cluster for a monitoring system such as Nagios, Icinga or Checkmk.
 
     The first line has the verdict and figures for graphs. The exit code is 0 if all is well, 1 for a warning, 2 if
-    something that should run does not run or the node has no quorum, and 3 if the state is unknown.
+    something that should run does not run or the node has no quorum, and 3 if the state is unknown. It tells
+    what status tells, without its notes; hashelld-monitoring(7) lists the kinds of findings.
     """
     try:
         with time_limit(timeout):

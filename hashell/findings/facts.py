@@ -4,19 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from functools import cached_property
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from hashell.outcomes import Instance, StatusReport
 from hashell.planning.failovers import Past
-from hashelld.cib.view import ClusterView
 from hashelld.model.ids import without_number
 from hashelld.model.wording import listed
+from hashelld.policy.prospects import Prospects
+from hashelld.policy.state.situation import Situation
 
 
-if TYPE_CHECKING:
-    from hashelld.policy.prospects import Prospects
-
-
+DAY_MS: Final = 86_400_000
+"""What is over is shown for so long, unless somebody acknowledges it."""
 NAMED_MAX: Final = 4
 """A sentence names at most so many resources."""
 
@@ -25,15 +24,16 @@ class Facts:
     """The state of a cluster. What takes time to work out is worked out once, and only if a source asks for it."""
 
     def __init__(
-        self, report: StatusReport, view: ClusterView, past: Past, secret_flaw: Callable[[str], str] | None = None
+        self, report: StatusReport, situation: Situation, past: Past, secret_flaw: Callable[[str], str] | None = None
     ) -> None:
         self.report = report
         self.status = report.status
         self.nodes = report.nodes
         self.instances = report.instances
-        self.view = view
+        self._situation = situation
+        self.view = situation.view
         """The input of the policy engine, with the applied configuration."""
-        self.cib = view.cib
+        self.cib = situation.cib
         self.past = past
         """What the cluster remembers of fail-overs."""
         self.secret_flaw = secret_flaw
@@ -74,9 +74,7 @@ class Facts:
     @cached_property
     def prospects(self) -> Prospects:
         """Where each resource may run, by the scores of the policy engine."""
-        from hashelld.policy.prospects import Prospects
-
-        return Prospects(self.view)
+        return Prospects(self._situation)
 
     def within(self, services: Iterable[str]) -> tuple[str, ...]:
         """These services and their primitives, for `Finding.resources`."""

@@ -4,34 +4,39 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from hashell.findings.facts import Facts
+from hashell.findings.facts import DAY_MS, Facts
 from hashell.outcomes import CRITICAL, WARNING, Finding
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import is_device
 from hashelld.model.incident import FAILED, FENCING, Incident
-from hashelld.wire.client import NODE_LEVEL, StatusIs
+from hashelld.wire.client import NODE_LEVEL, Fenced, StatusIs
 
 
 def attempts(facts: Facts) -> Iterator[Finding]:
     """Fencing that is under way, and nodes whose last fencing failed."""
     for text in facts.status.fencing:
         yield Finding(WARNING, "fencing", "FENCING", f"fencing is under way: {text}", advice="see: help node fence")
-    for done in {one.target: one for one in facts.status.fenced if one.level == NODE_LEVEL}.values():
-        if done.ok:
-            continue
-        name = done.target
+    for name, done in failed_fencings(facts.status).items():
         text = f"fencing of {name} failed: {done.reason or done.device}"
         if facts.states.get(name) == "UNCLEAN":
             text += "; its resources are not started elsewhere"
         elif facts.status.can_acknowledge:
-            if not any(_is_open_failure(one, name) for one in facts.status.incidents):
+            tries = [one for one in facts.status.incidents if _is_failure(one, name)]
+            is_old = 0 < done.ended_ms < facts.status.wall_ms - DAY_MS
+            if is_old or (tries and all(one.acknowledged_by for one in tries)):
                 continue
             text += f". When the device works again: acknowledge fencing {name}"
         yield Finding(CRITICAL, "fencing", "FENCING", text, node=name, command=f"node power {name} status")
 
 
-def _is_open_failure(one: Incident, node: str) -> bool:
-    return one.kind == FENCING and one.node == node and one.outcome == FAILED and not one.acknowledged_by
+def failed_fencings(status: StatusIs) -> dict[str, Fenced]:
+    """The nodes whose last fencing failed, each with that attempt."""
+    last = {str(one.target): one for one in status.fenced if one.level == NODE_LEVEL}
+    return {name: one for name, one in last.items() if not one.ok}
+
+
+def _is_failure(one: Incident, node: str) -> bool:
+    return one.kind == FENCING and one.node == node and one.outcome == FAILED
 
 
 def devices(facts: Facts) -> Iterator[Finding]:

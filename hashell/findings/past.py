@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator
 from typing import Final
 
 from hashell.findings.facts import Facts
+from hashell.findings.fencing import failed_fencings
 from hashell.outcomes import NOTE, Finding
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import containers_of
@@ -30,10 +31,11 @@ _BREAK: Final = "planned interruption"
 
 
 def earlier(facts: Facts) -> Iterator[Finding]:
-    """How much went wrong in the last day, and was repaired. Double runs and failed fencing are told apart."""
+    """How much went wrong in the last day, and was repaired. Double runs and devices that still fail are told apart."""
     status = facts.status
     over = [one for one in status.incidents if is_open_to_acknowledge(one) and one.kind != DOUBLE]
-    over = [one for one in over if not (one.kind == FENCING and one.outcome == FAILED)]
+    unfenced = failed_fencings(status)
+    over = [one for one in over if not (one.kind == FENCING and one.node in unfenced)]
     counts = counts_of(over, status, facts.cib)
     if not counts:
         return

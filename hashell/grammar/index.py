@@ -6,6 +6,8 @@ from typing import Final
 
 
 ROWS: Final = r"""
+- acknowledge hashell.commands.acknowledge
+  Take note of what went wrong and is over, so that status, check and the page no longer show it.
 - check hashell.commands.check
   Check the cluster for a monitoring system such as Nagios, Icinga or Checkmk.
 - demo hashell.commands.demo

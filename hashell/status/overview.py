@@ -17,7 +17,7 @@ from hashelld.cib.properties import properties
 from hashelld.cib.resources import effective_agent, is_promotable, members_of, parents_of, stopped_by
 from hashelld.cib.view import NodeView
 from hashelld.model.history import Role
-from hashelld.model.ids import NodeId, without_number
+from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Bundle, Clone, Group, Primitive, Template
 from hashelld.model.score import INFINITY
@@ -73,8 +73,13 @@ def report_of(
     from hashell.findings.facts import Facts
     from hashell.findings.find import find
     from hashell.planning.failovers import past_in
+    from hashelld.policy.certainty import certain_instances_of
+    from hashelld.policy.history.report import instances_of
+    from hashelld.policy.prospects import located
 
-    found = _instances(status, cib, has_cluster=has_cluster)
+    situation = located(view_of(status, cib))
+    states = certain_instances_of(situation, _unseen(status)) if has_cluster else instances_of(situation)
+    found = _instances(status, cib, states)
     shown = StatusReport(
         status=status,
         nodes=_node_lines(status, cib, found),
@@ -90,7 +95,7 @@ def report_of(
         ),
         is_in_maintenance=properties(cib).is_in_maintenance,
     )
-    facts = Facts(shown, view_of(status, cib), past or past_in(status), secret_flaw)
+    facts = Facts(shown, situation, past or past_in(status), secret_flaw)
     return replace(shown, findings=find(facts, is_thorough=secret_flaw is not None))
 
 
@@ -151,12 +156,13 @@ def _state(view: NodeView | None, given: Mapping[str, str], presence: str) -> st
 
 def instances(session: Session) -> tuple[Instance, ...]:
     """Every primitive, in the order of the configuration: once for each role that it has somewhere, or once stopped."""
-    return _instances(session.status(), session.applied().cib, has_cluster=session.client.has_cluster)
+    status, cib = session.status(), session.applied().cib
+    return _instances(status, cib, _states(status, cib, has_cluster=session.client.has_cluster))
 
 
-def _instances(status: StatusIs, cib: Cib, *, has_cluster: bool) -> tuple[Instance, ...]:
+def _instances(status: StatusIs, cib: Cib, known: Iterable[InstanceState]) -> tuple[Instance, ...]:
     found: dict[str, list[InstanceState]] = {}
-    for state in _states(status, cib, has_cluster=has_cluster):
+    for state in known:
         found.setdefault(without_number(state.resource), []).append(state)
     shown: list[Instance] = []
     fail_counts = _fail_counts(status)
@@ -188,10 +194,13 @@ def _states(status: StatusIs, cib: Cib, *, has_cluster: bool) -> tuple[InstanceS
         from hashelld.policy.history.report import instances
 
         return instances(view)
-    unseen = {one.node: one.resources if one.has_history else None for one in unknown_nodes(status)}
     from hashelld.policy.certainty import certain_instances
 
-    return certain_instances(view, unseen)
+    return certain_instances(view, _unseen(status))
+
+
+def _unseen(status: StatusIs) -> dict[NodeId, tuple[ResourceId, ...] | None]:
+    return {one.node: one.resources if one.has_history else None for one in unknown_nodes(status)}
 
 
 def _displayed(cib: Cib) -> list[str]:

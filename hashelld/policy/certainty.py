@@ -45,6 +45,11 @@ def certain_instances(view: ClusterView, unseen: Unseen) -> tuple[InstanceState,
         from hashelld.policy.placing.location_scores import apply_locations
 
         apply_locations(situation)
+    return certain_instances_of(situation, unseen)
+
+
+def certain_instances_of(situation: Situation, unseen: Unseen) -> tuple[InstanceState, ...]:
+    """The same for a situation whose histories and locations have been read."""
     judge = _Judge(situation, unseen)
     return tuple(state for name, items in named_items(situation) for state in judge.states(name, items))
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 from functools import cached_property
+from typing import Final
 
 import msgspec
 
@@ -16,6 +17,7 @@ from hashelld.model.ids import NodeId
 from hashelld.model.score import INFINITY
 from hashelld.model.wording import listed
 from hashelld.policy.history.read_all import observe
+from hashelld.policy.placing.clone_pairs import home_of
 from hashelld.policy.placing.colocation_scores import Colocations
 from hashelld.policy.placing.location_scores import (
     apply_criteria,
@@ -28,7 +30,12 @@ from hashelld.policy.placing.tickets import apply_tickets
 from hashelld.policy.state.expand import expand
 from hashelld.policy.state.items import ColocationPair, Item
 from hashelld.policy.state.node import Node
+from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind, Stage
+
+
+_OWN_SCORES: Final = ("node attribute", "no promotion score", "location ")
+"""The sources of a promotion priority that do not depend on where other resources run."""
 
 
 class Limit(msgspec.Struct, frozen=True):
@@ -57,20 +64,28 @@ class _Bar(msgspec.Struct, frozen=True):
     """What keeps a resource from a node."""
 
     reason: str
+    """It has `{}` in the place of the node, or names the node itself."""
     is_configured: bool = False
 
 
 _Bars = dict[int, _Bar]
 
 
+def located(view: ClusterView) -> Situation:
+    """The first phases of a plan: resources and nodes with their histories and locations."""
+    situation = expand(view)
+    observe(situation)
+    read_colocations(situation)
+    apply_locations(situation)
+    return situation
+
+
 class Prospects:
     """The scores of all resources before they are placed; and, if a question needs it, the placement."""
 
-    def __init__(self, view: ClusterView) -> None:
-        self._situation = situation = expand(view)
-        observe(situation)
-        read_colocations(situation)
-        apply_locations(situation)
+    def __init__(self, situation: Situation) -> None:
+        """Take over a situation that `located` has made."""
+        self._situation = situation
         apply_tickets(situation)
         apply_criteria(situation)
         self._colocations = Colocations(situation)
@@ -84,12 +99,12 @@ class Prospects:
 
     @cached_property
     def _placed(self) -> dict[str, list[Item]]:
-        """The primitives by their configured names, after they were placed."""
+        """The resources by their configured names, after they were placed."""
         from hashelld.policy.placing.assign import place
 
         place(self._situation, self._colocations)
         found: dict[str, list[Item]] = {}
-        for item in self._situation.primitives():
+        for item in self._situation.items:
             found.setdefault(item.base_id, []).append(item)
         return found
 
@@ -135,12 +150,12 @@ class Prospects:
         """The services that could go nowhere. `indispensable`: nodes whose loss stops everything."""
         for top in self._situation.top:
             parts = [part for part in _bearers(top) if _is_service(part)]
-            nodes = {at for part in parts for at in part.active}
+            if not any(part.active for part in parts):
+                continue
+            nodes, promoted = {at for part in _bearers(top) for at in part.active}, _promoted(top)
+            found = None
             if len(nodes) == 1:
                 found = self._stranded(top, self._of_service(top, parts), nodes.pop(), indispensable)
-            else:
-                found = None
-            promoted = {at for part in parts for at, stage in part.stages.items() if stage is Stage.PROMOTED}
             if found is None and len(promoted) == 1 and top.kind is Kind.CLONE:
                 found = self._stranded(top, self._of_promoted(top), promoted.pop(), indispensable, "Promoted")
             if found is not None:
@@ -158,7 +173,7 @@ class Prospects:
         alike: dict[str, list[str]] = {}
         for at in others:
             alike.setdefault(bars[at].reason, []).append(self._situation.node_id(at))
-        reason = "; ".join(_about(why, nodes) for why, nodes in alike.items())
+        reason = "; ".join(why.replace("{}", listed(nodes)) for why, nodes in alike.items())
         return Stranded(top.id, node, reason, role, is_pinned=all(bars[at].is_configured for at in others))
 
     def _is_in_bundle(self, at: int) -> bool:
@@ -219,21 +234,13 @@ class Prospects:
     def _of_promoted(self, clone: Item) -> _Bars:
         """The nodes on which no instance of a clone could be promoted."""
         bars = _merged(self._of(clone), self._troubles)
-        for part in self._placed.get(next((one.base_id for one in clone.primitives()), ""), ()):
-            instance = part if part.parent is clone else part.parent
-            if instance is None or part.home is None or part.home in bars:
-                continue
-            own = [(source, score) for source, score in instance.role_scores if source.startswith(_OWN_SCORES)]
-            if (own and sum(score for _, score in own) < 0) or any(score <= -INFINITY for _, score in own):
-                source = min(own, key=lambda pair: pair[1])[0]
-                if source.startswith("location "):
-                    bars[part.home] = _Bar(f"{source.removesuffix(' for the role')} rules out {{}}", is_configured=True)
-                else:
-                    bars[part.home] = _Bar(f"the agent of {clone.id} does not offer {{}} for promotion")
-        if clone.instance_max <= len(homes := {part.home for part in clone.primitives()} - {None}) and len(homes) > 1:
-            spare = _Bar(f"{clone.id} has no instance on {{}}", is_configured=True)
-            if all(at in bars or at in _promoted(clone) for at in homes):
-                bars = _merged(bars, {at: spare for at in self._nodes if at not in homes})
+        homes = {home: one for one in self._placed[clone.id][0].children if (home := home_of(one)) is not None}
+        bars = _merged(bars, {at: bar for at, one in homes.items() if (bar := _against_promotion(clone, one))})
+        others = homes.keys() - _promoted(clone)
+        if others and others <= bars.keys() and len(homes) >= clone.instance_max:
+            # An instance that is started elsewhere for the lost one has no score yet, nor the data to earn one.
+            bar = _Bar(f"{clone.id} has no instance on {{}}", is_configured=True)
+            bars = _merged(bars, {at: bar for at in self._nodes if at not in homes})
         return bars
 
     def _too_small(self, top: Item, parts: list[Item]) -> _Bars:
@@ -242,7 +249,7 @@ class Prospects:
         for part in parts:
             for name, amount in part.utilization.items():
                 needed[name] = needed.get(name, 0) + amount
-        placed = [item for items in self._placed.values() for item in items if item.utilization]
+        placed = [item for items in self._placed.values() for item in items if item.utilization and not item.children]
         if any(item.top.priority < top.priority for item in placed):
             return {}
         homes = {part.home for part in parts}
@@ -253,8 +260,15 @@ class Prospects:
         }
 
 
-_OWN_SCORES = ("node attribute", "no promotion score", "location ")
-"""The sources of a promotion priority that do not depend on where other resources run."""
+def _against_promotion(clone: Item, instance: Item) -> _Bar | None:
+    """What forbids the promotion of a placed instance, wherever other resources run."""
+    own = [(source, score) for source, score in instance.role_scores if source.startswith(_OWN_SCORES)]
+    source, least = min(own, key=lambda pair: pair[1], default=("", 0))
+    if least > -INFINITY and sum(score for _, score in own) >= 0:
+        return None
+    if source.startswith("location "):
+        return _bar(source.removesuffix(" for the role"), instance)
+    return _Bar(f"the agent of {clone.id} does not offer {{}} for promotion")
 
 
 def _promoted(clone: Item) -> set[int]:
@@ -298,8 +312,3 @@ def _trouble(node: Node) -> str:
     if node.trouble in (f"{node.id} in standby", f"{node.id} in maintenance"):
         return f"{node.id} is in {'standby' if node.is_standby else 'maintenance'}"
     return node.trouble
-
-
-def _about(reason: str, nodes: list[str]) -> str:
-    """A reason that has `{}` in the place of its nodes, or names its node itself."""
-    return reason.replace("{}", listed(nodes))

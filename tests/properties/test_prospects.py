@@ -9,7 +9,7 @@ from hashelld.cib.view import ClusterView
 from hashelld.cib.xml.status import read_view
 from hashelld.policy import whatif
 from hashelld.policy.plan import Plan, plan
-from hashelld.policy.prospects import Prospects
+from hashelld.policy.prospects import Prospects, located
 from hashelld.policy.simulate import carry_out
 from hashelld.policy.state.stages import Stage
 from tests.properties.cib_xml import NOW_S, cib_xml
@@ -36,7 +36,7 @@ def running(view: ClusterView, service: str, least: Stage) -> set[str]:
 def test_what_is_called_stranded_does_not_survive_its_node(cluster: Cluster):
     view = idle(replace(read_view(cib_xml(cluster), NOW_S * 1000), has_quorum=True))
     assume(not plan(view).actions)
-    for one in Prospects(view).stranded(()):
+    for one in Prospects(located(view)).stranded(()):
         least = Stage.PROMOTED if one.role else Stage.STARTED
         before, after = (running(each, one.service, least) for each in (view, idle(whatif.node_down(view, one.node))))
         assert not before or before - after, one

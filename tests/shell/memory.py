@@ -127,12 +127,6 @@ class MemoryClient:
                 return wire.HistoryIs(tuple(self.entries[-limit:]), self.incidents if with_incidents else None)
             case wire.Cleanup(resource=resource, node=node):
                 return self._cleanup(resource, node)
-            case wire.Acknowledge(ids=ids):
-                self.incidents = tuple(
-                    replace(one, acknowledged_by="adam") if one.id in ids else one for one in self.incidents or ()
-                )
-                self.status = replace(self.status, incidents=self.incidents)
-                return wire.Done()
             case wire.SetAttribute(node=node, name=name, value=value):
                 self._set_attribute(node, name, value)
                 return wire.Done()
@@ -146,7 +140,16 @@ class MemoryClient:
             case wire.ForceStart(is_question=is_question):
                 return wire.Done("node1 would vote alone." if is_question else "node1 goes on alone")
             case _:
-                return wire.Refused("invalid", f"{type(request).__name__} is not known here")
+                return self._acknowledge(request)
+
+    def _acknowledge(self, request: wire.Request) -> wire.Answer:
+        """The last request that is known."""
+        if not isinstance(request, wire.Acknowledge):
+            return wire.Refused("invalid", f"{type(request).__name__} is not known here")
+        known = self.incidents or ()
+        self.incidents = tuple(replace(one, acknowledged_by="adam") if one.id in request.ids else one for one in known)
+        self.status = replace(self.status, incidents=self.incidents)
+        return wire.Done()
 
     def events(self, timeout_ms: int) -> Iterator[wire.Changed | None]:
         while True:

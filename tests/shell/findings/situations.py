@@ -12,7 +12,7 @@ from hashell.session import Session
 from hashelld.cib.edit import Put
 from hashelld.cib.lang.lower import read_cib
 from hashelld.model.ids import NodeId, ResourceId
-from hashelld.wire.client import Cleanup
+from hashelld.wire.client import Cleanup, SetAttribute
 from tests.shell.memory import TestAgents, TestPrograms
 from tests.shell.patience import Hasty
 from tests.sim.checks.witness import SimClient, runs_on
@@ -204,11 +204,11 @@ def _daemon_ended() -> Scene:
 
 def replanning() -> Scene:
     """A script changes an attribute all the time, on which the place of a resource that starts slowly depends."""
-    scene = Scene().slows("alpha", "start", 3_000).slows("alpha", "stop", 3_000)
-    scene.configure("location by-load alpha rule score-attribute=free defined free", 0)
+    scene = Scene().slows("alpha", "start", 2_000).slows("alpha", "stop", 2_000)
+    scene.configure("location flapping alpha rule 1000: link eq 1 and #uname eq n1\nlocation steady alpha 500: n2")
     for turn in range(30):
-        say(scene.world, scene.world.names[turn % 3], f"attrd_updater -n free -U {100 * (turn + 1)}", "alpha")
-        scene.wait(500)
+        scene.world.ask("n1", SetAttribute(node=NodeId("n1"), name="link", value=str(turn % 2)))
+        scene.wait(1_000)
     return scene
 
 

@@ -13,8 +13,11 @@ from hashell.status.overview import report
 from hashell.views.as_json import to_json
 from hashell.web import actions
 from hashell.web.pages.routes import page
+from hashelld.model.ids import NodeId
+from hashelld.model.incident import FAILED, FENCING, Incident
+from hashelld.wire.client import Fenced
 from tests.shell.findings.situations import Scene, after_a_split, fencing_fails, running_twice
-from tests.shell.memory import Shell
+from tests.shell.memory import NOON_MS, Shell
 from tests.web.pages.scene import ADMIN, Reader
 
 
@@ -80,14 +83,22 @@ def test_what_is_going_on_stays() -> None:
     assert verdict(twice) is CheckState.CRITICAL
 
 
-def test_a_failed_fencing_can_be_acknowledged_only_when_the_node_is_back() -> None:
+def test_a_failed_fencing_is_not_hidden_while_the_node_is_unclean() -> None:
     scene = fencing_fails()
     said(scene, "acknowledge")
     assert {"UNCLEAN", "FENCING"} <= set(labels(scene))
-    scene.wait(30_000).world.host(scene.peer()).boot()
-    assert "UNCLEAN" not in labels(scene.wait(30_000))
-    said(scene, "acknowledge fencing")
-    assert "FENCING" not in labels(scene)
+
+
+def test_a_failed_fencing_of_a_node_that_runs_is_critical_until_it_is_acknowledged() -> None:
+    shell, target = Shell(), NodeId("node3")
+    failed = Fenced(target=target, operation="off", by=NodeId("node1"), device="pdu", ok=False, reason="no answer")
+    incidents = (Incident(id="1", kind=FENCING, at_ms=NOON_MS - 9, ended_ms=NOON_MS, node=target, outcome=FAILED),)
+    shell.client.incidents = incidents
+    shell.client.status = replace(shell.client.status, fenced=(failed,), incidents=incidents)
+    (found,) = report(shell.session).findings
+    assert found.state is CheckState.CRITICAL
+    assert shell.run(found.text.rpartition(": ")[2]).text == "Acknowledged 1 failed fencing."
+    assert report(shell.session).findings == ()
 
 
 def test_a_wrong_word_is_refused() -> None:

@@ -20,6 +20,7 @@ from tests.shell.findings.situations import SITUATIONS, Scene
 from tests.sim.checks.witness import runs_on
 from tests.sim.configuration import wanted
 from tests.sim.scenarios.role_steps import promoted_on
+from tests.tidy.sources import ROOT
 from tests.web.pages.scene import ADMIN
 
 
@@ -105,3 +106,10 @@ def test_all_agree_and_none_says_ok_where_a_service_is_down_doubled_or_unprotect
 
 def test_every_label_fits_its_column() -> None:
     assert all(len(label) <= 8 for label in LABELS)
+
+
+def test_the_manual_lists_every_kind_and_label() -> None:
+    manual = (ROOT / "man" / "hashelld-monitoring.7.md").read_text()
+    rows = re.findall(r"^\| `(\w+)` \| ([A-Z, ]+) \|", manual, re.MULTILINE)
+    assert {kind for kind, _ in rows} == set(KINDS)
+    assert {label for _, labels in rows for label in labels.split(", ")} == set(LABELS)

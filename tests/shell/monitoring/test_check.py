@@ -96,7 +96,7 @@ def test_only_the_last_fencing_of_a_node_counts() -> None:
         target=NodeId("node3"), operation="off", by=NodeId("node1"), device="pdu", ok=False, reason="no answer"
     )
     shell.client.status = replace(shell.client.status, fenced=(failed,))
-    assert checked(shell).summary == "fencing of node3 failed: no answer"
+    assert checked(shell).summary.startswith("fencing of node3 failed: no answer")
     shell.client.status = replace(shell.client.status, fenced=(failed, replace(failed, ok=True)))
     assert checked(shell).state is CheckState.OK
 
