@@ -2,7 +2,7 @@
 # Levels, commands and options are in the tables below. Only for names of the cluster, it calls hashell.
 
 _hashell_options="--socket --cluster --cib --shadow --file --json --force --yes --wait --show-secrets --version --help"
-_hashell_top="resource node configure cluster cib maintenance history ra script tools options check demo events failback help metrics mon pcs report simulate status verify version web"
+_hashell_top="resource node configure cluster cib maintenance history ra script tools options acknowledge check demo events failback help metrics mon pcs report simulate status verify version web"
 declare -gA _hashell_levels=(
     ["resource"]="ban cleanup clear constraints demote failback failcount locate maintenance manage meta move operations param promote restart scores secret start status stop trace tree unmanage untrace utilization why"
     ["node"]="attribute clearstate delete fence fence-history maintenance online power ready server show standby status-attr utilization"
@@ -17,6 +17,7 @@ declare -gA _hashell_levels=(
     ["options"]="editor output pager reset save set show sort-elements user wait"
 )
 declare -gA _hashell_command_options=(
+    ["acknowledge"]="--dry-run --json --yes --force --wait --help"
     ["check"]="--resource --node --ignore --warning --critical --no-daemon --timeout --json --yes --force --wait --help"
     ["demo"]="--script --as --json --yes --force --wait --help"
     ["events"]="--follow --limit --json --yes --force --wait --help"

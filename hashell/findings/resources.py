@@ -40,7 +40,7 @@ def doubles(facts: Facts) -> Iterator[Finding]:
     for (name, is_over), incidents in alike.items():
         names = tuple(dict.fromkeys(without_number(one.resource) for one in incidents))
         told.update(() if is_over else names)
-        yield _double(facts, name, names, incidents)
+        yield _double(facts, name if len(names) > 1 else names[0], names, incidents)
     for found in facts.instances:
         if len(found.nodes) > 1 and found.resource not in told and len(found.nodes) > _most(facts, found):
             state = "promoted" if found.role == "Promoted" else "running"

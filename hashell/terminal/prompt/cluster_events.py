@@ -7,6 +7,8 @@ import time
 from collections.abc import Callable
 from contextlib import closing
 
+from msgspec.structs import replace
+
 from hashell.client.follow import Follower
 from hashell.client.port import Client
 from hashell.errors import message_of
@@ -84,14 +86,21 @@ class Watch(Follower):
             answer = client.ask(GetCib())
             cib = answer if isinstance(answer, CibIs) else cib
         if (status, cib) != (self.status, self.cib) or self.trouble:
+            is_news = self.status is None or cib is not self.cib or _timeless(status) != _timeless(self.status)
             self.status, self.cib, self.trouble = status, cib, ""
             self._looked.set()
-            if cib is not None:
+            if cib is not None and is_news:
                 from hashell.planning.failovers import read_past
                 from hashell.status.overview import report_of
 
                 self.report = report_of(status, cib.cib, past=read_past(client, status), has_cluster=not self._is_file)
             self._changed()
+
+
+def _timeless(status: StatusIs) -> StatusIs:
+    """Without what differs in every answer. After a burst of events, most answers are the same otherwise."""
+    links = tuple(replace(link, silence_ms=None, clock_ahead_ms=0) for link in status.links)
+    return replace(status, wall_ms=0, links=links, view=status.view and replace(status.view, now_ms=0))
 
 
 class CachedAgents:
