@@ -190,7 +190,7 @@ def _dispatch(arguments: Arguments, session: Session, back_end: BackEnd) -> int:
         if "help" in arguments.flags:
             arguments.words.insert(0, "help")
         return _one_shot(session, arguments.words, back_end)
-    keep_going(session.live_client)
+    keep_going(session.live_client, lambda text: session.progress.warn(text))
     if "file" in arguments.values:
         return _script(session, arguments.values["file"])
     return _prompt_or_script(session, back_end)

@@ -59,7 +59,7 @@ def choose(
 
 
 def connect(back_end: BackEnd, warn: Callable[[tuple[str, ...]], None] | None = None) -> Client:
-    """A client, which connects at its first request. `warn` is told what the user should know about it."""
+    """A client, which connects at its first request. `warn` is told what a CIB file holds that hashell leaves out."""
     if back_end.kind == FILE:
         from hashell.client.offline import OfflineClient
 
@@ -71,7 +71,7 @@ def connect(back_end: BackEnd, warn: Callable[[tuple[str, ...]], None] | None = 
     if demo_of(back_end.path):
         from hashell.client.demo_client import DemoClient
 
-        return DemoClient(back_end.path, warn)
+        return DemoClient(back_end.path)
     from hashell.client.one_shot import OneShotClient
 
     return OneShotClient(back_end.path)
@@ -95,10 +95,10 @@ def keep_files_in_demo(environment: MutableMapping[str, str], back_end: BackEnd)
         environment[DEMO_FOLDER] = demo
 
 
-def keep_going(client: Client) -> None:
+def keep_going(client: Client, tell: Callable[[str], None]) -> None:
     """Let a shell that runs many commands outlive the node of a demo that it talks to."""
     if demo_of(client.socket):
         from hashell.client.demo_client import DemoClient
 
         if isinstance(client, DemoClient):
-            client.roams = True
+            client.tell = tell

@@ -27,11 +27,9 @@ def stand_in_for(agent: Agent) -> str:
     return f"the demo leaves this machine alone: it runs a stand-in for {agent}, which does nothing"
 
 
-def stand_ins(cib: Cib, changed: set[str], demo: str) -> Iterator[tuple[str, str]]:
-    """The changed objects that the demo does not carry out as they are written, each with a sentence."""
+def stand_ins(cib: Cib, demo: str) -> Iterator[tuple[str, str]]:
+    """The objects that the demo does not carry out as they are written, each with a sentence."""
     for found in cib.objects:
-        if found.id not in changed:
-            continue
         if isinstance(found, Alert):
             yield found.id, f"the demo calls no alert agent: it writes the alerts into {demo}/{ALERTS}"
         elif isinstance(found, Primitive) and (agent := effective_agent(cib, found)) and (told := stand_in_for(agent)):

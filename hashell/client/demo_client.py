@@ -19,16 +19,19 @@ LOOK_MS: Final = 200
 class DemoClient:
     """Talks to one node of a demo. If it `roams`, it goes on through another one when that daemon has ended."""
 
-    __slots__ = ("_client", "_leader", "_tell", "roams")
+    __slots__ = ("_client", "_leader", "tell")
 
-    def __init__(
-        self, path: str, tell: Callable[[tuple[str, ...]], None] | None = None, leader: DemoClient | None = None
-    ) -> None:
+    def __init__(self, path: str, leader: DemoClient | None = None) -> None:
         self._client = OneShotClient(path)
-        self._tell = tell
         self._leader = leader
         """The client of which this is `another`: it goes where that one goes."""
-        self.roams = leader is not None
+        self.tell: Callable[[str], None] | None = None
+        """Tells the user that the client goes on through another node. A single command does not do that."""
+
+    @property
+    def roams(self) -> bool:
+        """Does it go on through another node?"""
+        return self.tell is not None or self._leader is not None
 
     @property
     def name(self) -> str:
@@ -71,6 +74,7 @@ class DemoClient:
         """Yield each change, also that of the node; None after each `timeout_ms` without one."""
         look_ms, silent_ms = min(timeout_ms, LOOK_MS), 0
         while True:
+            self.roam()
             followed = self._client
             for event in followed.events(look_ms):
                 self.roam()
@@ -108,9 +112,9 @@ class DemoClient:
                 raise
             ended = node_of(self.socket)
             self.go_to(others[0])
-            if self._tell is not None:
+            if self.tell is not None:
                 told = f"The daemon of {ended} has ended. This shell goes on through {node_of(self.socket)}."
-                self._tell(("\n".join((told, *(f"  hashell --socket {one}" for one in others))),))
+                self.tell("\n".join((told, *(f"  hashell --socket {one}" for one in others))))
 
 
 def _listens(socket: str) -> bool:

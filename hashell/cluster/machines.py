@@ -7,6 +7,7 @@ calls systemctl, ssh or scp for it, or decides which hashelld.toml is meant.
 from __future__ import annotations
 
 import os
+from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
@@ -15,7 +16,7 @@ from hashell.client.port import Ended
 from hashell.cluster import config_files
 from hashell.cluster.service import UNIT, service_line
 from hashell.cluster.ssh import COMMAND_S, scp_to, ssh_to
-from hashell.errors import HashellError, Refused
+from hashell.errors import HashellError, Refused, Unreachable
 from hashell.files import read_file
 from hashell.session import Session
 from hashell.settings import SOCKET_DEFAULT
@@ -105,6 +106,14 @@ class Machines:
         """Start, stop, restart, enable or disable the daemon of a node."""
         self.require_service(verb, (node,))
         return self.run_on(node, service_line(verb))
+
+    def after_stop(self) -> None:
+        """Daemons were stopped, perhaps also the one that the shell talks to."""
+
+    def kill_daemon(self, pid: int) -> str:
+        """Kill the daemon that the shell talks to, for its supervisor to restart it. Returns why that failed."""
+        client = self._session.client
+        return self._session.programs.kill(pid, lambda: client.daemon_pid() == pid)
 
     def run_on(self, node: str, line: str) -> Ended:
         """Run a command line on a node of the running cluster, which ssh knows by its name."""
@@ -252,6 +261,22 @@ class DemoMachines(Machines):
         except Refused as refusal:
             return Ended(code=1, err=str(refusal))
         return Ended(code=0)
+
+    def after_stop(self) -> None:
+        """The prompt goes on through another node, and says so now."""
+        from hashell.client.demo_client import DemoClient
+
+        if isinstance(client := self._session.live_client, DemoClient):
+            with suppress(Unreachable):
+                client.roam()
+
+    def kill_daemon(self, pid: int) -> str:
+        """The demo kills it and starts another. A daemon that dies in any other way takes its node with it."""
+        from hashell.client.demo_control import order
+
+        self._session.intend(f"kill the process {pid}")
+        order(self._demo, "crash", self.own_node())
+        return ""
 
 
 def _refuse_without_cluster(session: Session, doing: str) -> None:

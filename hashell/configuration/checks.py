@@ -6,13 +6,14 @@ from collections.abc import Callable, Iterable, Sequence
 
 import msgspec
 
+from hashell.client.demo_folder import demo_of
 from hashell.configuration.secret_references import findings
 from hashell.errors import NEXT_ERROR, Refused, Unreachable
 from hashell.grammar.secrecy import secrets_of
 from hashell.session import Session
 from hashelld.cib.document import OP_DEFAULTS, Cib, Properties
 from hashelld.cib.edit import Edit, EditRefused
-from hashelld.cib.lang.diagnostic import Diagnostic, errors, render
+from hashelld.cib.lang.diagnostic import Diagnostic, Severity, errors, render
 from hashelld.cib.lang.lower import Resolver, default_agent, locate
 from hashelld.cib.lang.tree import Statement
 from hashelld.cib.resources import is_device
@@ -86,6 +87,7 @@ def check_change(session: Session, before: Cib, after: Cib) -> Checked:
     changed = {o.id for o in after.objects if old.get(o.id) != o}
     agents = _agent_findings(session, after, _concerned(after, changed), _clones(after) & changed)
     both = (*found, *agents, *(d for d in _secret_findings(session, after) if d.object in changed))
+    both += _demo_findings(session, before, after)
     return Checked(
         errors=[d for d in errors(found) if (d.code, d.message) not in known],
         objections=[d for d in both if d.is_objection and (d.code, d.message) not in known],
@@ -126,6 +128,20 @@ def _fencing_findings(session: Session, cib: Cib) -> list[Diagnostic]:
     except Unreachable:  # A draft can be checked while the cluster is away.
         status = None
     return list(coverage_warnings(cib, status))
+
+
+def _demo_findings(session: Session, before: Cib, after: Cib) -> tuple[Diagnostic, ...]:
+    """What a demo will not carry out as it is written. That is said once, when the agent is new."""
+    if not (demo := demo_of(session.client.socket)):
+        return ()
+    from hashell.client.demo_agents import stand_ins
+
+    known = set(stand_ins(before, demo))
+    return tuple(
+        Diagnostic(severity=Severity.WARNING, code="demo", message=f"{name}: {text}", object=name)
+        for name, text in stand_ins(after, demo)
+        if (name, text) not in known
+    )
 
 
 def _secret_findings(session: Session, cib: Cib) -> list[Diagnostic]:

@@ -22,11 +22,11 @@ START_S: Final = 20.0
 SETTLE_S: Final = 20.0
 
 
-def configuration(web_port: int) -> str:
-    """The configuration of the demo's cluster."""
+def configuration(web_port: int, stickiness: int = 10) -> str:
+    """The configuration of the demo's cluster. With a stickiness above 100, web does not return to node1 by itself."""
     return (
         "property stonith-enabled=false\n"
-        "rsc_defaults resource-stickiness=10\n"
+        f"rsc_defaults resource-stickiness={stickiness}\n"
         f"primitive web ocf:hashell:WebServer params address={ADDRESS} port={web_port} "
         "op monitor interval=2s timeout=20s\n"
         "primitive cache ocf:hashell:Dummy op monitor interval=10s timeout=20s\n"

@@ -32,6 +32,10 @@ _STAND_INS: Final = (
     "Here, without root, a small web server stands for the floating address, and another small daemon for the service. "
     "On your nodes, the agents above run."
 )
+_TIMERS: Final = (
+    "The demo uses other timers than the files above, so that you need not wait: a node counts as dead after 600 ms, "
+    "and the other one takes over at once. On your nodes, the imported timers hold."
+)
 
 
 class Measured(msgspec.Struct, frozen=True, kw_only=True):
@@ -58,6 +62,7 @@ def run_example(cluster: DemoCluster, example: Example, progress: Progress) -> M
         _wait_for(poller, FIRST, progress)
         progress.event(f"{cluster.url} answers from {FIRST}")
         progress.paragraph(_STAND_INS)
+        progress.paragraph(_TIMERS)
         watcher.wait_idle()
         commands = _Commands(cluster, progress)
         for words in example.shows:

@@ -110,13 +110,13 @@ class DemoCluster:
         """The address of the demo's web server; it is the same on all nodes."""
         return f"http://{ADDRESS}:{self.web_port}/"
 
-    def start(self) -> None:
+    def start(self, takeover_delay: str = "0s") -> None:
         """Write the configuration files, and start the daemons."""
         install_file(self.folder / KEY_NAME, new_key())
         write_stand_in(self.folder, program("hashell.demo.switch", str(self.folder)))
         for node in self.nodes:
             node.folder.mkdir()
-            write_file(node.folder / CONFIG_NAME, self._toml(node))
+            write_file(node.folder / CONFIG_NAME, self._toml(node, takeover_delay))
             self.boot(node)
 
     def boot(self, node: DemoNode) -> None:
@@ -166,7 +166,7 @@ class DemoCluster:
         for node in self.nodes:
             self.kill(node)
 
-    def _toml(self, own: DemoNode) -> str:
+    def _toml(self, own: DemoNode, takeover_delay: str = "0s") -> str:
         return config_text(
             cluster="demo",
             members=tuple(Member(node.name, (ADDRESS,), port=node.port) for node in self.nodes),
@@ -178,7 +178,7 @@ class DemoCluster:
                 # A daemon that dies takes its node with it, so the others need not wait for a new one.
                 "cluster": {"restart_grace": "600ms"},
                 # All processes of a node are killed together, so the others need not wait until they stop.
-                "quorum": {"takeover_delay": "0s"},
+                "quorum": {"takeover_delay": takeover_delay},
                 "agents": {
                     "environment": {MARK: str(own.folder)},
                     "secrets": str(self.folder / SECRETS),

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import json
+import os
 import subprocess  # noqa: TID251 - the page is a program of its own, as it is on a real node
 from collections.abc import Iterator
 from contextlib import contextmanager
 from importlib.util import find_spec
 
+from hashell.client.demo_folder import MARK
 from hashell.demo.nodes import ADDRESS, DemoNode, program
 
 
@@ -22,6 +24,7 @@ def page_of(node: DemoNode) -> Iterator[str]:
         stdin=subprocess.DEVNULL,
         stdout=subprocess.PIPE,
         stderr=subprocess.DEVNULL,
+        env={**os.environ, MARK: str(node.folder.parent)},  # It is swept away with the demo, not with the node.
         start_new_session=True,  # Ctrl-C at the demo's terminal is not for the page.
     ) as page:
         try:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import signal
 import subprocess  # noqa: TID251 - the prompt is a program of its own, with the terminal to itself
 from collections.abc import Callable, Iterator
@@ -24,6 +25,10 @@ from hashell.outcomes import Message, Outcome
 from hashell.views.progress import Progress
 
 
+STICKINESS: Final = 200
+"""More than web prefers node1, so that it stays away until failback."""
+TAKEOVER_DELAY: Final = "1s"
+"""At the prompt a node can be cut off. It then needs a moment to stop its resources, before the others start them."""
 _SIGNALS: Final = (signal.SIGTERM, signal.SIGHUP)
 
 
@@ -37,48 +42,52 @@ def run_demo(script: str | None, old: str | None, progress: Progress) -> Outcome
             if script is not None:
                 return Message(text="", data=msgspec.to_builtins(run_failover(cluster, progress)))
             progress.text("Starting three daemons on this machine, without root.")
-            cluster.start()
+            cluster.start(TAKEOVER_DELAY)
             with Supervisor(cluster), page_of(cluster.nodes[0]) as link:
-                return _run_prompt(cluster, progress, link)
+                code = _run_prompt(cluster, progress, link)
         except HashellError as failure:
             # The logs are deleted at the end, so their last lines are part of the error.
             raise type(failure)(f"{failure}\n{tails(cluster)}") from failure
+    if code:
+        raise Refused(f"The prompt ended with exit code {code}.")
+    return Message(text="")
 
 
-def _run_prompt(cluster: DemoCluster, progress: Progress, link: str) -> Outcome:
+def _run_prompt(cluster: DemoCluster, progress: Progress, link: str) -> int:
+    """Configure the cluster, and run the prompt. Returns its exit code."""
     with Watcher(cluster, cluster.nodes[0], progress) as watcher:
         status = watcher.wait_founded()
         progress.event(f"{', '.join(NAMES)} form a cluster: {status.quorum.reason}, DC is {status.dc}")
-        watcher.configure(configuration(cluster.web_port))
+        watcher.configure(configuration(cluster.web_port, STICKINESS))
+        watcher.wait_idle()
     with Poller(ADDRESS, cluster.web_port) as poller, progress.waiting("waiting for the web server"):
         seen = poller.wait_for(frozenset(NAMES), SETTLE_S)
     if seen is None:
         raise TimedOut(f"The web server did not answer at {cluster.url} within {SETTLE_S:g} s.")
     progress.event(f"web answers at {cluster.url} from {seen.node}")
     progress.text(_welcome(cluster, link))
+    socket = cluster.nodes[0].socket  # In the environment, it also counts for a hashell that the user starts with "!".
     with _interrupts_are_for_the_prompt():
         ended = subprocess.run(  # noqa: S603 - this very program
-            program("hashell", "--socket", cluster.nodes[0].socket), check=False
+            program("hashell", "--socket", socket), env={**os.environ, "HASHELL_SOCKET": socket}, check=False
         )
     progress.text("Stopping the demo's daemons and deleting their files.")
-    if ended.returncode:
-        raise Refused(f"The prompt ended with exit code {ended.returncode}.")
-    return Message(text="")
+    return ended.returncode
 
 
 def _welcome(cluster: DemoCluster, link: str) -> str:
     page = f"\nSee the cluster in a browser; this link works once:\n  {link}\n" if link else ""
     return (
         f"{page}\nThis is the prompt of node1. Try:\n"
-        "  status                       show what runs where\n"
-        "  node standby node1           move all resources away from node1\n"
-        "  node online node1            let node1 run resources again\n"
-        "  resource why web             explain why web runs where it does\n"
-        "  configure show               show the configuration\n"
-        "  quit                         end the demo, and delete its files\n"
-        "The demo has no fencing, and sets takeover_delay to 0: other nodes take over at once.\n"
-        f"In another terminal: curl {cluster.url}\n"
-        f"                     hashell --socket {cluster.nodes[1].socket}\n"
+        "  demo kill node1      pull its plug: web moves to another node\n"
+        "  status               look what runs where\n"
+        "  demo revive node1    bring the node back; web stays where it is\n"
+        "  failback             move web home to node1\n"
+        "  demo fencing on      add a toy power switch (STONITH), then: demo cut node1\n"
+        "  help, quit           Tab completes; quit ends the demo and deletes its files\n"
+        "The demo leaves this machine's services alone. Its timers are short: without\n"
+        f"fencing, the others take over {TAKEOVER_DELAY} after a node is lost (takeover_delay).\n"
+        f"In another terminal:\n  curl {cluster.url}\n  hashell --socket {cluster.nodes[1].socket}\n"
     )
 
 

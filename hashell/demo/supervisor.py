@@ -14,14 +14,17 @@ from hashell.client.daemon import DaemonSocket
 from hashell.client.demo_control import LINE_BYTES_MAX, Order, Report, State
 from hashell.client.demo_folder import CONTROL
 from hashell.client.one_shot import OneShotClient
+from hashell.cluster.crash_test.snapshot import is_member
 from hashell.demo.nodes import DemoCluster, DemoNode
 from hashell.errors import HashellError, Refused
 from hashell.retry import Clock, NotYet, wait_until
-from hashelld.wire.client import ISOLATION_MS_MAX, ISOLATION_MS_MIN, Done, Isolate
+from hashelld.wire.client import ISOLATION_MS_MAX, ISOLATION_MS_MIN, Done, GetStatus, Isolate, StatusIs
 
 
 LOOK_S: Final = 0.05
 START_S: Final = 60.0
+JOIN_S: Final = 10.0
+"""How long a start waits until the node has joined, so that the next command counts its vote."""
 BOOT_S: Final = 5.0
 """How long a node boots after the power switch has switched it on: long enough to see it fenced."""
 RENEW_S: Final = ISOLATION_MS_MAX / 1000 * 0.75
@@ -101,6 +104,8 @@ class Supervisor:
             self._switch(node, order)
         if order.verb in ("start", "revive", "crash"):
             self._await_daemon(node)
+        if order.verb == "start" and 2 * list(self._states.values()).count("running") > len(self._states):
+            wait_until(lambda: None if _has_joined(node) else NotYet(), JOIN_S, Clock(LOOK_S))
 
     def _switch(self, node: DemoNode, order: Order) -> None:
         self._tend(node)
@@ -155,6 +160,12 @@ class Supervisor:
 
         if isinstance(wait_until(look, START_S, Clock(LOOK_S)), NotYet):
             raise Refused(f"hashelld of {node.name} did not start within {START_S:g} s. Its log is {node.log}.")
+
+
+def _has_joined(node: DemoNode) -> bool:
+    with closing(OneShotClient(node.socket)) as client:
+        status = client.ask(GetStatus())
+    return isinstance(status, StatusIs) and is_member(status, node.name)
 
 
 def _isolate(node: DemoNode, for_ms: int) -> None:

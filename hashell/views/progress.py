@@ -138,6 +138,14 @@ class Progress:
         for line in text.split("\n"):
             self._write(indent + line)
 
+    def warn(self, text: str) -> None:
+        """A warning on standard error, also during a wait."""
+        if self._spinner is not None:
+            self._spinner.write_above(sys.stderr, f"warning: {text}\n")
+        else:
+            self._erase_plain()
+            sys.stderr.write(f"warning: {text}\n")
+
     def paragraph(self, text: str) -> None:
         """A sentence, wrapped at the width of the screen."""
         for line in paragraph(self._theme, text, indent="  ", first=""):

@@ -38,6 +38,4 @@ def test_the_short_run() -> None:
     short = collected("--short")
     folders = {str(path.parent.relative_to(ROOT)) for path in (ROOT / "tests").rglob("test_*.py")}
     assert folders - {str(PurePath(test.partition("::")[0]).parent) for test in short} == WITH_REAL_PEERS
-    assert collected("--short", "-m", "slow or needs") == [
-        "tests/shell/commands/test_demo.py::test_the_failover_script"
-    ]
+    assert collected("--short", "-m", "slow or needs") == ["tests/shell/demo/test_program.py::test_the_failover_script"]

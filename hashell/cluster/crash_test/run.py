@@ -10,6 +10,7 @@ import msgspec
 from hashell.cluster.crash_test.scenarios import Scenario, Task, fence, kill_daemon, resource, split
 from hashell.cluster.crash_test.snapshot import Snapshot, keeps_quorum, look, objections
 from hashell.cluster.crash_test.watch import NotSeen, Watch
+from hashell.cluster.machines import machines_of
 from hashell.configuration.agents import made_of
 from hashell.configuration.objects import resource_of
 from hashell.errors import NoSuch, Refused, TimedOut, Usage
@@ -93,7 +94,7 @@ def _task(session: Session, test: str, target: str, for_ms: int) -> Task:
         raise Refused(
             f"{target} is the node that this shell talks to. Run the test on another node, which can report the result."
         )
-    return Task(target=target, node=node, for_ms=for_ms, daemon=daemon)
+    return Task(target=target, node=node, for_ms=for_ms, daemon=daemon, is_demo=bool(machines_of(session).demo))
 
 
 def _objections_to(test: str, task: Task, status: StatusIs, cib: Cib, before: Snapshot) -> tuple[str, ...]:
@@ -105,7 +106,7 @@ def _objections_to(test: str, task: Task, status: StatusIs, cib: Cib, before: Sn
             node = NodeId(task.target)
             found = [] if properties(cib).has_fencing else ["fencing is disabled (stonith-enabled)"]
             if not fencing_devices(cib):
-                found.append("there is no active fencing device")
+                found.append(f"there is no active fencing device{': try demo fencing on' if task.is_demo else ''}")
             if not keeps_quorum(status.quorum, node):
                 found.append(_no_quorum_without(node))
             return tuple(found)
@@ -156,11 +157,12 @@ def _question(test: str, task: Task, status: StatusIs, cib: Cib, before: Snapsho
     match test:
         case "kill":
             return (
-                f"This kills hashelld on {node} (process {task.daemon}). {runs} Expected: its supervisor (systemd) "
-                "restarts it, and all resources keep running. Continue?"
+                f"This kills hashelld on {node} (process {task.daemon}). {runs} Expected: "
+                f"{'the demo' if task.is_demo else 'its supervisor (systemd)'} restarts it, and all resources keep "
+                "running. Continue?"
             )
         case "split":
-            expected = _split_expected(node, status, cib)
+            expected = _split_expected(task, status, cib)
             duration = format_duration(task.for_ms)
             return f"This cuts off {node} from the other nodes for {duration}. {runs} {expected} Continue?"
         case "fence":
@@ -178,8 +180,11 @@ def _question(test: str, task: Task, status: StatusIs, cib: Cib, before: Snapsho
             )
 
 
-def _split_expected(node: NodeId, status: StatusIs, cib: Cib) -> str:
+def _split_expected(task: Task, status: StatusIs, cib: Cib) -> str:
+    node = task.node
     if properties(cib).has_fencing and fencing_devices(cib):
+        if task.is_demo:
+            return f"Expected: the other nodes fence {node}, and it comes back. This shell goes on through one of them."
         return (
             f"Expected: the other nodes FENCE {node}, which also ends this shell"
             + (f", or {node} fences the other node" if status.quorum.two_node else "")

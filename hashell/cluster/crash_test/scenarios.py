@@ -7,7 +7,7 @@ from collections.abc import Callable
 import msgspec
 
 from hashell.client.port import Programs
-from hashell.cluster.crash_test.snapshot import Snapshot, changes, failures, fencings, look, losses
+from hashell.cluster.crash_test.snapshot import Snapshot, changes, failures, fencings, is_member, look, losses
 from hashell.cluster.crash_test.watch import NotSeen, Watch
 from hashell.cluster.machines import machines_of
 from hashell.configuration.agents import made_of, perform
@@ -24,6 +24,7 @@ class Task(msgspec.Struct, frozen=True, kw_only=True):
     for_ms: int = 0
     daemon: int | None = None
     """The process id of the daemon."""
+    is_demo: bool = False
 
 
 Scenario = Callable[[Watch, Task, Snapshot], None]
@@ -35,7 +36,7 @@ def kill_daemon(watch: Watch, task: Task, before: Snapshot) -> None:
     client, pid = watch.session.client, task.daemon
     assert pid is not None, "there is a daemon here"
     watch.begin(f"kill -9 of hashelld on {task.node} (process {pid})")
-    trouble = watch.session.programs.kill(pid, lambda: client.daemon_pid() == pid)
+    trouble = machines_of(watch.session).kill_daemon(pid)
     if trouble:
         raise Refused(f"hashelld was not killed: {trouble}.")
     client.close()
@@ -44,7 +45,7 @@ def kill_daemon(watch: Watch, task: Task, before: Snapshot) -> None:
         lambda _status: client.daemon_pid() not in (None, pid),
     )
     watch.seen("hashelld was restarted")
-    watch.wait(f"{task.node} is a member again", lambda status: _is_member(status, task.node))
+    watch.wait(f"{task.node} is a member again", lambda status: is_member(status, task.node))
     watch.seen(f"{task.node} is a member of the cluster again")
     after = _settled(watch)
     for text in (*changes(before, after), *losses(before, after), *failures(before, after)):
@@ -75,8 +76,9 @@ def split(watch: Watch, task: Task, before: Snapshot) -> None:
         watch.miss(text)
     is_pair = watch.session.status().quorum.two_node
     for one in fencings(before, after.fenced):
-        # With two nodes, one is expected to fence the other.
-        (watch.note if is_pair and one.ok and one.target != task.node else watch.miss)(_fencing_text(one))
+        # With two nodes, one is expected to fence the other. Only in the demo does the shell outlive its own node.
+        is_expected = task.is_demo if one.target == task.node else is_pair
+        (watch.note if is_expected and one.ok else watch.miss)(_fencing_text(one))
 
 
 def _until_healed(watch: Watch, task: Task) -> bool:
@@ -113,7 +115,7 @@ def fence(watch: Watch, task: Task, before: Snapshot) -> None:
     watch.seen("recovery on the other nodes is complete")
     for name in sorted({name for name, place, _role in before.places if place == node}):
         watch.note(f"{name} ran on {node}; it is now active on {', '.join(now.nodes_of(name)) or 'no node'}")
-    watch.wait(f"{node} is back (does its hashelld start at boot?)", lambda status: _is_member(status, node))
+    watch.wait(f"{node} is back (does its hashelld start at boot?)", lambda status: is_member(status, node))
     watch.seen(f"{node} is a member of the cluster again")
     after = _settled(watch)
     watch.seen("the cluster is idle")
@@ -161,7 +163,7 @@ def _break(watch: Watch, task: Task) -> None:
             raise Refused(f"{name} was not killed: {'; '.join(troubles)}.")
         return
     agent, parameters = made_of(watch.session.applied().cib, name)
-    if agent.standard == "systemd" and not machines_of(watch.session).demo:
+    if agent.standard == "systemd" and not task.is_demo:
         watch.begin(f"systemctl kill {agent.type} on {task.node}")
         ended = programs.run(
             ("systemctl", "kill", "--signal=SIGKILL", f"{agent.type.removesuffix('.service')}.service")
@@ -205,11 +207,6 @@ def _heard(status: StatusIs) -> bool:
     return any(link.presence == "alive" for link in status.links)
 
 
-def _is_member(status: StatusIs, node: NodeId) -> bool:
-    is_led = status.dc is not None and status.quorum.has_quorum
-    return is_led and any(view.node == node and view.online and not view.pending for view in status.nodes)
-
-
 def _is_gone(status: StatusIs, node: NodeId, incarnation: str) -> bool:
     """Has this incarnation of the node ended, and does the DC no longer wait for it?"""
     link = next((link for link in status.links if link.node == node), None)
@@ -219,4 +216,4 @@ def _is_gone(status: StatusIs, node: NodeId, incarnation: str) -> bool:
 
 
 def _is_whole(status: StatusIs) -> bool:
-    return bool(status.nodes) and all(_is_member(status, view.node) for view in status.nodes if not view.is_remote)
+    return bool(status.nodes) and all(is_member(status, view.node) for view in status.nodes if not view.is_remote)

@@ -102,6 +102,12 @@ def objections(status: StatusIs, cib: Cib) -> Iterator[str]:
         yield "the cluster is in maintenance mode, so it does not recover anything"
 
 
+def is_member(status: StatusIs, node: str) -> bool:
+    """Has this node joined a DC that has a quorum?"""
+    is_led = status.dc is not None and status.quorum.has_quorum
+    return is_led and any(view.node == node and view.online and not view.pending for view in status.nodes)
+
+
 def keeps_quorum(quorum: QuorumStatus, without: NodeId) -> bool:
     """Do the other nodes have a quorum without this one? With `two_node`, they always do."""
     if quorum.two_node:

@@ -11,7 +11,7 @@ from typing import Final
 import msgspec
 
 from hashell.client.connect import BackEnd, connect
-from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Member
+from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Member, socket_of
 from hashell.cluster.init.checks import Finding
 from hashell.cluster.init.facts import Facts
 from hashell.cluster.init.questions import Ask, ask_members, ask_name, first_address, is_agreed
@@ -20,7 +20,7 @@ from hashell.errors import HashellError, Refused, TimedOut
 from hashell.outcomes import Message, Outcome
 from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
-from hashell.settings import HASHELLD, SOCKET_DEFAULT
+from hashell.settings import HASHELLD
 from hashell.views.progress import Progress
 from hashelld import __version__
 from hashelld.model.wording import listed
@@ -155,7 +155,7 @@ def _await_cluster(session: Session, plan: Plan, limit_s: float) -> StatusIs:
     """Wait until all nodes are online and there is a DC."""
     wanted = {member.name for member in plan.members if not member.is_arbiter}
     if session.client.software != HASHELLD:  # Before there was a hashelld.toml, Pacemaker seemed to be the cluster.
-        session.talk_to(connect(BackEnd(HASHELLD, SOCKET_DEFAULT)))
+        session.talk_to(connect(BackEnd(HASHELLD, socket_of(plan.folder))))
 
     def look() -> StatusIs | NotYet:
         session.forget()

@@ -28,7 +28,8 @@ def toolbar(
     pieces = [] if remark is None else [_about_line(remark, width)]
     pieces += _draft(is_dirty=is_dirty)
     if report is None:
-        pieces.append(("class:bad", trouble.partition(":")[0] or "asking the cluster…"))
+        text, room = one_line(trouble.partition(":")[0]) or "asking the cluster…", max(width - 2, 1)
+        pieces.append(("class:bad", text if width_of(text) <= room else text[: room - 1] + "…"))
     else:
         pieces.extend(_cluster(report))
     return _fitting(pieces, width)

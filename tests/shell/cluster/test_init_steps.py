@@ -9,7 +9,7 @@ import pytest
 from hashell.client.port import Ended
 from hashell.client.programs import LocalPrograms
 from hashell.cluster import config_files
-from hashell.cluster.config_files import Member, config_text
+from hashell.cluster.config_files import config_text
 from hashell.cluster.init.checks import Wanted, findings
 from hashell.cluster.init.facts import Facts, probe, read_facts
 from hashell.cluster.init.questions import first_address
@@ -17,30 +17,12 @@ from hashell.cluster.init.run import asked, carry_out
 from hashell.cluster.init.steps import Plan
 from hashell.errors import Refused, Usage
 from hashell.outcomes import Message
-from hashelld import __version__
 from hashelld.config.file import load
+from tests.shell.cluster.new_machines import FACTS, MEMBERS, NOW_MS, plan_in, shell_with
 from tests.shell.memory import Shell
 
 
-NOW_MS = 1_800_000_000_000
-FACTS = f"time={NOW_MS}\nuser=0\nversion=hashell {__version__}\nsystemd=/bin/systemctl\nservice=inactive\nlistener=\n"
-MEMBERS = (Member("node1", ("10.0.0.1",)), Member("node2", ("10.0.0.2",)))
 LISTENER = 'tcp LISTEN 0 100 0.0.0.0:5409 0.0.0.0:* users:(("nginx",pid=7,fd=3))'
-
-
-def plan_in(folder: Path) -> Plan:
-    return Plan(name="web", members=MEMBERS, own="node1", port=5409, folder=folder)
-
-
-def shell_with(here: str = FACTS, there: str = FACTS, code: int = 0) -> Shell:
-    """A shell whose programs report these facts of this machine and of the others."""
-    shell = Shell()
-    shell.programs.answers = {
-        "sh": Ended(code=0, out=here),
-        "ssh": Ended(code=code, out=there, err="Permission denied (publickey)." if code else ""),
-        "date": Ended(code=0, out=f"{NOW_MS}\n"),
-    }
-    return shell
 
 
 def test_all_nodes_are_set_up_by_ssh(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:

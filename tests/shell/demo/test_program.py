@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from hashell.demo.nodes import program
+from tests.e2e.waiting import wait_until
 
 
 pytestmark = pytest.mark.slow
@@ -65,6 +66,7 @@ def test_the_example_of_an_older_cluster(tmp_path: Path, kind: str) -> None:
     measured = json.loads(done.stdout)["data"]
     gaps = [value for name, value in measured.items() if name.endswith("_gap_ms")]
     assert len(gaps) == 4
+    assert "The demo uses other timers than the files above" in " ".join(done.stderr.split())
     assert 0 < min(gaps) <= max(gaps) < measured["total_ms"]
     assert left_behind(tmp_path) == []
 
@@ -72,7 +74,7 @@ def test_the_example_of_an_older_cluster(tmp_path: Path, kind: str) -> None:
 def test_without_a_terminal_the_demo_reads_commands(tmp_path: Path) -> None:
     done = subprocess.run(
         [sys.executable, "-m", "hashell", "demo"],
-        input="resource locate web\n",
+        input="resource locate web\ndemo kill node1\ndemo cut node2\n",
         env={**os.environ, "TMPDIR": str(tmp_path)},
         capture_output=True,
         text=True,
@@ -81,6 +83,7 @@ def test_without_a_terminal_the_demo_reads_commands(tmp_path: Path) -> None:
     )
     assert done.returncode == 0, done.stderr
     assert "web       node1  Started" in done.stdout
+    assert "This shell goes on through node2." in done.stdout
     assert "/sign-in?key=" in done.stdout.partition("This is the prompt")[0]
     assert left_behind(tmp_path) == []
 
@@ -100,3 +103,20 @@ def test_nothing_is_left_after_a_signal(tmp_path: Path, number: signal.Signals) 
         demo.stderr.read()
         assert demo.wait(30) == 130
     assert left_behind(tmp_path) == []
+
+
+@pytest.mark.parametrize("number", [signal.SIGHUP, signal.SIGKILL])
+def test_nothing_is_left_when_the_demo_is_ended_at_its_prompt(tmp_path: Path, number: signal.Signals) -> None:
+    with subprocess.Popen(
+        COMMAND,
+        env={**os.environ, "TMPDIR": str(tmp_path)},
+        stdin=subprocess.PIPE,
+        stdout=subprocess.DEVNULL,
+        stderr=subprocess.PIPE,
+        text=True,
+    ) as demo:
+        assert demo.stderr is not None
+        next(line for line in demo.stderr if "In another terminal" in line)
+        demo.send_signal(number)
+        demo.wait(60)
+    wait_until(lambda: not left_behind(tmp_path), 60, "all processes and files are gone")

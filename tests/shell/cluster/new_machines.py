@@ -1,0 +1,31 @@
+"""Machines for `cluster init`, with programs that the test answers for."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from hashell.client.port import Ended
+from hashell.cluster.config_files import Member
+from hashell.cluster.init.steps import Plan
+from hashelld import __version__
+from tests.shell.memory import Shell
+
+
+NOW_MS = 1_800_000_000_000
+FACTS = f"time={NOW_MS}\nuser=0\nversion=hashell {__version__}\nsystemd=/bin/systemctl\nservice=inactive\nlistener=\n"
+MEMBERS = (Member("node1", ("10.0.0.1",)), Member("node2", ("10.0.0.2",)))
+
+
+def plan_in(folder: Path) -> Plan:
+    return Plan(name="web", members=MEMBERS, own="node1", port=5409, folder=folder)
+
+
+def shell_with(here: str = FACTS, there: str = FACTS, code: int = 0) -> Shell:
+    """A shell whose programs report these facts of this machine and of the others."""
+    shell = Shell()
+    shell.programs.answers = {
+        "sh": Ended(code=0, out=here),
+        "ssh": Ended(code=code, out=there, err="Permission denied (publickey)." if code else ""),
+        "date": Ended(code=0, out=f"{NOW_MS}\n"),
+    }
+    return shell

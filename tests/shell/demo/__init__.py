@@ -1,0 +1,1 @@
+"""Tests of the demo: its nodes, and that it leaves the machine alone."""
