@@ -19,7 +19,7 @@ declare -gA _hashell_levels=(
 declare -gA _hashell_command_options=(
     ["acknowledge"]="--dry-run --json --yes --force --wait --help"
     ["check"]="--resource --node --ignore --warning --critical --no-daemon --timeout --json --yes --force --wait --help"
-    ["demo"]="--script --as --json --yes --force --wait --help"
+    ["demo"]="--script --as --dry-run --json --yes --force --wait --help"
     ["events"]="--follow --limit --json --yes --force --wait --help"
     ["failback"]="--node --wait --dry-run --json --yes --force --help"
     ["metrics"]="--listen --rules --dashboard --json --yes --force --wait --help"
@@ -274,7 +274,6 @@ declare -gA _hashell_resources=(
 )
 declare -gA _hashell_wordless=(
     ["check"]="1"
-    ["demo"]="1"
     ["events"]="1"
     ["metrics"]="1"
     ["mon"]="1"

@@ -11,7 +11,7 @@ ROWS: Final = r"""
 - check hashell.commands.check
   Check the cluster for a monitoring system such as Nagios, Icinga or Checkmk.
 - demo hashell.commands.demo
-  Try a cluster of three nodes on this machine, without root.
+  Try a cluster of three nodes on this machine, without root; at its prompt, kill and revive its nodes.
 - events hashell.commands.events
   Show the latest events: commits, changes of the voters, nodes that left; newest last.
 - failback hashell.commands.failback

@@ -97,6 +97,17 @@ def test_after_a_split_without_fencing_it_is_told_what_ran_twice() -> None:
     }
 
 
+def test_a_node_that_lost_its_power_without_fencing_ran_nothing_twice() -> None:
+    world = settled(3, stonith=False)
+    lost = next(name for name in (home(world, one) for one in ("alpha", "beta", "gamma")) if name != world.dc())
+    world.host(lost).power_cut()
+    world.run(4 * SOON_MS)
+    assert told(world, world.dc(), OUTAGE)
+    world.boot(lost)
+    world.run(4 * SOON_MS)
+    assert told_by_all(world, DOUBLE) == []
+
+
 def test_moves_are_told_with_their_reason_and_stops_are_not_outages() -> None:
     world = settled(3)
     node = home(world)

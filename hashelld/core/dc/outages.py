@@ -138,10 +138,13 @@ class Outages:
                     replace(incident, ended_ms=max(up[node], incident.at_ms), outcome=outcome, to=node)
                 )
 
-    def on_returned(self, node: NodeId, at_ms: int, cib: Cib) -> None:
-        """A node that was assumed to be off has reported: what it did not stop has worked there all the time."""
+    def on_returned(self, node: NodeId, reported: AbstractSet[str], at_ms: int, cib: Cib) -> None:
+        """A node that was assumed to be off has reported: what it did not stop has worked there all the time.
+
+        That holds only for the `reported` services. A new daemon knows of none, and its probes will tell.
+        """
         for name, service in self.services.items():
-            if node in service.assumed_off:
+            if node in service.assumed_off and name in reported:
                 self.on_up(name, nature_of(cib, name), node, at_ms, is_migrated=False, is_found=True)
         self.compare()
 

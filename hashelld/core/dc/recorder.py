@@ -80,7 +80,8 @@ class Recorder:
         self._outages = Outages(self.incident_log)
         self._results = Results(state)
         self._causes = Causes()
-        self._joined: dict[NodeId, None] = {}
+        self._joined: dict[NodeId, frozenset[str]] = {}
+        """The nodes that have just joined, each with the resources of which it has a history."""
         self.has_presence_changed = True
         """A node may have been lost since `work` last looked at the nodes."""
 
@@ -130,7 +131,7 @@ class Recorder:
     def on_join(self, node: NodeId, status: NodeStatus) -> None:
         """A node has joined, and reports its whole status."""
         self.on_status(node, status)
-        self._joined[node] = None
+        self._joined[node] = frozenset(without_number(result.resource) for result in status.operations)
 
     def on_acknowledged(self, now: Millis, entry: Entry) -> None:
         """An entry of the log may say that a node is off, or that a resource is not wanted any more."""
@@ -157,8 +158,8 @@ class Recorder:
         if has_all:
             self._read()
             joined, self._joined = self._joined, {}
-            for node in joined:
-                self._outages.on_returned(node, wall_ms, self._state.log.cib)
+            for node, reported in joined.items():
+                self._outages.on_returned(node, reported, wall_ms, self._state.log.cib)
             self._outages.end_past({self._state.node, *self._state.membership.heard}, wall_ms)
         if self.has_presence_changed or self.incident_log.lasting(LOST):
             self.has_presence_changed = False
@@ -259,6 +260,8 @@ class Recorder:
                 self._missed_ms(name, node, at_ms) if is_found else self._state.own_wall_ms(node, result.started_ms)
             )
             cause = WITHOUT_DC if is_found else self._causes.take(node, result)
+            if is_found:  # If its node was assumed to be off, nothing tells that the assumption was wrong.
+                self._outages.services[name].assumed_off.pop(node, None)
             self._outages.on_down(name, nature, node, began_ms, result.started_ms, None if is_past else cause)
 
     def _missed_ms(self, name: str, node: NodeId, at_ms: int) -> int:
