@@ -44,7 +44,7 @@ def test_a_continued_example_is_still_the_same_command():
 
 def test_help_shows_literal_words_as_they_are_typed():
     (demo,) = (one for one in EVERY if one.path == "demo")
-    assert command_help(demo).text.startswith("usage: demo [--script failover] [--as heartbeat|")
+    assert command_help(demo).text.startswith("usage: demo [kill|cut|revive|fencing|use] [NODE] [--script failover]")
 
 
 @pytest.mark.parametrize("level", LEVELS)
