@@ -134,6 +134,17 @@ def write_file(path: FilePath, content: str | bytes) -> None:
                 _overwrite(target, data)
 
 
+def append_file(path: FilePath, content: str | bytes) -> None:
+    """Add to the end of a file of the user, as `>>` in a shell does; or raise `NotWritten`."""
+    with _reported(path):
+        target, old = _followed(os.fspath(path))
+        if _is_stream(old):
+            _write_stream(target, _encoded(content))
+            return
+        with _closed(os.open(target, os.O_WRONLY | os.O_CREAT | os.O_APPEND | os.O_NOFOLLOW, 0o666)) as descriptor:
+            _write_all(descriptor, _encoded(content))
+
+
 def install_file(path: FilePath, content: str | bytes, *, mode: int = PRIVATE, is_cache: bool = False) -> None:
     """Put a secret or a program with exactly this mode in the place of whatever is there, or raise `NotWritten`.
 

@@ -10,7 +10,7 @@ import sys
 from typing import TYPE_CHECKING, Final
 
 from hashell.client.connect import FILE, BackEnd, choose, connect, keep_files_in_demo, keep_going
-from hashell.errors import Failed, HashellError, Refused, Usage, report_of, unwritten
+from hashell.errors import Failed, HashellError, Refused, TimedOut, Usage, report_of, unwritten
 from hashell.settings import HASHELLD, PACEMAKER, prefer
 from hashell.start import EXIT_INTERRUPTED, EXIT_PIPE, collect_less_often
 
@@ -22,6 +22,10 @@ if TYPE_CHECKING:
 
 EXIT_UNKNOWN: Final = 3
 """The exit code with which `check` tells a monitoring system that the state is unknown."""
+TAB: Final = "--tab"
+"""How the completions of bash, zsh and fish call the program: the name of the shell and the line follow."""
+TAB_LIMIT_S: Final = 4.0
+"""After this time, Tab answers without a cluster or an agent that is silent."""
 _FLAGS: Final = {
     "--json": "json",
     "--yes": "yes",
@@ -156,6 +160,8 @@ def _is_check(argv: list[str]) -> bool:
 
 
 def _run(argv: list[str]) -> int:
+    if argv[:1] == [TAB] and len(argv) > 2:
+        return _tab(argv[1], argv[2], argv[3:])
     arguments = parse(argv)
     prefer(os.environ)
     if "version" in arguments.flags:
@@ -245,7 +251,9 @@ def _warn(notes: tuple[str, ...]) -> None:
 
 def _concerns_shadows(arguments: Arguments) -> bool:
     if "complete" in arguments.values:
-        return arguments.values["complete"].startswith("cib ")
+        return "shadow" in arguments.values or any(
+            word in arguments.values["complete"] for word in ("cib ", "-c ", "--shadow")
+        )
     return "shadow" in arguments.values or not arguments.words or arguments.words[0] == "cib"
 
 
@@ -289,7 +297,6 @@ def _script(session: Session, path: str, *, commits: bool = False) -> int:
     """
     from hashell.files import name_of, read_file
     from hashell.grammar.pasted import script
-    from hashell.outcomes import Message
     from hashell.run import run_line
     from hashelld.model.text import COMMANDS
 
@@ -297,14 +304,11 @@ def _script(session: Session, path: str, *, commits: bool = False) -> int:
     session.options.is_script = True
     for number, statement in script(name, read_file(path, COMMANDS)):
         try:
-            ran = run_line(session, statement)
+            _script_line(session, statement)
         except (Refused, Usage) as error:
             raise Refused(f"{name}:{number}: {error}") from error
         except HashellError as error:
             raise type(error)(f"{name}:{number}: {error}") from error
-        _show(ran)
-        if isinstance(ran.outcome, Message) and ran.exit_code:
-            raise Refused(f"{name}:{number}: the script stops here")
         if session.is_finished:
             return 0
     if session.is_dirty and commits and session.level == "configure":
@@ -312,6 +316,28 @@ def _script(session: Session, path: str, *, commits: bool = False) -> int:
     elif session.is_dirty:
         raise Refused(f"{name}: the script ends with uncommitted changes, and they were not applied. Add: commit")
     return 0
+
+
+def _script_line(session: Session, line: str) -> None:
+    """Run the commands of a line of a script. It starts no programs: scripts are also taken from other people."""
+    from hashell.grammar.lines import first_step
+    from hashell.outcomes import Message
+    from hashell.run import run_line
+
+    while line and not session.is_finished:
+        if line.lstrip().startswith("!"):
+            raise Usage("! runs a program only at the prompt. To mix commands and programs, call hashell from sh.")
+        step = first_step(line, session.level, takes_programs=False)
+        ran = run_line(session, step.command)
+        if step.file:
+            from hashell.terminal.pager import show_in_file
+
+            show_in_file(ran.outcome, step.file, as_json=ran.as_json, appends=step.appends)
+        else:
+            _show(ran)
+        if isinstance(ran.outcome, Message) and ran.exit_code:
+            raise Refused("the script stops here")
+        line = step.rest
 
 
 def _show(ran: Ran) -> None:
@@ -328,6 +354,38 @@ def _complete(session: Session, line: str) -> int:
 
     for candidate in complete(line, len(line), session):
         sys.stdout.write(f"{candidate.text}\t{candidate.description}\n")
+    return 0
+
+
+def _tab(shell: str, line: str, details: list[str]) -> int:
+    """Print what fits at the end of a command line of another shell."""
+    collect_less_often()
+    import signal
+    from contextlib import ExitStack
+
+    from hashell.grammar.shells import answer, program_choice
+
+    def scope_of(options: list[str]) -> Session:
+        arguments = parse([*options, "--complete", line])
+        values = arguments.values
+        back_end = choose(os.environ, cib=values.get("cib"), socket=values.get("socket"), cluster=values.get("cluster"))
+        keep_files_in_demo(os.environ, back_end)
+        session = _session(arguments, back_end)
+        stack.callback(session.client.close)
+        return session
+
+    def give_up(_signal: int, _frame: object) -> None:
+        raise TimedOut("Tab waits no longer.")
+
+    prefer(os.environ)
+    with ExitStack() as stack:
+        stack.callback(signal.signal, signal.SIGALRM, signal.signal(signal.SIGALRM, give_up))
+        signal.setitimer(signal.ITIMER_REAL, TAB_LIMIT_S, 1.0)
+        try:
+            choice = program_choice(line, scope_of)
+        finally:
+            signal.setitimer(signal.ITIMER_REAL, 0)
+    sys.stdout.writelines(f"{one}\n" for one in answer(shell, choice, line, details))
     return 0
 
 

@@ -196,6 +196,10 @@ class Session:
         """The objects that the draft adds."""
         return self.drafts.new_ids
 
+    def recent_entries(self) -> tuple[wire.HistoryEntry, ...]:
+        """The latest entries of the cluster's log, the newest last."""
+        return self.expect(wire.GetHistory(), wire.HistoryIs).entries
+
     def shadow_names(self) -> tuple[str, ...]:
         """The names of the shadow configurations."""
         return () if self.shadows is None else self.shadows.names()

@@ -15,6 +15,7 @@ from typing import Final
 import msgspec
 
 from hashell.client.agent_folders import CONFIG, agent_folder
+from hashell.client.agent_titles import title_in
 from hashell.client.demo_folder import FENCE_AGENTS
 from hashell.client.device_calls import COMPILED, EXTERNAL, GLUE_PATH, PATH, device_call
 from hashell.client.port import AgentCall
@@ -46,7 +47,9 @@ UNIT_FOLDERS: Final = (
 )
 
 FENCE: Final = "fence_"
-_CACHE_FORMAT: Final = "3"
+_NO_AGENTS: Final = frozenset({"fence_ack_manual", "fence_check", "fence_node", "fence_tool"})
+"""Tools of cman that are named like fencing agents."""
+_CACHE_FORMAT: Final = "4"
 _OWN_FOLDER: Final = Path(shared.__file__).parents[1] / "agents" / "ocf"
 
 
@@ -124,7 +127,7 @@ class InstalledAgents:
             case "heartbeat":
                 names = set(_programs(self._places.heartbeat_scripts))
             case "stonith":
-                names = {name for name in _programs(self._places.fence_agents) if name.startswith("fence_")}
+                names = {name for name in _programs(self._places.fence_agents) if name.startswith(FENCE)} - _NO_AGENTS
                 names |= {EXTERNAL + name for name in _programs(self._places.external_plugins)}
                 compiled = {file.stem for file in _entries(self._places.compiled_plugins) if file.suffix == ".so"}
                 names |= compiled - USELESS_PLUGINS
@@ -172,11 +175,20 @@ class InstalledAgents:
         return self._is_here(agent)
 
     def offered(self) -> Iterator[tuple[str, str]]:
-        """The full names of all agents, each with its title if its metadata is cached."""
+        """The full names of all agents, each with its title if that is known without running the agent."""
         for agent in self.agents():
-            path = self._path(agent)
-            known = self._metadata.get(agent) or (None if path is None else _load(self._cache_file(path)))
-            yield str(agent), "" if known is None else known.shortdesc
+            yield str(agent), self._title(agent)
+
+    def _title(self, agent: Agent) -> str:
+        path = self._path(agent)
+        known = self._metadata.get(agent)
+        if known is None and agent.standard in ("systemd", "service"):
+            files = (folder / f"{agent.type}.service" for folder in self._places.unit_folders)
+            return title_in(next((one for one in files if one.exists()), self._places.init_scripts / agent.type))
+        written = title_in(path) if known is None and path is not None else ""
+        if not written and known is None and path is not None:
+            known = _load(self._cache_file(path))
+        return written or ("" if known is None else title_of(known))
 
     def metadata(self, agent: Agent | str) -> Metadata | None:
         """The metadata of an agent; None if it is not installed, or has no valid metadata."""
@@ -326,16 +338,23 @@ class InstalledAgents:
         return self._places.cache / f"{key}.json"
 
 
+def title_of(metadata: Metadata) -> str:
+    """What an agent is for, in one line."""
+    return " ".join((metadata.shortdesc or metadata.longdesc.partition(". ")[0]).split())
+
+
 def _plugin_metadata(agent: Agent, path: Path) -> Metadata | None:
     """A script of cluster-glue describes only its parameters, or at least names them."""
     environment = {"PATH": GLUE_PATH, "LC_ALL": "C"}
     told = _run([str(path), "getinfo-xml"], environment, METADATA_TIMEOUT_S) or ""
+    title = (_run([str(path), "getinfo-devname"], environment, METADATA_TIMEOUT_S) or "").strip()
     if told.strip():
         with suppress(MetadataRefused):
-            return parse_metadata(f'<resource-agent name="{agent.type}">{told}</resource-agent>')
+            found = parse_metadata(f'<resource-agent name="{agent.type}">{told}</resource-agent>')
+            return msgspec.structs.replace(found, shortdesc=title)
     names = _run([str(path), "getconfignames"], environment, METADATA_TIMEOUT_S) or ""
     parameters = tuple(Parameter(name=name) for name in names.split())
-    return Metadata(agent=agent.type, parameters=parameters) if parameters else None
+    return Metadata(agent=agent.type, shortdesc=title, parameters=parameters) if parameters else None
 
 
 def _entries(folder: Path) -> Iterator[Path]:

@@ -7,9 +7,8 @@ from typing import Annotated, Final
 
 from hashell.client.port import Ended
 from hashell.errors import Refused
-from hashell.grammar.kinds import Kind
-from hashell.grammar.scope import Scope
-from hashell.outcomes import Candidate, Outcome
+from hashell.grammar.kinds import Kind, node_candidates
+from hashell.outcomes import Outcome
 
 
 _OPTIONS: Final = ("-o", "BatchMode=yes", "-o", "ConnectTimeout=5")
@@ -17,13 +16,8 @@ _OPTIONS: Final = ("-o", "BatchMode=yes", "-o", "ConnectTimeout=5")
 COMMAND_S: Final = 600.0
 
 
-def machine_names(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
-    """The nodes that are not on the command line yet."""
-    return [Candidate(name, "node") for name in scope.node_names() if name not in before]
-
-
 # Any name is accepted, because the daemon that knows the nodes may be down.
-Machine = Annotated[str, Kind(name="node", help="a node's name, as ssh knows it", offer=machine_names)]
+Machine = Annotated[str, Kind(name="node", help="a node's name, as ssh knows it", offer=node_candidates)]
 
 Answers = list[tuple[str, Ended]]
 """The result of a command on each node."""

@@ -6,7 +6,8 @@ from typing import Annotated, Final
 
 from hashell.errors import HashellError, NoSuch, Refused, TimedOut, Unreachable
 from hashell.findings.labels import KINDS
-from hashell.grammar.kinds import BadWord, Kind, choice, node_candidates, resource_candidates, span
+from hashell.grammar.kinds import BadWord, Kind, always, choice, node_candidates, resource_candidates, span
+from hashell.grammar.offers import Hint, pair
 from hashell.grammar.registry import command
 from hashell.monitoring.ranges import Range, parse_range
 from hashell.monitoring.time_limit import time_limit
@@ -35,7 +36,9 @@ def _threshold(text: str) -> tuple[str, Range]:
 
 def _threshold_kind(state: str) -> Kind:
     about = f"{state} if a figure is outside a range; nodes=3: means fewer than 3 nodes"
-    return Kind(name="figure=range", help=about, parse=_threshold, is_repeatable=True)
+    ranges = (Hint("RANGE", "3: is at least 3, 5 is at most 5, 2:4 is between them"),)
+    figures = (pair(name, name.replace("_", " "), ranges) for name in _FIGURES)
+    return Kind(name="figure=range", help=about, parse=_threshold, offer=always(*figures), is_repeatable=True)
 
 
 _IGNORED: Final = Kind(

@@ -13,7 +13,7 @@ from hashell.configuration.files import as_xml, from_xml
 from hashell.configuration.masking import shown_pair
 from hashell.errors import NoSuch, Refused, Usage
 from hashell.files import PRIVATE, read_file, replace_file
-from hashell.grammar.kinds import Kind, Path, ShowSecrets, flag
+from hashell.grammar.kinds import Kind, Path, ShowSecrets, flag, word
 from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
@@ -37,12 +37,13 @@ def _offered(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
     return [Candidate(name, "shadow") for name in scope.shadow_names() if name not in before]
 
 
+NewName = Annotated[str, word("a name for the new shadow")]
 ShadowName = Annotated[str, Kind(name="shadow", help="a shadow's name", offer=_offered)]
 Empty = Annotated[bool, flag("start empty, not from the cluster's configuration")]
 
 
 @command(LEVEL, "new", examples=("cib new test", "cib new test --empty"), changes=True)
-def cib_new(session: Session, shadow: str, *, empty: Empty = False) -> Outcome:
+def cib_new(session: Session, shadow: NewName, *, empty: Empty = False) -> Outcome:
     """Copy the cluster's configuration into a shadow, and work on the shadow; --force replaces an existing one.
 
     On the command line, choose the shadow with --shadow NAME.
@@ -168,7 +169,7 @@ def cib_delete(session: Session, shadow: ShadowName) -> Outcome:
 
 
 @command(LEVEL, "import", examples=("cib import cib.xml", "cib import saved.crm test"), changes=True)
-def cib_import(session: Session, path: Path, shadow: str | None = None) -> Outcome:
+def cib_import(session: Session, path: Path, shadow: NewName | None = None) -> Outcome:
     """Create a shadow from a file (CIB XML or the configure language), and work on it; it is named after the file.
 
     The status section of the file is not used: `simulate FILE` shows what it leads to.

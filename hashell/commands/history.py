@@ -12,7 +12,8 @@ from hashell.configuration.lifetimes import now_of
 from hashell.configuration.objects import settle
 from hashell.configuration.selection import Selector
 from hashell.errors import Refused, Usage
-from hashell.grammar.kinds import Kind, Limit, ShowSecrets, object_candidates, word
+from hashell.grammar.kinds import Kind, Limit, ShowSecrets, always, node_candidates, object_candidates, word
+from hashell.grammar.offers import Stem
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.grammar.secrecy import masked
@@ -35,9 +36,10 @@ from hashell.status.events import (
     operations_between,
     told,
 )
-from hashell.views.times import local_time
+from hashell.views.times import WITHOUT_YEAR, local_time
 from hashelld.cib.diff import unified
 from hashelld.cib.document import Cib
+from hashelld.cib.edit import touched
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.resources import members_of
 from hashelld.wire.client import GetHistory, HistoryEntry, HistoryIs
@@ -54,17 +56,42 @@ def _resources(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
 
 
 def _nodes(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
-    return [Candidate(name, "node") for name in scope.node_names() if name not in before]
+    return node_candidates(scope, before)
+
+
+def _versions(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
+    """The latest commits, the newest first, each with its time and command."""
+    entries = scope.recent_entries()
+    found = []
+    for back, entry in enumerate(reversed(entries), 1):
+        if entry.edits and str(entry.version.serial) not in before:
+            what = entry.author.command if entry.author and entry.author.command else entry.text
+            if " " not in what.strip():  # A bare commit says nothing about its changes.
+                what = f"{what} of {' '.join(sorted(touched(entry.edits)))}"
+            found.append((entry, back, f"{local_time(entry.at_ms, WITHOUT_YEAR)} {what}"))
+    return [
+        *(Candidate(str(entry.version.serial), about) for entry, _back, about in found),
+        Stem("-", rest=lambda: [Candidate(str(back), about) for _entry, back, about in found], is_listed=False),
+    ]
+
+
+def _moments(_scope: Scope, _before: tuple[str, ...]) -> list[Candidate]:
+    return [Candidate(ago, "ago") for ago in ("10min", "1h", "8h", "24h")]
 
 
 # What is not there any more has a history, too: no name is refused.
-PastResource = Annotated[str, Kind(name="resource", help="a resource's id, or a regular expression", offer=_resources)]
-PastNode = Annotated[str, Kind(name="node", help="a node's name, or a regular expression", offer=_nodes)]
-VersionRef = Annotated[
-    str, Kind(name="version", help="a version or its number, as history log prints it; -1 is the newest")
+PastResource = Annotated[
+    str, Kind(name="resource", help="a resource's id, or a regular expression", offer=_resources, is_value=True)
 ]
-Pattern = Annotated[str, word(f"a regular expression; {CLEAR} shows everything again")]
-Moment = Annotated[str, Kind(name="time", help="2h (ago), 12:30, 2026-07-01, or '2026-07-01 12:30'")]
+PastNode = Annotated[str, Kind(name="node", help="a node's name, or a regular expression", offer=_nodes, is_value=True)]
+VersionRef = Annotated[
+    str,
+    Kind(name="version", help="a version or its number, as history log prints it; -1 is the newest", offer=_versions),
+]
+Pattern = Annotated[
+    str, word(f"a regular expression; {CLEAR} shows everything again", offer=always(Candidate(CLEAR, "hide nothing")))
+]
+Moment = Annotated[str, word("2h (ago), 12:30, 2026-07-01, or '2026-07-01 12:30'", "time", _moments)]
 
 
 @command(

@@ -7,7 +7,7 @@ from typing import Annotated
 
 from hashell.commands.history import Moment, answer_with_incidents, concerning, window_of
 from hashell.errors import Refused, Usage
-from hashell.grammar.kinds import Kind, Limit, object_candidates
+from hashell.grammar.kinds import Kind, Limit, node_candidates, object_candidates
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Incidents, Outcome, Table
@@ -22,7 +22,7 @@ LEVEL = "history"
 
 
 def _names(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
-    nodes = [Candidate(name, "node") for name in scope.node_names() if name not in before]
+    nodes = node_candidates(scope, before)
     return [*nodes, *object_candidates(scope, before)]
 
 

@@ -7,7 +7,8 @@ from importlib.resources import files
 from typing import Annotated, Final
 
 from hashell.errors import HashellError, Refused, Usage
-from hashell.grammar.kinds import flag, word
+from hashell.grammar.kinds import always, flag, word
+from hashell.grammar.offers import words
 from hashell.grammar.registry import command
 from hashell.monitoring.cluster_metrics import cluster_metrics
 from hashell.monitoring.exposition import Metric, exposition
@@ -18,7 +19,14 @@ from hashell.status.overview import report
 from hashelld.wire.client import GetHistory, GetStatus, HistoryIs
 
 
-Address = Annotated[str, word("serve them at this address, such as :9664, until Ctrl-C", "address:port")]
+Address = Annotated[
+    str,
+    word(
+        "serve them at this address, such as :9664, until Ctrl-C",
+        "address:port",
+        always(*words(":9664:: on all addresses", "127.0.0.1:9664:: only for this machine")),
+    ),
+]
 Rules = Annotated[bool, flag("print alert rules for Prometheus instead")]
 Dashboard = Annotated[bool, flag("print a dashboard for Grafana instead")]
 _NEWEST: Final = 20

@@ -6,8 +6,10 @@ import os
 from typing import Annotated
 
 from hashell.errors import NoSuch, Refused, Usage
-from hashell.grammar.kinds import Kind, OnOff, choice, word
+from hashell.grammar import machine
+from hashell.grammar.kinds import Kind, OnOff, choice, program, user
 from hashell.grammar.mistake import did_you_mean
+from hashell.grammar.offers import FILES, Hint
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome, Table
@@ -24,13 +26,16 @@ def _names(_scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
 
 def _values(_scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
     known = KNOWN.get(before[0]) if before else None
-    return [] if known is None else [Candidate(value) for value in known.values]
+    if known is None or known.values:
+        return [Candidate(value) for value in (known.values if known else ())]
+    usual = {"editor": machine.programs, "pager": machine.programs, "user": machine.users}.get(before[0])
+    return [*(usual() if usual else (FILES,)), Hint("VALUE", known.help)]
 
 
 OptionName = Annotated[str, Kind(name="option", help="a preference's name", offer=_names)]
-OptionValue = Annotated[str, Kind(name="value", help="the new value", offer=_values)]
-Program = Annotated[str, word("a command, with its options in quotes")]
-UserName = Annotated[str, word("a user on the other nodes")]
+OptionValue = Annotated[str, Kind(name="value", help="the new value", offer=_values, is_value=True)]
+Program = Annotated[str, program("a command, with its options in quotes")]
+UserName = Annotated[str, user("a user on the other nodes", "word")]
 Output = Annotated[str, choice("color:colours where the terminal has them", "plain:never any colours")]
 
 

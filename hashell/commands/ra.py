@@ -2,16 +2,21 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import Annotated
 
-from hashell.configuration.agents import agents_of, validate
+from hashell.configuration.agents import agents_of, described, validate
 from hashell.errors import Incomplete, Refused
-from hashell.grammar.kinds import AgentName, choice, word
+from hashell.grammar.kinds import AgentName, Kind, agent_candidates, choice
 from hashell.grammar.mistake import did_you_mean
+from hashell.grammar.offers import Hint
 from hashell.grammar.registry import command
-from hashell.outcomes import Listing, Message, Outcome, Table
+from hashell.grammar.scope import Scope
+from hashell.grammar.value_kinds import AgentParameter
+from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
 from hashell.session import Session
-from hashelld.model.metadata import Metadata, Parameter
+from hashelld.model.metadata import Metadata, Parameter, how_to_ask
+from hashelld.model.wording import counted
 
 
 _HELP = {
@@ -24,9 +29,23 @@ _HELP = {
 }
 
 
+def _providers(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
+    if before[:1] != ("ocf",):
+        return [Hint("", "only the class ocf has providers")]
+    counts = Counter(name.split(":")[1] for name, _title in scope.agents.offered() if name.startswith("ocf:"))
+    return [Candidate(name, counted(count, "agent")) for name, count in counts.most_common()]
+
+
+def _types(scope: Scope, _before: tuple[str, ...]) -> list[Candidate]:
+    found = (one for one in agent_candidates(scope) if one.text.startswith("ocf:"))
+    return [Candidate(one.text.rpartition(":")[2], one.description) for one in found]
+
+
 AgentClass = Annotated[str, choice(*(f"{name}:{what}" for name, what in _HELP.items()))]
-Provider = Annotated[str, word("a provider, such as heartbeat")]
-AgentType = Annotated[str, word("an agent without its class and provider, such as IPaddr2")]
+Provider = Annotated[str, Kind(name="word", help="a provider, such as heartbeat", offer=_providers)]
+AgentType = Annotated[
+    str, Kind(name="word", help="an agent without its class and provider, such as IPaddr2", offer=_types)
+]
 
 
 @command("ra", "classes", examples=("ra classes",))
@@ -46,7 +65,8 @@ def ra_classes(session: Session) -> Outcome:
 def ra_list(session: Session, class_: AgentClass, provider: Provider | None = None) -> Outcome:
     """List the agents of a class, or of a class and provider."""
     agents = agents_of(session, class_)
-    chosen = sorted((str(agent), title) for agent, title in agents.items() if provider in (None, agent.provider))
+    wanted = {agent: title for agent, title in agents.items() if provider in (None, agent.provider)}
+    chosen = sorted((str(agent), title) for agent, title in described(session, wanted).items())
     if not chosen:
         hint = did_you_mean(provider or "", {agent.provider for agent in agents})
         which = f"{class_}:{provider}" if provider else class_
@@ -71,6 +91,9 @@ def ra_info(session: Session, agent: AgentName) -> Outcome:
     found = session.agents.resolve(agent)
     metadata = None if found is None else session.agents.metadata(found)
     if metadata is None:
+        if found is not None and found.standard in ("ocf", "stonith") and found in agents_of(session, found.standard):
+            how = how_to_ask(found.standard, found.type)
+            raise Refused(f"{found} is installed, but its metadata cannot be read. To see why, {how}.")
         hint = did_you_mean(agent, {one.type for one in agents_of(session, "ocf")})
         what = f"{found} has no metadata." if found is not None and found.standard not in ("ocf", "stonith") else ""
         raise Refused(
@@ -80,7 +103,7 @@ def ra_info(session: Session, agent: AgentName) -> Outcome:
 
 
 @command("ra", "validate", examples=("ra validate ocf:heartbeat:IPaddr2 ip=10.0.0.9",))
-def ra_validate(session: Session, agent: AgentName, *parameters: str) -> Outcome:
+def ra_validate(session: Session, agent: AgentName, *parameters: AgentParameter) -> Outcome:
     """Check parameters (NAME=VALUE …) with an agent, on this machine."""
     found = session.agents.resolve(agent)
     if found is None:

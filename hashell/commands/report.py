@@ -65,7 +65,7 @@ Names of nodes, addresses and paths are as they are: check the contents before y
 
 
 Archive = Annotated[str, path("the archive to write (default: a new one in this folder)")]
-Lines = Annotated[int, number("how many lines of the log to include (default: 1000)")]
+Lines = Annotated[int, number("how many lines of the log to include (default: 1000)", 100, 1000, 10_000)]
 
 
 @command("report", examples=("report", "report /tmp/web.tar.gz", "report --lines 200"), changes=True)

@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Iterator
+from functools import partial
 from typing import Annotated
 
 from hashell.configuration.checks import Origin, check_change, refuse, resolver
 from hashell.configuration.objects import carry_out
-from hashell.configuration.recipes import BUILT_IN, Recipe, read_recipe
-from hashell.errors import Incomplete, NoSuch
+from hashell.configuration.recipes import BUILT_IN, Recipe, Wanted, read_recipe
+from hashell.errors import Incomplete, NoSuch, Refused
 from hashell.files import read_file
-from hashell.grammar.kinds import Kind, Wait
+from hashell.grammar.kinds import Kind, Wait, agent_candidates, resource_candidates
 from hashell.grammar.mistake import did_you_mean
+from hashell.grammar.offers import Hint, Stem, unused
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
@@ -24,30 +27,42 @@ from hashelld.model.wording import stated
 
 
 LEVEL = "script"
+OWN = "hashell"
 SUFFIX = ".crm"
 FOLDER = "/etc/hashell/scripts"
 """Recipes of this machine; those of the user are in `scripts`, beside the file of preferences."""
 
 
 def _scripts(_scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
-    return [] if before else [Candidate(name, origin) for name, (origin, _text) in _all().items()]
+    return [] if before else [Candidate(name, _summary(name, origin)) for name, origin in _all().items()]
 
 
-def _values(_scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
-    known = _all().get(before[0]) if before else None
-    given = {word.partition("=")[0] for word in before[1:]}
-    parameters = () if known is None else read_recipe(before[0], known[1]).parameters
-    return [Candidate(f"{one.name}=", one.help) for one in parameters if one.name not in given]
+def _values(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
+    from hashell.grammar.values import by_name
+
+    def values(wanted: Wanted) -> Iterator[Candidate]:
+        yield from [Candidate(wanted.default, "default")] if wanted.default else ()
+        if wanted.name == "unit":
+            units = (one for one in agent_candidates(scope) if one.text.startswith("systemd:"))
+            yield from (Candidate(one.text.partition(":")[2], one.description) for one in units)
+        yield from resource_candidates(scope) if wanted.name in ("first", "second", "resource") else ()
+        yield from by_name(scope, wanted.name, wanted.default or "")
+        yield Hint("VALUE", wanted.help)
+
+    found = (Stem(f"{one.name}=", one.help, rest=partial(values, one)) for one in _find(before[0]).parameters)
+    return unused(found, before[1:])
 
 
 ScriptName = Annotated[str, Kind(name="script", help="a script's name: script list", offer=_scripts)]
-Value = Annotated[str, Kind(name="name=value", help="a parameter of the script with its value", offer=_values)]
+Value = Annotated[
+    str, Kind(name="name=value", help="a parameter of the script with its value", offer=_values, is_value=True)
+]
 
 
 @command(LEVEL, "list", examples=("script list",))
 def script_list(session: Session) -> Outcome:
     """List the scripts of hashell, of this machine and your own."""
-    rows = tuple((name, read_recipe(name, text).summary, origin) for name, (origin, text) in sorted(_all().items()))
+    rows = tuple((name, _summary(name, origin), origin) for name, origin in sorted(_all().items()))
     return Table(columns=("script", "what it creates", "from"), rows=rows)
 
 
@@ -98,12 +113,24 @@ def _find(name: str) -> Recipe:
     known = _all()
     if name not in known:
         raise NoSuch(f"There is no script '{name}'. {did_you_mean(name, known) or 'script list shows them.'}")
-    return read_recipe(name, known[name][1])
+    return _read(name, known[name])
 
 
-def _all() -> dict[str, tuple[str, str]]:
-    """Every script by name, with where it comes from and its text; your own go before the others."""
-    found = {name: ("hashell", text) for name, text in BUILT_IN.items()}
+def _read(name: str, origin: str) -> Recipe:
+    return read_recipe(name, BUILT_IN[name] if origin == OWN else read_file(f"{origin}/{name}{SUFFIX}"))
+
+
+def _summary(name: str, origin: str) -> str:
+    """What a script creates, or why it cannot be used: one bad file does not hide the other scripts."""
+    try:
+        return _read(name, origin).summary
+    except Refused as refused:
+        return f"error: {refused}"
+
+
+def _all() -> dict[str, str]:
+    """Every script by name, with where it comes from; your own go before the others."""
+    found = dict.fromkeys(BUILT_IN, OWN)
     for folder in (FOLDER, _own_folder()):
         try:
             names = sorted(os.listdir(folder)) if folder else []  # noqa: PTH208 - pathlib would cost start-up time
@@ -111,7 +138,7 @@ def _all() -> dict[str, tuple[str, str]]:
             continue
         for name in names:
             if name.endswith(SUFFIX):
-                found[name.removesuffix(SUFFIX)] = (folder, read_file(f"{folder}/{name}"))
+                found[name.removesuffix(SUFFIX)] = folder
     return found
 
 

@@ -6,12 +6,12 @@ from typing import Annotated
 
 from msgspec.structs import replace
 
-from hashell.grammar.kinds import BadWord, Kind, choice, node_candidates
+from hashell.grammar.kinds import BadWord, Kind, choice, node_candidates, ticket_candidates
+from hashell.grammar.offers import Offers
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Outcome
 from hashell.session import Session
-from hashelld.model.constraint import TicketConstraint
 from hashelld.model.resource import Primitive
 from hashelld.policy.dates import parse_date
 from hashelld.policy.whatif import Ended, parse_ended
@@ -47,9 +47,10 @@ def _endings(scope: Scope, _before: tuple[str, ...]) -> list[Candidate]:
     return found
 
 
-def _tickets(scope: Scope, _before: tuple[str, ...]) -> list[Candidate]:
-    found = (one for one in scope.cib().constraints if isinstance(one, TicketConstraint))
-    return [Candidate(ticket, "ticket") for ticket in dict.fromkeys(one.ticket for one in found)]
+def _today(_scope: Scope, _before: tuple[str, ...]) -> Offers:
+    from hashell.grammar.rules import moments
+
+    return moments()
 
 
 def _node_kind(help_: str) -> Kind:
@@ -61,7 +62,7 @@ def _end_kind(help_: str) -> Kind:
 
 
 def _ticket_kind(help_: str) -> Kind:
-    return Kind(name="ticket", help=help_, offer=_tickets, is_repeatable=True)
+    return Kind(name="ticket", help=help_, offer=ticket_candidates, is_repeatable=True)
 
 
 def _yes_no(help_: str) -> Kind:
@@ -80,7 +81,9 @@ Granted = Annotated[tuple[str, ...], _ticket_kind("the ticket is granted")]
 Revoked = Annotated[tuple[str, ...], _ticket_kind("the ticket is taken away")]
 Standby = Annotated[tuple[str, ...], _ticket_kind("the ticket is in standby")]
 Active = Annotated[tuple[str, ...], _ticket_kind("the ticket's standby ends")]
-Moment = Annotated[int, Kind(name="date", help="the date and time to plan for", parse=_moment_ms)]
+Moment = Annotated[
+    int, Kind(name="date", help="the date and time to plan for", parse=_moment_ms, offer=_today, is_free=True)
+]
 Picture = Annotated[
     str, Kind(name="file", help="write the plan's graph to FILE.dot, .svg or .txt; - prints it as text", is_path=True)
 ]

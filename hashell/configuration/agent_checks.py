@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from functools import cache
 
 from hashell.configuration.agents import agents_of
@@ -33,8 +33,10 @@ def findings(session: Session, cib: Cib, concerned: set[str], clones: set[str]) 
             return None  # No primitive of this agent has changed, so its findings are not reported.
         return session.agents.metadata(agent) or _without_metadata(agent, types_of)
 
-    names = [str(agent) for agent in agents_of(session, "ocf")]
-    return [d for d in verify_agents(cib, metadata_of, names) if d.object in concerned or d.object in clones]
+    def installed() -> Iterator[str]:
+        yield from (name for name, _title in session.agents.offered() if name.partition(":")[0] in DESCRIBED)
+
+    return [d for d in verify_agents(cib, metadata_of, installed()) if d.object in concerned or d.object in clones]
 
 
 def _without_metadata(agent: Agent, types_of: Callable[[str], frozenset[str]]) -> Metadata | None:

@@ -14,9 +14,31 @@ from hashelld.cib.resources import effective_agent, template_of
 from hashelld.model.resource import Agent, Primitive, pairs_of
 
 
+ASKED_AT_ONCE: Final = 8
+
+
 def agents_of(session: Session, standard: str) -> dict[Agent, str]:
     """The agents of a class, with their titles."""
     return {agent_of(n): title for n, title in session.agents.offered() if n.partition(":")[0] == standard}
+
+
+def described(session: Session, agents: dict[Agent, str]) -> dict[Agent, str]:
+    """The agents with their titles. Those that have none yet are asked, several at a time; the answers are cached."""
+    from concurrent.futures import ThreadPoolExecutor
+
+    from hashell.client.agents import title_of
+
+    asked = [one for one, title in agents.items() if not title and one.standard in ("ocf", "stonith")]
+    titles = dict(agents)
+    pool = ThreadPoolExecutor(ASKED_AT_ONCE)
+    try:
+        with session.progress.waiting("asking the agents what they are for"):
+            for at, (agent, found) in enumerate(zip(asked, pool.map(session.agents.metadata, asked), strict=True), 1):
+                session.progress.update(f"asking the agents what they are for ({at} of {len(asked)})")
+                titles[agent] = "(its metadata cannot be read)" if found is None else title_of(found)
+    finally:
+        pool.shutdown(wait=False, cancel_futures=True)
+    return titles
 
 
 def agent_of(name: str) -> Agent:

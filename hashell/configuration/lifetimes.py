@@ -10,7 +10,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hashell.errors import Usage
-from hashell.grammar.kinds import Kind
+from hashell.grammar.kinds import Kind, node_candidates
 from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate
@@ -51,8 +51,10 @@ def _offer(scope: Scope, before: tuple[str, ...]) -> Iterator[Candidate]:
         return
     if FOR in before:
         return
-    yield from (Candidate(name, "node") for name in scope.node_names() if name not in before)
+    yield from node_candidates(scope, before)
     yield Candidate(FOR, "end it automatically after a time")
+    if before and "off" not in before:
+        yield Candidate("off", "end it now")
 
 
 def _offer_one(scope: Scope, before: tuple[str, ...]) -> Iterator[Candidate]:
@@ -60,7 +62,7 @@ def _offer_one(scope: Scope, before: tuple[str, ...]) -> Iterator[Candidate]:
         yield from (Candidate(text, "it ends after this time") for text in _DURATIONS)
     elif FOR not in before:
         if len(before) == 1:  # The resource.
-            yield from (Candidate(name, "node") for name in scope.node_names())
+            yield from node_candidates(scope)
         yield Candidate(FOR, "end it automatically after a time")
 
 

@@ -9,12 +9,13 @@ from typing import Annotated, Final
 from hashell.errors import NoSuch
 from hashell.grammar.kinds import Kind, object_candidates
 from hashell.grammar.mistake import did_you_mean
+from hashell.grammar.offers import Stem
 from hashell.grammar.scope import Scope
+from hashell.grammar.syntax import type_of
 from hashell.outcomes import Candidate
 from hashell.session import Session
-from hashelld.cib.document import Cib, Object, Properties, key_of
+from hashelld.cib.document import Cib, key_of
 from hashelld.cib.references import names_in, referrers
-from hashelld.model.administration import AclTarget
 from hashelld.model.resource import Tag
 
 
@@ -40,14 +41,6 @@ TYPES: Final = (
     "acl_group",
     "xml",
 )
-_NAMES: Final = {
-    "Template": "rsc_template",
-    "TicketConstraint": "rsc_ticket",
-    "Topology": "fencing_topology",
-    "AclRole": "role",
-    "Unmodelled": "xml",
-}
-"""The statement of each class whose name differs from it."""
 
 
 def _offered(scope: Scope, before: tuple[str, ...]) -> Iterator[Candidate]:
@@ -59,6 +52,7 @@ def _offered(scope: Scope, before: tuple[str, ...]) -> Iterator[Candidate]:
     used = {type_of(found) for found in objects}
     yield from (Candidate(f"type:{name}", f"every {name}") for name in TYPES if name in used)
     yield from (Candidate(f"tag:{found.id}", "objects with this tag") for found in objects if isinstance(found, Tag))
+    yield Stem("related:", "an object and those that refer to it", rest=lambda: object_candidates(scope))
 
 
 OBSCURE: Final = "obscure:"
@@ -83,16 +77,6 @@ def patterns_in(words: tuple[str, ...]) -> tuple[tuple[str, ...], tuple[str, ...
 def part(cib: Cib, chosen: frozenset[str] | None) -> Cib:
     """A configuration with only the chosen objects."""
     return cib if chosen is None else Cib(tuple(o for o in cib.objects if o.id in chosen))
-
-
-def type_of(item: Object) -> str:
-    """The statement for an object."""
-    if isinstance(item, Properties):
-        return item.kind
-    if isinstance(item, AclTarget):
-        return "acl_group" if item.is_group else "acl_target"
-    name = type(item).__name__
-    return _NAMES.get(name, name.lower())
 
 
 def _one(session: Session, cib: Cib, word: str) -> set[str]:

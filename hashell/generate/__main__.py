@@ -9,12 +9,12 @@ import sys
 from pathlib import Path
 
 from hashell.files import write_file
-from hashell.generate.bash import bash_completion
+from hashell.generate.bash import bash_completion, bash_daemon_completion
 from hashell.generate.fish import fish_completion
 from hashell.generate.index import command_index
 from hashell.generate.man import pages
 from hashell.generate.pandoc import PageError, PandocMissingError, man_pages
-from hashell.generate.zsh import zsh_completion
+from hashell.generate.zsh import ZSH_COMPLETION
 
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -25,8 +25,10 @@ def files() -> dict[str, str]:
     return {
         "hashell/grammar/index.py": command_index(),
         "completions/hashell.bash": bash_completion(),
-        "completions/_hashell": zsh_completion(),
-        "completions/hashell.fish": fish_completion(),
+        "completions/_hashell": ZSH_COMPLETION,
+        "completions/hashell.fish": fish_completion("hashell"),
+        "completions/hashelld.bash": bash_daemon_completion(),
+        "completions/hashelld.fish": fish_completion("hashelld"),
         **{f"man/{name}": text for name, text in pages().items()},
     }
 

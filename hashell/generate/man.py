@@ -8,10 +8,11 @@ from typing import Final
 
 from hashell.generate.markdown import code, example, page, sentence, table, text
 from hashell.generate.pcs import pcs_page
-from hashell.generate.tables import GLOBAL_OPTIONS, levels
+from hashell.generate.tables import levels
 from hashell.grammar.bind import COMMON
 from hashell.grammar.helptext import continued, is_statement
 from hashell.grammar.registry import EVERYWHERE, Command, all_commands, commands_of
+from hashell.grammar.shells import GLOBAL_OPTIONS
 from hashell.grammar.statements import STATEMENTS
 from hashell.grammar.syntax import syntax_of, words_of
 from hashelld.model.option import Option
@@ -36,9 +37,25 @@ A command of the level `configure` that is typed at the prompt changes a draft: 
 `commit`. A single `configure` command behind `hashell` on the command line is committed at once, and so is a file of
 statements: `hashell configure <FILE`.
 
-At the prompt, `configure show | grep vip` gives the output of a command to another program. You can paste several
-lines, also a session from a guide with its prompts. If a line is wrong, it is at the prompt again, with the lines after
-it.
+Tab offers what fits in any place, the likely words first, each with its state or purpose. Where you choose the text,
+the bottom line says what is expected, and `?` explains more. bash, zsh and fish give the same answers. Where a command
+takes several resources, a pattern stands for all that match: `resource stop 'web*'`.
+
+| At the prompt | Effect |
+|---|---|
+| `status; node show` | Runs one command after the other, up to the first that fails. Also in scripts. |
+| `status > FILE` | Writes the output to a file; `>>` adds to it. Also in scripts; not after a statement. |
+| `!ls` | Runs a line of sh. |
+| `clear` | Clears the screen. In the level `resource`, `clear web` is still `resource clear web`. |
+| `resource b`, Up | Finds the last line that begins so. |
+
+`configure show | grep vip` gives the output of a command to another program. Passwords that are masked on the screen
+are masked there and in a file, too: use `configure save` for a backup. In a value, such as
+`pcmk_host_map=node1:1;node2:2`, `;` only ends the command if a blank and the full name of a command follow, and `>`
+only with blanks on both sides. In quotes, neither does.
+
+You can paste several lines, also a session from a guide with its prompts. If a line is wrong, it is at the prompt
+again, with the lines after it.
 
 [hashell-tour(7)](hashell-tour.7.md) shows the shell at work. `hashell help LEVEL COMMAND` explains one command.
 """

@@ -254,6 +254,15 @@ class _Binder:
 
     def _positional(self, word: Word, parameter: Parameter) -> None:
         self.at += 1
+        takes_several = any(one.is_repeated and one.kind is parameter.kind for one in self.command.positionals)
+        names = parameter.kind.matches(word.text, self.scope, ()) if takes_several else None
+        if names is not None:
+            if not names:
+                self._wrong(word, f"no {parameter.kind.name} matches '{word.text}'")
+            self.arguments += [name for name in names if name not in self.arguments]
+            return
+        if parameter.kind.takes_patterns and word.text in self.arguments and word.text not in self.texts:
+            return  # A pattern has named it already.
         self.arguments.append(self._value(word, word.text, parameter))
         self.texts.append(word.text)
 

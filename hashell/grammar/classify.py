@@ -8,9 +8,10 @@ from typing import Final
 import msgspec
 
 from hashell.grammar.bind import resolve
+from hashell.grammar.lines import CLEAR, first_sign
 from hashell.grammar.mistake import BadLine
-from hashell.grammar.statements import KEYWORDS
-from hashell.grammar.words import Word, piped, split
+from hashell.grammar.syntax import KEYWORDS
+from hashell.grammar.words import Word, split
 from hashelld.model.score import parse_score
 
 
@@ -43,7 +44,19 @@ _CLASSES: Final = ("ocf:", "systemd:", "stonith:", "lsb:", "service:", "heartbea
 
 def classify(line: str, level: str) -> list[Span]:
     """The spans of a line typed at a level, from left to right, without the blanks between them."""
-    words = split(piped(line)[0])
+    at, sign = first_sign(line, level)
+    spans = (
+        _of_command(line[:at] if sign else line, level)
+        if line[:at].strip() != CLEAR
+        else [Span(0, at, WordRole.COMMAND)]
+    )
+    if sign != ";":
+        return spans
+    return [*spans, *(Span(one.start + at + 1, one.end + at + 1, one.role) for one in classify(line[at + 1 :], level))]
+
+
+def _of_command(line: str, level: str) -> list[Span]:
+    words = split(line)
     if not words:
         start = len(line) - len(line.lstrip())
         return [Span(start, len(line), WordRole.COMMENT)] if line.strip() else []

@@ -1,12 +1,19 @@
-"""Completion: the words that fit at the cursor. It never raises; without matches the list is empty."""
+"""Completion: what fits at the cursor. The prompt, bash, zsh and fish all ask here. It never raises."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+import functools
+from collections.abc import Callable, Iterable
 from typing import Final
 
+import msgspec
+
 from hashell.errors import HashellError
-from hashell.grammar.bind import COMMON, WAIT, Target, is_time, names_at, resolve
+from hashell.grammar import machine
+from hashell.grammar.bind import COMMON, WAIT, Target, names_at, resolve
+from hashell.grammar.kinds import DURATIONS
+from hashell.grammar.lines import CLEAR, expected, last_command
+from hashell.grammar.offers import Files, Hint, Offers, OfNode, OfResource, Past, Stem
 from hashell.grammar.registry import EVERYWHERE, LEVELS, Command, Parameter
 from hashell.grammar.scope import Scope
 from hashell.grammar.words import Word, quote, split
@@ -14,22 +21,59 @@ from hashell.outcomes import Candidate
 
 
 CANDIDATES_MAX: Final = 500
-"""The maximum number of candidates: nobody reads a menu of thousands of agents."""
+"""The maximum number of candidates in a menu: nobody reads thousands of agents."""
+UNFINISHED: Final = ("=", ":", "/", ".")
+"""A candidate that ends in one of these is continued; after any other, a blank follows."""
+
+Decorate = Callable[[list[Candidate]], list[Candidate]]
+
+
+class Choice(msgspec.Struct, frozen=True, kw_only=True):
+    """What fits at the cursor. The candidates are whole words, without quotes; `partial` is what has been typed."""
+
+    partial: str = ""
+    candidates: tuple[Candidate, ...] = ()
+    hint: Hint | None = None
+    """What is expected, if free text can be typed here or there is nothing to offer."""
+    takes_files: bool = False
+
+
+def choice_at(text: str, scope: Scope) -> Choice:
+    """What fits at the end of this text. Nothing, if it has a mistake, or if no cluster answers."""
+    if text.lstrip().startswith("#"):
+        return Choice()
+    before, partial = divide(text)
+    try:
+        if not before:
+            return narrowed(_names(names_at(scope.level), partial, scope.level), partial)
+        target = resolve(text, before, scope.level)
+        if target.command is None:
+            return narrowed(_names(names_at(target.level, is_below=True), partial, target.level), partial)
+        return _in_command(target.command, before[target.used :], partial, scope)
+    except HashellError:
+        return Choice(partial=partial)
+
+
+def choice_on_line(text: str, scope: Scope) -> Choice:
+    """Like `choice_at`, for a line of the prompt: it may have several commands, a file after `>`, or a program."""
+    start, sign = last_command(text, scope.level)
+    if sign in ("", ";"):
+        choice = choice_at(text[start:], scope)
+        is_screen = (
+            text[start:].strip() == choice.partial and len(choice.partial) > 2 and CLEAR.startswith(choice.partial)
+        )
+        if is_screen and all(one.text != CLEAR for one in choice.candidates):
+            return Choice(partial=choice.partial, candidates=(Candidate(CLEAR, "Clear the screen."),))
+        return choice
+    before, partial = divide(f"{sign} {text[start:]}")
+    is_program = sign in ("!", "|") and len(before) == 1 and "/" not in partial
+    return narrowed((*machine.programs(), Hint("PROGRAM", "a line for sh")) if is_program else (Files(""),), partial)
 
 
 def complete(line: str, cursor: int, scope: Scope) -> list[Candidate]:
-    """Candidates for the word that ends at the cursor. Each replaces the text from `word_start` to the cursor.
-
-    A candidate that ends in `=` or `:` needs a value; after any other, a blank follows.
-    """
-    before, partial = _divide(line[:cursor])
-    if line.lstrip().startswith("#"):
-        return []
-    try:
-        found = _candidates(line[:cursor], before, partial, scope)
-    except HashellError:
-        return []  # The line has a mistake before the cursor, or no cluster answers.
-    return [_quoted(one) for one in matching(found, partial)][:CANDIDATES_MAX]
+    """Candidates for the word that ends at the cursor. Each replaces the text from `word_start` to the cursor."""
+    found = choice_on_line(line[:cursor], scope).candidates[:CANDIDATES_MAX]
+    return [Candidate(as_typed(one.text), one.description) for one in found]
 
 
 def word_start(line: str, cursor: int) -> int:
@@ -40,29 +84,77 @@ def word_start(line: str, cursor: int) -> int:
 
 def expects_path(line: str, cursor: int, scope: Scope) -> bool:
     """Is a file name expected at the cursor?"""
-    before, _partial = _divide(line[:cursor])
-    try:
-        target = resolve(line, before, scope.level) if before else None
-    except HashellError:
-        return False
-    if target is None or target.command is None:
-        return False
-    parameter, _given = _expected(target.command, before[target.used :])
-    return parameter is not None and parameter.kind.is_path
+    return choice_at(line[:cursor], scope).takes_files
 
 
-def matching(candidates: Iterable[Candidate], partial: str) -> list[Candidate]:
+def is_finished(text: str) -> bool:
+    """Is this candidate a whole word, after which a blank follows?"""
+    return not text.endswith(UNFINISHED) or text == ".."
+
+
+def as_typed(text: str) -> str:
+    """A candidate as it must be typed. Of `name=value`, only the value gets quotes; `#uname` needs none."""
+    name, equals, value = text.partition("=")
+    if equals and value and quote(name) == name:
+        return f"{name}={quote(value)}"
+    return "#" + quote(text[1:]) if text.startswith("#") and text[1:] else quote(text)
+
+
+def label_of(candidate: Candidate) -> str:
+    """What a menu shows of a candidate: of a path, only its last part."""
+    if not isinstance(candidate, machine.Entry):
+        return candidate.text
+    return candidate.text[candidate.text.rstrip("/").rfind("/") + 1 :] if "/" in candidate.text[:-1] else candidate.text
+
+
+def divide(text: str) -> tuple[list[Word], str]:
+    """The words before the one that is being typed, and that one."""
+    words = split(text)
+    if words and words[-1].end == len(text):
+        return words[:-1], words[-1].text
+    return words, ""
+
+
+def narrowed(offers: Offers, partial: str, decorate: Decorate = list) -> Choice:
+    """What remains of the offers when a part of the word is typed. `decorate` can describe and sort that."""
+    found, rest = list(offers), partial
+    while (entered := _entered(found, rest)) is not None:
+        found, rest = list(entered[0].rest()), rest[entered[1] :]
+    hint = next((one for one in found if isinstance(one, Hint)), None)
+    files = next((one for one in found if isinstance(one, Files)), None)
+    plain = [one for one in found if not isinstance(one, Hint | Files) and (not isinstance(one, Stem) or one.is_listed)]
+    fitting = decorate(matching(plain, rest, is_exact=files is not None or (hint is not None and "=" not in hint.text)))
+    if files is not None or (hint is not None and rest.startswith("/")):
+        fitting += machine.entries(rest or (files.text if files is not None else ""))
+    begun = partial[: len(partial) - len(rest)]
+    whole = tuple(msgspec.structs.replace(one, text=begun + one.text) for one in fitting)
+    return Choice(partial=partial, candidates=whole, hint=hint, takes_files=files is not None)
+
+
+def _entered(offers: list[Candidate], partial: str) -> tuple[Stem, int] | None:
+    """The stem that has been typed, and where it ends."""
+    stems = [one for one in offers if isinstance(one, Stem)]
+    begun = [(one, len(one.text)) for one in stems if not isinstance(one, Past) and partial.startswith(one.text)]
+    passed = [(one, partial.find(one.text) + 1) for one in stems if isinstance(one, Past) and one.text in partial]
+    return max(begun or passed, key=lambda found: found[1], default=None)
+
+
+def matching(candidates: Iterable[Candidate], partial: str, *, is_exact: bool = False) -> list[Candidate]:
     """The candidates that begin with the partial word.
 
     If there are none, those that contain it (such as the type of an agent); else those with its letters in this order.
+    Where any text is valid (`is_exact`), it is never replaced by such a guess.
     """
-    offered = list({one.text: one for one in candidates}.values())
-    begun = [one for one in offered if one.text.startswith(partial)]
-    if begun or not partial:
+    offered: dict[str, Candidate] = {}
+    for one in candidates:
+        offered.setdefault(one.text, one)
+    begun = [one for one in offered.values() if one.text.startswith(partial)]
+    if begun or not partial or is_exact:
         return begun
     folded = partial.lower()
-    containing = [one for one in offered if folded in one.text.lower()]
-    return containing or [one for one in offered if _has_letters(one.text.lower(), folded)]
+    containing = [one for one in offered.values() if folded in one.text.lower()]
+    containing.sort(key=lambda one: not one.text.lower().rpartition(":")[2].startswith(folded))
+    return containing or [one for one in offered.values() if _has_letters(one.text.lower(), folded)]
 
 
 def _has_letters(text: str, letters: str) -> bool:
@@ -70,35 +162,42 @@ def _has_letters(text: str, letters: str) -> bool:
     return all(letter in rest for letter in letters)
 
 
-def _divide(text: str) -> tuple[list[Word], str]:
-    words = split(text)
-    if words and (words[-1].end == len(text) and not (words[-1].is_closed and text[-1:].isspace())):
-        return words[:-1], words[-1].text
-    return words, ""
+def _in_command(command: Command, given: list[Word], partial: str, scope: Scope) -> Choice:
+    parameter, texts = expected(command, given)
 
+    def decorate(found: list[Candidate]) -> list[Candidate]:
+        if not any(isinstance(one, OfNode | OfResource) for one in found):
+            return found
+        from hashell.grammar.states import with_states
 
-def _quoted(candidate: Candidate) -> Candidate:
-    text = quote(candidate.text)
-    return candidate if text == candidate.text else Candidate(text, candidate.description)
+        return with_states(found, scope, command.path, texts)
 
-
-def _candidates(text: str, before: list[Word], partial: str, scope: Scope) -> list[Candidate]:
-    if not before:
-        return _names(names_at(scope.level), partial, scope.level)
-    target = resolve(text, before, scope.level)
-    if target.command is None:
-        return _names(names_at(target.level, is_below=True), partial, target.level)
-    command, given = target.command, before[target.used :]
+    is_value = parameter is not None and (parameter.is_option or parameter.kind.is_raw)
+    if parameter is None or (partial.startswith("--") and not is_value):
+        return narrowed(_options(command, given, texts, scope), partial, decorate)
     if command.takes_rest and command.level == "configure":
-        from hashell.grammar.statements import STATEMENTS, complete_statement
+        from hashell.grammar.statements import STATEMENTS
 
-        if command.name in STATEMENTS:
-            texts = tuple(word.text for word in given)
-            return complete_statement(command.name, scope, texts, partial)
-    if partial.startswith("-"):
-        return _options(command, given)
-    parameter, texts = _expected(command, given)
-    return [] if parameter is None else parameter.kind.candidates(scope, texts)
+        offers = list(STATEMENTS[command.name](scope, texts))
+    else:
+        offers = _of_parameter(parameter, texts, scope, is_dashed=partial.startswith("-"))
+    if partial.startswith("-") and not is_value:
+        offers = [*(one for one in offers if one.text.startswith("-")), *_options(command, given, texts, scope)]
+    return narrowed(offers, partial, decorate)
+
+
+def _of_parameter(
+    parameter: Parameter, texts: tuple[str, ...], scope: Scope, *, is_dashed: bool = False
+) -> list[Candidate]:
+    kind = parameter.kind
+    try:
+        found = kind.offers(scope, texts)
+    except HashellError:
+        if not (kind.is_path or kind.is_free or is_dashed):
+            raise
+        found = []  # Files, free text and options need no cluster.
+    found += [Files("")] if kind.is_path else []
+    return [*found, Hint(parameter.placeholder, kind.help)] if kind.is_free or not found else found
 
 
 def _names(names: dict[str, Target], partial: str, level: str) -> list[Candidate]:
@@ -124,35 +223,16 @@ def _names(names: dict[str, Target], partial: str, level: str) -> list[Candidate
     return first if any(one.text.startswith(partial) for one in first) else [*first, *others]
 
 
-def _options(command: Command, given: list[Word]) -> list[Candidate]:
-    given_names = {word.text.partition("=")[0] for word in given}
-    again = {f"--{one.name}" for one in command.options if one.kind.is_repeatable}
+def _options(command: Command, given: list[Word], texts: tuple[str, ...], scope: Scope) -> list[Candidate]:
+    """The command's own options, then the common ones. After `--name=` its values follow."""
+    used = {word.text.partition("=")[0] for word in given}
+    used -= {f"--{one.name}" for one in command.options if one.kind.is_repeatable}
     own = [Candidate(f"--{one.name}", one.kind.help) for one in command.options]
     common = [Candidate(name, help_) for name, help_ in COMMON.items()]
-    return [one for one in matching([*common, *own], "") if one.text not in given_names - again]
-
-
-def _expected(command: Command, given: list[Word]) -> tuple[Parameter | None, tuple[str, ...]]:
-    """The parameter for the next word, and the positional words so far."""
-    places = list(command.positionals)
-    options = {f"--{one.name}": one for one in command.options}
-    texts: list[str] = []
-    pending: Parameter | None = None
-    before = ""
-    for word in given:
-        before, last = word.text, before
-        if last == WAIT and is_time(word.text):
-            continue
-        if pending is not None:
-            pending = None
-            continue
-        name, equals, _value = word.text.partition("=")
-        if name in COMMON or name in options:
-            option = options.get(name)
-            pending = option if option is not None and not option.kind.is_flag and not equals else None
-            continue
-        if places:
-            texts.append(word.text)
-            if not places[0].is_repeated:
-                del places[0]
-    return pending or (places[0] if places else None), tuple(texts)
+    valued = [
+        Stem(f"--{one.name}=", rest=functools.partial(_of_parameter, one, texts, scope), is_listed=False)
+        for one in command.options
+        if not one.kind.is_flag
+    ]
+    waiting = Stem(f"{WAIT}=", rest=lambda: DURATIONS, is_listed=False)
+    return [*(one for one in (*own, *common) if one.text not in used), *valued, waiting]

@@ -11,13 +11,19 @@ from typing import Annotated, Final
 
 import msgspec
 
+from hashell.grammar import machine
+from hashell.grammar.offers import Files, Hint, OfNode, OfResource, Stem
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate
 from hashelld.cib.document import Properties
 from hashelld.model import duration, score
+from hashelld.model.constraint import TicketConstraint
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.node import Node
 from hashelld.model.resource import Clone, Group, Primitive, Template
+
+
+Offer = Callable[[Scope, tuple[str, ...]], Iterable[Candidate]]
 
 
 class BadWord(ValueError):
@@ -36,7 +42,7 @@ class Kind(msgspec.Struct, frozen=True, kw_only=True):
     name: str
     help: str = ""
     parse: Callable[[str], object] = str
-    offer: Callable[[Scope, tuple[str, ...]], Iterable[Candidate]] | None = None
+    offer: Offer | None = None
     is_known_only: bool = False
     is_rest: bool = False
     is_raw: bool = False
@@ -45,12 +51,32 @@ class Kind(msgspec.Struct, frozen=True, kw_only=True):
     """The optional value of a flag, as the usage shows it."""
     is_repeatable: bool = False
     is_path: bool = False
+    is_free: bool = False
+    """Any text is valid, and Tab shows `help` as a hint. Not for names that the cluster or the machine could offer."""
+    is_value: bool = False
+    """It can contain any character, also `;` and `>`. Unlike with `is_free`, its offer gives the hint if one is due."""
+    takes_patterns: bool = False
+    """Where a command takes several of these, a word such as `ca*` stands for all that match."""
     words: tuple[Candidate, ...] = ()
     """The literal words that can be typed, if there is a fixed list."""
 
     def candidates(self, scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
-        """The candidates for this word; empty if the kind offers none."""
+        """The whole words that the kind offers here."""
+        return [one for one in self.offers(scope, before) if not isinstance(one, Hint | Files | Stem)]
+
+    def offers(self, scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
+        """All that the kind offers here: also hints, files and beginnings of words."""
         return [] if self.offer is None else list(self.offer(scope, before))
+
+    def matches(self, pattern: str, scope: Scope, before: tuple[str, ...]) -> list[str] | None:
+        """The resources and constraints that a pattern stands for; None if the word is no pattern."""
+        if not self.takes_patterns or not any(sign in pattern for sign in "*?["):
+            return None
+        from fnmatch import fnmatchcase
+
+        cib = scope.cib()
+        names = (one.text for one in self.candidates(scope, before) if fnmatchcase(one.text, pattern))
+        return [name for name in names if not isinstance(cib.find(name), Node | Properties)]
 
 
 def choice(*words: str, help: str = "") -> Kind:  # noqa: A002 - the clearest name in a declaration
@@ -76,19 +102,25 @@ def flag(help: str) -> Kind:  # noqa: A002 - as above
     return Kind(name="flag", help=help, is_flag=True)
 
 
-def word(meaning: str, name: str = "word") -> Kind:
-    """Any word; `name` stands for it in the usage of an option."""
-    return Kind(name=name, help=meaning)
+def word(meaning: str, name: str = "word", offer: Offer | None = None) -> Kind:
+    """Any word; `name` stands for it in the usage of an option. `offer` returns the usual ones."""
+    return Kind(name=name, help=meaning, offer=offer, is_free=True)
 
 
-def number(meaning: str) -> Kind:
-    """A whole number."""
-    return Kind(name="number", help=meaning, parse=_integer)
+def number(meaning: str, *usual: int) -> Kind:
+    """A whole number; the usual ones are offered."""
+    offer = always(*(Candidate(str(one)) for one in usual)) if usual else None
+    return Kind(name="number", help=meaning, parse=_integer, offer=offer, is_free=True)
+
+
+def always(*offered: Candidate) -> Offer:
+    """An offer that does not depend on the cluster or on the line."""
+    return lambda _scope, _before: offered
 
 
 def span(meaning: str) -> Kind:
     """A duration, in milliseconds."""
-    return Kind(name="duration", help=meaning, parse=_duration_ms, offer=lambda _scope, _before: _DURATIONS)
+    return Kind(name="duration", help=meaning, parse=_duration_ms, offer=always(*DURATIONS), is_free=True)
 
 
 def path(meaning: str) -> Kind:
@@ -96,10 +128,20 @@ def path(meaning: str) -> Kind:
     return Kind(name="path", help=meaning, is_path=True)
 
 
+def program(meaning: str, name: str = "word") -> Kind:
+    """A command of the system; the programs of this machine are offered."""
+    return word(meaning, name, lambda _scope, _before: machine.programs())
+
+
+def user(meaning: str, name: str = "user") -> Kind:
+    """The name of a user; those of this machine are offered."""
+    return word(meaning, name, lambda _scope, _before: machine.users())
+
+
 def resource_candidates(scope: Scope, before: tuple[str, ...] = ()) -> list[Candidate]:
     """Resources that can be started and stopped, without those already given."""
     return [
-        Candidate(found.id, _describe(found))
+        OfResource(found.id, _describe(found))
         for found in scope.cib().resources
         if not isinstance(found, Template) and found.id not in before
     ]
@@ -107,7 +149,7 @@ def resource_candidates(scope: Scope, before: tuple[str, ...] = ()) -> list[Cand
 
 def node_candidates(scope: Scope, before: tuple[str, ...] = ()) -> list[Candidate]:
     """The nodes of the cluster, without those already given."""
-    return [Candidate(name, "node") for name in scope.node_names() if name not in before]
+    return [OfNode(name, "node") for name in scope.node_names() if name not in before]
 
 
 def object_candidates(scope: Scope, before: tuple[str, ...] = ()) -> list[Candidate]:
@@ -123,10 +165,21 @@ def constraint_candidates(scope: Scope, before: tuple[str, ...] = ()) -> list[Ca
 def group_candidates(scope: Scope, before: tuple[str, ...] = ()) -> list[Candidate]:
     """Groups, without those already given."""
     return [
-        Candidate(found.id, _describe(found))
+        OfResource(found.id, _describe(found))
         for found in scope.cib().resources
         if isinstance(found, Group) and found.id not in before
     ]
+
+
+def host_candidates(_scope: Scope, before: tuple[str, ...] = ()) -> list[Candidate]:
+    """Machines that could become nodes, without those already given."""
+    return [one for one in machine.hosts() if one.text not in {word.partition("=")[0] for word in before}]
+
+
+def ticket_candidates(scope: Scope, _before: tuple[str, ...] = ()) -> list[Candidate]:
+    """The tickets that constraints name."""
+    found = (one for one in scope.cib().constraints if isinstance(one, TicketConstraint))
+    return [Candidate(ticket, "ticket") for ticket in dict.fromkeys(one.ticket for one in found)]
 
 
 def _describe(value: object) -> str:
@@ -155,12 +208,25 @@ CLASSES: Final = {
     "service": "systemd unit or init script",
     "heartbeat": "old agent of Heartbeat 1",
 }
-"""The classes of agents, with short descriptions."""
+"""The classes of agents, with short descriptions; the usual ones come first."""
+COMMON_AGENTS: Final = (
+    *(f"ocf:heartbeat:{name}" for name in ("IPaddr2", "Filesystem", "apache", "nginx", "pgsql", "mysql", "LVM-activate",
+                                           "nfsserver", "exportfs", "VirtualDomain", "podman", "docker", "Dummy")),
+    "ocf:linbit:drbd",
+    "ocf:pacemaker:ping",
+    *(f"stonith:fence_{name}" for name in ("ipmilan", "redfish", "sbd", "virsh", "vmware_rest", "aws", "azure_arm",
+                                           "gce", "pve", "scsi", "apc_snmp")),
+)  # fmt: skip
+"""The agents that most clusters use."""
 
 
 def agent_candidates(scope: Scope, _before: tuple[str, ...] = ()) -> list[Candidate]:
-    """The installed agents, by their full names."""
-    return [Candidate(name, title or CLASSES.get(name.partition(":")[0], "")) for name, title in scope.agents.offered()]
+    """The installed agents by their full names, with what they are for. The common ones come first."""
+    ranks = {name: at for at, name in enumerate((*COMMON_AGENTS, *CLASSES))}
+    found = [
+        Candidate(name, title or CLASSES.get(name.partition(":")[0], "")) for name, title in scope.agents.offered()
+    ]
+    return sorted(found, key=lambda one: ranks.get(one.text, ranks.get(one.text.partition(":")[0], len(ranks))))
 
 
 def _score(text: str) -> int:
@@ -201,15 +267,19 @@ SCORES: Final = (
     Candidate("0", "no preference"),
 )
 _ON_OFF: Final = (Candidate("on"), Candidate("off"))
-_DURATIONS: Final = tuple(Candidate(text) for text in ("10s", "30s", "1min", "5min", "1h"))
+DURATIONS: Final = tuple(Candidate(text) for text in ("10s", "30s", "1min", "5min", "1h"))
 
 ResourceRef = Annotated[
     ResourceId,
-    Kind(name="resource", help="a resource's id", offer=resource_candidates, is_known_only=True),
+    Kind(name="resource", help="a resource's id", offer=resource_candidates, is_known_only=True, takes_patterns=True),
 ]
-GroupRef = Annotated[ResourceId, Kind(name="group", help="a group's id", offer=group_candidates, is_known_only=True)]
+GroupRef = Annotated[
+    ResourceId, Kind(name="group", help="a group's id", offer=group_candidates, is_known_only=True, takes_patterns=True)
+]
 NodeRef = Annotated[NodeId, Kind(name="node", help="a node's name", offer=node_candidates, is_known_only=True)]
-ObjectRef = Annotated[str, Kind(name="id", help="an object's id", offer=object_candidates, is_known_only=True)]
+ObjectRef = Annotated[
+    str, Kind(name="id", help="an object's id", offer=object_candidates, is_known_only=True, takes_patterns=True)
+]
 AgentName = Annotated[str, Kind(name="agent", help="class:provider:type, or a type alone", offer=agent_candidates)]
 Score = Annotated[int, Kind(name="score", help="a number, inf or -inf", parse=_score, offer=lambda _s, _b: SCORES)]
 Integer = Annotated[int, number("")]
@@ -223,7 +293,7 @@ DryRun = Annotated[bool, DRY_RUN]
 ShowSecrets = Annotated[bool, flag("show passwords on a terminal, too")]
 SetVerb = Annotated[str, choice("set:set NAME to VALUE", "delete:delete NAME", "show:print NAME, or all")]
 Cascade = Annotated[bool, flag("also change or delete objects that refer to it")]
-Limit = Annotated[int, number("show only so many, the newest")]
+Limit = Annotated[int, number("show only so many, the newest", 10, 50, 500)]
 Wait = Annotated[
     bool,
     Kind(name="flag", help="wait until the cluster is idle (default: at most 10min)", is_flag=True, may_take="TIME"),

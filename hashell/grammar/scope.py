@@ -1,4 +1,4 @@
-"""The data that parsing and completion use: configuration, nodes and agents."""
+"""The data that parsing and completion use: configuration, status, nodes and agents."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Protocol
 
 from hashelld.cib.document import Cib
 from hashelld.model.resource import Agent
+from hashelld.wire.client import CibIs, HistoryEntry, StatusIs
 
 
 if TYPE_CHECKING:
@@ -36,6 +37,15 @@ class Scope(Protocol):
 
     def cib(self) -> Cib:
         """The draft if there is one, else the applied configuration."""
+
+    def applied(self) -> CibIs:
+        """The cluster's configuration, without the draft; raises `HashellError` if it is not known."""
+
+    def status(self) -> StatusIs:
+        """The status of the cluster; raises `HashellError` if it is not known."""
+
+    def recent_entries(self) -> tuple[HistoryEntry, ...]:
+        """The latest entries of the cluster's log, the newest last; raises `HashellError` if they are not known."""
 
     def node_names(self) -> tuple[str, ...]:
         """The configured nodes, and others that the cluster reports."""

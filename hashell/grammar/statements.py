@@ -1,323 +1,248 @@
-"""Completion inside the statements of `configure`, with one function for each statement."""
+"""Completion inside the statements of `configure`: the table of all of them, and those for resources and settings."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Final
+from collections.abc import Callable, Iterator
+from functools import partial
+from typing import Final
 
-from hashell.grammar.kinds import agent_candidates, object_candidates
+from hashell.errors import HashellError
+from hashell.grammar import administration, constraints, machine, values
+from hashell.grammar.kinds import agent_candidates, object_candidates, resource_candidates
+from hashell.grammar.offers import ABSOLUTE_FILES, END, Hint, Offers, Past, Stem, pair, unused, words
+from hashell.grammar.rules import ROLES, RULE, in_rule
 from hashell.grammar.scope import Scope
+from hashell.grammar.syntax import type_of
 from hashell.outcomes import Candidate
-from hashelld.model.option import Option, OptionKind
-from hashelld.model.options import (
-    CLUSTER_PROPERTIES,
-    META_ATTRIBUTES,
-    NODE_ATTRIBUTES,
-    OPERATION_ATTRIBUTES,
-    OPERATION_NAMES,
-)
+from hashelld.cib.resources import is_device
+from hashelld.model.option import Option
+from hashelld.model.options import CLUSTER_PROPERTIES, META_ATTRIBUTES, OPERATION_ATTRIBUTES
 from hashelld.model.resource import Group, Primitive, Template
 
 
-if TYPE_CHECKING:
-    # This module imports an XML parser, which simple completions do not need.
-    from hashelld.model.metadata import AdvisedAction, Metadata, Parameter
+Statement = Callable[[Scope, tuple[str, ...]], Offers]
+"""(scope, words after the name of the statement) -> what the next word can be."""
+
+_PARAMS, _META, _OP, _UTILIZATION = _OF_PRIMITIVES = words(
+    "params:: parameters of the agent",
+    "meta:: options for the cluster",
+    "op:: an operation: monitor, start, stop…",
+    "utilization:: the node capacity that it needs",
+)
+_OF_OPERATIONS: Final = words("op_params:: parameters for this operation only", "op_meta:: options with a rule")
+_OF_NODES: Final = words("attributes:: of the node, for rules and the cluster", "utilization:: its capacity")
+_INHERITED: Final = Hint("NAME=VALUE", "a parameter that the members inherit")
 
 
-Statement = Callable[[Scope, tuple[str, ...], str], Iterable[Candidate]]
-"""(scope, words after the name of the statement, word at the cursor) -> candidates."""
+def _section(typed: tuple[str, ...], keywords: Offers, first: str) -> tuple[str, tuple[str, ...]]:
+    """The section at the cursor, and its words so far. Before any keyword it is `first`."""
+    names = {one.text for one in keywords}
+    at = next((at for at in range(len(typed) - 1, -1, -1) if typed[at] in names), None)
+    return (first, typed) if at is None else (typed[at], typed[at + 1 :])
 
-SECTIONS: Final = {
-    "params": "parameters of the agent",
-    "meta": "options for the cluster",
-    "op": "an operation: monitor, start, stop…",
-    "utilization": "the node capacity that it needs",
+
+def _set(scope: Scope, typed: tuple[str, ...], pairs: Offers, following: Offers = ()) -> Offers:
+    """A set of values: perhaps a rule, then `name=value` words, then the next section."""
+    names = unused(pairs, typed)
+    has_value = any("=" in word and not word.startswith("$") for word in typed)
+    return in_rule(scope, typed, names) or (*names, *following, *(() if has_value else (RULE,)))
+
+
+def _primitive(scope: Scope, typed: tuple[str, ...], *, is_template: bool = False) -> Offers:
+    if not typed:
+        return (Hint("ID", f"a name for the new {'template' if is_template else 'resource'}"),)
+    if len(typed) == 1:
+        return (*agent_candidates(scope), *(() if is_template else _templates(scope)))
+    agent = values.agent_name(scope, typed[1][1:]) if typed[1].startswith("@") else typed[1]
+    section, since = _section(typed[2:], (*_OF_PRIMITIVES, *_OF_OPERATIONS), "")
+    if section == _OP.text:
+        metadata = scope.agents.metadata(agent)
+        if not since:
+            return values.operations(metadata)
+        return (*unused(values.operation_options(scope, metadata, since[0]), since), *_OF_PRIMITIVES, *_OF_OPERATIONS)
+    if section == _META.text:
+        pairs = values.meta_attributes(scope)
+    elif section == _UTILIZATION.text:
+        pairs = values.capacities(scope)
+    elif section == "op_meta":
+        pairs = values.options(scope, OPERATION_ATTRIBUTES)
+    else:
+        pairs = values.parameters(scope, agent)
+        pairs += [values.DESCRIPTION] if len(typed) == 2 else []
+        pairs += [Hint("NAME=VALUE", f"{agent} describes no parameters here")] if section and not pairs else []
+    return _set(scope, since, pairs, [one for one in _OF_PRIMITIVES if one.text != section and (since or not section)])
+
+
+def _templates(scope: Scope) -> Iterator[Candidate]:
+    try:
+        found = scope.cib().resources
+    except HashellError:
+        return  # Agents are offered without a cluster, too.
+    yield from (Candidate(f"@{one.id}", f"template of {one.agent}") for one in found if isinstance(one, Template))
+
+
+def _free(scope: Scope, typed: tuple[str, ...], *kinds: type[Primitive | Group]) -> list[Candidate]:
+    """Resources of these kinds that are not part of another one; fencing devices come last."""
+    cib = scope.cib()
+    found = [
+        one
+        for one in resource_candidates(scope, typed)
+        if isinstance(cib.find(one.text), kinds) and cib.parent_of(one.text) in (None, cib.find(typed[0]))
+    ]
+    return sorted(found, key=lambda one: is_device(cib, cib.find(one.text)))
+
+
+def _container(scope: Scope, typed: tuple[str, ...], *, is_clone: bool) -> Offers:
+    if not typed:
+        return (Hint("ID", f"a name for the new {'clone' if is_clone else 'group'}"),)
+    section, since = _section(typed[1:], (_META, _PARAMS), "")
+    if section == _META.text:
+        return _set(scope, since, values.meta_attributes(scope, is_clone=is_clone), (_PARAMS,) if since else ())
+    if section:
+        return _set(scope, since, (_INHERITED,), (_META,) if since else ())
+    free = _free(scope, typed, Primitive, Group) if is_clone else _free(scope, typed, Primitive)
+    if not since:
+        return free or (Hint("RESOURCE", "a primitive that is in no group or clone yet; define one first"),)
+    members = () if is_clone or "=" in since[-1] else free
+    return (*members, _META, _PARAMS, *unused((values.DESCRIPTION,), since))
+
+
+_CONTAINERS: Final = words("podman:: run it with Podman", "docker:: run it with Docker")
+_OF_BUNDLES: Final = words(
+    "network:: addresses and ports", "storage:: folders of the node", "primitive:: a resource inside the container"
+)
+_PORTS, _FOLDERS = words("port-mapping:: a port of the container", "storage-mapping:: a folder in the container")
+
+
+def _text(name: str, placeholder: str, about: str) -> Stem:
+    return pair(name, about, (Hint(placeholder, about),))
+
+
+_CONTAINER_OPTIONS: Final = (
+    _text("image", "IMAGE", "the image of the container"),
+    _text("replicas", "NUMBER", "how many containers run"),
+    _text("replicas-per-host", "NUMBER", "how many may run on one node"),
+    _text("promoted-max", "NUMBER", "how many may be promoted"),
+    _text("run-command", "COMMAND", "what the container runs"),
+    pair("network", "the network of the container", (*words("host", "bridge"), Hint("NETWORK", "its name"))),
+    _text("options", "OPTIONS", "more options for the container engine, in quotes"),
+)
+_BUNDLE_OPTIONS: Final = {
+    "podman": _CONTAINER_OPTIONS,
+    "docker": _CONTAINER_OPTIONS,
+    "network": (
+        _text("ip-range-start", "ADDRESS", "the address of the first container"),
+        pair("host-netmask", "the length of the netmask", (*words("24", "16", "32"), values.NUMBER)),
+        Stem("host-interface=", "the interface for the addresses", rest=machine.interfaces),
+        _text("control-port", "NUMBER", "the port on which the cluster reaches the container"),
+        pair("add-host", "add the containers to /etc/hosts", values.BOOLEANS),
+        _PORTS,
+    ),
+    _PORTS.text: (
+        _text("port", "NUMBER", "the port outside"),
+        _text("internal-port", "NUMBER", "the port inside"),
+        _text("range", "FIRST-LAST", "several ports"),
+        _PORTS,
+    ),
+    _FOLDERS.text: (
+        pair("source-dir", "the folder on the node", (ABSOLUTE_FILES,)),
+        pair("source-dir-root", "it has a folder for each container", (ABSOLUTE_FILES,)),
+        pair("target-dir", "the folder in the container", (ABSOLUTE_FILES,)),
+        pair("options", "how it is mounted", words("rw", "ro")),
+        _FOLDERS,
+    ),
 }
-_ROLES: Final = (
-    Candidate("Started", "on every node where it runs"),
-    Candidate("Promoted", "where it is promoted"),
-    Candidate("Unpromoted", "where it runs unpromoted"),
-    Candidate("Stopped", "where it does not run"),
-)
-_OLDER_ROLES: Final = frozenset({"Master", "Slave"})
-"""Accepted, but not offered."""
-_ACTIONS: Final = (Candidate("start"), Candidate("stop"), Candidate("promote"), Candidate("demote"))
-_BOOLEANS: Final = (Candidate("true"), Candidate("false"))
-_SCORES: Final = (
-    Candidate("inf:", "always"),
-    Candidate("-inf:", "never"),
-    Candidate("100:", "prefer"),
-    Candidate("-100:", "avoid"),
-)
-_ORDER_KINDS: Final = (
-    Candidate("Mandatory:", "the second needs the first"),
-    Candidate("Optional:", "only if both start or stop in the same transition"),
-    Candidate("Serialize:", "never at the same time, in any order"),
-)
-_DURATIONS: Final = ("10s", "20s", "30s", "60s")
 
 
-def complete_statement(name: str, scope: Scope, words: tuple[str, ...], partial: str) -> list[Candidate]:
-    """The candidates at the cursor inside a statement."""
-    return list(STATEMENTS[name](scope, words, partial))
+def _bundle(scope: Scope, typed: tuple[str, ...]) -> Offers:
+    if not typed:
+        return (Hint("ID", "a name for the new bundle"),)
+    section, since = _section(typed[1:], (*_CONTAINERS, *_OF_BUNDLES, _PORTS, _FOLDERS, _META), "")
+    following = [one for one in (*_OF_BUNDLES, _META) if one.text not in typed and since]
+    match section:
+        case "":
+            return unused((*_CONTAINERS, values.DESCRIPTION), since)
+        case "storage":
+            return (_FOLDERS,)
+        case "primitive":
+            return (*following, END) if since else _free(scope, typed, Primitive)
+        case "meta":
+            return _set(scope, since, values.meta_attributes(scope), following)
+        case _:
+            return (
+                *unused((one for one in _BUNDLE_OPTIONS[section] if since or one.text != section), since),
+                *following,
+            )
 
 
-def _primitive(scope: Scope, words: tuple[str, ...], partial: str) -> Iterable[Candidate]:
-    if not words:
-        return ()
-    if len(words) == 1:
-        templates = (found for found in scope.cib().resources if isinstance(found, Template))
-        return [
-            *agent_candidates(scope),
-            *(Candidate(f"@{one.id}", f"template of {one.agent}") for one in templates),
-        ]
-    return _resource_body(_metadata_of(scope, words[1]), words[2:], partial)
+def _settings(scope: Scope, typed: tuple[str, ...], *, table: tuple[Option, ...]) -> Offers:
+    return _set(scope, typed, values.options(scope, table))
 
 
-def _metadata_of(scope: Scope, name: str) -> Metadata | None:
-    if name.startswith("@"):
-        template = scope.cib().find(name[1:])
-        name = str(template.agent) if isinstance(template, Template) else name
-    return scope.agents.metadata(name)
+def _node(scope: Scope, typed: tuple[str, ...]) -> Offers:
+    if not typed or (len(typed) == 1 and typed[0].endswith(":")):
+        return values.nodes(scope) or (Hint("NODE", "the name of a node"),)
+    section, since = _section(typed[1:], _OF_NODES, "")
+    if not section:
+        return unused((*_OF_NODES, values.DESCRIPTION), since)
+    pairs = values.capacities(scope) if section == _UTILIZATION.text else values.node_attributes(scope)
+    return _set(scope, since, pairs, [one for one in _OF_NODES if one.text != section and since])
 
 
-def _resource_body(metadata: Metadata | None, words: tuple[str, ...], partial: str) -> list[Candidate]:
-    section, since = _section(words)
-    given = {word.partition("=")[0] for word in since}
-    keywords = [Candidate(word, text) for word, text in SECTIONS.items()]
-    if section == "op":
-        return _operation(metadata, since, given, partial, keywords)
-    if section == "meta":
-        return [*_options(META_ATTRIBUTES, given, partial), *keywords]
-    if section == "utilization":
-        return keywords
-    return [*_parameters(metadata, given, partial), *keywords]
-
-
-def _section(words: tuple[str, ...]) -> tuple[str, tuple[str, ...]]:
-    """The section at the cursor, and its words so far."""
-    for at in range(len(words) - 1, -1, -1):
-        if words[at] in SECTIONS:
-            return words[at], words[at + 1 :]
-    return "params", words
-
-
-def _parameters(metadata: Metadata | None, given: set[str], partial: str) -> list[Candidate]:
-    parameters = () if metadata is None else metadata.parameters
-    name, equals, _value = partial.partition("=")
-    if equals:
-        known = next((one for one in parameters if one.name == name), None)
-        return [] if known is None else _parameter_values(known)
-    ordered = sorted(parameters, key=lambda one: not one.required)
-    return [Candidate(f"{one.name}=", _marked(one)) for one in ordered if one.name not in given and not one.deprecated]
-
-
-def _marked(parameter: Parameter) -> str:
-    mark = "required" if parameter.required else ""
-    if not mark and parameter.default:
-        mark = f"default {parameter.default}"
-    return ": ".join(part for part in (mark, parameter.shortdesc) if part)
-
-
-def _parameter_values(parameter: Parameter) -> list[Candidate]:
-    values = parameter.values or (("true", "false") if parameter.type == "boolean" else ())
-    if parameter.default and parameter.default not in values:
-        values = (*values, parameter.default)
-    return [
-        Candidate(f"{parameter.name}={value}", "default" if value == parameter.default else parameter.shortdesc)
-        for value in values
-    ]
-
-
-def _options(options: tuple[Option, ...], given: set[str], partial: str) -> list[Candidate]:
-    name, equals, _value = partial.partition("=")
-    if equals:
-        option = next((one for one in options if name in (one.name, *one.aliases)), None)
-        return [] if option is None else _option_values(option, name)
-    return [
-        Candidate(
-            f"{one.name}=", ": ".join(p for p in (f"default {one.default}" if one.default else "", one.help) if p)
-        )
-        for one in options
-        if one.name not in given and not one.deprecated
-    ]
-
-
-def _option_values(option: Option, name: str) -> list[Candidate]:
-    values = [value for value in option.values if value not in _OLDER_ROLES]
-    if option.kind is OptionKind.BOOLEAN:
-        values = ["true", "false", *values]
-    if option.default is not None and option.default not in values:
-        values.append(option.default)
-    return [Candidate(f"{name}={value}", "default" if value == option.default else "") for value in values]
-
-
-def _operation(
-    metadata: Metadata | None, words: tuple[str, ...], given: set[str], partial: str, keywords: list[Candidate]
-) -> list[Candidate]:
-    actions = () if metadata is None else metadata.actions
-    if not words:
-        advised = {one.name: one for one in actions}
-        names = advised or dict.fromkeys(OPERATION_NAMES[:5])
-        return [
-            Candidate(name, _advice(advised.get(name))) for name in names if name not in ("meta-data", "validate-all")
-        ]
-    name, equals, _value = partial.partition("=")
-    action = next((one for one in actions if one.name == words[0]), None)
-    advice = {} if action is None else {"timeout": action.timeout, "interval": action.interval}
-    if equals and name in ("interval", "timeout"):
-        values = [advice[name]] if advice.get(name) else []
-        offered = dict.fromkeys([*values, *_DURATIONS])
-        return [Candidate(f"{name}={one}", "advised by the agent" if one in values else "") for one in offered]
-    return [*_options(OPERATION_ATTRIBUTES, given, partial), *([] if equals else keywords)]
-
-
-def _advice(action: AdvisedAction | None) -> str:
-    if action is None:
-        return ""
-    hints = [f"{name} {value}" for name, value in (("interval", action.interval), ("timeout", action.timeout)) if value]
-    return f"advised: {', '.join(hints)}" if hints else ""
-
-
-def _container(*kinds: type[Primitive | Group]) -> Statement:
-    is_many = len(kinds) == 1
-
-    def complete(scope: Scope, words: tuple[str, ...], partial: str) -> Iterable[Candidate]:
-        if not words:
-            return ()
-        section, since = _section(words)
-        if "meta" in words or "params" in words:
-            given = {word.partition("=")[0] for word in since}
-            return _options(META_ATTRIBUTES, given, partial) if section == "meta" else ()
-        keywords = [Candidate(word, SECTIONS[word]) for word in ("meta", "params")] if len(words) > 1 else []
-        if len(words) > 1 and not is_many:
-            return keywords
-        cib = scope.cib()
-        free = [
-            Candidate(one.id, "primitive" if isinstance(one, Primitive) else "group")
-            for one in cib.resources
-            if isinstance(one, kinds) and cib.parent_of(one.id) is None and one.id not in words
-        ]
-        return [*free, *keywords]
-
-    return complete
-
-
-def _placeable(scope: Scope) -> list[str]:
-    return [one.id for one in scope.cib().resources if not isinstance(one, Template)]
-
-
-def _location(scope: Scope, words: tuple[str, ...], partial: str) -> Iterable[Candidate]:
-    if len(words) == 1:
-        return [Candidate(name, "resource") for name in _placeable(scope)]
-    if len(words) >= 2 and words[-1].endswith(":"):
-        return [Candidate(name, "node") for name in scope.node_names()]
-    if partial.startswith("role="):
-        return [Candidate(f"role={one.text}", one.description) for one in _ROLES]
-    if partial.startswith("resource-discovery="):
-        return [Candidate(f"resource-discovery={one}") for one in ("always", "never", "exclusive")]
-    if len(words) < 2 or any(word.endswith(":") for word in words[2:]):
-        return ()
-    options = (
-        Candidate("role=", "only in this role"),
-        Candidate("resource-discovery=", "on which nodes it is probed"),
+def _monitor(scope: Scope, typed: tuple[str, ...]) -> Offers:
+    if not typed:
+        found = [one for one in resource_candidates(scope) if isinstance(scope.cib().find(one.text), Primitive)]
+        return (*found, *(Stem(f"{one.text}:", rest=lambda: ROLES, is_listed=False) for one in found))
+    if len(typed) > 1:
+        return (END,)
+    metadata = scope.agents.metadata(values.agent_name(scope, typed[0].partition(":")[0]))
+    advised = [one for one in (metadata.actions if metadata else ()) if one.name == "monitor"]
+    return (
+        *(Candidate(f"{one.interval}:{one.timeout}", "advised by the agent") for one in advised if one.interval),
+        *(Candidate(f"{one}:20s", "interval:timeout") for one in ("10s", "20s", "30s", "60s")),
+        Past(":", rest=lambda: values.DURATIONS, is_listed=False),
     )
-    return (*_SCORES, *options)
 
 
-def _colocation(scope: Scope, words: tuple[str, ...], partial: str) -> Iterable[Candidate]:
-    if len(words) == 1:
-        return _SCORES
-    notes = {2: "follows the other", 3: "placed first"}
-    return _members(scope, words, partial, _ROLES, notes) if len(words) >= 2 else ()
+def _xml(_scope: Scope, _typed: tuple[str, ...]) -> Offers:
+    return (Hint("XML", "an element of Pacemaker's XML, in quotes"),)
 
 
-def _order(scope: Scope, words: tuple[str, ...], partial: str) -> Iterable[Candidate]:
-    if not words:
-        return ()
-    if partial.startswith("symmetrical="):
-        return [Candidate(f"symmetrical={one.text}") for one in _BOOLEANS]
-    has_kind = len(words) > 1 and words[1].endswith(":")
-    members = _members(scope, words, partial, _ACTIONS, {2: "first", 3: "then"})
-    kinds = _ORDER_KINDS if len(words) == 1 else ()
-    options = (Candidate("symmetrical=", "stop in the reverse order"),) if len(words) >= 3 + has_kind else ()
-    return (*kinds, *members, *options)
-
-
-def _members(
-    scope: Scope, words: tuple[str, ...], partial: str, marks: tuple[Candidate, ...], notes: dict[int, str]
-) -> list[Candidate]:
-    """Resources; after a colon, their roles or actions."""
-    name, colon, _mark = partial.partition(":")
-    if colon:
-        known = name in _placeable(scope)
-        return [Candidate(f"{name}:{one.text}", one.description) for one in marks] if known else []
-    names = {word.partition(":")[0] for word in words[1:]}
-    return [Candidate(one, notes.get(len(words), "resource")) for one in _placeable(scope) if one not in names]
-
-
-def _settings(options: tuple[Option, ...]) -> Statement:
-    def complete(_scope: Scope, words: tuple[str, ...], partial: str) -> Iterable[Candidate]:
-        return _options(options, {word.partition("=")[0] for word in words}, partial)
-
-    return complete
-
-
-def _node(scope: Scope, words: tuple[str, ...], partial: str) -> Iterable[Candidate]:
-    if not words:
-        return [Candidate(name, "node") for name in scope.node_names()]
-    given = {word.partition("=")[0] for word in words}
-    keywords = (
-        Candidate("attributes", "of the node, for rules and the cluster"),
-        Candidate("utilization", "its capacity"),
-    )
-    if "utilization" in words:
-        return ()
-    if "attributes" in words:
-        return _options(NODE_ATTRIBUTES, given, partial)
-    return keywords
-
-
-def _monitor(scope: Scope, words: tuple[str, ...], _partial: str) -> Iterable[Candidate]:
-    if not words:
-        return [Candidate(one.id, str(one.agent)) for one in scope.cib().resources if isinstance(one, Primitive)]
-    return [Candidate(f"{one}:20s", "interval:timeout") for one in _DURATIONS] if len(words) == 1 else ()
-
-
-def _fencing(scope: Scope, words: tuple[str, ...], _partial: str) -> Iterable[Candidate]:
-    targets = [Candidate(f"{name}:", "levels for this node") for name in scope.node_names() if f"{name}:" not in words]
-    devices = [
-        Candidate(one.id, str(one.agent))
-        for one in scope.cib().resources
-        if isinstance(one, Primitive) and one.agent is not None and one.agent.standard == "stonith"
-    ]
-    return [*devices, *targets]
-
-
-def _tag(scope: Scope, words: tuple[str, ...], _partial: str) -> Iterable[Candidate]:
-    return object_candidates(scope, words) if words else ()
+def _update(scope: Scope, typed: tuple[str, ...]) -> Offers:
+    """Any statement. In the place of a new id stand the objects of its kind that it can replace."""
+    if not typed:
+        return [Candidate(name, "a statement") for name in STATEMENTS if name not in ("update", "monitor")]
+    offers = list(STATEMENTS.get(typed[0], _xml)(scope, typed[1:]))
+    if len(typed) > 1 or not isinstance(offers[0], Hint):
+        return offers
+    wanted = "clone" if typed[0] in ("ms", "promotable") else typed[0]
+    return [*(one for one in object_candidates(scope) if type_of(scope.cib().find(one.text)) == wanted), *offers]
 
 
 STATEMENTS: Final[dict[str, Statement]] = {
     "primitive": _primitive,
-    "rsc_template": _primitive,
-    "group": _container(Primitive),
-    "clone": _container(Primitive, Group),
-    "ms": _container(Primitive, Group),
-    "location": _location,
-    "colocation": _colocation,
-    "order": _order,
-    "property": _settings(CLUSTER_PROPERTIES),
-    "rsc_defaults": _settings(META_ATTRIBUTES),
-    "op_defaults": _settings(OPERATION_ATTRIBUTES),
+    "rsc_template": partial(_primitive, is_template=True),
+    "group": partial(_container, is_clone=False),
+    "clone": partial(_container, is_clone=True),
+    "promotable": partial(_container, is_clone=True),
+    "ms": partial(_container, is_clone=True),
+    "location": constraints.location,
+    "colocation": constraints.colocation,
+    "order": constraints.order,
+    "property": partial(_settings, table=CLUSTER_PROPERTIES),
+    "rsc_defaults": partial(_settings, table=META_ATTRIBUTES),
+    "op_defaults": partial(_settings, table=OPERATION_ATTRIBUTES),
     "node": _node,
     "monitor": _monitor,
-    "fencing_topology": _fencing,
-    "tag": _tag,
+    "fencing_topology": administration.fencing_topology,
+    "tag": administration.tag,
+    "rsc_ticket": constraints.ticket,
+    "bundle": _bundle,
+    "alert": administration.alert,
+    "role": administration.role,
+    "acl_target": administration.acl_target,
+    "acl_group": administration.acl_group,
+    "xml": _xml,
+    "update": _update,
 }
-"""Statement -> its completion function."""
-
-KEYWORDS: Final = frozenset(
-    {*SECTIONS, "attributes", "operations", "rule", "and", "or", "op_params", "op_meta", "select", "to"}
-)
-"""Words with a special meaning inside statements."""
+"""Statement -> its completion function, in the order that suits readers of the manual."""

@@ -8,6 +8,9 @@ from __future__ import annotations
 import re
 from typing import Final
 
+from hashelld.cib.document import Object, Properties
+from hashelld.model.administration import AclTarget
+
 
 _SETS: Final = "[params [RULE] NAME=VALUE …] [meta [RULE] NAME=VALUE …]"
 _BODY: Final = f"{_SETS}\n[utilization NAME=NUMBER …]\n[op OPERATION [interval=TIME] [timeout=TIME] [NAME=VALUE …]] …"
@@ -58,6 +61,31 @@ _WORDS: Final = {
     "DEVICE": "a stonith: primitive; devices joined by commas must all succeed",
 }
 """Words of the syntax that need an explanation."""
+
+KEYWORDS: Final = frozenset(
+    {"params", "meta", "op", "utilization", "attributes", "operations", "rule", "and", "or", "op_params", "op_meta",
+     "select", "to"}
+)  # fmt: skip
+"""Words with a special meaning inside statements."""
+
+_NAMES: Final = {
+    "Template": "rsc_template",
+    "TicketConstraint": "rsc_ticket",
+    "Topology": "fencing_topology",
+    "AclRole": "role",
+    "Unmodelled": "xml",
+}
+"""The statement of each class whose name differs from it."""
+
+
+def type_of(item: Object | None) -> str:
+    """The statement for an object."""
+    if isinstance(item, Properties):
+        return item.kind
+    if isinstance(item, AclTarget):
+        return "acl_group" if item.is_group else "acl_target"
+    name = type(item).__name__
+    return _NAMES.get(name, name.lower())
 
 
 def syntax_of(name: str) -> list[str]:

@@ -61,12 +61,6 @@ def _quoted(line: str, start: int) -> tuple[str, int, bool]:
     return "".join(text), at, False
 
 
-def piped(line: str) -> tuple[str, str]:
-    """The command of a line typed at the prompt, and the shell command behind `|` that gets its output, if any."""
-    pipe = next((word for word in split(line) if line[word.start : word.end] == "|"), None)
-    return (line, "") if pipe is None else (line[: pipe.start].rstrip(), line[pipe.end :].strip())
-
-
 def quote(text: str) -> str:
     """The word as it must be typed, in quotes if it has special characters."""
     is_special = not text or text[0] == "#" or any(sign in "'\"\\" or sign.isspace() for sign in text)

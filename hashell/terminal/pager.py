@@ -1,16 +1,21 @@
-"""Show an outcome on a terminal; long output goes through the user's pager."""
+"""Show an outcome on a terminal, in the user's pager, or give it to a program or a file."""
 
 from __future__ import annotations
 
+import io
 import os
 import shlex
+import signal
 import sys
 from typing import Final, TextIO
 
+from hashell.errors import Refused
+from hashell.files import append_file, write_file
 from hashell.outcomes import Message, Outcome
 from hashell.views.render import show, theme_of, written
 
 
+SH: Final = "/bin/sh"
 PAGERS: Final = ("less", "more", "most", "pg")
 
 
@@ -28,7 +33,23 @@ def show_piped(outcome: Outcome, program: str, *, as_json: bool) -> None:
     is_pager = program.split()[0].rpartition("/")[2] in PAGERS
     theme = theme_of(sys.stdout, is_tty=is_pager)
     theme.has_colour = False
-    _feed(written(outcome, theme, as_json=as_json), ["/bin/sh", "-c", program])
+    _feed(written(outcome, theme, as_json=as_json), [SH, "-c", program])
+
+
+def show_in_file(outcome: Outcome | None, path: str, *, as_json: bool, appends: bool) -> None:
+    """Write an outcome to a file, as it would go to a pipe. Its warnings stay on standard error."""
+    text = io.StringIO()
+    if outcome is not None:
+        show(outcome, text, as_json=as_json)
+    (append_file if appends else write_file)(os.path.expanduser(path), text.getvalue())  # noqa: PTH111 - no pathlib
+
+
+def run_program(line: str) -> bool:
+    """Run a line of sh on the terminal; False if it fails."""
+    try:
+        return _wait(os.posix_spawn(SH, [SH, "-c", line], os.environ, setsigdef=(signal.SIGPIPE,))) == 0
+    except (OSError, ValueError) as error:
+        raise Refused(f"cannot run {SH}: {error}") from error
 
 
 def _is_long(text: str) -> bool:
@@ -66,11 +87,9 @@ def _feed(text: str, words: list[str]) -> bool:
     return True
 
 
-def _wait(child: int) -> None:
+def _wait(child: int) -> int:
     while True:
         try:
-            os.waitpid(child, 0)
+            return os.waitpid(child, 0)[1]
         except KeyboardInterrupt:
-            continue  # While the pager runs, Ctrl-C is meant for the pager.
-        else:
-            return
+            continue  # While a program runs, Ctrl-C is meant for it.

@@ -14,7 +14,8 @@ from typing import Annotated, Final
 import msgspec
 
 from hashell.errors import Refused, Usage
-from hashell.grammar.kinds import Kind, choice, path, span, word
+from hashell.grammar.kinds import Kind, always, choice, host_candidates, path, span, user, word
+from hashell.grammar.offers import words
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.session import Session
@@ -36,15 +37,24 @@ Addresses = Annotated[
     Kind(
         name="address:port",
         help="where to listen, such as 127.0.0.1:8080, or the path of a UNIX socket",
+        offer=always(*words("127.0.0.1:8080:: only for this machine")),
+        is_free=True,
         is_repeatable=True,
     ),
 ]
 ValidFor = Annotated[int, span("how long a token is valid, such as 90d, or how long a link signs you in (default: 8h)")]
-User = Annotated[str, word("for this user instead of you; only root may do this", "user")]
+User = Annotated[str, user("for this user instead of you; only root may do this")]
 Certificate = Annotated[str, path("the certificate of the service, with its chain, in PEM format")]
 Key = Annotated[str, path("the key of the certificate")]
 ServerNames = Annotated[
-    tuple[str, ...], Kind(name="name", help="another name under which browsers reach the service", is_repeatable=True)
+    tuple[str, ...],
+    Kind(
+        name="name",
+        help="another name under which browsers reach the service",
+        offer=host_candidates,
+        is_free=True,
+        is_repeatable=True,
+    ),
 ]
 _TAKEN: Final = {
     "": ("--listen",),

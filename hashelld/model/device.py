@@ -25,8 +25,12 @@ HEURISTICS: Final = frozenset({"fence_heuristics_ping"})
 """Agents that only decide whether the other devices of their level are used."""
 ASKS_CLUSTER: Final = "pcmk_asks_cluster"
 """Parameter of a device for the cluster itself: which parameter of the agent is the path of `corosync-cmapctl`."""
-USELESS_PLUGINS: Final = frozenset({"null", "suicide", "external", "rhcs"})
-"""Compiled plug-ins of cluster-glue that fence nothing, or only the node that runs them."""
+NULL: Final = "null"
+"""The plug-in of cluster-glue for tests. Like fence_dummy, it reports success and fences nothing."""
+
+SUICIDE: Final = "suicide"
+USELESS_PLUGINS: Final = frozenset({SUICIDE, "external", "rhcs"})
+"""Compiled plug-ins of cluster-glue that fence only the node that runs them, or only load other plug-ins."""
 FENCING_DEVICE: Final = "fencing-device"
 """Meta attribute of a resource: the device that can cut a node off from it, so that the node need not be fenced."""
 UNFENCED: Final = "#node-unfenced"

@@ -65,6 +65,15 @@ class Metadata(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
         return next((p for p in self.parameters if p.name == name), None)
 
 
+def how_to_ask(standard: str, type_: str) -> str:
+    """How a person asks an agent for its meta-data, as the end of a sentence."""
+    if standard == "ocf":
+        return "run it with the argument meta-data"
+    if type_.startswith("fence_"):
+        return f"run {type_} -o metadata"
+    return f"run stonith -t {type_} -m"
+
+
 def parse_metadata(xml_text: str) -> Metadata:
     """Read the meta-data of an OCF or fencing agent; raises MetadataRefused, which says what is wrong and where.
 

@@ -59,7 +59,7 @@ def test_parameters_that_would_add_a_line_are_refused(parameters):
         fence("stonith:fence_x", **parameters)
 
 
-@pytest.mark.parametrize("name", ["stonith:null", "stonith:fence_../x", "stonith:external/../x", "stonith:/bin/sh"])
+@pytest.mark.parametrize("name", ["stonith:suicide", "stonith:fence_../x", "stonith:external/../x", "stonith:/bin/sh"])
 def test_programs_that_are_not_fencing_agents_are_refused(name):
     with pytest.raises(AgentRefused):
         fence(name)

@@ -12,8 +12,10 @@ from hashell.cluster.machines import machines_of
 from hashell.commands.cluster.init import Folder, OwnName, PrintOnly
 from hashell.errors import Refused, Usage
 from hashell.files import PRIVATE, replace_file
-from hashell.grammar.kinds import Kind
+from hashell.grammar.kinds import Kind, host_candidates, word
+from hashell.grammar.offers import Hint, Past
 from hashell.grammar.registry import command
+from hashell.grammar.scope import Scope
 from hashell.migration.sources import KINDS, STOP, Order, convert, kind_of, own_name
 from hashell.outcomes import Candidate, Listing, Message, Outcome
 from hashell.session import Session
@@ -21,6 +23,11 @@ from hashell.settings import HASHELLD, PACEMAKER
 from hashelld.model.address import is_address
 from hashelld.model.ids import is_id
 from hashelld.model.wording import listed
+
+
+def _nodes(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
+    known = [Candidate(f"{one.text}=", one.description) for one in host_candidates(scope, before)]
+    return [*known, Past("=", rest=lambda: (Hint("ADDRESS", "the node's address, or its file"),), is_listed=False)]
 
 
 _LIVE: Final = "the running Pacemaker of this node, with its resources"
@@ -36,7 +43,7 @@ Source = Annotated[
 ]
 OldFile = Annotated[str, Kind(name="file", help="its file or folder, such as /etc/corosync or /etc/ha.d", is_path=True)]
 Given = Annotated[
-    str, Kind(name="node=address", help="what the file does not tell: NAME=ADDRESS; for keepalived also NAME=FILE")
+    str, word("what the file does not tell: NAME=ADDRESS; for keepalived also NAME=FILE", "node=address", _nodes)
 ]
 
 
@@ -134,10 +141,10 @@ def _given(words: tuple[str, ...]) -> tuple[dict[str, tuple[str, ...]], dict[str
     """Addresses and files by node."""
     addresses: dict[str, tuple[str, ...]] = {}
     files: dict[str, str] = {}
-    for word in words:
-        name, equals, value = word.partition("=")
+    for one in words:
+        name, equals, value = one.partition("=")
         if not equals or not is_id(name) or not value:
-            raise Usage(f"'{word}' is not NAME=ADDRESS[,ADDRESS…]")
+            raise Usage(f"'{one}' is not NAME=ADDRESS[,ADDRESS…]")
         if name in addresses and is_address(value.partition(",")[0]):
             raise Usage(f"{name} is named twice")
         if all(map(is_address, value.split(","))):

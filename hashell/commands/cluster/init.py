@@ -10,22 +10,31 @@ from hashell.cluster import config_files
 from hashell.cluster.machines import machines_of
 from hashell.errors import Incomplete, Refused, Usage
 from hashell.files import read_file
-from hashell.grammar.kinds import Kind, flag, number, path, word
+from hashell.grammar.kinds import flag, host_candidates, number, path, word
 from hashell.grammar.registry import command
-from hashell.outcomes import Message, Outcome
+from hashell.grammar.scope import Scope
+from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session import Session
 from hashelld.model.address import is_address
 from hashelld.model.ids import is_id
 from hashelld.model.text import LINES, TOML
 
 
+def _named(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
+    """The nodes that the line names, or else the machines that are known here."""
+    given = [Candidate(*one.split("=", 1)) for one in before if "=" in one]
+    return given or host_candidates(scope)
+
+
 _ADDRESS_HELP = "NAME=ADDRESS; separate the addresses of further links with commas"
-NodeAddress = Annotated[str, Kind(name="node=address", help=_ADDRESS_HELP)]
+NodeAddress = Annotated[str, word(_ADDRESS_HELP, "node=address", host_candidates)]
 ClusterName = Annotated[str, word("the cluster's name (default: hashell)", "name")]
-OwnName = Annotated[str, word("the name of this node, if it is not the name of this machine (uname -n)", "node")]
-Arbiter = Annotated[str, word("a node that votes, but runs no resources", "node")]
+OwnName = Annotated[
+    str, word("the name of this node, if it is not the name of this machine (uname -n)", "node", _named)
+]
+Arbiter = Annotated[str, word("a node that votes, but runs no resources", "node", _named)]
 Folder = Annotated[str, path(f"folder of hashelld.toml and the key (default: {config_files.DEFAULT_DIR})")]
-Port = Annotated[int, number(f"port of the daemons (default: {config_files.DEFAULT_PORT})")]
+Port = Annotated[int, number(f"port of the daemons (default: {config_files.DEFAULT_PORT})", config_files.DEFAULT_PORT)]
 TokenText = Annotated[str, word("what cluster init or cluster token printed")]
 BySsh = Annotated[bool, flag("set up all nodes from here by ssh, and start the cluster")]
 PrintOnly = Annotated[bool, flag("print the files, or the steps, and change nothing")]

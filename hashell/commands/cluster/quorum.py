@@ -10,7 +10,7 @@ from typing import Annotated, Final
 import msgspec
 
 from hashell.errors import Incomplete, Usage
-from hashell.grammar.kinds import Kind, choice
+from hashell.grammar.kinds import Kind, choice, node_candidates
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome
@@ -131,16 +131,16 @@ _HELP: Final = {
 def _subjects(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
     if before[:1] == ("set",):
         return [Candidate(name, _HELP[name]) for name in _OPTIONS]
-    return [Candidate(name, "node") for name in scope.node_names()] if before[:1] == ("votes",) else []
+    return node_candidates(scope) if before[:1] == ("votes",) else []
 
 
 def _values(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
     if before[:1] == ("votes",):
-        nodes = [Candidate(name, "node") for name in scope.node_names() if name not in before]
+        nodes = node_candidates(scope, before)
         return nodes if len(before) % 2 else [Candidate("1"), Candidate("0"), Candidate("2")]
     if before[:1] != ("set",) or len(before) < 2:
         return []
-    nodes = [Candidate(name, "node") for name in scope.node_names()] if before[1] == "auto_tie_breaker" else []
+    nodes = node_candidates(scope) if before[1] == "auto_tie_breaker" else []
     return [*_OPTIONS.get(before[1], ()), *nodes]
 
 

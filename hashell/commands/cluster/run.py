@@ -11,14 +11,14 @@ from hashell.client.port import Ended
 from hashell.cluster.machines import Machines, machines_of
 from hashell.cluster.ssh import Answers, Machine, refuse_failures
 from hashell.errors import Refused
-from hashell.grammar.kinds import Kind, Path, flag
+from hashell.grammar.kinds import Path, flag, program
 from hashell.grammar.registry import command
 from hashell.outcomes import Listing, Message, Outcome, Table
 from hashell.session import Session
 from hashelld.model.wording import listed
 
 
-Command = Annotated[str, Kind(name="command", help="a shell command, in quotes")]
+Command = Annotated[str, program("a shell command, in quotes", "command")]
 Checksum = Annotated[bool, flag("compare checksums, not lines")]
 
 

@@ -33,7 +33,8 @@ def _primitives(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
 
 
 PrimitiveRef = Annotated[
-    ResourceId, Kind(name="primitive", help="a primitive's id", offer=_primitives, is_known_only=True)
+    ResourceId,
+    Kind(name="primitive", help="a primitive's id", offer=_primitives, is_known_only=True, takes_patterns=True),
 ]
 
 

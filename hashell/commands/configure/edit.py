@@ -13,7 +13,7 @@ from hashell.configuration.checks import TYPED, Origin, refuse, resolver, told
 from hashell.configuration.files import as_xml, from_xml
 from hashell.configuration.selection import Selector, part, selected
 from hashell.errors import Incomplete, Refused, Usage
-from hashell.grammar.kinds import Kind
+from hashell.grammar.kinds import program
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.session import Session
@@ -71,7 +71,7 @@ def take_text(session: Session, visible: Cib, text: str) -> Outcome:
     return replace(said, warnings=(*warnings, *said.warnings))
 
 
-Program = Annotated[str, Kind(name="program", help="a command that reads the text and writes the changed text")]
+Program = Annotated[str, program("a command that reads the text and writes the changed text", "program")]
 
 
 @command(

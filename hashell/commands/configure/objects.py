@@ -8,32 +8,39 @@ from typing import Annotated
 from hashell.configuration.changes import CONFIGURE, change_draft, replace_draft, with_members
 from hashell.configuration.checks import attempt
 from hashell.errors import Incomplete
-from hashell.grammar.kinds import Cascade, GroupRef, Kind, ObjectRef, choice, flag, word
+from hashell.grammar import offers
+from hashell.grammar.kinds import Cascade, GroupRef, Kind, ObjectRef, choice, flag, resource_candidates, word
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.grammar.secrecy import repeated
+from hashell.grammar.value_kinds import ValueAtPath, value_paths
 from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session import Session
 from hashelld.cib import change
 from hashelld.cib.document import Cib, Properties, key_of
 from hashelld.cib.edit import Delete, Put
 from hashelld.model.node import Node
-from hashelld.model.resource import Primitive, Template, pairs_of
+from hashelld.model.resource import Primitive
 from hashelld.model.wording import counted, stated
 
 
-def _paths(scope: Scope, _before: tuple[str, ...]) -> Iterator[Candidate]:
-    for resource in scope.cib().resources:
-        for pair in (*pairs_of(resource.params), *pairs_of(resource.meta)):
-            yield Candidate(f"{resource.id}.{pair.name}", pair.value or "")
-        for operation in resource.operations if isinstance(resource, Primitive | Template) else ():
-            for option in operation.options:
-                yield Candidate(f"{resource.id}.{operation.name}.{option.name}", option.value or "")
+def _members(scope: Scope, before: tuple[str, ...]) -> Iterator[Candidate]:
+    """Members of the group to remove or to stand beside; else primitives that are free to join it."""
+    cib = scope.cib()
+    is_beside = before[-1] in ("before", "after")
+    parent = cib.find(before[0]) if is_beside or before[1] == "remove" else None
+    for one in resource_candidates(scope, before):
+        if isinstance(cib.find(one.text), Primitive) and cib.parent_of(one.text) is parent:
+            yield one
+    if parent is None and len(before) > 2:
+        yield from offers.words("before:: in front of a member", "after:: behind a member")
 
 
-ValuePath = Annotated[str, Kind(name="path", help="RESOURCE.NAME or RESOURCE.OPERATION.OPTION", offer=_paths)]
+ValuePath = Annotated[str, Kind(name="path", help="RESOURCE.NAME or RESOURCE.OPERATION.OPTION", offer=value_paths)]
 WithNodes = Annotated[bool, flag("also delete attributes of nodes")]
-Member = Annotated[str, word("a primitive; then perhaps: before MEMBER, or after MEMBER", "member")]
+Member = Annotated[
+    str, Kind(name="member", help="a primitive; then perhaps: before MEMBER, or after MEMBER", offer=_members)
+]
 NewId = Annotated[str, word("the new id")]
 Membership = Annotated[str, choice("add:put primitives into the group", "remove:take primitives out of it")]
 
@@ -48,7 +55,7 @@ Membership = Annotated[str, choice("add:put primitives into the group", "remove:
     ),
     remote=True,
 )
-def configure_set(session: Session, path: ValuePath, value: str) -> Outcome:
+def configure_set(session: Session, path: ValuePath, value: ValueAtPath) -> Outcome:
     """Change one value by its path: RESOURCE.NAME, RESOURCE.params.NAME, RESOURCE.OPERATION.[INTERVAL.]OPTION."""
     edits = attempt(lambda: change.set_path(session.draft.cib, path, value))
     return change_draft(session, edits, f"{path} is {repeated(path.rpartition('.')[2], value)}.")

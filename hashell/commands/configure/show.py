@@ -7,12 +7,13 @@ from typing import Annotated
 
 from hashell.configuration.changes import CONFIGURE
 from hashell.configuration.masking import shown
-from hashell.configuration.selection import TYPES, Selector, part, patterns_in, selected, type_of
+from hashell.configuration.selection import TYPES, Selector, part, patterns_in, selected
 from hashell.errors import NoSuch
 from hashell.grammar.kinds import Kind, ShowSecrets, flag
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.grammar.secrecy import obscured
+from hashell.grammar.syntax import type_of
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
 from hashell.session import Session
 from hashelld.cib.document import Cib

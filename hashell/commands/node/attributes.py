@@ -13,6 +13,14 @@ from hashell.errors import Incomplete, Refused
 from hashell.grammar.kinds import NodeRef, SetVerb
 from hashell.grammar.registry import command
 from hashell.grammar.secrecy import repeated
+from hashell.grammar.value_kinds import (
+    AttributeName,
+    AttributeValue,
+    CapacityName,
+    CapacityValue,
+    TransientName,
+    TransientValue,
+)
 from hashell.outcomes import Message, Outcome, Table
 from hashell.session import Session
 from hashelld.cib.edit import Edit, Put
@@ -28,7 +36,11 @@ from hashelld.wire.client import Done, SetAttribute
     remote=True,
 )
 def node_attribute(
-    session: Session, node: NodeRef, action: SetVerb, name: str | None = None, value: str | None = None
+    session: Session,
+    node: NodeRef,
+    action: SetVerb,
+    name: AttributeName | None = None,
+    value: AttributeValue | None = None,
 ) -> Outcome:
     """Set, delete or show a permanent attribute of a node."""
     found = session.cib().node(node)
@@ -49,7 +61,11 @@ def node_attribute(
     remote=True,
 )
 def node_utilization(
-    session: Session, node: NodeRef, action: SetVerb, name: str | None = None, value: str | None = None
+    session: Session,
+    node: NodeRef,
+    action: SetVerb,
+    name: CapacityName | None = None,
+    value: CapacityValue | None = None,
 ) -> Outcome:
     """Set, delete or show a capacity of a node, which resources with utilization share."""
     found = session.cib().node(node)
@@ -73,7 +89,11 @@ def node_utilization(
     remote=True,
 )
 def node_status_attr(
-    session: Session, node: NodeRef, action: SetVerb, name: str | None = None, value: str | None = None
+    session: Session,
+    node: NodeRef,
+    action: SetVerb,
+    name: TransientName | None = None,
+    value: TransientValue | None = None,
 ) -> Outcome:
     """Set, delete or show a transient attribute of a node. It is deleted when the node's daemon stops."""
     transient = next((view.status.attributes for view in session.status().nodes if view.node == node), {})

@@ -7,8 +7,11 @@ from typing import Annotated
 from hashell.configuration.objects import resource_of, settle
 from hashell.errors import Incomplete, Refused, Usage
 from hashell.grammar.kinds import Kind, NodeRef, ResourceRef, Wait, choice
+from hashell.grammar.offers import Offers
 from hashell.grammar.registry import command
-from hashell.outcomes import Message, Outcome, Table
+from hashell.grammar.scope import Scope
+from hashell.grammar.value_kinds import intervals, operations
+from hashell.outcomes import Candidate, Message, Outcome, Table
 from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import members_of, template_of
@@ -70,8 +73,17 @@ def _operation(cib: Cib, resource: ResourceId, words: tuple[str, ...]) -> tuple[
     return operation, next((span for span in intervals if span), 0)
 
 
+def _count_words(scope: Scope, before: tuple[str, ...]) -> Offers:
+    given = before[4:] if before[1] == "set" else before[3:]
+    if before[1] == "set" and len(before) == 3:
+        return Candidate("0", "no failures"), Candidate("1"), Candidate("INFINITY", "it may not run there")
+    return intervals(scope, before) if given else operations(scope, before)
+
+
 CountVerb = Annotated[str, choice("show:show the fail counts", "set:set a fail count", "delete:clear the failures")]
-CountWord = Annotated[str, Kind(name="word", help="for set the count; then an operation and its interval")]
+CountWord = Annotated[
+    str, Kind(name="word", help="for set the count; then an operation and its interval", offer=_count_words)
+]
 
 
 @command(

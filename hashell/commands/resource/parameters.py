@@ -15,6 +15,7 @@ from hashell.errors import Incomplete, Refused
 from hashell.grammar.kinds import ResourceRef, SetVerb
 from hashell.grammar.registry import command
 from hashell.grammar.secrecy import repeated
+from hashell.grammar.value_kinds import MetaName, MetaValue, NeedName, NeedValue, ParameterName, ParameterValue
 from hashell.outcomes import Outcome, Table
 from hashell.session import Session
 from hashelld.cib.edit import Edit, Put
@@ -61,7 +62,11 @@ UTILIZATION: Final = _Kind("utilization", "utilization", "utilization")
     remote=True,
 )
 def resource_meta(
-    session: Session, resource: ResourceRef, action: SetVerb, name: str | None = None, value: str | None = None
+    session: Session,
+    resource: ResourceRef,
+    action: SetVerb,
+    name: MetaName | None = None,
+    value: MetaValue | None = None,
 ) -> Outcome:
     """Set, delete or show a meta attribute of a resource."""
     return _tuned(session, resource, META, action, name, value)
@@ -74,7 +79,11 @@ def resource_meta(
     remote=True,
 )
 def resource_param(
-    session: Session, resource: ResourceRef, action: SetVerb, name: str | None = None, value: str | None = None
+    session: Session,
+    resource: ResourceRef,
+    action: SetVerb,
+    name: ParameterName | None = None,
+    value: ParameterValue | None = None,
 ) -> Outcome:
     """Set, delete or show a parameter of a resource. The resource restarts when a parameter changes."""
     return _tuned(session, resource, PARAM, action, name, value)
@@ -87,7 +96,11 @@ def resource_param(
     remote=True,
 )
 def resource_utilization(
-    session: Session, primitive: PrimitiveRef, action: SetVerb, name: str | None = None, value: str | None = None
+    session: Session,
+    primitive: PrimitiveRef,
+    action: SetVerb,
+    name: NeedName | None = None,
+    value: NeedValue | None = None,
 ) -> Outcome:
     """Set, delete or show how much of a node's capacities a primitive needs."""
     return _tuned(session, primitive, UTILIZATION, action, name, value)

@@ -15,6 +15,7 @@ from hashell.configuration.secret_references import flaws, references
 from hashell.errors import Incomplete, Refused
 from hashell.grammar.kinds import choice
 from hashell.grammar.registry import command
+from hashell.grammar.value_kinds import ParameterName
 from hashell.outcomes import Message, Outcome, Table
 from hashell.session import Session
 from hashelld.cib.document import Cib
@@ -43,7 +44,9 @@ Verb = Annotated[
     ),
     changes=True,
 )
-def resource_secret(session: Session, primitive: PrimitiveRef, action: Verb, name: str | None = None) -> Outcome:
+def resource_secret(
+    session: Session, primitive: PrimitiveRef, action: Verb, name: ParameterName | None = None
+) -> Outcome:
     """Keep a password or other secret in a file instead of the configuration, where it becomes secret:RESOURCE-NAME.
 
     stash writes the file on this machine, copies it to the other nodes with scp, and then changes the parameter. The

@@ -12,6 +12,7 @@ from hashell.configuration.objects import resource_of
 from hashell.errors import Refused
 from hashell.grammar.kinds import word
 from hashell.grammar.registry import command
+from hashell.grammar.value_kinds import intervals, operations
 from hashell.outcomes import Outcome
 from hashell.session import Session
 from hashelld.cib.edit import Put
@@ -28,8 +29,8 @@ from hashelld.model.resource import (
 TRACE: Final = "trace_ra"
 _TRACED: Final = ("start", "monitor", "stop")
 
-Traced = Annotated[str, word("an operation, such as monitor (default: start, monitor and stop)")]
-Interval = Annotated[str, word("only the operation with this interval, such as 10s")]
+Traced = Annotated[str, word("an operation, such as monitor (default: start, monitor and stop)", offer=operations)]
+Interval = Annotated[str, word("only the operation with this interval, such as 10s", offer=intervals)]
 
 
 @command(

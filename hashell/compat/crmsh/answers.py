@@ -14,8 +14,8 @@ from hashell.compat.pacemaker.cluster import Cluster, LiveCluster
 from hashell.compat.pacemaker.run import answered
 from hashell.compat.run import ERROR, Answer
 from hashell.configuration.objects import resource_of
-from hashell.configuration.selection import type_of
 from hashell.errors import Refused, Usage
+from hashell.grammar.syntax import type_of
 from hashell.session import Session
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.lang.format import format_cib

@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING
 
 from hashell.grammar.pasted import pieces
 from hashell.grammar.scope import Scope
-from hashell.grammar.words import piped
 
 
 if TYPE_CHECKING:
@@ -79,9 +78,9 @@ class LiveCheck:
     def _found(self, text: str, cursor: int) -> tuple[Remark, ...]:
         """The remarks about a statement. Only the first of several is checked, because the others build on it."""
         try:
-            from hashell.terminal.prompt.mistakes import remarks
+            from hashell.terminal.prompt.mistakes import remarks_while_typing
 
-            return remarks(piped(as_one_line(text))[0], cursor, self._scope)
+            return remarks_while_typing(as_one_line(text), cursor, self._scope)
         except Exception:  # noqa: BLE001 - without this check the line still runs, and the next one is checked
             return ()
 

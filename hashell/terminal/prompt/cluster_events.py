@@ -11,14 +11,15 @@ from msgspec.structs import replace
 
 from hashell.client.follow import Follower
 from hashell.client.port import Client
-from hashell.errors import message_of
+from hashell.errors import Unreachable, message_of
 from hashell.grammar.scope import AgentSource
 from hashell.outcomes import StatusReport
 from hashell.session import Session
 from hashelld.cib.document import Cib
+from hashelld.model.ids import Version
 from hashelld.model.metadata import Metadata
 from hashelld.model.resource import Agent
-from hashelld.wire.client import Changed, CibIs, GetCib, GetStatus, StatusIs
+from hashelld.wire.client import Changed, CibIs, GetCib, GetHistory, GetStatus, HistoryEntry, HistoryIs, StatusIs
 
 
 REFRESH_MS = 1_000
@@ -36,11 +37,12 @@ class Watch(Follower):
     Other threads may read its attributes at any time: their values are replaced, never modified.
     """
 
-    __slots__ = ("_changed", "_looked", "_silences", "cib", "report", "status", "trouble")
+    __slots__ = ("_changed", "_looked", "_make_client", "_silences", "cib", "report", "status", "trouble")
 
     def __init__(self, make_client: Callable[[], Client], changed: Callable[[], None]) -> None:
         super().__init__("hashell-watch", lambda: closing(make_client()), silence_ms=REFRESH_MS, retry_s=RETRY_S)
         self._changed = changed
+        self._make_client = make_client
         self._looked = threading.Event()
         self._silences = 0
         self.cib: CibIs | None = None
@@ -54,6 +56,12 @@ class Watch(Follower):
         if self._thread.is_alive():
             self._looked.wait(FIRST_LOOK_S)
         return self.cib
+
+    def entries(self) -> tuple[HistoryEntry, ...]:
+        """The latest entries of the log, through a client of its own: the caller is another thread."""
+        with closing(self._make_client()) as client:
+            answer = client.ask(GetHistory())
+        return answer.entries if isinstance(answer, HistoryIs) else ()
 
     def on_connected(self, client: Client) -> None:
         """Read status and configuration."""
@@ -132,12 +140,13 @@ class CachedAgents:
 class WatchedScope:
     """The scope of completion at the prompt: the session's level and draft, and the watch's newest configuration."""
 
-    __slots__ = ("_agents", "_session", "_watch")
+    __slots__ = ("_agents", "_entries", "_session", "_watch")
 
     def __init__(self, session: Session, watch: Watch) -> None:
         self._session = session
         self._watch = watch
         self._agents: CachedAgents | None = None
+        self._entries: tuple[Version, tuple[HistoryEntry, ...]] | None = None
 
     @property
     def level(self) -> str:
@@ -165,6 +174,28 @@ class WatchedScope:
     def uncommitted_ids(self) -> frozenset[str]:
         """The objects that the draft adds."""
         return self._session.uncommitted_ids()
+
+    def applied(self) -> CibIs:
+        """The newest configuration of the cluster."""
+        newest = self._watch.first()
+        if newest is None:
+            raise Unreachable(self._watch.trouble)
+        return newest
+
+    def status(self) -> StatusIs:
+        """The newest status; a shadow has none."""
+        self._watch.first()
+        newest = self._watch.status
+        if newest is None or self._session.shadow:
+            raise Unreachable(self._watch.trouble)
+        return newest
+
+    def recent_entries(self) -> tuple[HistoryEntry, ...]:
+        """The latest entries of the log. They are asked for once for each version."""
+        version = self.status().version
+        if self._entries is None or self._entries[0] != version:
+            self._entries = (version, self._watch.entries())
+        return self._entries[1]
 
     def shadow_names(self) -> tuple[str, ...]:
         """The names of the shadow configurations."""

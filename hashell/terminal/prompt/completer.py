@@ -4,43 +4,43 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from prompt_toolkit.completion import CompleteEvent, Completer, Completion, PathCompleter
+from prompt_toolkit.completion import CompleteEvent, Completer, Completion
 from prompt_toolkit.document import Document
 
-from hashell.grammar.complete import complete, expects_path, word_start
+from hashell.grammar.complete import CANDIDATES_MAX, as_typed, choice_on_line, is_finished, label_of, word_start
+from hashell.grammar.lines import last_command
 from hashell.grammar.scope import Scope
+from hashell.grammar.words import split
 
 
 DESCRIPTION_MAX = 72
 
 
 class MenuCompleter(Completer):
-    """Completes file names where a path is expected, and otherwise the grammar's candidates."""
+    """Offers the grammar's candidates."""
 
     def __init__(self, scope: Scope) -> None:
         self._scope = scope
-        self._paths = PathCompleter(expanduser=True)
 
     def get_completions(self, document: Document, complete_event: CompleteEvent) -> Iterator[Completion]:
         """Candidates with their descriptions; a complete word is followed by a blank."""
         line = _line(document)
-        start = word_start(line, len(line))
-        if expects_path(line, len(line), self._scope):
-            yield from self._paths.get_completions(Document(line[start:]), complete_event)
-            return
-        for candidate in complete(line, len(line), self._scope):
-            is_finished = not candidate.text.endswith(("=", ":"))
-            yield Completion(
-                candidate.text + (" " if is_finished else ""),
-                start_position=start - len(line),
-                display=candidate.text,
-                display_meta=_shortened(candidate.description),
-            )
+        begun = line[last_command(line, self._scope.level)[0] :]
+        length = len(begun) - word_start(begun, len(begun))
+        is_open = any(not word.is_closed for word in split(begun))
+        choice = choice_on_line(line, self._scope)
+        for candidate in choice.candidates[:CANDIDATES_MAX]:
+            if is_open and candidate.text.startswith(choice.partial):
+                # The user has opened a quote, perhaps for a list, and closes it.
+                text, start = candidate.text.removeprefix(choice.partial), 0
+            else:
+                text, start = as_typed(candidate.text) + " " * is_finished(candidate.text), -length
+            yield Completion(text, start, label_of(candidate), _shortened(candidate.description))
 
 
 def _line(document: Document) -> str:
-    """The statement up to the cursor, with its lines joined."""
-    return document.text_before_cursor.replace("\\\n", "")
+    """The last statement up to the cursor, with its lines joined."""
+    return document.text_before_cursor.replace("\\\n", "").rpartition("\n")[2]
 
 
 def _shortened(description: str) -> str:

@@ -7,7 +7,7 @@ from typing import Final
 
 from hashell.errors import HashellError
 from hashell.grammar.bind import resolve
-from hashell.grammar.complete import complete, word_start
+from hashell.grammar.complete import choice_on_line, word_start
 from hashell.grammar.helptext import level_help
 from hashell.grammar.scope import Scope
 from hashell.grammar.statements import STATEMENTS
@@ -27,7 +27,10 @@ def explain(line: str, scope: Scope, theme: Theme) -> list[str]:
     if not words:
         return level_help(scope.level, min(theme.width, 80)).text.split("\n")
     lines = [*_command(line, words, scope, theme), *_parameter(line, words, scope, theme)]
-    offered = complete(line, len(line), scope)
+    choice = choice_on_line(line, scope)
+    offered = choice.candidates
+    if choice.hint is not None:
+        lines += paragraph(theme, str(choice.hint), indent="  ")
     if offered:
         lines += columns(theme, [_row(one) for one in offered[:SHOWN_MAX]])
     if len(offered) > SHOWN_MAX:

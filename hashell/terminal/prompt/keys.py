@@ -1,4 +1,4 @@
-"""The keys of the prompt beyond those of the editing mode: Enter, `?`, Escape, Alt-Enter."""
+"""The keys of the prompt beyond those of the editing mode: Enter, Up, `?`, Escape, Alt-Enter."""
 
 from __future__ import annotations
 
@@ -26,6 +26,11 @@ from hashelld.model.text import COMMANDS, TextRefused, cleaned
 
 CONTINUED: Final = "   > "
 """The prompt for the second and further lines of a statement."""
+
+
+def continuation(_width: int, _line: int, wraps: int) -> str:
+    """What stands before a further row. A line that is only too long for the window goes on without a prompt."""
+    return "" if wraps else CONTINUED
 
 
 def key_bindings(explain: Callable[[str], None]) -> KeyBindings:
@@ -64,6 +69,8 @@ def key_bindings(explain: Callable[[str], None]) -> KeyBindings:
         if buffer.delete_before_cursor(count=event.arg) and buffer.text:
             buffer.start_completion()
 
+    keys.add("up", filter=has_completions & ~completion_is_selected)(_search_back)
+
     @keys.add("escape", filter=has_completions, eager=True)
     def _close(event: KeyPressEvent) -> None:
         """Close the menu, and remove the word that it inserted."""
@@ -76,6 +83,12 @@ def key_bindings(explain: Callable[[str], None]) -> KeyBindings:
         run_in_terminal(lambda: explain(line))
 
     return keys
+
+
+def _search_back(event: KeyPressEvent) -> None:
+    """Go to the last line that begins with what is typed, although the menu has opened by itself."""
+    event.current_buffer.complete_state = None
+    event.current_buffer.auto_up(count=event.arg)
 
 
 def _typed(pasted: str) -> str:

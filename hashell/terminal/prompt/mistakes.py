@@ -12,7 +12,8 @@ import msgspec
 from hashell.configuration.redefinition import redefined
 from hashell.errors import HashellError
 from hashell.grammar.bind import bind, resolve
-from hashell.grammar.complete import complete, expects_path, word_start
+from hashell.grammar.complete import choice_at, choice_on_line, word_start
+from hashell.grammar.lines import CLEAR, first_sign
 from hashell.grammar.mistake import BadLine, Mistake
 from hashell.grammar.scope import Scope
 from hashell.grammar.words import split
@@ -57,6 +58,16 @@ class Remark(msgspec.Struct, frozen=True):
     def text_with_hint(self) -> str:
         """The text and the hint in one line."""
         return f"{self.text}; {self.hint}" if self.hint else self.text
+
+
+def remarks_while_typing(line: str, cursor: int, scope: Scope) -> tuple[Remark, ...]:
+    """The remarks about the first command of a line. Where free text is next, the first unmarked one says what."""
+    command = line[: first_sign(line, scope.level)[0]]
+    found = remarks(command, cursor, scope) if command.strip() != CLEAR else ()
+    choice = choice_on_line(line[:cursor], scope) if cursor == len(line) else None
+    if choice is None or choice.hint is None or not choice.hint.text or (choice.candidates and not choice.partial):
+        return found
+    return tuple(sorted((Remark(str(choice.hint)), *found), key=lambda one: not one.is_wrong))
 
 
 def remarks(line: str, cursor: int, scope: Scope) -> tuple[Remark, ...]:
@@ -126,7 +137,7 @@ def _of_agents(after: Cib, edits: tuple[Edit, ...], scope: Scope) -> list[Diagno
             return Metadata(agent=agent.type)
         return scope.agents.metadata(agent)
 
-    return verify_agents(Cib(objects=objects), metadata_of, [name for name, _title in scope.agents.offered()])
+    return verify_agents(Cib(objects=objects), metadata_of, (name for name, _title in scope.agents.offered()))
 
 
 def _of_mistake(mistake: Mistake, line: str) -> Remark:
@@ -159,6 +170,7 @@ def _is_unfinished(remark: Remark, line: str, cursor: int, scope: Scope) -> bool
         return False
     word = line[remark.start : cursor]
     start = word_start(line, cursor)
-    if expects_path(line, cursor, scope) or not word or word.lstrip("+-").isdigit():
+    here = choice_at(line[:cursor], scope)
+    if here.takes_files or here.hint is not None or not word or word.lstrip("+-").isdigit():
         return True
-    return bool(complete(line[:cursor], cursor, scope)) or not complete(line[:start], start, scope)
+    return bool(here.candidates) or not choice_at(line[:start], scope).candidates

@@ -12,7 +12,7 @@ from prompt_toolkit import PromptSession
 from prompt_toolkit.auto_suggest import AutoSuggestFromHistory
 from prompt_toolkit.buffer import Buffer
 from prompt_toolkit.document import Document
-from prompt_toolkit.filters import Condition
+from prompt_toolkit.filters import Always, Condition
 from prompt_toolkit.formatted_text import StyleAndTextTuples
 from prompt_toolkit.formatted_text.utils import fragment_list_to_text
 from prompt_toolkit.history import History
@@ -22,18 +22,18 @@ from prompt_toolkit.patch_stdout import patch_stdout
 from hashell.client.port import Client
 from hashell.draft import Stayed
 from hashell.errors import HashellError
+from hashell.grammar.lines import CLEAR, Step, first_step
 from hashell.grammar.pasted import statements, unfolded
-from hashell.grammar.words import piped
 from hashell.run import Ran
 from hashell.session import Session
 from hashell.settings import Settings, read
-from hashell.terminal.pager import show_paged, show_piped
+from hashell.terminal.pager import run_program, show_in_file, show_paged, show_piped
 from hashell.terminal.prompt.check_line import LiveCheck
 from hashell.terminal.prompt.cluster_events import Watch, WatchedScope
 from hashell.terminal.prompt.completer import MenuCompleter
 from hashell.terminal.prompt.dumb import DumbReader
 from hashell.terminal.prompt.history import open_history
-from hashell.terminal.prompt.keys import CONTINUED, key_bindings
+from hashell.terminal.prompt.keys import continuation, key_bindings
 from hashell.terminal.prompt.lexer import LineLexer
 from hashell.terminal.prompt.marks import Marks
 from hashell.terminal.prompt.toolbar import prompt_state, toolbar
@@ -145,16 +145,37 @@ class Prompt:
             self._left = ""
 
     def _run(self, typed: str) -> bool:
-        """Run a statement and show its result; False if it failed."""
-        line, program = piped(typed)
+        """Run the commands of a line, up to the first that fails; False if one did."""
+        while typed and not self._session.is_finished:
+            try:
+                step = first_step(typed, self._session.level)
+            except HashellError as error:
+                tell(f"error: {error}")
+                return False
+            if not self._run_step(step):
+                tell(*([f"Not run: {step.rest}"] if step.rest else []))
+                return False
+            typed = step.rest
+        return True
+
+    def _run_step(self, step: Step) -> bool:
+        """Run a command and show its result; False if it failed."""
+        line, program = step.command, step.program
         try:
+            if program and not line:
+                return run_program(program)
+            if line.strip() == CLEAR:
+                self._clear()
+                return True
             # As if the next word had begun: the last one is complete.
             from hashell.terminal.prompt.mistakes import remarks
 
             found = remarks(f"{line} ", len(line) + 1, self._scope)
             self._session.options.width = min(self._theme().width, 80)
             ran = self._run_line(self._session, line)
-            if program and ran.outcome is not None:
+            if step.file:
+                show_in_file(ran.outcome, step.file, as_json=ran.as_json, appends=step.appends)
+            elif program and ran.outcome is not None:
                 show_piped(ran.outcome, program, as_json=ran.as_json)
             else:
                 self._show(ran)
@@ -168,6 +189,12 @@ class Prompt:
             tell("Interrupted. The cluster still carries out what it has already received.")
             return False
         return True
+
+    def _clear(self) -> None:
+        if self._prompt is not None:
+            self._prompt.output.erase_screen()
+            self._prompt.output.cursor_goto(0, 0)
+            self._prompt.output.flush()
 
     def _show(self, ran: Ran) -> None:
         if ran.outcome is not None:
@@ -197,7 +224,7 @@ class Prompt:
             input_processors=[Marks(self._check.remarks_on)],
             bottom_toolbar=self._toolbar,
             multiline=Condition(lambda: True),
-            prompt_continuation=CONTINUED,
+            prompt_continuation=continuation,
             key_bindings=key_bindings(self._explain),
             vi_mode=self._settings.editing_mode == "vi",
             style=STYLES[self._settings.theme],
@@ -207,6 +234,8 @@ class Prompt:
         # On a slow connection the cursor position may arrive late. This needs no warning.
         prompt.app.renderer.CPR_TIMEOUT = CURSOR_ANSWER_S
         prompt.app.renderer.cpr_not_supported_callback = None
+        # As an argument of the session, this would switch off the menu that follows the typing.
+        prompt.default_buffer.enable_history_search = Always()
         prompt.default_buffer.on_text_changed += self._look
         prompt.default_buffer.on_cursor_position_changed += self._look
         return prompt

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from functools import cache
 from typing import Final
 
 from msgspec.structs import replace
@@ -13,8 +14,9 @@ from hashelld.cib.lang.diagnostic import Diagnostic, Severity, suggest
 from hashelld.cib.lang.quoting import format_agent
 from hashelld.cib.resources import is_promotable
 from hashelld.cib.verify.devices import check_devices
+from hashelld.model.device import NULL, SUICIDE
 from hashelld.model.duration import parse_duration
-from hashelld.model.metadata import Metadata, Parameter
+from hashelld.model.metadata import Metadata, Parameter, how_to_ask
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import (
     Agent,
@@ -45,9 +47,9 @@ _DEFAULT_TIMEOUT: Final = "20s"
 def verify_agents(cib: Cib, metadata_of: MetadataOf, known_agents: Iterable[str] = ()) -> list[Diagnostic]:
     """Find unknown or missing parameters, unknown operations and short timeouts, according to the agents' meta-data.
 
-    `metadata_of` returns None if an agent is not installed; `known_agents` are then used for suggestions.
+    `metadata_of` returns None if an agent is not installed, or fails; `known_agents` tell which, and give suggestions.
     """
-    names = tuple(known_agents)
+    names = cache(lambda: tuple(known_agents))  # To list them takes time, and is rarely needed.
     default_timeout = cib.property_value("timeout", OP_DEFAULTS) or _DEFAULT_TIMEOUT
     found: list[Diagnostic] = []
     unique: dict[tuple[Agent, str, str], str] = {}
@@ -55,7 +57,7 @@ def verify_agents(cib: Cib, metadata_of: MetadataOf, known_agents: Iterable[str]
     for template in templates.values():
         metadata = metadata_of(template.agent)
         if metadata is None:
-            found.append(_unknown_agent(template, template.agent, names))
+            found.append(_unknown_agent(template, template.agent, names()))
         else:
             found.extend(_check_parameters(template, template.agent, metadata))
     for primitive in cib.objects:
@@ -68,8 +70,9 @@ def verify_agents(cib: Cib, metadata_of: MetadataOf, known_agents: Iterable[str]
         metadata = metadata_of(agent)
         if metadata is None:
             if primitive.agent is not None:
-                found.append(_unknown_agent(primitive, agent, names))
+                found.append(_unknown_agent(primitive, agent, names()))
             continue
+        found.extend(_check_test_device(primitive, agent))
         sets = (*primitive.params, *(inherited.params if inherited is not None else ()))
         operations = (*primitive.operations, *(inherited.operations if inherited is not None else ()))
         found.extend(_check_parameters(primitive, agent, metadata))
@@ -102,9 +105,22 @@ def _check_promotable(
 
 
 def _unknown_agent(primitive: Primitive | Template, agent: Agent, names: tuple[str, ...]) -> Diagnostic:
+    if str(agent) in names:
+        message = f"{primitive.id}: the agent {agent} is installed, but its meta-data cannot be read"
+        advice = f"to see why, {how_to_ask(agent.standard, agent.type)}"
+        return _finding(Severity.OBJECTION, "unknown-agent", message, primitive, format_agent(agent), advice)
+    if agent == Agent("stonith", "", SUICIDE):
+        message = f"{primitive.id}: {agent} cannot fence a lost node: it only resets the node that runs it"
+        return _finding(Severity.OBJECTION, "unknown-agent", message, primitive, str(agent), "use a watchdog instead")
     hint = suggest(str(agent), names) or suggest(agent.type, (n.rpartition(":")[2] for n in names))
     message = f"{primitive.id}: the agent {agent} is not installed"
     return _finding(Severity.OBJECTION, "unknown-agent", message, primitive, format_agent(agent), hint)
+
+
+def _check_test_device(primitive: Primitive, agent: Agent) -> Iterator[Diagnostic]:
+    if agent == Agent("stonith", "", NULL):
+        message = f"{primitive.id}: {agent} is only for tests: it reports success, and the node runs on"
+        yield _finding(Severity.WARNING, "test-device", message, primitive, str(agent))
 
 
 def _check_parameters(primitive: Primitive | Template, agent: Agent, metadata: Metadata) -> Iterator[Diagnostic]:

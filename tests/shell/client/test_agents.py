@@ -9,8 +9,13 @@ import pytest
 
 from hashell.client.agents import InstalledAgents, Places, default_places
 from hashell.client.programs import LocalPrograms
+from hashell.errors import Refused
+from hashell.main import main
+from hashell.run import run_line
+from hashell.session import Session
 from hashelld.model.resource import Agent
 from tests.agents.build import agent
+from tests.shell.grammar.scene import session_of
 
 
 SCRIPT = """#!/bin/sh
@@ -238,11 +243,66 @@ def test_starting_a_device_by_hand_only_checks_that_it_works(places):
 
 
 def test_completion_shows_the_titles_of_agents_whose_metadata_was_read(places):
+    program(places.ocf_root / "resource.d/acme/Made", SCRIPT.replace("Title", "'$(echo Title)'"))
     here = InstalledAgents(places)
-    assert dict(here.offered())["ocf:heartbeat:Thing"] == ""
-    here.metadata("Thing")
-    assert dict(here.offered())["ocf:heartbeat:Thing"] == "Title"
-    assert dict(InstalledAgents(places).offered())["ocf:heartbeat:Thing"] == "Title"
+    assert dict(here.offered())["ocf:acme:Made"] == ""
+    here.metadata("Made")
+    assert dict(here.offered())["ocf:acme:Made"] == "Title"
+    assert dict(InstalledAgents(places).offered())["ocf:acme:Made"] == "Title"
+
+
+def test_titles_are_read_from_the_files_without_running_an_agent(places):
+    program(places.fence_agents / "fence_y", 'opt = {"shortdesc": "No"}\ndocs["shortdesc"] = "A switch"\n')
+    program(places.external_plugins / "box", 'getinfo-devname)\n\techo "A box"\n')
+    program(places.init_scripts / "httpd", "# Short-Description:  A web server\n")
+    program(places.unit_folders[0] / "web.service", "[Unit]\nDescription=The site\n")
+    program(places.ocf_root / "resource.d/acme/Late", "<resource-agent><parameters><shortdesc>No</shortdesc>")
+    titles = dict(InstalledAgents(places).offered())
+    names = (
+        "ocf:heartbeat:Thing",
+        "stonith:fence_y",
+        "stonith:external/box",
+        "lsb:httpd",
+        "systemd:web",
+        "ocf:acme:Late",
+    )
+    assert [titles[name] for name in names] == ["Title", "A switch", "A box", "A web server", "The site", ""]
+    assert not (places.ocf_root / "resource.d/heartbeat/.asked").exists()
+
+
+def run_with(places, line):
+    session = session_of("node n1")
+    return run_line(Session(session.client, agents=InstalledAgents(places)), line).outcome
+
+
+def test_ra_list_describes_every_agent_at_first_use(places):
+    program(places.ocf_root / "resource.d/heartbeat/Made", SCRIPT.replace("Title", "'$(echo Computed)'"))
+    assert dict(run_with(places, "ra list ocf heartbeat").rows) == {
+        "ocf:heartbeat:Broken": "(its metadata cannot be read)",
+        "ocf:heartbeat:Made": "Computed",
+        "ocf:heartbeat:Silent": "(its metadata cannot be read)",
+        "ocf:heartbeat:Thing": "Title",
+    }
+
+
+@pytest.mark.parametrize("line", ["configure primitive x ocf:heartbeat:Broken", "ra info Broken"])
+def test_an_agent_whose_metadata_fails_is_not_called_missing(places, line):
+    with pytest.raises(
+        Refused, match=r"(?s)is installed, but its meta-?data cannot be read.*argument meta-data"
+    ) as told:
+        run_with(places, line)
+    assert "did you mean" not in str(told.value)
+
+
+@pytest.mark.needs("stonith")
+def test_the_null_plugin_is_accepted_with_a_warning_and_can_be_run(tmp_path, capsys):
+    cib = str(tmp_path / "cib.crm")
+    assert main(["--cib", cib, "configure", "primitive", "f", "stonith:null", "hostlist=n1"]) == 0
+    assert "only for tests" in capsys.readouterr().err
+    call = InstalledAgents(Places()).call(agent("stonith:null"), "monitor", "f", {"hostlist": "n1"})
+    assert LocalPrograms().run_agent(call).code == 0
+    assert main(["--cib", cib, "configure", "primitive", "g", "stonith:suicide"]) == 1
+    assert "cannot fence a lost node" in capsys.readouterr().err
 
 
 def test_agents_of_other_classes_are_called_by_hand_as_the_daemon_calls_them(places):

@@ -111,3 +111,14 @@ def test_completion_offers_scripts_and_their_parameters(shell: Shell) -> None:
 def test_invalid_scripts_are_refused(text: str) -> None:
     with pytest.raises(Refused):
         read_recipe("x", text)
+
+
+@pytest.mark.parametrize("content", [b"primitive x Dummy\n", b"#: A\n\xff\x00"])
+def test_an_invalid_script_does_not_hide_the_others(shell: Shell, tmp_path: Path, content: bytes) -> None:
+    (tmp_path / "hashell" / "scripts" / "bad.crm").write_bytes(content)
+    (tmp_path / "hashell" / "scripts" / "folder.crm").mkdir()
+    listed = {row[0]: row[1] for row in shell.run("script list").rows}
+    assert listed["ours"] == "A server of ours"
+    assert listed["folder"].startswith("error: ")
+    assert "bad" in listed
+    assert "where it listens" in shell.run("script show ours").text

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from hashell.grammar.words import glue, is_continued, join, piped, quote, split
+from hashell.grammar.words import glue, is_continued, join, quote, split
 
 
 def texts(line):
@@ -74,9 +74,3 @@ def test_a_backslash_at_the_end_continues(line, expected):
 
 def test_continued_lines_are_joined_without_a_separator():
     assert glue(["primitive web \\", "   Dummy \\\\", "  meta x=1"]) == "primitive web Dummy meta x=1"
-
-
-def test_output_may_go_to_another_program():
-    assert piped("status | grep vip | wc -l") == ("status", "grep vip | wc -l")
-    for line in ("status", "cluster run 'ps | wc'", "set a.b x|y"):
-        assert piped(line) == (line, "")

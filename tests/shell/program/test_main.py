@@ -278,3 +278,11 @@ def test_a_single_command_does_not_load_the_prompt(tmp_path):
     assert "msgspec" in loaded
     heavy = {"zmq", "rich", "prompt_toolkit", "pygments", "asyncio", "argparse", "dataclasses", "xml.etree.ElementTree"}
     assert not loaded & (heavy | {"socket", "hashlib"})
+
+
+def test_a_script_takes_semicolons_and_files_but_starts_no_program(run, tmp_path):
+    assert run(script=f"{GOOD}show n1 > {tmp_path}/out; show n1 >> {tmp_path}/out\n")[0] == 0
+    assert (tmp_path / "out").read_text() == "node n1\n" * 2
+    for line in ("!touch {}", "status; !touch {}", "status | tee {}"):
+        assert run(script=line.format(tmp_path / "made"))[0] == 1
+    assert not (tmp_path / "made").exists()

@@ -34,4 +34,10 @@ def test_long_descriptions_are_shortened():
 
 def test_files_are_offered_for_file_arguments(tmp_path):
     (tmp_path / "saved.crm").write_text("")
-    assert [one.text for one in offered(f"save {tmp_path}/sav")] == ["ed.crm"]
+    (one,) = offered(f"save {tmp_path}/sav")
+    assert (one.text, one.display_text) == (f"{tmp_path}/saved.crm ", "saved.crm")
+
+
+def test_a_quote_stays_open_for_the_next_word_of_a_list():
+    (one,) = offered('primitive f stonith:x pcmk_host_list="node1 no')
+    assert (one.text, one.start_position) == ("de2", 0)

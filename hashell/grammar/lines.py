@@ -1,0 +1,156 @@
+"""A line as a shell reads it: several commands with `;`, output to a file with `>`, programs with `!` and `|`.
+
+Only the prompt and scripts divide their lines here. `hashell.run` does not, so a line from the web page, the API or
+mon is always one command, which can neither write a file nor start a program in this way.
+
+`;` and `>` are also common in values (`pcmk_host_map=node1:1;node2:2`). Where a value can stand, they keep that
+meaning unless nothing else can be meant.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+import msgspec
+
+from hashell.errors import HashellError, Usage
+from hashell.grammar.bind import COMMON, WAIT, is_time, resolve
+from hashell.grammar.registry import EVERYWHERE, LEVELS, Command, Parameter, summaries
+from hashell.grammar.syntax import KEYWORDS
+from hashell.grammar.words import Word, split
+
+
+_SHORT: Final = ("-y", "-w", "-F")
+CLEAR: Final = "clear"
+"""Alone on a line it clears the screen. With a resource, in the level `resource`, it is that level's command."""
+
+
+class Step(msgspec.Struct, frozen=True, kw_only=True):
+    """The first command of a line, and where its output goes."""
+
+    command: str
+    file: str = ""
+    appends: bool = False
+    program: str = ""
+    """A line for /bin/sh. It gets the output of the command, if there is a command."""
+    rest: str = ""
+    """What follows the `;`. It is read after the command has run, which may change the level."""
+
+
+def first_step(line: str, level: str, *, takes_programs: bool = True) -> Step:
+    """Read the first command of a line typed at a level; raises `Usage` if a file or program is missing."""
+    at, sign = first_sign(line, level)
+    command, after = line[:at].rstrip(), line[at + len(sign) :]
+    if sign in ("!", "|"):
+        if not takes_programs:
+            return Step(command=line)
+        if not after.strip():
+            raise Usage(f"a program is missing after {sign}")
+        return Step(command=command, program=after.strip())
+    if sign in ("", ";"):
+        return Step(command=command if sign else line, rest=after.strip())
+    end = next((at for at in _unquoted(after) if after[at] == ";"), len(after))
+    names = split(f"> {after[:end]}")[1:]
+    if not command or len(names) != 1 or not names[0].text or not names[0].is_closed:
+        raise Usage(f"{sign} needs a command before it, and the name of one file after it: status {sign} FILE")
+    return Step(command=command, file=names[0].text, appends=sign == ">>", rest=after[end + 1 :].strip())
+
+
+def last_command(text: str, level: str) -> tuple[int, str]:
+    """Where the part of a line begins in which the text ends, and the sign before that part; empty if there is none."""
+    start, found = 0, ""
+    while True:
+        at, sign = first_sign(text[start:], level)
+        if sign.startswith(">"):
+            after = text[start + at :]
+            at, sign = next(((at + end, ";") for end in _unquoted(after) if after[end] == ";"), (at, sign))
+        if not sign:
+            return start, found
+        start, found = start + at + len(sign), sign
+        if sign != ";":
+            return start, found
+
+
+def first_sign(line: str, level: str) -> tuple[int, str]:
+    """The first of `!`, `;`, `>`, `>>` and `|` that is meant as such, and its place; else the end and an empty text."""
+    if line.lstrip().startswith(("!", "#")):
+        return (line.index("!"), "!") if line.lstrip()[0] == "!" else (len(line), "")
+    for at in _unquoted(line):
+        sign = ">>" if line.startswith(">>", at) else line[at]
+        if sign in (";", ">", ">>", "|") and _is_meant(line[:at], sign, line[at + len(sign) :], level):
+            return at, sign
+    return len(line), ""
+
+
+def _unquoted(line: str) -> Iterator[int]:
+    """The places of the characters that are neither in quotes nor after a backslash."""
+    at, quote = 0, ""
+    while at < len(line):
+        if line[at] == "\\" and quote != "'":
+            at += 1
+        elif line[at] in "'\"" and quote in ("", line[at]):
+            quote = "" if quote else line[at]
+        elif not quote:
+            yield at
+        at += 1
+
+
+def _is_meant(before: str, sign: str, after: str, level: str) -> bool:
+    is_apart = before[-1:].isspace() and not after[:1].strip()
+    if sign == "|":
+        return is_apart
+    words = split(before)
+    try:
+        target = resolve(before, words, level) if words else None
+    except HashellError:
+        return True
+    if target is None or target.command is None:
+        return True
+    is_attached = not before[-1].isspace()
+    if is_attached and len(words) == target.used:
+        return True
+    parameter, _texts = expected(target.command, words[target.used : len(words) - is_attached])
+    if parameter is None:
+        return not (is_attached and "=" in words[-1].text)
+    kind = parameter.kind
+    if not (kind.is_free or kind.is_value or kind.is_rest or kind.is_raw or kind.is_path):
+        return True
+    if sign == ";":
+        return after[:1].isspace() and _begins_command(after, level, target.command)
+    return is_apart and not kind.is_rest
+
+
+def _begins_command(text: str, level: str, command: Command) -> bool:
+    """Is the first word the full name of a command or level, and nothing with which the command before could go on?"""
+    first = next((word.text.partition(";")[0] for word in split(text)), "")
+    if command.takes_rest and (first in KEYWORDS or (command.name == "bundle" and first == "primitive")):
+        return False
+    known = (LEVELS.keys() - {"", EVERYWHERE}, summaries(level), summaries(""), summaries(EVERYWHERE), (CLEAR,))
+    return first.startswith("!") or any(first in names for names in known)
+
+
+def expected(command: Command, given: list[Word]) -> tuple[Parameter | None, tuple[str, ...]]:
+    """The parameter for the next word, and the positional words so far."""
+    places = list(command.positionals)
+    options = {f"--{one.name}": one for one in command.options}
+    texts: list[str] = []
+    pending: Parameter | None = None
+    before = ""
+    for word in given:
+        before, last = word.text, before
+        if last == WAIT and is_time(word.text):
+            continue
+        if pending is not None:
+            pending = None
+            continue
+        name, equals, _value = word.text.partition("=")
+        if name in COMMON or name in options or name in _SHORT:
+            option = options.get(name)
+            pending = option if option is not None and not option.kind.is_flag and not equals else None
+            continue
+        if places:
+            texts.append(word.text)
+            if not places[0].is_repeated and not places[0].kind.is_rest:
+                del places[0]
+    return pending or (places[0] if places else None), tuple(texts)

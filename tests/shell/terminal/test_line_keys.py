@@ -1,0 +1,51 @@
+"""What a shell's user expects of a prompt: `;`, `>`, `!`, `clear`, Up, long lines and hints."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.shell.terminal.screen import Terminal
+
+
+pytestmark = pytest.mark.slow
+UP = "\x1b[A"
+
+
+@pytest.fixture
+def terminal(tmp_path):
+    (tmp_path / "x.crm").write_text("node n1\nprimitive web ocf:hashell:Dummy\nproperty stonith-enabled=false\n")
+    started = Terminal(None, (60, 40), "xterm")
+    started.start(tmp_path, "--cib", "x.crm")
+    started.await_text("x.crm)#")
+    yield started
+    started.close()
+
+
+def test_semicolons_files_programs_and_clear(terminal, tmp_path):
+    terminal.send("configure show n1 > out; configure; show web >> out; up; !tr a-z A-Z < out\r")
+    terminal.await_text("NODE N1", "PRIMITIVE WEB")
+    terminal.send("configure show nosuch > out; resource stop web\r")
+    terminal.await_text("Not run: resource stop web")
+    assert (tmp_path / "out").read_text().startswith("node n1\nprimitive web")
+    terminal.send("resource; clear; !echo cle''ared\r")
+    terminal.await_text("cleared", "resource#")
+    assert "NODE N1" not in terminal.text()
+
+
+def test_up_finds_the_last_line_that_begins_so(terminal):
+    terminal.send("resource ban web n1; !echo o''ne\r")
+    terminal.await_text("one")
+    terminal.send("clear; !echo t''wo\r")
+    terminal.await_text("two")
+    terminal.send("resource b")
+    terminal.await_text("Ban a resource")
+    terminal.send(f"{UP}\x05^")
+    terminal.await_text("resource ban web n1; !echo o''ne^")
+
+
+def test_a_long_line_has_no_prompt_in_the_middle_and_free_text_has_a_hint(terminal):
+    terminal.send("configure primitive ")
+    terminal.await_text("ID: a name for the new resource")
+    terminal.send(f"{'a' * 40}z \\\rDummy")
+    terminal.await_text("az \\", "   > Dummy")
+    assert terminal.text().count("   >") == 1
