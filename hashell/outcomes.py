@@ -12,6 +12,7 @@ if TYPE_CHECKING:
     # Outcomes are only encoded, which needs no types; most commands need none of these modules.
     from collections.abc import Collection
 
+    from hashell.survival import Loss
     from hashelld.model.ids import NodeId
     from hashelld.model.incident import Incident
     from hashelld.policy.explanation import Explanation
@@ -233,6 +234,8 @@ class StatusReport(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     tickets: tuple[TicketLine, ...] = ()
     findings: tuple[Finding, ...] = ()
     """What is wrong, the worst first."""
+    readiness: Readiness | None = None
+    """What each loss would do; only after a thorough search."""
 
 
 class Change(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
@@ -344,6 +347,34 @@ class Simulation(msgspec.Struct, frozen=True, kw_only=True, tag="simulation"):
     files: tuple[Simulated, ...]
 
 
+class Readiness(msgspec.Struct, frozen=True, kw_only=True, tag="readiness"):
+    """The answer to `cluster readiness`."""
+
+    is_ready: bool
+    summary: str
+    losses: tuple[Loss, ...] = ()
+    placement: tuple[tuple[str, str, str], ...] = ()
+    """The resource, node and role of each instance before any loss."""
+    assumed: tuple[str, ...] = ()
+    """Actions whose duration has not been measured."""
+    notes: tuple[str, ...] = ()
+    is_detailed: bool = False
+    """The losses were asked for by name."""
+
+    @property
+    def word(self) -> str:
+        """The verdict in a word or two."""
+        if self.is_ready:
+            return "Ready"
+        is_open = bool(self.losses) and not any(loss.fails for loss in self.losses)
+        return "Readiness unknown" if is_open else "Not ready"
+
+    @property
+    def verdict(self) -> str:
+        """The verdict as a sentence."""
+        return f"{self.word}: {self.summary}."
+
+
 class Figure(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """A value for the graphs of a monitoring system, with its thresholds."""
 
@@ -361,6 +392,8 @@ class Checked(msgspec.Struct, frozen=True, kw_only=True, tag="check"):
     summary: str
     findings: tuple[Finding, ...] = ()
     figures: tuple[Figure, ...] = ()
+    readiness: str = ""
+    """The verdict of `cluster readiness`; empty without quorum, and if only a resource or node was checked."""
 
 
 class Candidate(msgspec.Struct, frozen=True):
@@ -370,4 +403,16 @@ class Candidate(msgspec.Struct, frozen=True):
     description: str = ""
 
 
-Outcome = Message | Table | Incidents | Listing | StatusReport | Planned | Why | Dependencies | Simulation | Checked
+Outcome = (
+    Message
+    | Table
+    | Incidents
+    | Listing
+    | StatusReport
+    | Planned
+    | Why
+    | Dependencies
+    | Simulation
+    | Readiness
+    | Checked
+)

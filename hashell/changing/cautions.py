@@ -2,10 +2,27 @@
 
 from __future__ import annotations
 
+import time
+from typing import Final
+
+from hashell.errors import HashellError
 from hashell.planning.consequences import Forecast
 from hashell.session import Session
 
 
+BUDGET_S: Final = 0.3
+"""After so much processor time, the loss of no further node is planned for."""
+
+
 def cautions(session: Session, found: Forecast) -> tuple[str, ...]:
     """What is worse after a change than before it, a sentence each."""
-    return ()
+    if not found.placement or not found.after.has_quorum or len(found.after.nodes) < 2:
+        return ()
+    from hashell.readiness.worse import worse
+
+    try:
+        status = session.status()
+    except HashellError:  # The change is made, and may have stopped the daemon that answered.
+        return ()
+    end_s = time.thread_time() + BUDGET_S
+    return worse(found.before, found.after, status, lambda: time.thread_time() < end_s)

@@ -92,7 +92,7 @@ def check(
         with time_limit(timeout):
             if not session.client.has_cluster:
                 raise Refused("check needs a running cluster, not a file")
-            shown = report(session, is_thorough=True)
+            shown = report(session, is_thorough=True, within_ms=timeout * 6 // 10)
             cib = session.applied().cib
             return judge(
                 shown,

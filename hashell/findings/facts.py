@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable
 from functools import cached_property
 from typing import Final
 
-from hashell.outcomes import Instance, StatusReport
+from hashell.outcomes import Instance, Readiness, StatusReport
 from hashell.planning.failovers import Past
 from hashelld.model.ids import without_number
 from hashelld.model.wording import listed
@@ -24,7 +24,12 @@ class Facts:
     """The state of a cluster. What takes time to work out is worked out once, and only if a source asks for it."""
 
     def __init__(
-        self, report: StatusReport, situation: Situation, past: Past, secret_flaw: Callable[[str], str] | None = None
+        self,
+        report: StatusReport,
+        situation: Situation,
+        past: Past,
+        secret_flaw: Callable[[str], str] | None = None,
+        has_time: Callable[[], bool] = lambda: True,
     ) -> None:
         self.report = report
         self.status = report.status
@@ -38,6 +43,7 @@ class Facts:
         """What the cluster remembers of fail-overs."""
         self.secret_flaw = secret_flaw
         """Tells why the file of a secret cannot be used on this machine; None if this machine does not count."""
+        self._has_time = has_time
 
     @property
     def is_file(self) -> bool:
@@ -75,6 +81,15 @@ class Facts:
     def prospects(self) -> Prospects:
         """Where each resource may run, by the scores of the policy engine."""
         return Prospects(self._situation)
+
+    @cached_property
+    def readiness(self) -> Readiness | None:
+        """What each loss would do, as far as there is time to plan; None without quorum, or without a state."""
+        if not self.has_state or not self.status.quorum.has_quorum:
+            return None
+        from hashell.readiness.report import examine
+
+        return examine(self.view, self.status, go_on=lambda *_: self._has_time(), is_quick=True)
 
     def within(self, services: Iterable[str]) -> tuple[str, ...]:
         """These services and their primitives, for `Finding.resources`."""

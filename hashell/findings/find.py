@@ -21,6 +21,7 @@ _SOURCES: Final[tuple[Source, ...]] = (
     cluster.quorum,
     cluster.replanning,
     cluster.settings,
+    nodes.links,
     nodes.absent,
     nodes.resting,
     fencing.attempts,
@@ -41,9 +42,9 @@ _SOURCES: Final[tuple[Source, ...]] = (
 
 def _thorough_sources() -> tuple[Source, ...]:
     """These take longer, or tell what is not urgent. The status neither asks nor loads them."""
-    from hashell.findings import risks
+    from hashell.findings import readiness, risks
 
-    return (risks.secrets, risks.risks)
+    return (risks.secrets, risks.risks, readiness.losses, readiness.unexamined)
 
 
 def find(facts: Facts, *, is_thorough: bool = False) -> tuple[Finding, ...]:

@@ -10,7 +10,7 @@ from hashell.findings.facts import Facts, some
 from hashell.outcomes import CRITICAL, WARNING, Finding, NodeLine
 from hashell.views.times import TIME_OF_DAY, local_time, since
 from hashelld.model.incident import ASSUMED_OFF, LOST
-from hashelld.model.wording import by_count
+from hashelld.model.wording import by_count, stated
 from hashelld.wire.client import LinkStatus
 from hashelld.wire.work import CONFIRMATION, RESTART_GRACE, Takeover
 
@@ -101,3 +101,13 @@ def resting(facts: Facts) -> Iterator[Finding]:
             yield Finding(
                 WARNING, "maintenance", "PAUSED", text, node=name, resources=there, command=f"node ready {name}"
             )
+
+
+def links(facts: Facts) -> Iterator[Finding]:
+    """Links over which a node is not heard, although it is over another one."""
+    status = facts.status
+    for link in () if status.setup is None else status.setup.links:
+        if link.silent:
+            text = stated(link.silent, f"is not heard over link {link.address} of {status.node}")
+            advice = "check cables, switches and firewalls of that network"
+            yield Finding(WARNING, "link", "LINK", text, command="cluster readiness", advice=advice)

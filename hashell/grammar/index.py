@@ -252,6 +252,8 @@ cluster qdisk hashell.commands.cluster.qdisk
   Create or show a quorum disk: a block device or file that all nodes can access, with a vote of its own.
 cluster quorum hashell.commands.cluster.quorum
   Show the votes and whether there is a quorum, or change votes and modes.
+cluster readiness hashell.commands.cluster.readiness
+  Say whether the services would survive the loss of each node, link, fencing device and arbiter.
 cluster remove hashell.commands.cluster.nodes
   Remove a node from the cluster for good: from the configuration and from the voters.
 cluster restart hashell.commands.cluster.daemon

@@ -100,6 +100,7 @@ LEVELS: Final[dict[str, Level]] = {
         modules=(
             "hashell.commands.cluster.status",
             "hashell.commands.cluster.health",
+            "hashell.commands.cluster.readiness",
             "hashell.commands.cluster.daemon",
             "hashell.commands.cluster.run",
             "hashell.commands.cluster.init",

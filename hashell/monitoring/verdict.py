@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping
 from typing import Final
 
+from msgspec.structs import replace
+
 from hashell.monitoring.figures import figures
 from hashell.monitoring.ranges import Range
-from hashell.outcomes import NOTE, Checked, CheckState, Figure, Finding, StatusReport
+from hashell.outcomes import NOTE, WARNING, Checked, CheckState, Figure, Finding, StatusReport
 
 
 _TOLD_MAX: Final = 3
@@ -31,7 +33,7 @@ def judge(
     is_partial = bool(resources or nodes)
     found = tuple(
         one
-        for one in report.findings
+        for one in map(_as_checked, report.findings)
         if one.state is not NOTE and one.kind not in ignored
         if not is_partial or one.is_about(resources) or one.node in nodes
     )
@@ -48,10 +50,16 @@ def judge(
         state=state,
         summary="; ".join(told),
         findings=found,
+        readiness="" if is_partial or report.readiness is None else report.readiness.verdict,
         figures=tuple(
             Figure(name=name, value=value, max=most, **_written(name, limits)) for name, (value, most) in values.items()
         ),
     )
+
+
+def _as_checked(one: Finding) -> Finding:
+    """People can ask again; a monitoring system must not be told OK for what was not examined."""
+    return replace(one, state=WARNING) if one.kind == "unexamined" else one
 
 
 def _exceeded(

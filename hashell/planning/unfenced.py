@@ -35,5 +35,20 @@ def without_fencing(transition: Transition, unfenceable: Iterable[Cover]) -> Tra
     return replace(transition, actions=tuple(actions), blocked=(*transition.blocked, *blocked))
 
 
+def until_fenced(transition: Transition) -> Transition:
+    """The transition without what waits for the fencing of a node."""
+    later: set[int] = set()
+    fencings = {at for at, action in enumerate(transition.actions) if _fences_node(action)}
+    places: dict[int, int] = {}
+    actions: list[Action] = []
+    for at, action in enumerate(transition.actions):
+        if any(first in later or first in fencings for first in action.after):
+            later.add(at)
+        else:
+            places[at] = len(actions)
+            actions.append(replace(action, after=tuple(places[first] for first in action.after)))
+    return replace(transition, actions=tuple(actions))
+
+
 def _fences_node(action: Action) -> bool:
     return action.kind is ActionKind.FENCE and action.operation != "on" and FENCING_DEVICE not in action.meta

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
@@ -39,16 +40,25 @@ _ACTIVITIES = {
     "migrate_to": "Migrating",
     "migrate_from": "Migrating",
 }
+PLANNING_MS: Final = 3_000
 
 
-def report(session: Session, words: tuple[str, ...] = (), *, is_thorough: bool = False) -> StatusReport:
-    """Everything that the status shows; with words, what they ask for. `is_thorough`: also the slower findings."""
+def report(
+    session: Session, words: tuple[str, ...] = (), *, is_thorough: bool = False, within_ms: int = PLANNING_MS
+) -> StatusReport:
+    """Everything that the status shows; with words, what they ask for. `is_thorough`: also the slower findings.
+
+    A thorough search begins no plan for a further loss after `within_ms`.
+    """
     from hashell.planning.failovers import read_past
 
+    end_s = time.monotonic() + within_ms / 1000
     has_cluster, status = session.client.has_cluster, session.status()
     flaw = session.programs.secret_flaw if is_thorough else None
     cib, past = session.applied().cib, read_past(session.client, status)
-    shown = report_of(status, cib, past=past, has_cluster=has_cluster, secret_flaw=flaw)
+    shown = report_of(
+        status, cib, past=past, has_cluster=has_cluster, secret_flaw=flaw, has_time=lambda: time.monotonic() < end_s
+    )
     shown = replace(shown, words=words)
     if "ops" in words or "timing" in words:
         from hashell.status.operations import operations
@@ -68,6 +78,7 @@ def report_of(
     past: Past | None = None,
     has_cluster: bool = True,
     secret_flaw: Callable[[str], str] | None = None,
+    has_time: Callable[[], bool] = lambda: True,
 ) -> StatusReport:
     """The same from values. With a way to look at the secrets of this machine, the search for findings is thorough."""
     from hashell.findings.facts import Facts
@@ -95,8 +106,10 @@ def report_of(
         ),
         is_in_maintenance=properties(cib).is_in_maintenance,
     )
-    facts = Facts(shown, situation, past or past_in(status), secret_flaw)
-    return replace(shown, findings=find(facts, is_thorough=secret_flaw is not None))
+    facts = Facts(shown, situation, past or past_in(status), secret_flaw, has_time)
+    is_thorough = secret_flaw is not None
+    readiness = facts.readiness if is_thorough else None
+    return replace(shown, findings=find(facts, is_thorough=is_thorough), readiness=readiness)
 
 
 def node_lines(session: Session, active: Iterable[Instance] | None = None) -> tuple[NodeLine, ...]:

@@ -8,11 +8,12 @@ from hashell.views.theme import Theme
 
 
 def render_check(checked: Checked, _theme: Theme | None = None) -> list[str]:
-    """The first line, and a line for each finding if there are several; the same on every terminal."""
+    """The first line, a line for each finding if there are several, and the readiness; the same on any terminal."""
     figures = " ".join(map(_figure, checked.figures))
     first = f"HASHELL {checked.state.name} - {_text(checked.summary)}"
     details = [f"[{one.state.name}] {_text(one.text)}" for one in checked.findings]
-    return [f"{first} | {figures}" if figures else first, *(details if len(details) > 1 else [])]
+    readiness = [_text(checked.readiness)] if checked.readiness else []
+    return [f"{first} | {figures}" if figures else first, *(details if len(details) > 1 else []), *readiness]
 
 
 def _text(text: str) -> str:

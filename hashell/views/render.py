@@ -20,6 +20,7 @@ from hashell.outcomes import (
     Message,
     Outcome,
     Planned,
+    Readiness,
     Simulation,
     StatusReport,
     Table,
@@ -47,6 +48,7 @@ _VIEWS: Final = {
     Planned: ("hashell.views.plan", "render_plan"),
     Why: ("hashell.views.why", "render_why"),
     Simulation: ("hashell.views.simulation", "render_simulation"),
+    Readiness: ("hashell.views.readiness", "render_readiness"),
     Checked: ("hashell.views.check", "render_check"),
 }
 """The module and function for each outcome; only the one that is needed is imported."""

@@ -11,6 +11,7 @@ from typing import Annotated, Any, Final, Literal, NewType, Union, get_args, get
 import msgspec
 
 from hashell.outcomes import Incidents, Table
+from hashell.survival import Loss
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import Incident
 from hashelld.policy.explanation import Explanation
@@ -27,7 +28,7 @@ _PLAIN: Final[dict[object, Schema]] = {
     NoneType: {"type": "null"},
     object: {},
 }
-_NAMES: Final = {one.__name__: one for one in (Blocked, Explanation, Incident, StatusIs, Transition)} | {
+_NAMES: Final = {one.__name__: one for one in (Blocked, Explanation, Incident, Loss, StatusIs, Transition)} | {
     "NodeId": NodeId
 }
 """What `hashell.outcomes` names without importing it."""

@@ -10,6 +10,7 @@ from hashelld.wire.drops import Dropped
 from hashelld.wire.log import Author
 from hashelld.wire.peer import BeatContent, Envelope
 from hashelld.wire.sector import DiskHeader, Sector
+from hashelld.wire.setup import Link
 
 
 class HeardBeat(msgspec.Struct, frozen=True):
@@ -130,6 +131,12 @@ class KeysDiffer(msgspec.Struct, frozen=True):
     peers: tuple[tuple[NodeId, str], ...]
 
 
+class LinksHeard(msgspec.Struct, frozen=True):
+    """The links of this node, and which peers are silent on each; sent at the start, and when it changes."""
+
+    links: tuple[Link, ...]
+
+
 class Terminate(msgspec.Struct, frozen=True):
     """SIGTERM: stop resources, leave cleanly, end."""
 
@@ -153,6 +160,7 @@ Event = (
     | ClockSet
     | DropsCounted
     | KeysDiffer
+    | LinksHeard
     | Terminate
     | Woken
 )

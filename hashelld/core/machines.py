@@ -18,7 +18,6 @@ from hashelld.core.dc.moves import Moves
 from hashelld.core.dc.role import DcRole
 from hashelld.core.effects import Stored
 from hashelld.core.fencing.fencer import Fencer
-from hashelld.core.fencing.priority_delay import claim_delay_ms
 from hashelld.core.fencing.watchdog import WatchdogFencing
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.member import Member
@@ -27,6 +26,7 @@ from hashelld.core.message_checks import MessageChecks
 from hashelld.core.settings import Settings
 from hashelld.core.state import Draw, NodeState
 from hashelld.model.ids import Millis, NodeId
+from hashelld.takeover.priority_delay import claim_delay_ms
 
 
 class Machines:

@@ -25,6 +25,7 @@ from hashelld.core.events import (
     Event,
     HeardBeat,
     KeysDiffer,
+    LinksHeard,
     MessageHeard,
     Persisted,
     PingAnswered,
@@ -173,6 +174,8 @@ class Node:
                 state.membership.key_addresses = dict(peers)
                 for peer, address in state.membership.foreign_keys().items():
                     state.note("peer.foreign-key", peer=peer, address=address)
+            case LinksHeard(links=links):
+                state.membership.links = links
             case ClockSet(offset_ms=offset_ms):
                 state.wall_offset_ms = offset_ms
             case Terminate():

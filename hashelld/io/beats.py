@@ -20,6 +20,7 @@ from hashelld.io.privileges import raise_priority
 from hashelld.model.ids import Incarnation, Millis, NodeId
 from hashelld.wire.codec import ProtocolError, decode_beat, encode_beat
 from hashelld.wire.peer import Beat, BeatContent
+from hashelld.wire.setup import Link
 
 
 PRIORITY: Final = 2
@@ -171,6 +172,20 @@ class BeatThread:
         heard = self._peers[peer].link_heard_ms
         step_ms = self._config.warntime_ms
         return sorted(range(len(heard)), key=lambda link: (-(heard[link] // step_ms), link))
+
+    def links(self, now: Millis) -> tuple[Link, ...]:
+        """This node's links. A peer is silent on one if it was heard on another, but not on this one, for deadtime."""
+        since_ms = now - self._config.deadtime_ms
+        found = []
+        for link, address in enumerate(self._config.own.addresses):
+            heard = {name: peer.link_heard_ms for name, peer in self._peers.items() if link < len(peer.link_heard_ms)}
+            silent = (
+                name
+                for name, moments in heard.items()
+                if max(moments) >= since_ms and moments[link] < max(moments) - self._config.deadtime_ms
+            )
+            found.append(Link(address=address, peers=tuple(heard), silent=tuple(silent)))
+        return tuple(found)
 
     @property
     def is_running(self) -> bool:

@@ -23,6 +23,7 @@ from hashelld.core.events import (
     DropsCounted,
     Event,
     KeysDiffer,
+    LinksHeard,
     MessageHeard,
     Persisted,
     StoreFailed,
@@ -40,6 +41,7 @@ from hashelld.io.watchdog import NO_WATCHDOG, Watchdog
 from hashelld.io.world import Draw, World
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.drops import Dropped
+from hashelld.wire.setup import Link
 
 
 Ready = frozenset[Opened | int]
@@ -83,6 +85,7 @@ class Loop:
         self._is_store_lost = False
         self._drops: tuple[Dropped, ...] = ()
         self._foreign: tuple[tuple[NodeId, str], ...] = ()
+        self._links: tuple[Link, ...] = ()
         self._drops_reported_ms = self._clock.now()
         self._drops_noted_ms = self._clock.now()
         self._are_drops_noted = False
@@ -239,6 +242,15 @@ class Loop:
         if now - self._drops_reported_ms >= DROPS_REPORTED_EVERY_MS:
             self._drops_reported_ms = now
             self._report_drops(now)
+            self._report_links(now)
+        elif not self._links:
+            self._report_links(now)
+
+    def _report_links(self, now: Millis) -> None:
+        links = self._world.beats.links(now)
+        if links != self._links:
+            self._links = links
+            self._step(LinksHeard(links))
 
     def _report_drops(self, now: Millis) -> None:
         """Report dropped messages to the machine and, less often, to the log."""

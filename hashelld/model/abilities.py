@@ -49,6 +49,11 @@ def abilities_of(metadata: "Metadata") -> Abilities:
     )
 
 
+def briefly(abilities: Abilities) -> Abilities:
+    """With only those parameters that `tells_nodes_apart` looks at."""
+    return msgspec.structs.replace(abilities, parameters=abilities.parameters & {"port_as_ip", "nodename"})
+
+
 def tells_nodes_apart(abilities: Abilities, given: frozenset[str]) -> bool:
     """Does the answer of a device to `status` depend on the node that it is asked about?
 

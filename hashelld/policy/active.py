@@ -33,6 +33,11 @@ def whereabouts(view: ClusterView) -> tuple[Active, ...]:
     """
     situation = expand(view)
     observe(situation)
+    return active_in(situation)
+
+
+def active_in(situation: Situation) -> tuple[Active, ...]:
+    """The same for a situation whose histories were read."""
     return tuple(sorted(_found(situation)))
 
 

@@ -21,7 +21,7 @@ from hashelld.model.abilities import Abilities
 from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.model.resource import Agent
 from hashelld.model.wording import listed, stated
-from hashelld.takeover.devices import Level, configured_devices, levels_for
+from hashelld.takeover.devices import Level, configured_devices, levels_for, path_devices, protecting
 from hashelld.takeover.hosts import Caller, assume, named_hosts, reach_of
 from hashelld.takeover.topology import chosen_levels
 from hashelld.takeover.watchdog import fenced_after_ms, stops_without_quorum
@@ -134,6 +134,11 @@ class Coverage:
         else:
             why, advice = self._why_none(target, callers[0])
         return Cover(node=target, means=Means.NONE, why=why, advice=advice)
+
+    def cutting(self, target: NodeId) -> tuple[ResourceId, ...]:
+        """The devices that can cut a node off from the resources that name them as their `fencing-device`."""
+        devices = path_devices(self._cib, target, Caller(abilities_of=self._abilities))
+        return tuple(device.id for device in devices if device.id in protecting(self._cib))
 
     def _abilities(self, agent: Agent) -> Abilities:
         return self._agents.get(agent.type) or assume(agent)

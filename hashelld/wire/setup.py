@@ -10,7 +10,6 @@ from hashelld.wire.log import Electorate
 class Timers(msgspec.Struct, frozen=True, kw_only=True):
     """The times that pass between the loss of a node and the takeover."""
 
-    keepalive_ms: Millis = 0
     deadtime_ms: Millis = 0
     """A silent node counts as lost after this time. For corosync: `token`."""
     takeover_ms: Millis = 0
@@ -41,6 +40,8 @@ class Setup(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
 
     electorate: Electorate
     timers: Timers
+    is_arbiter_heard: bool = False
+    """The network arbiter is connected, or the quorum disk answers."""
     links: tuple[Link, ...] = ()
     pings: dict[str, tuple[str, ...]] = {}
     """The addresses of each ping node or group."""

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from msgspec.structs import replace
 
 from hashelld.config.values import DaemonConfig
 from hashelld.core.events import BeatsHeard, Event, HeardBeat, PortRefused
@@ -205,6 +206,17 @@ def test_a_beat_that_arrives_over_two_links_counts_once(tmp_path: Path) -> None:
     until(lambda: two.turn() or one.thread.links_of(B) == [0, 1])
     sequences = [beat.sequence for beat in one.heard()]
     assert sequences == sorted(set(sequences))
+    one.thread.close()
+    two.thread.close()
+
+
+def test_a_link_over_which_a_peer_is_not_heard_is_reported(tmp_path: Path) -> None:
+    one_config, two_config = configs(tmp_path, ("a", "b"), links=2)
+    first_only = tuple(replace(entry, addresses=entry.addresses[:1]) for entry in two_config.nodes)
+    one, two = Node(one_config), Node(replace(two_config, nodes=first_only))
+    two.thread.set_beat(content())
+    until(lambda: two.turn() or [link.silent for link in one.thread.links(CLOCK.now())] == [(), (B,)])
+    assert [link.address for link in one.thread.links(CLOCK.now())] == list(one_config.own.addresses)
     one.thread.close()
     two.thread.close()
 

@@ -175,6 +175,30 @@ def test_a_change_without_quorum_is_refused(cluster: PacemakerCluster):
     assert cluster.cib().find(".//nvpair[@name='batch-limit']") is None
 
 
+def test_what_readiness_says_of_the_loss_of_a_node_happens(cluster: PacemakerCluster):
+    cluster.await_ready()
+    wait_until(lambda: len(cluster.places("web")) == 1, LIMIT_S, "web runs", 0.5)
+    (home,) = cluster.places("web")
+    other, last = (name for name in NAMES if name != home)
+    first = cluster.shell(other, "--wait", "resource", "ban", "web", other).ok()
+    second = cluster.shell(other, "--wait", "resource", "ban", "web", last).ok()
+    assert "would not survive" not in first.err
+    assert f"web would not survive the loss of {home}" in second.err
+    ran = cluster.shell(other, "cluster", "readiness")
+    assert ran.code == 1
+    assert "resource clear web" in ran.out
+    cluster.shell(other, "--wait", "configure", "delete", f"cli-ban-web-on-{last}").ok()
+    losses = {one["name"]: one for one in cluster.json(other, "cluster", "readiness")["losses"]}
+    assert {one["kind"] for one in losses.values()} == {"node", "link", "device"}
+    assert [one["nodes"] for one in losses[home]["services"] if one["service"] == "web"] == [[last]]
+    assert losses[home]["waits"][:2] == [{"what": "token", "ms": 3650}, {"what": "consensus", "ms": 4380}]
+    cluster.cut_power(home)
+    cluster.await_place("web", last, seen_by=other)
+    cluster.boot(home)
+    cluster.await_ready()
+    cluster.shell(other, "--wait", "resource", "clear", "web").ok()
+
+
 def test_a_node_is_fenced(cluster: PacemakerCluster):
     assert cluster.shell("node1", "node", "fence", "node3").code == 1, "it has to be confirmed"
     assert "no node 'node9'" in cluster.shell("node1", "--yes", "node", "fence", "node9").err

@@ -9,9 +9,11 @@ import pytest
 from hashell.client.pacemaker.corosync import read_votes
 from hashell.client.pacemaker.fencing_history import events_in
 from hashell.client.pacemaker.history import Archive
+from hashell.client.pacemaker.setup import setup_of
 from hashell.client.port import Ended
 from hashell.errors import Refused
 from hashelld.cib.edit import Put
+from hashelld.model.ids import NodeId
 
 
 PAIR = """
@@ -100,3 +102,18 @@ def test_earlier_configurations_tell_who_changed_what(tmp_path: Path):
 def test_a_missing_history_is_refused(tmp_path: Path):
     with pytest.raises(Refused, match="No such file"):
         Archive(tmp_path / "none").entries(10)
+
+
+def test_timers_links_and_the_quorum_device_of_corosync():
+    node = "node {{\nname: n{0}\nnodeid: {0}\nring0_addr: 10.0.0.{0}\nring1_addr: 10.0.1.{0}\n}}\n"
+    device = "device {\nmodel: net\nnet {\nalgorithm: lms\n}\n}\n"
+    nodes = "".join(map(node.format, (1, 2, 3)))
+    votes = read_votes(f"totem {{\ntoken: 1000\n}}\nnodelist {{\n{nodes}}}\nquorum {{\n{device}}}\n")
+    link = "LINK ID {} udp\n\tstatus:\n\t\tnodeid:  1:\tlocalhost\n\t\tnodeid:  2:\tconnected\n\t\tnodeid:  3:\t{}\n"
+    links = link.format(0, "connected") + link.format(1, "disconnected")
+    setup = setup_of(votes, NodeId("n1"), links, "   0   2   Qdevice\n")
+    assert (setup.timers.deadtime_ms, setup.timers.membership_ms) == (1650, 1980)
+    assert [(one.address, one.silent) for one in setup.links] == [("10.0.0.1", ()), ("10.0.1.1", ("n3",))]
+    assert setup.electorate.votes == {"n1": 1, "n2": 1, "n3": 1, "qdevice": 2}
+    assert setup.is_arbiter_heard
+    assert not setup_of(votes, NodeId("n1"), "", "   0   0   Qdevice (votes 2)\n").is_arbiter_heard

@@ -137,6 +137,7 @@ LINES: Final[dict[str, tuple[str, ...]]] = {
     "cluster ticket": ("cluster ticket",),
     "cluster links": ("cluster links",),
     "cluster health": ("cluster health",),
+    "cluster readiness": ("cluster readiness",),
     "cluster init": (INIT,),
     "cluster token": (INIT, f"cluster token {DIRECTORY}"),
     "cluster join": (INIT, "cluster join --file {tmp}/token --own node2 --dir {tmp}/other"),

@@ -22,6 +22,7 @@ from hashell.outcomes import (
     Message,
     Outcome,
     Planned,
+    Readiness,
     Simulation,
     StatusReport,
     Table,
@@ -45,6 +46,7 @@ TYPES: Final = {
     "why": Why,
     "tree": Dependencies,
     "check": Checked,
+    "readiness": Readiness,
     "incidents": Incidents,
 }
 NEEDS_TERMINAL: Final = {"mon": Usage, "configure edit": Refused}

@@ -18,6 +18,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("status", "monitoring"),
         ("findings",),
         ("configuration",),
+        ("readiness",),
         ("planning",),
         ("session",),
         ("draft", "intent", "names", "retry", "graphs"),
@@ -25,7 +26,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("grammar", "views"),
         ("settings",),
         ("files", "outcomes", "options", "start"),
-        ("errors", "packaging"),
+        ("errors", "survival", "packaging"),
     ),
     "hashelld": (
         ("__main__",),

@@ -42,7 +42,7 @@ OTHER_USES = {
     "hashelld.cib.verify.agents": {"stonith-timeout"},
     "hashelld.model.device": {"stonith-timeout"},
     # A meta attribute of actions has the same name.
-    "hashelld.core.fencing.priority_delay": {"priority-fencing-delay"},
+    "hashelld.takeover.priority_delay": {"priority-fencing-delay"},
     "hashelld.policy.actions.fencing": {"priority-fencing-delay"},
     "hashelld.core.lrm.history": {"start-failure-is-fatal"},
     "hashelld.policy.simulated_node": {"start-failure-is-fatal"},

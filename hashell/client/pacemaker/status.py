@@ -10,6 +10,7 @@ import msgspec
 
 from hashell.client.pacemaker import fencing_history
 from hashell.client.pacemaker.corosync import Votes, votes_here
+from hashell.client.pacemaker.setup import setup_here
 from hashell.client.pacemaker.snapshot import Snapshot
 from hashell.client.pacemaker.spawn import Reading
 from hashelld.cib.document import Cib
@@ -76,6 +77,7 @@ class StatusReader:
             fenced=fenced,
             wall_ms=now_ms,
             daemon_version=properties(snapshot.cib).dc_version or "",
+            setup=setup_here(votes, here),
             view=msgspec.structs.replace(view, cib=Cib(), nodes=()),
         )
 

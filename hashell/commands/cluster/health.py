@@ -21,13 +21,15 @@ def cluster_health(session: Session) -> Outcome:
     shown = report(session, is_thorough=True)
     names = sorted({*shown.status.quorum.voters, *(one.node for one in shown.nodes)})
     found = in_order((*shown.findings, *without_address(unresolved(names))))
+    verdict = "" if shown.readiness is None else shown.readiness.verdict
     if not found:
-        return Message(text="No problems found.", data={"findings": []})
+        return Message(text=f"No problems found.\n{verdict}".strip(), data={"findings": [], "readiness": verdict})
     return Table(
         columns=("how bad", "what", "advice", "severity", "kind", "label"),
         headings=("severity", "what", "advice"),
         rows=tuple((_how_bad(one), one.text, _advice(one), one.severity, one.kind, one.label) for one in found),
         told=tuple((one.severity, one.text, _advice(one)) for one in found),
+        note=verdict,
     )
 
 

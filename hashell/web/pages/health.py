@@ -11,6 +11,7 @@ from hashell.views.theme import Style
 from hashell.web.pages.markup import Html, joined, tag
 from hashell.web.pages.parts import Query, grid, moment, node_link, section, state, view_of
 from hashell.web.pages.problems import problem_list
+from hashell.web.pages.readiness import readiness_table
 from hashell.web.pages.record import fencings
 from hashell.web.values import Page, Viewer
 from hashelld.cib.properties import properties
@@ -26,10 +27,12 @@ def health_page(session: Session, viewer: Viewer, _query: Query) -> Page:
     """The page. Names of hosts are looked up by `cluster health` only: a slow resolver must not keep the page."""
     status, cib = session.status(), session.applied().cib
     fenced = fencings(session)
-    found = problem_list(report(session, is_thorough=True).findings, viewer, has_advice=True)
+    shown = report(session, is_thorough=True)
+    found = problem_list(shown.findings, viewer, has_advice=True)
     pieces = {
         "view": view_of(session.status()),
         "findings": found or tag("p", state("No problems found", Style.GOOD), class_="well"),
+        "readiness": section("Readiness", readiness_table(shown.readiness)) if shown.readiness else joined(),
         "fencing": section(
             "Fencing", _age(fenced, status.wall_ms, is_on=properties(cib).has_fencing), _fencings(fenced)
         ),

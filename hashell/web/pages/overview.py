@@ -16,6 +16,7 @@ from hashell.web.pages.matrix import matrix
 from hashell.web.pages.parts import Query, event_list, section, state, view_of
 from hashell.web.pages.problems import problem_list
 from hashell.web.pages.quorum import quorum_sentence
+from hashell.web.pages.readiness import readiness_sentence
 from hashell.web.values import Page, Viewer
 from hashelld.model.wording import counted
 from hashelld.wire.client import GetHistory, HistoryIs
@@ -32,6 +33,7 @@ def overview(session: Session, viewer: Viewer, _query: Query) -> Page:
         "view": view_of(shown.status),
         "problems": _problems(shown, viewer),
         "quorum": quorum_sentence(shown.status, viewer),
+        "readiness": readiness_sentence(shown.readiness) if shown.readiness else joined(),
         "matrix": section("What runs where", matrix(shown), _activity(shown)),
         "latest": _latest(session, shown),
     }

@@ -29,13 +29,13 @@ from hashelld.core.dc.handover import successor as next_dc
 from hashelld.core.dc.handover import successors
 from hashelld.core.dc.nodes import Wait
 from hashelld.core.dc.survivors import Survivors
-from hashelld.core.fencing.priority_delay import delay_of
 from hashelld.core.fencing.requests import FencingDone
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.device import FENCING_DEVICE
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId
 from hashelld.takeover.devices import Device, levels_for
+from hashelld.takeover.priority_delay import delay_of
 from hashelld.wire.log import Entry, PathChange, PathState
 
 

@@ -7,7 +7,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from typing import Final
 
 from hashelld.agents.fence import describing
@@ -43,6 +43,11 @@ class FenceAgents:
     def of(self, agent: Agent) -> Abilities:
         """What an agent can do. If its metadata could not be read, this is an assumption."""
         return self._known.get(agent.type) or assume(agent)
+
+    @property
+    def known(self) -> Mapping[str, Abilities]:
+        """What the agents whose metadata was read can do, by their types."""
+        return self._known
 
     @property
     def caller(self) -> Caller:

@@ -12,6 +12,7 @@ from hashelld.core.membership.heartbeats import MISSED_MAX
 from hashelld.core.settings import Settings
 from hashelld.model.ids import NO_INCARNATION, Incarnation, Millis, NodeId
 from hashelld.wire.peer import BeatContent
+from hashelld.wire.setup import Link
 
 
 MESSAGES_STILL_FACTOR: Final = 4
@@ -92,6 +93,8 @@ class Membership:
         """The peers that are connected in both directions."""
         self.key_addresses: dict[NodeId, str] = {}
         """The peers that reject this node's key, with their addresses."""
+        self.links: tuple[Link, ...] = ()
+        """Only for the status: presence does not depend on the link over which a peer is heard."""
         self._quorate_dc_ms: Millis | None = None
         self.has_news = False
         """A beat has said something new since this was last set to False."""

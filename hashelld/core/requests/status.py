@@ -19,6 +19,7 @@ from hashelld.core.fencing.watchdog_options import remarks
 from hashelld.core.membership.presence import Presence
 from hashelld.core.properties import self_fence_ms, unsafe_reasons
 from hashelld.core.quorum.electorate import awaited, disagreements, is_pair_without_mode
+from hashelld.core.requests.setup import setup_of
 from hashelld.core.requests.unknown import nodes_of, unknown_of
 from hashelld.core.requests.work import replanning_of, under_way_of, waiting_takeovers
 from hashelld.model.duration import format_duration
@@ -121,6 +122,7 @@ def status_of(machines: Machines, now: Millis) -> StatusIs:
         drops=drops_of(machines),
         wall_ms=now + state.wall_offset_ms,
         daemon_version=__version__,
+        setup=setup_of(machines),
     )
 
 

@@ -208,7 +208,7 @@ def test_health_warns_of_ties_and_of_a_node_with_most_votes() -> None:
     assert "splits into equal halves" not in found_in(votes(3, 1))
     assert "splits into equal halves" not in found_in(votes(1, 1, 1, 1, modes=("auto_tie_breaker node1 (lowest)",)))
     assert "node1 has 3 of 4 votes" in found_in(votes(3, 1))
-    assert "of 1 votes" not in found_in(votes(1))
+    assert "has 1 of 1 votes" not in found_in(votes(1))
 
 
 def test_health_warns_of_names_without_an_address() -> None:

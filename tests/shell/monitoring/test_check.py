@@ -54,7 +54,10 @@ def test_a_lost_node_is_a_warning_while_every_service_runs() -> None:
     shell.client.lose("node2")
     found = checked(shell)
     assert found.state is CheckState.WARNING
-    assert found.summary == "node2 is offline; 2 of 3 nodes online, every service runs"
+    assert found.summary == (
+        "node2 is offline; web and apps would not survive the loss of node1 or node3: the rest has no quorum "
+        "(1 of 3 votes); 2 of 3 nodes online, every service runs"
+    )
 
 
 def test_a_resource_that_cannot_run_is_critical_and_one_that_shall_not_is_fine() -> None:
@@ -106,10 +109,10 @@ def test_one_resource_one_node_and_ignored_kinds() -> None:
     shell.run("resource move web node2")
     shell.client.lose("node3")
     assert checked(shell).state is CheckState.WARNING
-    assert checked(shell, "check --resource apps").summary.startswith("apps is running on")
+    assert checked(shell, "check --resource apps --ignore unprotected").summary.startswith("apps is running on")
     assert checked(shell, "check --node node1").summary == "node1 is online"
     assert checked(shell, "check --node node3").state is CheckState.WARNING
-    assert checked(shell, "check --ignore node --ignore leftover").state is CheckState.OK
+    assert checked(shell, "check --ignore node --ignore leftover --ignore unprotected").state is CheckState.OK
 
 
 def test_a_name_that_does_not_exist_is_unknown() -> None:

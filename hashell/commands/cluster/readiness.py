@@ -1,0 +1,46 @@
+"""`cluster readiness`."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Annotated
+
+from hashell.grammar.kinds import Kind
+from hashell.grammar.registry import command
+from hashell.grammar.scope import Scope
+from hashell.outcomes import Candidate, Outcome
+from hashell.session import Session
+from hashelld.cib.resources import fencing_devices
+
+
+if TYPE_CHECKING:
+    from hashell.readiness.losses import Part
+
+
+def _parts(scope: Scope, _before: tuple[str, ...]) -> list[Candidate]:
+    nodes = (Candidate(node, "node") for node in scope.node_names())
+    return [*nodes, *(Candidate(device, "fencing device") for device in fencing_devices(scope.cib()))]
+
+
+PartName = Annotated[str, Kind(name="part", help="a node, link, fencing device or arbiter", offer=_parts)]
+
+
+@command("cluster", "readiness", examples=("cluster readiness", "cluster readiness node1"))
+def cluster_readiness(session: Session, *part: PartName) -> Outcome:
+    """Say whether the services would survive the loss of each node, link, fencing device and arbiter.
+
+    For one loss at a time, it plans as the cluster would: with its votes, fencing devices, constraints and failure
+    counts. It shows which services would come back where and about how soon, which would not and why, and what to do.
+    With names, it examines only these, and lists every service. Nothing is changed.
+
+    The exit code is 0 if the cluster is ready, and 1 if a loss would leave a service down or a node unfenced. The loss
+    of a cluster's only link is shown, but does not count. See hashelld-operation(7).
+    """
+    from hashell.readiness.report import examine
+
+    def go_on(lost: Part, number: int, count: int) -> bool:
+        session.progress.update(f"planning for the loss of {lost.name} ({number} of {count})")
+        return True
+
+    view, status = session.view(), session.status()
+    with session.progress.waiting("planning for each loss"):
+        return examine(view, status, names=part, go_on=go_on)

@@ -1,0 +1,36 @@
+"""What a shell needs from a node to foresee a takeover: voters, timers, links, and what fencing agents can do."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from hashelld.core.consensus.election import FIRST_DELAY_MS, RETRY_MIN_MS
+from hashelld.core.consensus.quorum_disk import STILL_ROUNDS
+from hashelld.model.abilities import briefly
+from hashelld.wire.setup import Setup, Timers
+
+
+if TYPE_CHECKING:
+    from hashelld.core.machines import Machines
+
+
+def setup_of(machines: Machines) -> Setup:
+    """The part `setup` of the status."""
+    state, settings = machines.state, machines.state.settings
+    arbiter = state.electorate.network_arbiter
+    timers = Timers(
+        deadtime_ms=settings.deadtime_ms,
+        takeover_ms=settings.takeover_ms,
+        election_ms=FIRST_DELAY_MS + RETRY_MIN_MS,
+        ended_ms=settings.ended_ms,
+        disk_ms=0 if settings.disk is None else (STILL_ROUNDS + 1) * settings.disk.interval_ms,
+    )
+    return Setup(
+        electorate=state.electorate,
+        timers=timers,
+        is_arbiter_heard=machines.disk.is_answering or arbiter in {state.node, *state.membership.heard},
+        links=state.membership.links,
+        pings={} if settings.ping is None else settings.ping.targets,
+        pings_required=0 if settings.ping is None else settings.ping.require,
+        agents={name: briefly(abilities) for name, abilities in machines.fencer.agents.known.items()},
+    )
