@@ -134,7 +134,7 @@ def test_a_move_leaves_nothing_behind(cluster: PacemakerCluster):
     assert cluster.cib().find("configuration/constraints/rsc_location") is None
 
 
-def test_mon_shows_what_others_change(cluster: PacemakerCluster, tmp_path: Path):
+def test_mon_shows_what_others_change_and_acts(cluster: PacemakerCluster, tmp_path: Path):
     screen = Terminal(None, (100, 50), "xterm-256color")
     try:
         screen.run(cluster["node1"].inside(*SHELL, "mon"), tmp_path)
@@ -143,6 +143,14 @@ def test_mon_shows_what_others_change(cluster: PacemakerCluster, tmp_path: Path)
         screen.await_text("node2  standby")
         cluster.run("node2", "crm_attribute", "--node", "node2", "--name", "standby", "--delete").ok()
         screen.await_text("node2  online")
+        screen.send("/web\r\r")
+        screen.await_text("resource why web", "web runs on", "resource operations web", "primitive web")
+        screen.send("x")
+        screen.await_text("resource stop web --dry-run", "target-role is Stopped", "Stop web?  y/n")
+        screen.send("y")
+        screen.await_text("to be stopped", " Stopped ")
+        screen.send(":resource start web --wait\r")
+        screen.await_text("─ resource start web --wait ─", " Started ", "start web on")
         screen.send("q")
         assert screen.end() == 0
     finally:
