@@ -21,6 +21,7 @@ from hashelld.model.history import read_fail_count_name
 from hashelld.model.ids import Version
 from hashelld.model.score import parse_score
 from hashelld.model.wording import counted
+from hashelld.policy.pending import pending_operations
 from hashelld.policy.plan import plan
 from hashelld.wire.client import SetAttribute, SetTicket, StatusIs
 
@@ -53,10 +54,11 @@ def settle(
         nonlocal busy_at, before, seen_ms
         session.forget()
         status, now = session.status(), clock.now()
+        timed = _with_times(session)
         before = before or status
-        seen_ms = {step.text: seen_ms.get(step.text, status.wall_ms) for step in under_way(status)}
+        seen_ms = {step.text: seen_ms.get(step.text, status.wall_ms) for step in under_way(timed)}
         awaited = _awaited(session)
-        session.progress.steps(_headline(status, awaited), (*ended(before, status), *under_way(status, seen_ms)))
+        session.progress.steps(_headline(status, awaited), (*ended(before, status), *under_way(timed, seen_ms)))
         if not (_is_idle(status, version) and not awaited and shows_change(status)):
             busy_at = now
         elif now - busy_at >= QUIET_S or not _left(session):
@@ -72,6 +74,15 @@ def settle(
     session.committed = None  # The command has waited for it.
     session.has_waited = True
     return idle
+
+
+def _with_times(session: Session) -> StatusIs:
+    """The status. An older daemon tells no times and limits; the nodes' reports and the configuration have them."""
+    status = session.status()
+    online = [view for view in status.nodes if view.online]
+    if status.under_way or not any(one.is_under_way for view in online for one in view.status.operations):
+        return status
+    return replace(status, under_way=pending_operations(session.applied().cib, online, status.wall_ms))
 
 
 def _headline(status: StatusIs, awaited: tuple[str, ...]) -> str:
@@ -108,7 +119,7 @@ def _unfinished(session: Session, seen_ms: Mapping[str, int]) -> str:
     status = session.status()
     unclean = (f"{view.node} is not fenced yet" for view in status.nodes if view.unclean)
     failures, awaited = fresh_failures(session), _awaited(session)
-    steps = (step.told for step in fitting(under_way(status, seen_ms), NAMED_MAX))
+    steps = (step.told for step in fitting(under_way(_with_times(session), seen_ms), NAMED_MAX))
     doing = (*failures, *steps, *awaited, *unclean, *status.blocked, *status.fencing)
     return ", ".join(doing) or f"its phase is {status.phase}"
 

@@ -81,7 +81,7 @@ def _operation(done: OperationLine, *, has_times: bool) -> list[Cell]:
     return [Cell(done.resource, Style.NAME), Cell(done.node), Cell(done.operation), outcome, *times]
 
 
-def head_lines(report: StatusReport, theme: Theme) -> Iterator[str]:
+def head_lines(report: StatusReport, theme: Theme, *, has_version: bool = True) -> Iterator[str]:
     """The name of the cluster, its quorum, its DC, and what it is doing."""
     status = report.status
     quorum = status.quorum
@@ -91,7 +91,7 @@ def head_lines(report: StatusReport, theme: Theme) -> Iterator[str]:
         *([(f"DC {status.dc}", Style.PLAIN)] if status.dc else [("no DC", Style.BAD)] if status.cluster else []),
         (_activity(report), Style.DIM if status.phase in ("idle", "following") else Style.WARN),
     ]
-    if status.epoch != NO_EPOCH or (status.node and status.version != NO_VERSION):
+    if has_version and (status.epoch != NO_EPOCH or (status.node and status.version != NO_VERSION)):
         parts.append((f"version {status.version}", Style.DIM))
     separator = f" {theme.mark('dot')} "
     line, used = "", 0

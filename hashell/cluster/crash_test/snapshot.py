@@ -8,6 +8,7 @@ from typing import Final
 
 import msgspec
 
+from hashell.planning.activity import under_way
 from hashell.planning.preview import active
 from hashell.session import Session
 from hashelld.cib.document import Cib
@@ -96,7 +97,7 @@ def objections(status: StatusIs, cib: Cib) -> Iterator[str]:
         for failed in sorted({without_number(one.resource) for one in view.status.failures}):
             yield f"{failed} failed on {view.node}: fix it, then run resource cleanup {failed}"
     if status.in_flight or status.pending:
-        yield f"the cluster is not idle: {', '.join(status.in_flight) or status.phase}"
+        yield f"the cluster is not idle: {', '.join(step.text for step in under_way(status)) or status.phase}"
     yield from (*status.blocked, *status.fencing)
     if properties(cib).is_in_maintenance:
         yield "the cluster is in maintenance mode, so it does not recover anything"

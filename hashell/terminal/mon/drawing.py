@@ -26,7 +26,9 @@ WIDE: Final = 140
 LIST_MIN: Final = 3
 EVENTS_MIN: Final = 3
 ROOMY: Final = 16
-"""With fewer lines, and above a pane, empty lines and events only get the room that the list leaves."""
+"""With fewer lines, events only get the room that the list leaves."""
+_CALM: Final = (Kind.NOTE, Kind.DESCRIPTION)
+"""Events keep their room beside these panes."""
 _PAGES: Final = (Kind.DESCRIPTION, Kind.PROBLEMS, Kind.EVENTS, Kind.HELP)
 
 
@@ -107,7 +109,8 @@ def _head(monitor: Monitor, theme: Theme, rows: int) -> list[str]:
         return [theme.paint(line, Style.BAD) for line in lines]
     if report is None:
         return [theme.paint("asking the cluster", Style.DIM)]
-    return list(head_lines(report, theme))[: 2 if rows > ROOMY else 1]
+    lines = list(head_lines(report, theme))
+    return lines if len(lines) == 1 else list(head_lines(report, theme, has_version=False))[: 1 + (rows > ROOMY)]
 
 
 def _overview(monitor: Monitor, theme: Theme, room: int) -> list[str]:
@@ -115,14 +118,15 @@ def _overview(monitor: Monitor, theme: Theme, room: int) -> list[str]:
     report = monitor.report
     if report is None or room <= 0:
         return [""] * room
-    is_roomy = room >= ROOMY and (monitor.pane is None or monitor.pane.item is not None)
-    gap = [""] if is_roomy or room > len(monitor.rows) + 4 else []
-    most = max(room // 4, room - len(monitor.rows) - 2 * len(gap) - (EVENTS_MIN + 1 if is_roomy else 0), 1)
-    problems = [] if monitor.trouble or room <= LIST_MIN else _problems(report, theme, most)
-    above = [*gap, *problems, *gap] if problems else gap
+    has_events = monitor.shows_events and room >= ROOMY and (monitor.pane is None or monitor.pane.kind in _CALM)
+    least = room // 4 if has_events else 0
+    spare = room - least - max(len(monitor.rows), 1)
+    problems = [] if monitor.trouble or room <= LIST_MIN else _problems(report, theme, max(room // 5, spare - 2, 1))
+    # Empty lines come last: above the list, above the problems, and below the list.
+    gaps = [[""] if spare - len(problems) > at else [] for at in range(2)]
+    above = [*gaps[1], *problems, *gaps[0]] if problems else gaps[0]
     left = room - len(above)
-    spare = left - max(len(monitor.rows), 1) - 1
-    height = min(max(spare, room // 4 if is_roomy else 0), room // 2) if monitor.shows_events else 0
+    height = min(max(left - max(len(monitor.rows), 1) - 1, least), room // 2) if monitor.shows_events else 0
     events = _events(monitor, report, theme, height) if height >= EVENTS_MIN else []
     return [*above, *_filled(_list(monitor, theme, left - len(events)), left - len(events)), *events]
 

@@ -76,12 +76,3 @@ class Lost(msgspec.Struct, frozen=True):
 
 
 Told = Done | Said | Waits | Asks | Looked | Happened | Lost
-
-
-def has_changed(before: StatusReport, after: StatusReport) -> bool:
-    """Do two reports differ in more than the time?"""
-    old, new = (
-        (one.status.version, one.status.dc, one.status.nodes, one.status.incidents, one.nodes, one.instances)
-        for one in (before, after)
-    )
-    return old != new

@@ -90,11 +90,13 @@ class _Rows:
         self._theme = theme
         self._rows: list[Row] = []
         self._labels: dict[Item, dict[str, Style]] = {}
-        states = {(node.node, node.state.upper()) for node in report.nodes}
-        for one in (one for one in report.findings if (one.node, one.label) not in states):
+        states = {Item(Sort.NODE, node.node): node.state.upper() for node in report.nodes}
+        states |= {Item(Sort.RESOURCE, one.resource): role_of(one)[0].upper() for one in report.instances}
+        for one in report.findings:
             names = filter(None, (one.resource, *one.resources))
             for item in [Item(Sort.RESOURCE, name) for name in names] or [Item(Sort.NODE, one.node)]:
-                self._labels.setdefault(item, {}).setdefault(one.label, style_of(one))
+                if one.label != states.get(item):  # The row says that already.
+                    self._labels.setdefault(item, {}).setdefault(one.label, style_of(one))
 
     def apart(self) -> list[Row]:
         report = self._report

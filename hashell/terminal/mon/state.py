@@ -88,7 +88,7 @@ class Monitor:
         match told:
             case jobs.Looked(report):
                 before, self.report = self.report, report
-                is_new = before is None or bool(self.trouble) or jobs.has_changed(before, report)
+                is_new = before is None or bool(self.trouble) or _has_changed(before, report)
                 self.trouble = ""
                 if is_new or before is None or before.findings != report.findings:
                     self._list()
@@ -317,3 +317,12 @@ class Monitor:
             self._begin(self.pane, is_agreed=bool(preview.results))
             return proposal.chosen
         return ""
+
+
+def _has_changed(before: StatusReport, after: StatusReport) -> bool:
+    """Do two reports differ in more than the time?"""
+    old, new = (
+        (one.status.version, one.status.dc, one.status.nodes, one.status.incidents, one.nodes, one.instances)
+        for one in (before, after)
+    )
+    return old != new

@@ -23,7 +23,7 @@ from hashell.outcomes import StatusReport
 from hashell.run import run_line
 from hashell.session import Session
 from hashell.terminal.follow import News
-from hashell.terminal.mon.jobs import Asks, Done, Happened, Job, Looked, Lost, Result, Said, Told, Waits, has_changed
+from hashell.terminal.mon.jobs import Asks, Done, Happened, Job, Looked, Lost, Result, Said, Told, Waits
 from hashell.terminal.mon.lines import result_of
 from hashell.views.progress import Progress
 from hashelld.wire.client import Changed, GetStatus, StatusIs
@@ -36,6 +36,8 @@ BUSY_S: Final = 1.0
 """The status is read this often while seconds are counted in it."""
 QUIET_S: Final = 3.0
 """Otherwise it is read this often: a daemon that was killed sends no event."""
+AGED_S: Final = 30.0
+"""The report is made again after this time in any case: rules and findings depend on the time."""
 RETRY_S: Final = 1.0
 ANSWER_MS: Final = 5_000
 """Without a status for so long, the screen says that it is not current."""
@@ -47,13 +49,13 @@ Tell = Callable[[Told], None]
 class Worker(Follower):
     """Runs the threads, which all call `tell`. While they run, nothing else may use the session."""
 
-    __slots__ = ("_answers", "_changing", "_looked_s", "_news", "_report", "_session", "_tell")
+    __slots__ = ("_answers", "_asked_s", "_changing", "_looked_s", "_news", "_report", "_session", "_tell")
 
     def __init__(self, session: Session, tell: Tell) -> None:
         super().__init__("hashell-mon", lambda: nullcontext(session.client), silence_ms=EVENT_MS, retry_s=RETRY_S)
         self._session = session
         self._tell = tell
-        self._looked_s = 0.0
+        self._asked_s = self._looked_s = 0.0
         self._report: StatusReport | None = None
         self._news: News | None = None
         self._changing: list[threading.Thread] = []
@@ -85,37 +87,52 @@ class Worker(Follower):
 
     def on_connected(self, client: Client) -> None:
         """Tell the present state, and what has happened."""
-        self._look()
+        self._look(self._status())
         self._read_news()
 
     def on_event(self, client: Client, event: Changed | None) -> None:
         """Tell the new state after an event, after `wake`, and after some time."""
         before = self._report
-        is_busy = before is not None and bool(before.status.in_flight or before.status.takeovers)
-        is_due = time.monotonic() - self._looked_s >= (BUSY_S if is_busy else QUIET_S)
-        if event is None and not self._woken.is_set() and not is_due:
+        assert before is not None, "on_connected has looked"
+        if event is None and not self._woken.is_set():
+            self._look_if_due(before)
             return
         self._woken.clear()
-        if event is not None and event.what == "cib" and before is not None:
+        if event is not None and event.what == "cib":
             # The configuration is here sooner than the status, which may need several questions.
             self._look(before.status)
         # What was read last is drawn before other questions take the processor.
         self._woken.wait(max(0.0, self._looked_s + PAUSE_S - time.monotonic()))
-        self._look()
-        if event is not None or before is None or self._report is None or has_changed(before, self._report):
-            self._read_news()
+        self._look(self._status())
+        self._read_news()
 
     def on_lost(self, error: Exception) -> None:
         """Tell that the screen is not current."""
         self._tell(Lost(message_of(error)))
 
-    def _look(self, status: StatusIs | None = None) -> None:
-        """Tell the present configuration, with this status or with the present one."""
-        status = status or self._session.expect(GetStatus(), StatusIs, ANSWER_MS)
+    def _look_if_due(self, before: StatusReport) -> None:
+        """Ask without an event. A report of hundreds of resources is costly, so it is only made if it may differ."""
+        is_busy = bool(before.status.in_flight or before.status.takeovers)
+        if time.monotonic() - self._asked_s < (BUSY_S if is_busy else QUIET_S):
+            return
+        status = self._status()
+        is_other = _gist(status) != _gist(before.status)
+        if is_other or is_busy or time.monotonic() - self._looked_s >= AGED_S:
+            self._look(status)
+        if is_other:
+            self._read_news()
+
+    def _status(self) -> StatusIs:
+        status = self._session.expect(GetStatus(), StatusIs, ANSWER_MS)
+        self._asked_s = time.monotonic()
+        return status
+
+    def _look(self, status: StatusIs) -> None:
+        """Tell the present configuration with this status."""
         outcome = run_line(self._session, "status", status).outcome
-        if isinstance(outcome, StatusReport):
-            self._report = outcome
-            self._tell(Looked(outcome))
+        assert isinstance(outcome, StatusReport), "status has one kind of outcome"
+        self._report = outcome
+        self._tell(Looked(outcome))
         self._looked_s = time.monotonic()
 
     def _read_news(self) -> None:
@@ -169,6 +186,11 @@ def run_job(
     if not job.only_reads:
         outer.window = session.window
     return results
+
+
+def _gist(status: StatusIs) -> object:
+    """A status without what changes by itself."""
+    return replace(status, wall_ms=0, links=(), view=None), [(link.node, link.presence) for link in status.links]
 
 
 class _Stream(io.StringIO):

@@ -7,6 +7,7 @@ from typing import Final
 from hashell.errors import Refused
 from hashell.monitoring.figures import figures
 from hashell.outcomes import NOTE, StatusReport
+from hashell.planning.activity import under_way
 from hashell.session import Session
 from hashell.status.events import events
 from hashell.status.overview import report
@@ -60,7 +61,8 @@ def _activity(report: StatusReport) -> Html | None:
     if not status.in_flight and not status.pending:
         return None
     more = f"; {status.pending} more to come" if status.pending else ""
-    return tag("p", f"Under way: {', '.join(status.in_flight) or 'nothing'}{more}", class_="activity")
+    doing = ", ".join(step.text for step in under_way(status))
+    return tag("p", f"Under way: {doing or 'nothing'}{more}", class_="activity")
 
 
 def _latest(session: Session, shown: StatusReport) -> Html:
