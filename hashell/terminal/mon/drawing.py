@@ -52,6 +52,11 @@ class Drawing:
         lines = [cut(line, theme) for line in (*head, *body, *[""] * (room - len(body)), *footer)]
         return lines[: rows - 1] if monitor.typing else lines
 
+    def whole(self, pane: Pane) -> list[str]:
+        """A pane with its title and all its lines."""
+        theme = self._monitor.theme
+        return [rule(one_line(pane.title), "", theme), *self._pane_lines(pane, theme)]
+
     def _body(self, theme: Theme, room: int) -> list[str]:
         monitor, pane = self._monitor, self._monitor.pane
         if pane is not None and pane.kind is Kind.DESCRIPTION and theme.width >= WIDE:

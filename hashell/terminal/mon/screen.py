@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import asyncio
 import io
 import queue
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, redirect_stderr, redirect_stdout
 from functools import lru_cache
 from itertools import groupby
@@ -86,15 +87,28 @@ class Screen:
         self._app.ttimeoutlen = ESCAPE_S
 
     def run(self) -> None:
-        """Show the screen until the user leaves."""
+        """Show the screen until the user leaves. Then print the results that the user has not seen."""
         self._worker.start()
         try:
             with _without_streams():
-                self._app.run()
+                self._app.run(pre_run=self._catch_bugs, set_exception_handler=False)
         finally:
             self._worker.stop()
             if self._is_watching:
                 self._watch.stop()
+        unseen = self._monitor.awaited()
+        self._take()
+        sys.stdout.writelines(f"{line}\n" for pane in unseen for line in self._drawing.whole(pane))
+
+    def _catch_bugs(self) -> None:
+        """An error in a key or in the drawing ends the screen, and is then reported like that of any command."""
+
+        def leave(_loop: object, context: Mapping[str, object]) -> None:
+            bug = context.get("exception")
+            if isinstance(bug, Exception) and self._app.is_running and not self._app.is_done:
+                self._app.exit(exception=bug)
+
+        asyncio.get_running_loop().set_exception_handler(leave)
 
     def _tell(self, told: Told) -> None:
         self._told.put(told)

@@ -75,6 +75,10 @@ class Monitor:
         """The question of a command that y and n answer now."""
         return self.asking[0] if self.asking and self.proposal is None and not self.typing else None
 
+    def awaited(self) -> list[Pane]:
+        """The commands whose results the user has not seen yet."""
+        return [*self.unseen, *(pane for pane in self.running.values() if not pane.is_live)]
+
     def resize(self, width: int) -> None:
         """Lay the list out for another width."""
         if width != self.theme.width:

@@ -92,6 +92,13 @@ class Terminal:
         assert self._child is not None
         self._child.send(text)
 
+    def resize(self, size: tuple[int, int]) -> None:
+        """Give the window another size."""
+        assert self._child is not None
+        self._columns, self._rows = size
+        self._screen.resize(self._rows, self._columns)
+        self._child.setwinsize(self._rows, self._columns)
+
     def shot(self, title: str) -> None:
         """Wait for the recorded screen with this title; with --rewrite, record the screen once it is complete."""
         assert self._golden is not None, "only a session with a golden file has titles"

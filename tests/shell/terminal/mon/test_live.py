@@ -38,7 +38,7 @@ def test_the_screen_follows_a_move_and_a_node_that_leaves(cluster, tmp_path):
         screen.start(tmp_path, "--socket", str(cluster["node1"].socket), "mon")
         screen.await_text("● tick  Started  node1", "q quit")
         screen.send(DOWN * 2 + "m")
-        screen.await_text("move  tick  node1 → node2", "Move tick to node2  y/n")
+        screen.await_text("node1 → node2", "Move tick to node2  y/n")
         screen.send("y")
         screen.await_text("● tick  Started  node2", "tick runs on node2. Without its constraint it would go elsewhere")
         cluster["node2"].end(signal.SIGTERM)
@@ -48,7 +48,10 @@ def test_the_screen_follows_a_move_and_a_node_that_leaves(cluster, tmp_path):
         cluster["node1"].start()
         cluster["node2"].start()
         screen.await_text("quorum (2 of 2", "● node1  online", "● node2  online")
-        screen.send("q")
+        screen.resize((50, 12))
+        screen.await_text("m move  ? help  q quit")
+        screen.send(":resource restart tick\rq")
         assert screen.end() == 0
+        assert "tick was restarted" in screen.text(), "a result that comes after the screen is printed"
     finally:
         screen.close()
