@@ -19,12 +19,14 @@ LOOK_MS: Final = 200
 class DemoClient:
     """Talks to one node of a demo. If it `roams`, it goes on through another one when that daemon has ended."""
 
-    __slots__ = ("_client", "_leader", "tell")
+    __slots__ = ("_client", "_leader", "chosen", "tell")
 
     def __init__(self, path: str, leader: DemoClient | None = None) -> None:
         self._client = OneShotClient(path)
         self._leader = leader
         """The client of which this is `another`: it goes where that one goes."""
+        self.chosen = ""
+        """Where one of the others has sent this client, perhaps from another thread; empty once it is there."""
         self.tell: Callable[[str], None] | None = None
         """Tells the user that the client goes on through another node. A single command does not do that."""
 
@@ -93,15 +95,24 @@ class DemoClient:
         self._client.close()
 
     def go_to(self, socket: str) -> None:
-        """Talk to the node with this socket from now on."""
+        """Talk to the node with this socket from now on, together with all other connections of this shell."""
+        if self._leader is not None:
+            self._leader.chosen = socket
+        self._switch(socket)
+
+    def _switch(self, socket: str) -> None:
         if socket != self.socket:
             old, self._client = self._client, OneShotClient(socket)
             old.close()
 
     def roam(self) -> None:
         """Go on through another node if this daemon has ended, and say so."""
-        if self._leader is not None and self._leader.socket != self.socket and _listens(self._leader.socket):
-            self.go_to(self._leader.socket)
+        leader = self._leader or self
+        wanted = leader.chosen or leader.socket
+        if wanted != self.socket and _listens(wanted):
+            self._switch(wanted)
+        if self.chosen == wanted:
+            self.chosen = ""
         if not self.roams or self._client.is_connected():
             return
         try:
@@ -111,7 +122,7 @@ class DemoClient:
             if not others or _listens(self.socket):
                 raise
             ended = node_of(self.socket)
-            self.go_to(others[0])
+            self._switch(others[0])
             if self.tell is not None:
                 told = f"The daemon of {ended} has ended. This shell goes on through {node_of(self.socket)}."
                 self.tell("\n".join((told, *(f"  hashell --socket {one}" for one in others))))

@@ -27,7 +27,7 @@ LIST_MIN: Final = 3
 EVENTS_MIN: Final = 3
 ROOMY: Final = 16
 """With fewer lines, events only get the room that the list leaves."""
-_CALM: Final = (Kind.NOTE, Kind.DESCRIPTION)
+_CALM: Final = (Kind.NOTE, Kind.OUTPUT, Kind.DESCRIPTION)
 """Events keep their room beside these panes."""
 _PAGES: Final = (Kind.DESCRIPTION, Kind.PROBLEMS, Kind.EVENTS, Kind.HELP)
 
@@ -88,6 +88,8 @@ class Drawing:
 
     def _pane(self, pane: Pane, theme: Theme, room: int) -> list[str]:
         lines, height = self._pane_lines(pane, theme), max(room - 1, 0)
+        if len(lines) > height and height < ROOMY // 2:
+            lines = [line for line in lines if line]
         if pane.ticket and not pane.is_live:
             pane.first = len(lines)  # The progress of a command is followed.
         pane.first = max(min(pane.first, len(lines) - height), 0)

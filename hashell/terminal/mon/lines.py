@@ -6,6 +6,7 @@ from typing import Final
 
 from hashell.errors import message_of
 from hashell.grammar.bind import Call, Target, call_of
+from hashell.grammar.lines import first_sign
 from hashell.outcomes import Listing
 from hashell.run import run_line
 from hashell.session import Session
@@ -34,6 +35,8 @@ ENDLESS: Final = ("watch", "follow", "listen")
 def result_of(session: Session, line: str, status: StatusIs | None = None) -> Result:
     """Run a line, with this status of the cluster if one is given."""
     try:
+        if sign := first_sign(line, "")[1]:
+            return Result(error=f"mon runs one command at a time; {sign} works at the prompt. {_LEAVE}")
         if refusal := _refusal(call_of(line, session)):
             return Result(error=refusal)
         ran = run_line(session, line, status)

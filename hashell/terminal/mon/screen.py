@@ -17,6 +17,7 @@ from typing import Final
 from prompt_toolkit.application import Application
 from prompt_toolkit.auto_suggest import AutoSuggestFromHistory
 from prompt_toolkit.buffer import Buffer
+from prompt_toolkit.completion import ConditionalCompleter
 from prompt_toolkit.document import Document
 from prompt_toolkit.filters import Condition, completion_is_selected, has_completions
 from prompt_toolkit.formatted_text import ANSI, StyleAndTextTuples, to_formatted_text
@@ -30,6 +31,7 @@ from prompt_toolkit.layout.menus import CompletionsMenu
 from prompt_toolkit.layout.processors import AppendAutoSuggestion, BeforeInput
 from prompt_toolkit.output import ColorDepth
 
+from hashell.grammar.lines import first_sign
 from hashell.session import Session
 from hashell.settings import Settings
 from hashell.terminal.mon.drawing import Drawing
@@ -66,9 +68,10 @@ class Screen:
         self._history = open_history(Path(f"{settings.history}-mon") if settings.history else None)
         self._typed = [*dict.fromkeys(self._history.load_history_strings())]
         """The history, the newest line first. A buffer loads its own too late for keys that come at once."""
+        is_one_command = Condition(lambda: not first_sign(self._buffers[COMMAND].text, "")[1])
         command = Buffer(
             history=self._history,
-            completer=MenuCompleter(WatchedScope(session, self._watch)),
+            completer=ConditionalCompleter(MenuCompleter(WatchedScope(session, self._watch)), is_one_command),
             complete_while_typing=True,
             auto_suggest=AutoSuggestFromHistory(),
             multiline=False,

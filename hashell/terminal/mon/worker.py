@@ -160,8 +160,11 @@ class Worker(Follower):
         self._answers.append(answers)
         if self._ended.is_set():
             return False
+        self._tell(Waits(ticket, "waiting for your answer"))
         self._tell(Asks(ticket, question, answers.put))
-        return answers.get()
+        is_agreed = answers.get()
+        self._tell(Waits(ticket, ""))
+        return is_agreed
 
 
 def run_job(

@@ -121,6 +121,15 @@ def test_a_node_that_is_cut_off_stops_its_resources_and_is_fenced_by_the_power_s
 
 
 @slow
+def test_a_command_of_mon_takes_the_whole_shell_to_another_node(prompt: Prompt) -> None:
+    with closing(prompt.session.client.another()) as other:
+        session = Session(other)
+        run_line(session, "demo use node3")
+        assert session.expect(GetStatus(), StatusIs).node == "node3"
+    assert prompt.session.expect(GetStatus(), StatusIs).node == "node3"
+
+
+@slow
 def test_cluster_stop_and_start_act_on_the_daemons_of_the_demo(demo: DemoCluster, prompt: Prompt) -> None:
     with closing(OneShotClient(demo.nodes[0].socket)) as open_shell:
         open_shell.ask(GetStatus())
