@@ -29,6 +29,7 @@ _SOURCES: Final[tuple[Source, ...]] = (
     resources.doubles,
     resources.failures,
     resources.not_running,
+    resources.idle_bundles,
     resources.unpromoted,
     resources.held_back,
     protection.used_up,

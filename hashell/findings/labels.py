@@ -64,3 +64,6 @@ KINDS: Final = {
     "earlier": "something went wrong, and is over",
 }
 """Every kind with its meaning."""
+
+NOT_RUNNING: Final = frozenset({"stopped", "unknown", "starting"})
+"""The kinds that say that a service is not known to work."""

@@ -10,11 +10,11 @@ from hashell.findings.past import counts_of, is_planned, service_of
 from hashell.outcomes import CRITICAL, UNKNOWN, WARNING, CheckState, Finding, Instance
 from hashell.planning.failback import BAN, PREFER
 from hashell.views.times import WITHOUT_YEAR, local_time, since
-from hashelld.cib.resources import kept_unpromoted, promoted_max_of
+from hashelld.cib.resources import kept_unpromoted, promoted_max_of, stopped_by
 from hashelld.model.ids import without_number
 from hashelld.model.incident import DOUBLE, FAILURE, OUTAGE, Incident
 from hashelld.model.option import parse_boolean
-from hashelld.model.resource import Resource, value_of
+from hashelld.model.resource import Bundle, Resource, value_of
 from hashelld.model.wording import by_count, listed, times
 from hashelld.policy.incident_text import cause_of, failure_on, lasted
 
@@ -25,9 +25,10 @@ _LIMIT: Final = "reached its failure limit on "
 _WORKING: Final = ("planning", "executing")
 
 
-def is_down(one: Instance) -> bool:
+def _is_down(facts: Facts, one: Instance) -> bool:
     """Does it run nowhere although it should?"""
-    return one.role == "Stopped" and not one.nodes and not one.is_to_stop and not one.is_removed
+    is_idle = one.role == "Stopped" and not one.nodes
+    return is_idle and not (one.is_to_stop or one.is_removed) and facts.prospects.is_wanted(one.resource)
 
 
 def doubles(facts: Facts) -> Iterator[Finding]:
@@ -97,7 +98,7 @@ def not_running(facts: Facts) -> Iterator[Finding]:
     outages = _outages(facts)
     hidden: dict[tuple[str, ...], list[tuple[str, list[Instance]]]] = {}
     for name, parts in facts.services.items():
-        missing = [one for one in parts if is_down(one) or _is_in_doubt(facts, one)]
+        missing = [one for one in parts if _is_down(facts, one) or _is_in_doubt(facts, one)]
         if not missing:
             continue
         outage = next((outages[one.resource] for one in missing if one.resource in outages), None)
@@ -113,6 +114,15 @@ def not_running(facts: Facts) -> Iterator[Finding]:
         whether = f"{some(name for name, _ in services)} {by_count(len(services), 'runs', 'run')}"
         text = f"it is not known whether {whether} on {listed(nodes, 'or')}"
         yield Finding(CRITICAL, "unknown", "UNKNOWN", text, names[0], resources=names, advice="see: resource why")
+
+
+def idle_bundles(facts: Facts) -> Iterator[Finding]:
+    """Bundles that should run and do not. Only those without a primitive inside: the others are services as usual."""
+    for one in facts.cib.resources if facts.has_state else ():
+        name = one.id
+        is_meant = isinstance(one, Bundle) and one.child is None and stopped_by(facts.cib, name) is None
+        if is_meant and facts.prospects.is_wanted(name) and not facts.prospects.is_active(name):
+            yield Finding(CRITICAL, "stopped", "DOWN", f"{name} is not running", name, command=f"resource why {name}")
 
 
 def _is_in_doubt(facts: Facts, one: Instance) -> bool:
@@ -165,6 +175,7 @@ def _down(facts: Facts, name: str, missing: Sequence[Instance], outage: Incident
     if outage is not None:
         state = f"{by_count(many, 'has', 'have')} not worked {since(outage.at_ms)}"
     why = facts.blocked.get(first.resource) or (outage and outage.reason) or "; ".join(first.failures) or first.note
+    why = why or facts.prospects.why_stopped(first.resource)
     if not why and (unclean := [node for node, state in facts.states.items() if state == "UNCLEAN"]):
         why = f"{listed(unclean)} {by_count(len(unclean), 'has', 'have')} to be fenced first"
     busy = next((f"; {one.activity.lower()} on {listed(one.busy_on)}" for one in missing if one.activity), "")
@@ -218,7 +229,7 @@ def _last_words(facts: Facts, parts: Sequence[Instance], told: str) -> str:
 
 def held_back(facts: Facts) -> Iterator[Finding]:
     """What the cluster cannot do, or was told not to do."""
-    told = {one.resource for one in facts.instances if facts.has_state and is_down(one)}
+    told = {one.resource for one in facts.instances if facts.has_state and _is_down(facts, one)}
     failed = {(one.resource, text) for one in facts.instances for text in one.failures}
     for text in facts.status.blocked:
         name, _, reason = text.partition(": ")

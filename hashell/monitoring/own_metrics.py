@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 
-from hashell.findings.labels import KINDS
-from hashell.findings.resources import is_down
+from hashell.findings.labels import KINDS, NOT_RUNNING
 from hashell.monitoring.exposition import Metric
 from hashell.outcomes import UNKNOWN, Finding, StatusReport
 from hashelld.model.incident import DONE, FENCING, OUTAGE, Incident
@@ -34,7 +33,8 @@ def own_metrics(report: StatusReport) -> Iterator[Metric]:
     runs: dict[str, bool] = {}
     for one in report.instances:
         runs[one.resource] = runs.get(one.resource, False) or bool(one.nodes)
-    wanted = [one for one in report.instances if one.nodes or is_down(one) or one.role == UNKNOWN]
+    missed = {name for one in report.findings if one.kind in NOT_RUNNING for name in one.resources}
+    wanted = [one for one in report.instances if one.nodes or one.resource in missed or one.role == UNKNOWN]
     yield Metric(
         "hashell_resource_up",
         "Is the resource running somewhere? Resources that are stopped on purpose are left out",

@@ -7,6 +7,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from hashell.findings.labels import NOT_RUNNING
 from hashell.monitoring.figures import figures
 from hashell.monitoring.ranges import Range
 from hashell.outcomes import NOTE, WARNING, Checked, CheckState, Figure, Finding, StatusReport
@@ -14,7 +15,6 @@ from hashell.outcomes import NOTE, WARNING, Checked, CheckState, Figure, Finding
 
 _TOLD_MAX: Final = 3
 """The first line tells at most this many findings."""
-_NOT_RUNNING: Final = frozenset({"stopped", "unknown", "starting"})
 
 Thresholds = Mapping[str, Range]
 
@@ -85,10 +85,10 @@ def _well(
         name = next(iter(resources))
         if places:
             return f"{name} is running on {', '.join(places)}"
-        is_meant = all(one.is_to_stop for one in report.instances if one.resource in resources)
+        is_meant = not any(one.kind in NOT_RUNNING and one.is_about(resources) for one in report.findings)
         return f"{name} is meant to be stopped" if is_meant else f"{name} is not running"
     if nodes:
         return "; ".join(f"{one.node} is {one.state}" for one in report.nodes if one.node in nodes)
     online, total = present
-    do_all_run = not any(one.kind in _NOT_RUNNING for one in report.findings)
+    do_all_run = not any(one.kind in NOT_RUNNING for one in report.findings)
     return f"{online:g} of {total or 0:g} nodes online{', every service runs' if do_all_run else ''}"

@@ -12,6 +12,7 @@ from typing import Final
 
 import msgspec
 
+from hashelld.cib.resources import clone_of
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId
 from hashelld.model.score import INFINITY
@@ -95,6 +96,21 @@ class Prospects:
         self._own = {item.index: self._own_bars(item) for item in situation.primitives()}
         self._bars: dict[int, _Bars] = {}
 
+    def is_wanted(self, name: str) -> bool:
+        """Should a primitive or bundle run? Also defaults, rules and `clone-max=0` can say that it should not."""
+        top = self._situation.named(name)
+        if top is None:
+            clone = clone_of(self._situation.cib, name)
+            found = None if clone is None else self._situation.by_id.get(clone.id)
+            return found is None or found.instance_max > 0
+        parts = [part for part in top.primitives() if part.base_id == name] or list(top.primitives())
+        return any(part.target is not Stage.STOPPED or part.stays_stopped for part in parts if not part.is_removed)
+
+    def is_active(self, name: str) -> bool:
+        """Does any part of a resource count as active?"""
+        top = self._situation.named(name)
+        return top is not None and top.is_active()
+
     # -- The placement
 
     @cached_property
@@ -113,6 +129,10 @@ class Prospects:
         least = Stage.PROMOTED if is_promoted else Stage.STARTED
         homes = (item.home for item in self._placed.get(name, ()) if item.next >= least)
         return tuple(dict.fromkeys(self._situation.node_id(home) for home in homes if home is not None))
+
+    def why_stopped(self, name: str) -> str:
+        """What keeps a primitive stopped whatever its scores are, such as `stop-all-resources`; else empty."""
+        return next((item.why_stopped for item in self._placed.get(name, ())), "")
 
     def why_unpromoted(self, name: str) -> str:
         """Why no instance of a primitive is going to be promoted; empty if one is."""

@@ -184,3 +184,20 @@ def test_the_advice_for_a_node_ends_the_finding(state: str) -> None:
     (found,) = checked(shell).findings
     shell.run(found.command)
     assert checked(shell).state is CheckState.OK
+
+
+@pytest.mark.parametrize(
+    ("text", "summary"),
+    [
+        ("rsc_defaults target-role=Stopped", ""),
+        ("clone none p meta clone-max=0", ""),
+        ("property stonith-enabled=false stop-all-resources=true", "p is not running: stop-all-resources is set"),
+        ("bundle b podman image=x meta target-role=Stopped", ""),
+        ("bundle b podman image=x", "b is not running"),
+        ("bundle b podman image=x network control-port=3121 primitive p", "b is not running"),
+    ],
+)
+def test_only_what_should_run_can_be_down(text: str, summary: str) -> None:
+    fencing = "" if "stonith-enabled" in text else "property stonith-enabled=false"
+    found = checked(Shell(f"node node1\nnode node2\nnode node3\nprimitive p Dummy\n{fencing}\n{text}"))
+    assert [one.text for one in found.findings if one.label == "DOWN"] == ([summary] if summary else [])

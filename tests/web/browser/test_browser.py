@@ -116,7 +116,7 @@ def test_a_description_is_text(window: Window, watcher: Watcher) -> None:
         ("/node/node2", {"Standby node2": "standby", "Online node2": "online"}),
         ("/node/node2", {"Maintain node2": "maintenance", "End maintenance of node2": "online"}),
         ("/resource/apps", {"Stop apps": "apps is stopped", "Start apps": "Started", "Restart apps": "Started"}),
-        ("/resource/apps", {"Unmanage apps": "cache is not managed", "Manage apps": "Started"}),
+        ("/resource/apps", {"Unmanage apps": "apps is not managed", "Manage apps": "Started"}),
         ("/resource/web", {"Move web to node2": "web runs on node2"}),
     ],
 )
