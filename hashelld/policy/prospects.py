@@ -98,11 +98,12 @@ class Prospects:
 
     def is_wanted(self, name: str) -> bool:
         """Should a primitive or bundle run? Also defaults, rules and `clone-max=0` can say that it should not."""
-        top = self._situation.named(name)
+        clone = clone_of(self._situation.cib, name)
+        top = self._situation.named(name if clone is None else clone.id)
         if top is None:
-            clone = clone_of(self._situation.cib, name)
-            found = None if clone is None else self._situation.by_id.get(clone.id)
-            return found is None or found.instance_max > 0
+            return True  # It is in a bundle, which this cluster cannot run.
+        if top.kind is Kind.CLONE and not top.instance_max:
+            return False
         parts = [part for part in top.primitives() if part.base_id == name] or list(top.primitives())
         return any(part.target is not Stage.STOPPED or part.stays_stopped for part in parts if not part.is_removed)
 

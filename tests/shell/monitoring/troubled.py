@@ -10,6 +10,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
+from hashell.client.demo_folder import STAND_IN
 from hashell.client.zmq import ZmqClient
 from hashell.commands.metrics import current
 from hashell.demo.cluster import Watcher, configuration
@@ -52,6 +53,7 @@ class Troubled:
     def __init__(self, folder: Path, stack: ExitStack) -> None:
         self._cluster = stack.enter_context(DemoCluster())
         self._cluster.start()
+        (self._cluster.folder / STAND_IN).write_text('exec "$@"\n')  # The toy switch works only at the demo's prompt.
         self._watcher = stack.enter_context(Watcher(self._cluster, self._cluster.nodes[0]))
         self._watcher.wait_founded()
         self._watcher.configure(configuration(self._cluster.web_port))
