@@ -242,7 +242,10 @@ class Change(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """What a plan does to one resource or, if `resource` is empty, to a node, and in which steps."""
 
     verb: str
-    """start, stop, move, migrate, restart, promote, demote, re-promote, reload; fence, cut off, unfence, let go."""
+    """start, stop, move, migrate, restart, promote, demote, re-promote, reload, start and stop.
+
+    For a node: fence, cut off, unfence, let go.
+    """
     resource: str = ""
     nodes: tuple[str, ...] = ()
     """Where it happens; for a move, the nodes that the resource leaves."""

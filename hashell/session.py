@@ -58,6 +58,7 @@ class Session:
         "gate",
         "has_waited",
         "is_finished",
+        "lasting_options",
         "level",
         "meant_to_stop",
         "needs_file",
@@ -88,7 +89,8 @@ class Session:
         self.client = self._live = client
         self.shadow = ""
         self.shadows = shadows
-        self.options = options or Options()
+        self.options = self.lasting_options = options or Options()
+        """`options` are those of the current command; `lasting_options` hold for all commands."""
         self.patience = patience or retry.Patience()
         self.shows_waits = shows_waits
         """May a command draw on standard error while it waits? Not where something else owns the screen."""

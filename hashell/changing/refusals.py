@@ -11,6 +11,8 @@ from hashell.intent import Intent
 from hashell.session import Session
 from hashell.settings import PACEMAKER
 from hashelld.cib.properties import properties
+from hashelld.cib.resources import fencing_devices
+from hashelld.takeover.coverage import Coverage
 from hashelld.takeover.electorate import NotPossible, changed
 from hashelld.wire import client as wire
 
@@ -96,5 +98,11 @@ def _of_pacemaker(session: Session, status: wire.StatusIs, intent: Intent) -> It
         refused = refusal_of(intent.edits, has_quorum=status.quorum.has_quorum, is_forced=session.options.force)
         if refused is not None:
             yield refused.text + ("\n  Use --force to do it anyway." if refused.code == "objection" else "")
-    if any(isinstance(request, wire.ChangeQuorum) for request in intent.requests):
-        yield VOTES
+    cib = session.applied().cib
+    for request in intent.requests:
+        if isinstance(request, wire.ChangeQuorum):
+            yield VOTES
+        elif isinstance(request, wire.FenceNode) and not request.confirm:
+            uncovered = (one.node for one in Coverage(cib, status).unfenceable())
+            if not fencing_devices(cib) or request.node in uncovered:
+                yield f"No fencing device can fence {request.node}. Configure one, or see: node fence --help"

@@ -38,9 +38,9 @@ def losses(planned: Planned, modal: str = "") -> str:
 
 def effect(session: Session, found: Forecast) -> str:
     """What the cluster does after a change; after a wait, what it did. Only a terminal is told that this is nothing."""
-    changes = [change for change in found.planned.changes if change.verb != "let go"]  # The command has said that.
+    changes = _told(found.planned)
     if not changes:
-        return "No resource starts, stops or moves." if session.is_interactive else ""
+        return "No resource starts, stops or moves." if session.is_interactive and not session.options.is_script else ""
     if session.has_waited and (surprise := _surprise(session, found)):
         return surprise
     told = f"The cluster {'did' if session.has_waited else 'now does'}: {actions(changes)}."
@@ -51,7 +51,7 @@ def effect(session: Session, found: Forecast) -> str:
 def facts(planned: Planned) -> dict[str, object]:
     """The same for programs."""
     found = {
-        "actions": [_action(change, change.resource) for change in planned.changes],
+        "actions": [_action(change, change.resource) for change in _told(planned)],
         "nowhere": list(planned.nowhere),
         "unpromoted": list(planned.unpromoted),
     }
@@ -65,6 +65,11 @@ def actions(changes: Iterable[Change]) -> str:
         alike.setdefault((change.verb, change.nodes, change.to, bool(change.resource)), []).append(change)
     told = [_action(same[0], _some([*dict.fromkeys(one.resource for one in same)])) for same in alike.values()]
     return "; ".join(told[:NAMED_MAX]) + (f"; and {len(told) - NAMED_MAX} more" if len(told) > NAMED_MAX else "")
+
+
+def _told(planned: Planned) -> list[Change]:
+    """That a node leaves is what the command itself says."""
+    return [change for change in planned.changes if change.verb != "let go"]
 
 
 def _action(change: Change, resources: str) -> str:

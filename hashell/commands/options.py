@@ -107,8 +107,7 @@ def options_output(session: Session, colours: Output) -> Outcome:
 @command(LEVEL, "wait", examples=("options wait on",), changes=True)
 def options_wait(session: Session, state: OnOff) -> Outcome:
     """Choose whether every change waits until the cluster is idle, as with --wait."""
-    session.options.wait = state
-    return _set(session, "wait", "on" if session.options.wait else "off")
+    return _set(session, "wait", "on" if state else "off")
 
 
 @command(LEVEL, "sort-elements", aliases=("sort_elements",), examples=("options sort-elements on",), changes=True)
@@ -132,6 +131,8 @@ def _set(session: Session, name: str, value: str) -> Message:
     where = "until this shell ends" if session.level == LEVEL else f"in {_path()}"
     session.intend(f"set {name} to {value or 'nothing'} {where}")
     os.environ[known.variable] = known.written(value)
+    if name == "wait":
+        session.lasting_options.wait = value == "on"
     if session.level == LEVEL:
         return Message(text=f"{name} is {value}; save keeps it.", data={"name": name, "value": value, "saved": False})
     path = _path()

@@ -59,6 +59,33 @@ again, with the lines after it.
 
 [hashell-tour(7)](hashell-tour.7.md) shows the shell at work. `hashell help LEVEL COMMAND` explains one command.
 """
+_CHANGES: Final = """
+Every command that changes something takes `--dry-run`. It then sends no change, writes no file and starts no program
+that changes anything. It shows what it would do, the difference in the configuration, and the plan of the cluster. It
+is refused where the command would be, as far as the configuration and the status tell. At the level `configure` it
+leaves the draft as it is, and shows the plan for the whole draft with this statement.
+
+After a change, the command says what the cluster now does; after `--wait`, what it did. Without a terminal this
+sentence goes to standard error. With `--json` it is the field `effect`, and `data` has the lists `actions` and
+`nowhere`.
+
+```text
+hashell# node standby node1 node2 node3
+cache, queue and web would run nowhere. Do it anyway? [y/N] y
+node1, node2 and node3 are in standby.
+The cluster now does: stop web on node1; stop queue and cache on node2. Then
+cache, queue and web run nowhere.
+```
+
+At a terminal you are asked before a running service would run nowhere, or lose its last promoted instance. `--yes`
+agrees. `resource stop web` does not ask about web, but about what would stop with it. Scripts, pipes, `--file`, the
+HTTP API and the commands of other clusters, such as `crm` and `pcs`, are never asked this.
+
+A word that begins with `--` is an option, also in the middle of a statement, and never becomes a name. A value can
+begin so: `params options=--quiet`. A file that has such a name is loaded only with `--force`.
+
+The file of `--cib` has to exist, except for a command that changes the configuration: that creates it.
+"""
 _EXIT: Final = (
     ("0", "Done."),
     ("1", "Refused or failed. Nothing was changed unless the message says so."),
@@ -156,6 +183,8 @@ def shell_page() -> str:
         _SHELL.strip(),
         "## OPTIONS",
         table(("Option", "Meaning"), options),
+        "## CHANGES",
+        _CHANGES.strip(),
         "## LEVELS",
         "Commands are grouped in levels. At the prompt, the name of a level takes you there, and `up` leaves it.",
         table(("Level", "What it is for"), ((code(name), sentence(help_)) for name, help_ in levels().items())),

@@ -181,6 +181,8 @@ def _in_command(command: Command, given: list[Word], partial: str, scope: Scope)
         offers = list(STATEMENTS[command.name](scope, texts))
     else:
         offers = _of_parameter(parameter, texts, scope, is_dashed=partial.startswith("-"))
+    if parameter.kind.is_raw and partial.startswith("--"):
+        offers = [*offers, *(Candidate(f"--{one.name}", one.kind.help) for one in command.options)]
     if partial.startswith("-") and not is_value:
         offers = [*(one for one in offers if one.text.startswith("-")), *_options(command, given, texts, scope)]
     return narrowed(offers, partial, decorate)

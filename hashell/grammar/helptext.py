@@ -107,6 +107,7 @@ def _usage(command: Command, width: int) -> str:
     if not is_statement(command):
         return _filled((command.path, *(one.usage for one in command.parameters)), "usage: ", " " * 7, width)
     lines = [(line[: len(line) - len(line.lstrip())], line.split()) for line in syntax_of(command.name)]
+    lines[-1][1].extend(one.usage for one in command.options)
     filled = [_filled(words, "       " + indent, " " * 15, width) for indent, words in lines]
     return "\n".join(filled).replace("       ", "usage: ", 1)
 

@@ -25,15 +25,18 @@ Placement = tuple[tuple[str, str, str], ...]
 class _Work:
     """The operations on one resource on one node."""
 
-    __slots__ = ("first", "last", "operations", "reasons")
+    __slots__ = ("first", "last", "operations", "reasons", "starts_first")
 
     def __init__(self) -> None:
         self.operations: set[str] = set()
         self.reasons: list[str] = []
         self.first = 0
         self.last = 0
+        self.starts_first = False
+        """It starts before it is stopped: the resource only passes through the node."""
 
     def add(self, action: Action, step: int) -> None:
+        self.starts_first |= action.operation == "start" and not self.operations
         self.operations.add(action.operation)
         if action.reason:
             self.reasons.append(action.reason)
@@ -101,7 +104,7 @@ def _of_resource(resource: str, work: dict[str, _Work]) -> list[Change]:
 def _at(resource: str, node: str, work: _Work) -> Change:
     done = work.operations
     if {"stop", "start"} <= done:
-        verb = "restart"
+        verb = "start and stop" if work.starts_first else "restart"
     elif {"demote", "promote"} <= done:
         verb = "re-promote"
     elif done & _RELOADS:

@@ -15,13 +15,14 @@ from hashelld.wire.client import StatusIs
 
 
 def leaving(status: StatusIs, nodes: Collection[str]) -> tuple[Event, ...]:
-    """The nodes hand their resources over; when they are gone, the others may have no quorum."""
+    """The nodes hand their resources over, unless the others have no quorum without them."""
 
     def ask_to_leave(view: ClusterView) -> ClusterView:
         marked = (replace(one, is_leaving=True) if one.node in nodes and one.online else one for one in view.nodes)
-        return replace(view, nodes=tuple(marked))
+        view = replace(view, nodes=tuple(marked))
+        return replace(view, has_quorum=view.has_quorum and _has_quorum(status, view))
 
-    return ask_to_leave, lambda view: replace(view, has_quorum=view.has_quorum and _has_quorum(status, view))
+    return (ask_to_leave,)
 
 
 def joining(status: StatusIs, nodes: Collection[str]) -> tuple[Event, ...]:
@@ -36,8 +37,8 @@ def joining(status: StatusIs, nodes: Collection[str]) -> tuple[Event, ...]:
 
 
 def _has_quorum(status: StatusIs, view: ClusterView) -> bool:
-    """Are the nodes that are online enough? An arbiter is taken to be there."""
-    online = {one.node for one in view.nodes if one.online and not one.is_remote}
+    """Are the nodes that are online, and stay, enough? An arbiter is taken to be there."""
+    online = {one.node for one in view.nodes if one.online and not one.is_leaving and not one.is_remote}
     if status.setup is None:
         return status.quorum.two_node or 2 * len(online) > sum(not one.is_remote for one in view.nodes)
     electorate = status.setup.electorate

@@ -5,14 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import product
 
+from msgspec.structs import replace
+
 from hashell.configuration.objects import CLI_BAN, leftovers_of, node_of
 from hashell.errors import Failed
 from hashell.outcomes import UNKNOWN, Instance
 from hashell.planning.failures import failures_of
 from hashell.session import Session
 from hashell.status.overview import active_nodes, instances, node_lines
+from hashelld.cib.document import Cib
 from hashelld.cib.resources import members_of
 from hashelld.model.ids import NodeId, without_number
+from hashelld.model.resource import Primitive, value_of
 from hashelld.model.wording import listed
 from hashelld.policy.history.report import failure_text
 from hashelld.wire.client import StatusIs
@@ -44,10 +48,17 @@ def troubles(session: Session) -> tuple[str, ...]:
         reason = "; ".join(failure_text(result, node) for node, result in fresh or failed) or _blocked(one, status)
         if fresh or one.resource in meant:
             is_doubted = bool(failed) or not unclean.isdisjoint(one.may_run_on)
-            found += _trouble(one, reason, is_doubted=is_doubted, is_fresh=bool(fresh))
+            found += _trouble(_as_asked(cib, one), reason, is_doubted=is_doubted, is_fresh=bool(fresh))
         if staying := tuple(node for node in one.nodes if node in emptied or (one.resource, node) in left):
             found.append(f"{one.resource} is still running on {listed(staying)}: {reason}")
     return tuple(dict.fromkeys(found))
+
+
+def _as_asked(cib: Cib, one: Instance) -> Instance:
+    """A member that is started by name runs, even though its group is stopped."""
+    found = cib.find(one.resource)
+    is_started = isinstance(found, Primitive) and (value_of(found.meta, "target-role") or "").lower() == "started"
+    return replace(one, is_to_stop=False) if is_started and one.member_of and not one.clone else one
 
 
 def _to_leave(session: Session) -> Iterator[tuple[str, NodeId]]:

@@ -73,7 +73,7 @@ def test_the_lines_of_the_other_tests_run_here_too(cluster: PacemakerCluster):
 
 
 def test_stop_and_start_with_wait(cluster: PacemakerCluster):
-    cluster.shell(HERE, "--wait", "resource", "stop", "web").ok()
+    assert cluster.shell(HERE, "--wait", "resource", "stop", "web").ok().out == "web is stopped.\n"
     assert cluster.places("web") == []
     cluster.shell(HERE, "--wait", "resource", "start", "web").ok()
     assert cluster.places("web") == [HERE]
@@ -135,9 +135,14 @@ def test_attributes_and_standby(cluster: PacemakerCluster):
 def test_a_ticket_is_granted_and_revoked(cluster: PacemakerCluster):
     cluster.shell(HERE, "--wait", "configure", "rsc_ticket", "db-needs-a", "site-a:", "db").ok()
     assert cluster.places("db") == []
-    cluster.shell(HERE, "--yes", "cluster", "ticket", "grant", "site-a").ok()
+    tried = cluster.shell(HERE, "cluster", "ticket", "grant", "site-a", "--dry-run").ok().out
+    assert "grant the ticket site-a" in tried
+    assert ["start", "db", HERE] in [line.split()[1:4] for line in tried.splitlines()]
+    assert "granted" not in cluster.shell(HERE, "cluster", "ticket").ok().out
+    granted = cluster.shell(HERE, "--yes", "--wait", "cluster", "ticket", "grant", "site-a").ok()
+    assert f"The cluster did: start db on {HERE}." in granted.err
     assert "granted" in cluster.shell(HERE, "cluster", "ticket").ok().out
-    cluster.await_place("db", HERE)
+    assert cluster.places("db") == [HERE]
     cluster.shell(HERE, "--yes", "cluster", "ticket", "revoke", "site-a").ok()
     cluster.await_place("db")
     cluster.shell(HERE, "--wait", "configure", "delete", "db-needs-a").ok()

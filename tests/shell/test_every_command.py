@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 import json
-import os
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
 import pytest
 
-from hashell.client.shadow import FileShadows
 from hashell.errors import HashellError, Refused, Unreachable, Usage
 from hashell.grammar.helptext import is_statement
 from hashell.grammar.registry import EVERYWHERE, Command, all_commands
@@ -92,23 +90,6 @@ class Silence:
         pass
 
 
-@pytest.fixture
-def shell(tmp_path: Path) -> Iterator[MemoryShell]:
-    """A cluster in memory, files in a folder, and an environment that is restored at the end."""
-    before = dict(os.environ)
-    os.environ["XDG_CONFIG_HOME"] = str(tmp_path)
-    made = MemoryShell(shadows=FileShadows(tmp_path / "shadows"))
-    (tmp_path / "token").touch()
-    (tmp_path / "ha.d").mkdir()
-    (tmp_path / "ha.d" / "authkeys").write_text("auth 1\n1 sha1 key\n")
-    (tmp_path / "ha.d" / "authkeys").chmod(0o600)
-    (tmp_path / "ha.d" / "ha.cf").write_text("node node1\nnode node2\nucast eth0 127.0.0.2\n")
-    (tmp_path / "ha.d" / "haresources").write_text("node1 10.0.0.9\n")
-    yield made
-    os.environ.clear()
-    os.environ.update(before)
-
-
 def placed(line: str, tmp_path: Path) -> str:
     return line.replace("{tmp}", str(tmp_path))
 
@@ -153,7 +134,8 @@ def test_every_command_is_listed() -> None:
 
 
 @pytest.mark.parametrize("command", COMMANDS.values(), ids=COMMANDS)
-def test_every_command(command: Command, shell: MemoryShell, tmp_path: Path) -> None:
+def test_every_command(command: Command, furnished: MemoryShell, tmp_path: Path) -> None:
+    shell = furnished
     check_help(command, shell)
     assert exit_code(shell.session, f"{command.path} --nosuch") == 2
     if command.path in NEEDS_TERMINAL:

@@ -76,7 +76,7 @@ def _done(
 
 def _values(before: Cib, after: Cib, said: Properties) -> Iterator[str]:
     for name in dict.fromkeys(pair.name for pair in said.set.pairs):
-        old, new = (repeated(name, _value(cib, said, name)) for cib in (before, after))
+        old, new = (_value(cib, said, name) for cib in (before, after))
         yield f"{name}: {new}, as before" if before == after or old == new != STARS else f"{name}: {old} → {new}"
 
 
@@ -88,7 +88,7 @@ def _value(cib: Cib, said: Properties, name: str) -> str:
         found = properties(cib).values.given_or_default(name)
     elif found is None and (option := (meta_attribute if said.kind == RSC_DEFAULTS else operation_attribute)(name)):
         found = option.default
-    return "not set" if found is None else found or '""'
+    return "not set" if found is None else repeated(name, found) or '""'
 
 
 def _with_old_parts(before: Cib, edits: tuple[Edit, ...]) -> tuple[Edit, ...]:
