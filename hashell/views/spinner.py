@@ -5,8 +5,10 @@ The cursor is never hidden, so that even a process that is killed or suspended l
 
 from __future__ import annotations
 
+import fcntl
 import locale
 import os
+import sys
 import termios
 import threading
 import time
@@ -40,7 +42,7 @@ _LOCAL_MODES: Final = 3
 class Spinner:
     """Draws a spinner, a text and the elapsed time from a thread, so that it also turns while the command blocks."""
 
-    __slots__ = ("_begun_s", "_drawn", "_ended", "_lock", "_stream", "_thread", "steps", "text")
+    __slots__ = ("_begun_s", "_drawn", "_ended", "_lock", "_stream", "_thread", "_unread", "steps", "text")
 
     def __init__(self, stream: TextIO, text: str) -> None:
         self.text = text
@@ -51,6 +53,7 @@ class Spinner:
         self._begun_s = time.monotonic()
         self._drawn = 0
         """The number of lines on the screen. The cursor is in the last one."""
+        self._unread = 0
         self._lock = threading.Lock()
         self._ended = threading.Event()
         self._thread = threading.Thread(target=self._turn, name="hashell-spinner", daemon=True)
@@ -80,7 +83,9 @@ class Spinner:
                 self._stream.flush()
 
     def _eraser(self) -> str:
-        return ERASE + UP_AND_ERASE * (self._drawn - 1)
+        """What erases the lines. If the user has pressed Enter since, its echo has moved the cursor down by one."""
+        before, self._unread = self._unread, _unread(self._stream)
+        return ERASE + UP_AND_ERASE * (self._drawn - 1 + (self._unread > before) if self._drawn else 0)
 
     def _turn(self) -> None:
         if self._ended.wait(DELAY_S):
@@ -97,6 +102,14 @@ class Spinner:
                         self._stream.write(eraser + "\n".join(lines))
                         self._stream.flush()
                 self._ended.wait(FRAME_S)
+
+
+def _unread(stream: TextIO) -> int:
+    """The number of bytes in the complete lines that were typed ahead."""
+    try:
+        return int.from_bytes(fcntl.ioctl(stream, termios.FIONREAD, bytes(4)), sys.byteorder)
+    except OSError:
+        return 0
 
 
 def _may_draw(stream: TextIO) -> bool:

@@ -174,6 +174,8 @@ with progress.waiting("waiting"):
 """
     terminal.run([sys.executable, "-c", code], tmp_path)
     terminal.await_text("|first\n|✓ stopped slow on node1 (0.3 s)\n|▸ starting slow on node3 (12 of 60 s)\n", " 0:01")
+    terminal.send("an impatient Enter leaves no old line behind\r")
+    terminal.await_text(" 0:03")
     terminal.send("\x03")
     assert terminal.end() == 0
     assert terminal.text() == "|first\n"
