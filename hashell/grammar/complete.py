@@ -38,15 +38,16 @@ class Choice(msgspec.Struct, frozen=True, kw_only=True):
     takes_files: bool = False
 
 
-def choice_at(text: str, scope: Scope) -> Choice:
-    """What fits at the end of this text. Nothing, if it has a mistake, or if no cluster answers."""
+def choice_at(text: str, scope: Scope, level: str | None = None) -> Choice:
+    """What fits at the end of a command, by default at the scope's level. Nothing, if it has a mistake."""
+    level = scope.level if level is None else level
     if text.lstrip().startswith("#"):
         return Choice()
     before, partial = divide(text)
     try:
         if not before:
-            return narrowed(_names(names_at(scope.level), partial, scope.level), partial)
-        target = resolve(text, before, scope.level)
+            return narrowed(_names(names_at(level), partial, level), partial)
+        target = resolve(text, before, level)
         if target.command is None:
             return narrowed(_names(names_at(target.level, is_below=True), partial, target.level), partial)
         return _in_command(target.command, before[target.used :], partial, scope)
@@ -56,9 +57,10 @@ def choice_at(text: str, scope: Scope) -> Choice:
 
 def choice_on_line(text: str, scope: Scope) -> Choice:
     """Like `choice_at`, for a line of the prompt: it may have several commands, a file after `>`, or a program."""
-    start, sign = last_command(text, scope.level)
+    part = last_command(text, scope.level)
+    start, sign = part.start, part.sign
     if sign in ("", ";"):
-        choice = choice_at(text[start:], scope)
+        choice = choice_at(text[start:], scope, part.level)
         is_screen = (
             text[start:].strip() == choice.partial and len(choice.partial) > 2 and CLEAR.startswith(choice.partial)
         )
@@ -80,11 +82,6 @@ def word_start(line: str, cursor: int) -> int:
     """The start of the word that ends at the cursor."""
     words = split(line[:cursor])
     return words[-1].start if words and words[-1].end == cursor else cursor
-
-
-def expects_path(line: str, cursor: int, scope: Scope) -> bool:
-    """Is a file name expected at the cursor?"""
-    return choice_at(line[:cursor], scope).takes_files
 
 
 def is_finished(text: str) -> bool:

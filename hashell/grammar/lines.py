@@ -57,19 +57,38 @@ def first_step(line: str, level: str, *, takes_programs: bool = True) -> Step:
     return Step(command=command, file=names[0].text, appends=sign == ">>", rest=after[end + 1 :].strip())
 
 
-def last_command(text: str, level: str) -> tuple[int, str]:
-    """Where the part of a line begins in which the text ends, and the sign before that part; empty if there is none."""
-    start, found = 0, ""
-    while True:
-        at, sign = first_sign(text[start:], level)
-        if sign.startswith(">"):
-            after = text[start + at :]
-            at, sign = next(((at + end, ";") for end in _unquoted(after) if after[end] == ";"), (at, sign))
+class Part(msgspec.Struct, frozen=True):
+    """Where a part of a line begins, the sign before it if there is one, and the level at which it will run."""
+
+    start: int
+    sign: str
+    level: str
+
+
+def last_command(text: str, level: str) -> Part:
+    """The part of a line in which the text ends."""
+    part = Part(0, "", level)
+    while part.sign in ("", ";"):
+        rest = text[part.start :]
+        at, sign = first_sign(rest, part.level)
         if not sign:
-            return start, found
-        start, found = start + at + len(sign), sign
-        if sign != ";":
-            return start, found
+            break
+        level = _level_after(rest[:at], part.level)
+        if sign.startswith(">"):
+            at, sign = next(((end, ";") for end in _unquoted(rest) if end > at and rest[end] == ";"), (at, sign))
+        part = Part(part.start + at + len(sign), sign, level)
+    return part
+
+
+def _level_after(command: str, level: str) -> str:
+    words = split(command)
+    try:
+        target = resolve(command, words, level) if words else None
+    except HashellError:
+        return level
+    if target is not None and target.command is None:
+        return target.level
+    return "" if target is not None and target.command is not None and target.command.path == "up" else level
 
 
 def first_sign(line: str, level: str) -> tuple[int, str]:

@@ -15,6 +15,7 @@ from hashell.outcomes import Candidate
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import is_promotable, members_of
 from hashelld.cib.view import ClusterView, NodeView
+from hashelld.model.constraint import Location
 from hashelld.model.history import Role
 from hashelld.model.ids import without_number
 from hashelld.model.option import parse_boolean
@@ -67,6 +68,11 @@ class States:
     def _failed(self) -> set[str]:
         counts = (one for view in self.status.nodes for one in view.status.failures)
         return {without_number(one.resource) for one in counts if one.count}
+
+    @cached_property
+    def moved(self) -> set[str | None]:
+        """The resources for which a move or a ban has left a constraint."""
+        return {one.resource for one in self.cib.constraints if isinstance(one, Location) and one.id.startswith("cli-")}
 
     def where(self, resource: str) -> dict[str, InstanceState]:
         """The nodes on which a resource or a part of it is active, with its state there."""
@@ -139,7 +145,7 @@ def _has_roles(states: States, resource: str, _before: tuple[str, ...]) -> bool:
 
 
 def _was_moved(states: States, resource: str, _before: tuple[str, ...]) -> bool:
-    return any(one.id.startswith((f"cli-prefer-{resource}", f"cli-ban-{resource}-")) for one in states.cib.constraints)
+    return resource in states.moved
 
 
 def _can_move(states: States, resource: str, _before: tuple[str, ...]) -> bool:
@@ -167,6 +173,8 @@ LIKELY_RESOURCES: Final[dict[str, Likely]] = {
     "resource restart": _runs,
     "resource move": _can_move,
     "resource ban": _runs,
+    "failback": _can_move,
+    "resource failback": _can_move,
     "resource clear": _was_moved,
     "resource cleanup": _has_failed,
     "resource failcount": _has_failed,
@@ -179,19 +187,33 @@ LIKELY_RESOURCES: Final[dict[str, Likely]] = {
 def with_states(found: list[Candidate], scope: Scope, command: str, before: tuple[str, ...]) -> list[Candidate]:
     """The candidates with the states of nodes and resources, and the likely ones first. A CIB file has no states."""
     try:
-        states = States(scope.applied().cib, scope.status())
+        states = _states_of(scope.applied().cib, scope.status())
     except HashellError:
         return found
     if not states.status.node:
         return found
 
+    is_ranked = command in LIKELY_NODES or command in LIKELY_RESOURCES
+
     def is_unlikely(one: Candidate) -> bool:
         table = LIKELY_NODES if isinstance(one, OfNode) else LIKELY_RESOURCES if isinstance(one, OfResource) else {}
         likely = table.get(command)
-        return not likely(states, one.text, before) if likely else command in LIKELY_NODES | LIKELY_RESOURCES
+        return not likely(states, one.text, before) if likely else is_ranked
 
     subject = before[0] if before and command.startswith("resource ") else ""
     return [_described(one, states, subject) for one in sorted(found, key=is_unlikely)]
+
+
+def _states_of(cib: Cib, status: StatusIs) -> States:
+    """The prompt asks at every key, so the states are kept with the configuration until the status changes."""
+    kept = cib.derived(_no_states)
+    newest = next((one for one in kept if one.status is status), None) or States(cib, status)
+    kept[:] = [newest]
+    return newest
+
+
+def _no_states(_cib: Cib) -> list[States]:
+    return []
 
 
 def _described(candidate: Candidate, states: States, subject: str) -> Candidate:

@@ -25,7 +25,7 @@ class MenuCompleter(Completer):
     def get_completions(self, document: Document, complete_event: CompleteEvent) -> Iterator[Completion]:
         """Candidates with their descriptions; a complete word is followed by a blank."""
         line = _line(document)
-        begun = line[last_command(line, self._scope.level)[0] :]
+        begun = line[last_command(line, self._scope.level).start :]
         length = len(begun) - word_start(begun, len(begun))
         is_open = any(not word.is_closed for word in split(begun))
         choice = choice_on_line(line, self._scope)

@@ -26,10 +26,11 @@ def explain(line: str, scope: Scope, theme: Theme) -> list[str]:
     words = split(line)
     if not words:
         return level_help(scope.level, min(theme.width, 80)).text.split("\n")
-    lines = [*_command(line, words, scope, theme), *_parameter(line, words, scope, theme)]
+    parameter = list(_parameter(line, words, scope, theme))
+    lines = [*_command(line, words, scope, theme), *parameter]
     choice = choice_on_line(line, scope)
     offered = choice.candidates
-    if choice.hint is not None:
+    if choice.hint is not None and not parameter:
         lines += paragraph(theme, str(choice.hint), indent="  ")
     if offered:
         lines += columns(theme, [_row(one) for one in offered[:SHOWN_MAX]])

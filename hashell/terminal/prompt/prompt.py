@@ -24,6 +24,7 @@ from hashell.draft import Stayed
 from hashell.errors import HashellError
 from hashell.grammar.lines import CLEAR, Step, first_step
 from hashell.grammar.pasted import statements, unfolded
+from hashell.outcomes import Message
 from hashell.run import Ran
 from hashell.session import Session
 from hashell.settings import Settings, read
@@ -180,6 +181,8 @@ class Prompt:
             else:
                 self._show(ran)
             self._print_remarks(found)
+            if step.rest and isinstance(ran.outcome, Message) and ran.exit_code:
+                return False  # In `verify; commit`, errors end the line, as they end a script.
         except Stayed:
             return False
         except HashellError as error:

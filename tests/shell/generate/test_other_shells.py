@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import argparse
 import os
+import re
+import socket
 import subprocess
 import sys
 from pathlib import Path
@@ -47,7 +49,7 @@ def offered(line: str) -> list[str]:
 
 def test_every_place_of_every_example_has_the_answers_of_the_prompt():
     for example in (one for command in all_commands() for one in command.examples):
-        for line in (example[: word.start] for word in split(example.partition(" > ")[0])):
+        for line in (example[: word.start] for word in split(re.split(" [<>] ?", example)[0])):
             choice = program_choice(f"hashell --json --cib x {line}", lambda _where: SESSION)
             assert texts(choice) == texts(choice_at(line, SESSION))
             replies = answer("bash", choice, line, ["", "37", "80"])[1:]
@@ -110,6 +112,23 @@ def in_bash(folder: Path, line: str) -> list[str]:
 )
 def test_completion_in_bash(folder, line, replies):
     assert in_bash(folder, line) == replies
+
+
+@pytest.mark.slow
+def test_tab_ends_although_the_daemon_and_the_agent_are_silent(folder):
+    agent = folder / "resource.d" / "acme" / "Mute"
+    agent.parent.mkdir(parents=True)
+    agent.write_text("#!/bin/sh\nexec sleep 30\n")
+    agent.chmod(0o755)
+    words = ["./hashell", "--tab", "fish", "hashell --socket s configure primitive x ocf:acme:Mute me"]
+    environment = {**os.environ, "OCF_ROOT": str(folder)}
+    with socket.socket(socket.AF_UNIX) as silent:
+        silent.bind(str(folder / "s"))
+        silent.listen()
+        done = subprocess.run(
+            words, capture_output=True, text=True, check=False, cwd=folder, env=environment, timeout=25
+        )
+    assert (done.returncode, done.stderr) == (0, "")
 
 
 SHELLS = {

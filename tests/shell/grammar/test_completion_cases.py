@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from hashell.errors import Unreachable
-from hashell.grammar.complete import complete, expects_path, word_start
+from hashell.grammar.complete import choice_at, complete, word_start
 from tests.shell.grammar.scene import MemoryClient, cib_of, session_of
 
 
@@ -62,9 +62,9 @@ def test_a_candidate_with_blanks_is_quoted():
 
 def test_paths_are_expected_for_file_arguments():
     session = session_of(level="configure")
-    assert expects_path("save /tm", 8, session)
-    assert not expects_path("show /tm", 8, session)
-    assert not expects_path("", 0, session)
+    assert choice_at("save /tm", session).takes_files
+    assert not choice_at("show /tm", session).takes_files
+    assert not choice_at("", session).takes_files
 
 
 def test_without_a_cluster_nothing_is_offered():

@@ -120,6 +120,8 @@ def test_free_text_has_a_hint_and_is_not_replaced_by_a_guess():
 def test_a_command_after_a_semicolon_is_completed():
     assert first("status; node onl", level="") == ["online"]
     assert first("status > x; node onl", level="") == ["online"]
+    assert first("configure; primi", level="") == ["primitive"]
+    assert first("up; node onl") == ["online"]
     assert first("clea", level="") == ["clear"]
 
 
@@ -128,3 +130,9 @@ def test_what_needs_no_cluster_is_offered_without_one(line):
     session = session_of()
     session.client.answers = [Unreachable("nobody")] * 9
     assert complete(line, len(line), session)
+
+
+def test_lines_of_pcs_are_offered_names_and_values():
+    assert first("pcs resource create vip IPaddr2 ", 2, "") == ["ip=", "nic="]
+    assert first("pcs resource meta web target-role=Sto", level="") == ["target-role=Stopped"]
+    assert first("pcs property set no-quorum-policy=fr", level="") == ["no-quorum-policy=freeze"]

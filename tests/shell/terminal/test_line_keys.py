@@ -27,7 +27,9 @@ def test_semicolons_files_programs_and_clear(terminal, tmp_path):
     terminal.send("configure show nosuch > out; resource stop web\r")
     terminal.await_text("Not run: resource stop web")
     assert (tmp_path / "out").read_text().startswith("node n1\nprimitive web")
-    terminal.send("resource; clear; !echo cle''ared\r")
+    terminal.send("configure; primitive p ocf:hashell:Nope; verify; !echo no\r")
+    terminal.await_text("Not run: !echo no")
+    terminal.send("refresh --yes; resource; clear; !echo cle''ared\r")
     terminal.await_text("cleared", "resource#")
     assert "NODE N1" not in terminal.text()
 
