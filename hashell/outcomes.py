@@ -54,6 +54,8 @@ class Incidents(msgspec.Struct, frozen=True, kw_only=True, tag="incidents"):
 
     incidents: tuple[Incident, ...]
     table: Table
+    planned: Table | None = None
+    """Among outages: the planned interruptions, which people see apart."""
 
 
 class Listing(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="listing"):

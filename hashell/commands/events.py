@@ -5,34 +5,31 @@ from __future__ import annotations
 import sys
 from typing import Annotated
 
+from hashell.commands.history import All, Moment, history_events
 from hashell.errors import Usage
 from hashell.grammar.kinds import Limit, flag
 from hashell.grammar.registry import command
-from hashell.outcomes import Message, Outcome, Table
+from hashell.outcomes import Message, Outcome
 from hashell.session import Session
-from hashell.views.times import local_time
-from hashelld.wire.client import GetHistory, HistoryIs
 
 
 Follow = Annotated[bool, flag("print new events as they happen, until Ctrl-C")]
 
 
-@command("events", examples=("events", "events --limit 5", "events --follow", "events --follow --json"))
-def events(session: Session, *, follow: Follow = False, limit: Limit = 20) -> Outcome:
-    """Show the latest events: commits, changes of the voters, nodes that left; newest last.
+@command("events", examples=("events", "events --since 10min", "events --follow", "events --follow --json"))
+def events(
+    session: Session, *, follow: Follow = False, limit: Limit = 20, since: Moment | None = None, all_: All = False
+) -> Outcome:
+    """Show the latest events, newest last: commits, nodes, failures, outages, moves, starts and stops.
 
-    With --follow, new events are printed as they happen, until Ctrl-C, including quorum, nodes, resources, failures and
-    actions. With --json, each line is an object.
+    It is the list of history events. With --follow, new events are printed as they happen, until Ctrl-C, including
+    quorum and actions. With --json, each line is then an object.
     """
-    from hashell.views.events import from_log
+    if not follow:
+        return history_events(session, limit=limit, since=since, all_=all_)
+    if since is not None:
+        raise Usage("--follow shows only new events. To see earlier ones, use --since without it.")
+    from hashell.terminal.follow import follow as follow_events
 
-    if follow:
-        from hashell.terminal.follow import follow as follow_events
-
-        follow_events(session, sys.stdout, as_json=session.options.json)
-        return Message(text="")
-    if limit < 1:
-        raise Usage("--limit needs a number of at least 1")
-    found = from_log(session.expect(GetHistory(limit), HistoryIs).entries)
-    rows = tuple((local_time(one.at_ms), one.what, one.about, one.text) for one in found)
-    return Table(columns=("when", "what", "about", "event"), rows=rows, note="" if rows else "No entries.")
+    follow_events(session, sys.stdout, as_json=session.options.json, wants_routine=all_)
+    return Message(text="")

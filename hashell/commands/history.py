@@ -12,7 +12,7 @@ from hashell.configuration.lifetimes import now_of
 from hashell.configuration.objects import settle
 from hashell.configuration.selection import Selector
 from hashell.errors import Refused, Usage
-from hashell.grammar.kinds import Kind, Limit, ShowSecrets, always, node_candidates, object_candidates, word
+from hashell.grammar.kinds import Kind, Limit, ShowSecrets, always, flag, node_candidates, object_candidates, word
 from hashell.grammar.offers import Stem
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
@@ -20,22 +20,11 @@ from hashell.grammar.secrecy import masked
 from hashell.options import Window
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
 from hashell.session import Session
-from hashell.status.events import (
-    Event,
-    answer_of,
-    answer_told,
-    at_version,
-    author_of,
-    events,
-    find,
-    ids_of,
-    in_words,
-    is_shown,
-    logged,
-    moment_of,
-    operations_between,
-    told,
-)
+from hashell.status.entries import at_version, author_of, find, ids_of, in_words, told
+from hashell.status.events import events, logged
+from hashell.status.results import answer_of, answer_told, operations_between
+from hashell.status.window import is_shown, moment_of
+from hashell.views.events import Event
 from hashell.views.times import WITHOUT_YEAR, local_time
 from hashelld.cib.diff import unified
 from hashelld.cib.document import Cib
@@ -92,6 +81,7 @@ Pattern = Annotated[
     str, word(f"a regular expression; {CLEAR} shows everything again", offer=always(Candidate(CLEAR, "hide nothing")))
 ]
 Moment = Annotated[str, word("2h (ago), 12:30, 2026-07-01, or '2026-07-01 12:30'", "time", _moments)]
+All = Annotated[bool, flag("also show probes and monitors that went well")]
 
 
 @command(
@@ -116,10 +106,10 @@ def history_log(session: Session, *ids: PastResource, limit: Limit = 30, since: 
     )
 
 
-@command(LEVEL, "events", examples=("history events", "history events --since 10min"))
-def history_events(session: Session, *, limit: Limit = 50, since: Moment | None = None) -> Outcome:
-    """Show what happened, newest last: commits, incidents, and the newest result of every operation."""
-    return _told(session, lambda _event: True, limit, since)
+@command(LEVEL, "events", examples=("history events", "history events --since 10min", "history events --all"))
+def history_events(session: Session, *, limit: Limit = 50, since: Moment | None = None, all_: All = False) -> Outcome:
+    """Show what happened, newest last: commits, nodes, failures, outages, moves, and the last starts and stops."""
+    return _told(session, lambda event: all_ or not event.is_routine, limit, since)
 
 
 @command(LEVEL, "resource", examples=("history resource web", "history resource web.*"))
@@ -315,8 +305,9 @@ def _told(session: Session, is_meant: Callable[[Event], bool], limit: int, since
     shown = found[-limit:]
     return Table(
         columns=("when", "what", "about", "event"),
+        headings=("when", "what", "event"),
         rows=tuple((local_time(e.at_ms), e.what, e.about, e.text) for e in shown),
-        told=tuple((local_time(e.at_ms), e.kind, e.about, e.told) for e in shown),
+        told=tuple((local_time(e.at_ms, WITHOUT_YEAR), e.kind, e.told) for e in shown),
         note="" if shown else "Nothing is known.",
     )
 

@@ -12,10 +12,11 @@ from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Incidents, Outcome, Table
 from hashell.session import Session
-from hashell.status.events import happened, is_shown
-from hashell.views.times import local_time
+from hashell.status.events import happened
+from hashell.status.window import is_shown
+from hashell.views.times import WITHOUT_YEAR, local_time
 from hashelld.model.incident import DOUBLE, FAILED, FAILURE, FENCING, LOST, OUTAGE, WRONG_KEY, Incident
-from hashelld.policy.incident_text import cause_of, lasted, outcome_of, told
+from hashelld.policy.incident_text import cause_of, grouped, lasted, merged, outcome_of, told
 
 
 LEVEL = "history"
@@ -47,9 +48,18 @@ def history_outages(session: Session, *names: Name, limit: Limit = 50, since: Mo
     a lost node, or with the stop when the cluster moved or restarted the resource. It ends when the resource has been
     started again. Resources that you stopped yourself are not listed. For a clone, an outage begins when no instance
     works; for a promotable clone, when none is promoted.
+
+    A group is one row. Planned interruptions, such as by standby, a move or a node that leaves, are listed apart. With
+    --json, each member of a group is listed, with its service and is_planned.
     """
-    columns = ("since", "lasted", "resource", "cause", "then")
-    return _shown(session, names, limit, since, (OUTAGE,), columns, _outage)
+    found = _selected(session, names, since, (OUTAGE,), limit)
+    outages, planned = ([one for one in found if merged(one).is_planned is wanted][-limit:] for wanted in (False, True))
+    members = tuple(sorted((one for together in (*outages, *planned) for one in together), key=lambda one: one.at_ms))
+    if not planned:
+        return Incidents(incidents=members, table=_outages(outages, "", "Nothing is recorded."))
+    return Incidents(
+        incidents=members, table=_outages(outages, "Outages", "None."), planned=_outages(planned, "Planned")
+    )
 
 
 @command(LEVEL, "fencings", examples=("history fencings", "history fencings node2 --since 7d"))
@@ -79,6 +89,15 @@ def _shown(
     columns: tuple[str, ...],
     row_of: Callable[[Incident], tuple[str, ...]],
 ) -> Outcome:
+    found = tuple(together[0] for together in _selected(session, names, since, kinds, limit))[-limit:]
+    table = Table(columns=columns, rows=tuple(map(row_of, found)), note="" if found else "Nothing is recorded.")
+    return Incidents(incidents=found, table=table)
+
+
+def _selected(
+    session: Session, names: tuple[str, ...], since: str | None, kinds: tuple[str, ...], limit: int
+) -> list[list[Incident]]:
+    """The incidents that are asked for; those of a group that count as one are in one list."""
     if limit < 1:
         raise Usage("--limit needs a number of at least 1")
     known = answer_with_incidents(session).incidents
@@ -87,10 +106,14 @@ def _shown(
         who = keepers.get(session.client.software, f"{session.client.software} keeps")
         raise Refused(f"{who} no record of incidents. To see what is known: history events")
     window, is_meant = window_of(session, since), concerning(set(names))
-    meant = [one for one in known if one.kind in kinds and (not names or is_meant(happened(one)))]
-    found = tuple(one for one in meant if is_shown(happened(one), window))[-limit:]
-    table = Table(columns=columns, rows=tuple(map(row_of, found)), note="" if found else "Nothing is recorded.")
-    return Incidents(incidents=found, table=table)
+    found = [(happened(*together), together) for together in grouped(one for one in known if one.kind in kinds)]
+    return [together for event, together in found if (not names or is_meant(event)) and is_shown(event, window)]
+
+
+def _outages(found: list[list[Incident]], title: str, if_none: str = "") -> Table:
+    rows = tuple(_outage(merged(together)) for together in found)
+    columns = ("since", "lasted", "resource", "cause", "then")
+    return Table(title=title, columns=columns, rows=rows, note="" if rows else if_none)
 
 
 def _failure(one: Incident) -> tuple[str, ...]:
@@ -98,7 +121,7 @@ def _failure(one: Incident) -> tuple[str, ...]:
 
 
 def _outage(one: Incident) -> tuple[str, ...]:
-    return local_time(one.at_ms), lasted(one) or "lasts", one.resource, one.reason, outcome_of(one)
+    return local_time(one.at_ms, WITHOUT_YEAR), lasted(one) or "lasts", one.resource, one.reason, outcome_of(one)
 
 
 def _fencing(one: Incident) -> tuple[str, ...]:

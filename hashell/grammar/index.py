@@ -13,7 +13,7 @@ ROWS: Final = r"""
 - demo hashell.commands.demo
   Try a cluster of three nodes on this machine, without root; at its prompt, kill and revive its nodes.
 - events hashell.commands.events
-  Show the latest events: commits, changes of the voters, nodes that left; newest last.
+  Show the latest events, newest last: commits, nodes, failures, outages, moves, starts and stops.
 - failback hashell.commands.failback
   Move resources (by default all) back to their home nodes, and tell how long they were interrupted.
 - metrics hashell.commands.metrics
@@ -301,7 +301,7 @@ maintenance on hashell.commands.maintenance
 history diff hashell.commands.history
   Show one change in full, or all that was changed between two versions.
 history events hashell.commands.history
-  Show what happened, newest last: commits, incidents, and the newest result of every operation.
+  Show what happened, newest last: commits, nodes, failures, outages, moves, and the last starts and stops.
 history exclude hashell.commands.history
   Hide entries that match a regular expression in this shell; `clear` ends it, no argument lists the filters.
 history failures hashell.commands.incidents

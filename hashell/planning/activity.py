@@ -42,7 +42,7 @@ def under_way(status: StatusIs, seen_ms: Mapping[str, int] | None = None) -> tup
     An older daemon gives only their labels. Their time then counts from `seen_ms`, which has a time for each text.
     """
     steps = {step.text: step for step in (_running(one, status.wall_ms) for one in status.under_way)}
-    for text in map(_in_words, status.in_flight):
+    for text in map(in_words, status.in_flight):
         began_ms = (seen_ms or {}).get(text)
         steps.setdefault(text, Step(text, elapsed_ms=None if began_ms is None else status.wall_ms - began_ms))
     return tuple(steps.values())
@@ -86,7 +86,7 @@ def _doing(resource: str, operation: str, interval_ms: int, node: str) -> str:
     return f"{verb} {without_number(resource)} on {node}"
 
 
-def _in_words(label: str) -> str:
+def in_words(label: str) -> str:
     """The words for the label of an action; an unknown label stays as it is."""
     if found := _OPERATION.fullmatch(label):
         return _doing(found[1], found[2], int(found[3]), found[4])

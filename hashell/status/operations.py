@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hashell.outcomes import OperationLine, TicketLine
 from hashell.session import Session
-from hashell.status.events import answer_of, answer_told
+from hashell.status.results import answer_of, answer_told
 from hashell.views.times import local_time
 from hashelld.cib.view import TicketState
 from hashelld.model.constraint import TicketConstraint

@@ -11,10 +11,12 @@ from hashell.errors import HashellError, Refused
 from hashell.outcomes import StatusReport
 from hashell.run import run_line
 from hashell.session import Session
-from hashell.views.events import Event, differences, from_log, line_of, with_last_places
+from hashell.status.changes import Changes
+from hashell.status.events import events, logged
+from hashell.views.events import Event, line_of
 from hashell.views.render import theme_of
 from hashelld.model.ids import Version
-from hashelld.wire.client import GetHistory, HistoryEntry, HistoryIs
+from hashelld.wire.client import GetHistory, HistoryIs
 
 
 EVENT_MS = 1_000
@@ -22,42 +24,44 @@ ENTRIES_MAX = 100
 """At most this many log entries are read after an event; the oldest are skipped."""
 
 
-def follow(session: Session, stream: TextIO, *, as_json: bool = False) -> None:
+def follow(session: Session, stream: TextIO, *, as_json: bool = False, wants_routine: bool = False) -> None:
     """Write new events until Ctrl-C; raises `BrokenPipeError` when the reader of the pipe has ended."""
     write = _writer(stream, as_json=as_json)
     try:
-        _follow(session, write)
+        news = News(session, wants_routine=wants_routine or as_json)
+        for event in session.client.events(EVENT_MS):
+            if event is not None:
+                write(news.fresh(session))
     except KeyboardInterrupt:
         return
 
 
-def _follow(session: Session, write: Callable[[Iterable[Event]], None]) -> None:
-    news = News(session)
-    for event in session.client.events(EVENT_MS):
-        if event is not None:
-            write(news.fresh(session))
-
-
 class News:
-    """What has happened in the cluster since it was looked at last."""
+    """What has happened in the cluster since it was looked at last. Routine is left out, unless it is wanted."""
 
-    __slots__ = ("_before", "_seen")
+    __slots__ = ("_changes", "_seen", "_wants_routine")
 
-    def __init__(self, session: Session, seen: Version | None = None) -> None:
-        self._before = _report(session)
-        self._seen = _newest(session) if seen is None else seen
+    def __init__(self, session: Session, seen: Version | None = None, *, wants_routine: bool = False) -> None:
+        known = _history(session, GetHistory(1, with_incidents=True))
+        self._changes = Changes(_report(session), has_record=known.incidents is not None)
+        self._seen = max((entry.version for entry in known.entries), default=None) if seen is None else seen
+        self._wants_routine = wants_routine
 
     def latest(self, session: Session, limit: int) -> list[Event]:
         """The newest events that happened before, oldest first."""
-        return from_log(_entries(session))[-limit:]
+        known = _history(session, GetHistory(limit, with_incidents=True))
+        entries = [entry for entry in known.entries if self._seen is not None and entry.version <= self._seen]
+        return self._wanted(events(entries, session.status(), known.incidents or ()))[-limit:]
 
     def fresh(self, session: Session) -> list[Event]:
         """New entries of the log, then the differences in the status."""
-        entries = [e for e in _entries(session) if self._seen is None or e.version > self._seen]
-        self._seen = max((e.version for e in entries), default=self._seen)
-        before, after = self._before, with_last_places(self._before, _report(session))
-        self._before = after
-        return [*from_log(entries), *differences(before, after)]
+        known = _history(session, GetHistory(ENTRIES_MAX)).entries
+        entries = [entry for entry in known if self._seen is None or entry.version > self._seen]
+        self._seen = max((entry.version for entry in entries), default=self._seen)
+        return self._wanted([*map(logged, entries), *self._changes.since_last(_report(session))])
+
+    def _wanted(self, found: list[Event]) -> list[Event]:
+        return [event for event in found if self._wants_routine or not event.is_routine]
 
 
 def _writer(stream: TextIO, *, as_json: bool) -> Callable[[Iterable[Event]], None]:
@@ -66,8 +70,8 @@ def _writer(stream: TextIO, *, as_json: bool) -> Callable[[Iterable[Event]], Non
     def line(event: Event) -> str:
         return (msgspec.json.encode(event).decode() if as_json else line_of(event, theme)) + "\n"
 
-    def write(events: Iterable[Event]) -> None:
-        stream.writelines(map(line, events))
+    def write(found: Iterable[Event]) -> None:
+        stream.writelines(map(line, found))
         stream.flush()
 
     return write
@@ -80,13 +84,9 @@ def _report(session: Session) -> StatusReport:
     return outcome
 
 
-def _entries(session: Session) -> tuple[HistoryEntry, ...]:
-    """The newest log entries; none if this user may not read them, since the status has events, too."""
+def _history(session: Session, request: GetHistory) -> HistoryIs:
+    """Nothing if this user may not read the log, since the status has events, too."""
     try:
-        return session.expect(GetHistory(ENTRIES_MAX), HistoryIs).entries
+        return session.expect(request, HistoryIs)
     except Refused:
-        return ()
-
-
-def _newest(session: Session) -> Version | None:
-    return max((e.version for e in _entries(session)), default=None)
+        return HistoryIs(())

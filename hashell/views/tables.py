@@ -30,5 +30,6 @@ def render_table(table: Table, theme: Theme) -> list[str]:
 
 
 def render_incidents(incidents: Incidents, theme: Theme) -> list[str]:
-    """Their table."""
-    return render_table(incidents.table, theme)
+    """Their tables."""
+    lines = render_table(incidents.table, theme)
+    return lines if incidents.planned is None else [*lines, "", *render_table(incidents.planned, theme)]

@@ -38,6 +38,8 @@ COMPACT_AT: Final = 2 * KEPT_ENTRIES
 COMMIT_IDS_MAX: Final = 1000
 LEFT: Final = "left"
 """`off_by` of a node that left cleanly."""
+BY_ADMIN: Final = "admin "
+"""The prefix of `Confirmation.by` when a user confirmed that a node is off; the user's name follows."""
 TAKEOVER_DELAY: Final = "takeover-delay"
 """`off_by` of a lost node that counts as off only because fencing is disabled."""
 

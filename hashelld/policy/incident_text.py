@@ -34,11 +34,11 @@ _SECOND_MS: Final = 1000
 _MINUTE_MS: Final = 60_000
 _KINDS: Final = {
     "founding": "founded",
-    "electoratechange": "voters changed",
+    "electoratechange": "voters",
     "departure": "node left",
     "return": "node back",
     "confirmation": "node off",
-    "pathchange": "storage access",
+    "pathchange": "access",
     LOST: "node lost",
     DOUBLE: "ran twice",
     WRONG_KEY: "wrong key",
@@ -55,8 +55,13 @@ _NODE_OUTCOMES: Final = {
 
 
 def kind_text(kind: str) -> str:
-    """What people call a kind of event: `voters changed` for `electoratechange`."""
+    """What people call a kind of event: `voters` for `electoratechange`."""
     return _KINDS.get(kind, kind)
+
+
+def kind_of(incident: Incident) -> str:
+    """What people call an incident; a planned interruption is no outage."""
+    return "planned" if incident.is_planned else kind_text(incident.kind)
 
 
 def span_text(span_ms: int) -> str:
@@ -79,10 +84,10 @@ def by_service(incidents: Iterable[Incident]) -> list[Incident]:
 
 
 def grouped(incidents: Iterable[Incident]) -> list[list[Incident]]:
-    """The incidents of each entry of `by_service`, oldest first."""
+    """The incidents of each entry of `by_service`. They are given and returned oldest first."""
     found: list[list[Incident]] = []
     newest: dict[str, list[Incident]] = {}
-    for one in sorted(incidents, key=lambda one: one.at_ms):
+    for one in incidents:
         is_member = one.kind == OUTAGE and bool(one.service)
         before = newest.get(one.service, []) if is_member else []
         if any(not other.is_over or one.at_ms <= other.ended_ms for other in before):
@@ -175,7 +180,7 @@ def told(incident: Incident) -> str:
             done = f"moved from {incident.node} to {incident.to}" if is_moved else f"restarted on {incident.node}"
             return f"{incident.resource} {done} as planned, in {took}: {incident.reason}"
         case kind if kind == OUTAGE:
-            span = f"did not work for {took}" if took else "has not worked since"
+            span = f"did not work for {took}" if took else "does not work"
             return f"{incident.resource} {span}: {incident.reason}; {outcome_of(incident)}"
         case kind if kind == FENCING:
             return f"{fencing_text(incident)}{often}; reason: {incident.reason}"

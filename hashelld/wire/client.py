@@ -342,6 +342,8 @@ class HistoryEntry(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     text: str
     author: Author | None = None
     edits: tuple[Edit, ...] = ()
+    words: str = ""
+    """What a commit has changed, or another entry as a sentence. Empty from an older daemon, or if `text` says it."""
 
 
 class HistoryIs(msgspec.Struct, frozen=True, omit_defaults=True, tag="history"):

@@ -13,7 +13,11 @@ from hashell.client.pacemaker.setup import setup_of
 from hashell.client.port import Ended
 from hashell.errors import Refused
 from hashelld.cib.edit import Put
-from hashelld.model.ids import NodeId
+from hashelld.cib.view import NodeView
+from hashelld.model.history import ActionResult, NodeStatus, OpStatus
+from hashelld.model.ids import NodeId, ResourceId
+from hashelld.policy.pending import pending_operations
+from tests.build import configuration
 
 
 PAIR = """
@@ -97,6 +101,17 @@ def test_earlier_configurations_tell_who_changed_what(tmp_path: Path):
     assert [entry.author.user for entry in found if entry.author] == ["root", "anna", "eve"]
     assert [edit.object.id for edit in found[-1].edits if isinstance(edit, Put)] == ["db"]
     assert [entry.version.serial for entry in Archive(tmp_path).entries(1).entries] == [4]
+
+
+def test_a_pending_operation_is_under_way_with_the_timeout_of_the_configuration():
+    cib = configuration("primitive db Dummy op start timeout=90s\nprimitive web Dummy\nop_defaults timeout=45s")
+    begun = tuple(
+        ActionResult(resource=ResourceId(name), operation="start", status=OpStatus.PENDING, started_ms=7_000)
+        for name in ("db", "web", "removed")
+    )
+    view = NodeView(node=NodeId("node1"), online=True, status=NodeStatus(node=NodeId("node1"), operations=begun))
+    found = [(one.resource, one.began_ms, one.timeout_ms) for one in pending_operations(cib, [view], 9_000)]
+    assert found == [("db", 7_000, 90_000), ("web", 7_000, 45_000), ("removed", 7_000, 0)]
 
 
 def test_a_missing_history_is_refused(tmp_path: Path):

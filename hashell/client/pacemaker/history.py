@@ -14,6 +14,7 @@ from hashell.client.pacemaker.snapshot import author_of, version_of
 from hashell.errors import Refused
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
+from hashelld.cib.summary import Summaries
 from hashelld.cib.xml.read import XmlRefused, read_configuration
 from hashelld.cib.xml.tree import Element, read_tree
 from hashelld.model.ids import Version
@@ -125,13 +126,15 @@ def _written_ms(root: Element) -> int:
 
 
 def _entry(before: Copy | None, after: Copy) -> wire.HistoryEntry:
+    edits = () if before is None else difference(before.cib, after.cib)
     return wire.HistoryEntry(
         version=after.version,
         at_ms=after.at_ms,
         kind="commit",
         text="" if before is not None else "the oldest configuration that this node has kept",
         author=after.author,
-        edits=() if before is None else difference(before.cib, after.cib),
+        edits=edits,
+        words="" if before is None else Summaries(before.cib).of(edits),
     )
 
 

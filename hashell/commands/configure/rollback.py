@@ -9,7 +9,7 @@ from hashell.errors import Refused
 from hashell.grammar.registry import command
 from hashell.outcomes import Outcome
 from hashell.session import Session
-from hashell.status.events import at_version, find
+from hashell.status.entries import at_version, find
 from hashelld.cib.diff import Conflict, difference, rebase, unified
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Put, apply, touched

@@ -7,8 +7,8 @@ from hashell.grammar.kinds import NodeRef, ResourceRef
 from hashell.grammar.registry import command
 from hashell.outcomes import Outcome, Table
 from hashell.session import Session
-from hashell.status.events import answer_told, interval_of, interval_told
 from hashell.status.overview import instances
+from hashell.status.results import answer_told, interval_of, interval_told
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.model.constraint import Colocation, Location, Order
 from hashelld.model.ids import without_number

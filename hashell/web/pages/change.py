@@ -5,7 +5,7 @@ from __future__ import annotations
 from hashell.commands.history import history_diff, history_transition
 from hashell.outcomes import Listing, Message, Table
 from hashell.session import Session
-from hashell.status.events import author_of, find, in_words
+from hashell.status.entries import author_of, find, in_words
 from hashell.web.pages.buttons import buttons
 from hashell.web.pages.markup import Html, joined, path, tag
 from hashell.web.pages.parts import Query, moment, section, table_of, view_of

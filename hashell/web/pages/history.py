@@ -7,7 +7,7 @@ from itertools import groupby
 from typing import Final
 
 from hashell.session import Session
-from hashell.status.events import Event
+from hashell.views.events import Event
 from hashell.views.times import TIME_OF_DAY, local_time
 from hashell.web.pages.markup import Html, Inside, path, tag
 from hashell.web.pages.outages import chart, weeks
@@ -15,6 +15,7 @@ from hashell.web.pages.parts import Query, event_item, moment, section, view_of
 from hashell.web.pages.record import known_events, record
 from hashell.web.values import Page, Viewer
 from hashelld.model.incident import OUTAGE, Incident
+from hashelld.policy.incident_text import by_service
 from hashelld.wire.client import HistoryIs
 
 
@@ -32,7 +33,8 @@ def history_page(session: Session, _viewer: Viewer, query: Query) -> Page:
     now_ms = session.status().wall_ms
     since_ms = now_ms - _SPANS[chosen] * _HOUR_MS
     answer = record(session)
-    outages = [one for one in answer.incidents or () if one.kind == OUTAGE and (one.ended_ms or now_ms) >= since_ms]
+    recent = (one for one in answer.incidents or () if one.kind == OUTAGE and (one.ended_ms or now_ms) >= since_ms)
+    outages = [one for one in by_service(recent) if not one.is_planned]
     found = [one for one in known_events(session, answer) if one.at_ms >= since_ms and one.what != "operation"]
     pieces = {
         "view": view_of(session.status()),
@@ -55,7 +57,7 @@ def _outages(answer: HistoryIs, outages: list[Incident], since_ms: int, now_ms: 
     if answer.incidents is None:
         yield tag("p", "This cluster keeps no record of outages.", class_="dim")
     elif not outages:
-        yield tag("p", "Every service worked all the time.", class_="dim")
+        yield tag("p", "No service had an outage. Planned moves are among the events.", class_="dim")
     else:
         yield chart(outages, since_ms, now_ms)
         yield weeks(outages, now_ms)

@@ -6,12 +6,12 @@ from collections.abc import Iterable, Mapping
 from typing import Final
 
 from hashell.outcomes import UNKNOWN, Instance, Table
-from hashell.status.events import Event
+from hashell.views.events import Event
 from hashell.views.theme import Style
 from hashell.views.times import TIME_OF_DAY, TO_THE_SECOND, WITHOUT_YEAR, local_time
 from hashell.web.pages.markup import Html, Inside, path, tag
 from hashelld.model.ids import without_number
-from hashelld.model.incident import DOUBLE, FAILURE, FENCING, LOST, OUTAGE, WRONG_KEY
+from hashelld.model.incident import FENCING
 from hashelld.wire.client import StatusIs
 
 
@@ -19,8 +19,6 @@ Query = Mapping[str, str]
 """What stands behind the question mark of an address."""
 MARKS: Final = {Style.GOOD: "●", Style.BAD: "✗", Style.WARN: "▲", Style.DIM: "○", Style.PLAIN: "○"}
 """No colour stands alone: each has its mark, and a word beside it."""
-_BAD_EVENTS: Final = frozenset({FAILURE, OUTAGE, LOST, DOUBLE})
-_WARNING_EVENTS: Final = frozenset({FENCING, WRONG_KEY})
 RUNS: Final = frozenset({"Started", "Promoted", "Unpromoted"})
 
 
@@ -105,6 +103,6 @@ def _event(one: Event) -> Html:
 
 def event_item(one: Event, at: Html | None, *told: Inside) -> Html:
     """An event in a list; failures and outages stand out."""
-    look = "bad" if one.what in _BAD_EVENTS else "warn" if one.what in _WARNING_EVENTS else None
+    look = "bad" if one.is_bad else "warn" if one.what == FENCING else None
     key = f"{one.at_ms} {one.what} {one.about}"
     return tag("li", at, tag("b", one.kind), tag("span", *told), class_=look, data_key=key)

@@ -6,7 +6,8 @@ from typing import Final
 
 from hashell.errors import Refused
 from hashell.session import Session
-from hashell.status.events import Event, events
+from hashell.status.events import events
+from hashell.views.events import Event
 from hashell.web.pages.markup import Html, tag
 from hashell.web.pages.parts import event_list, section
 from hashelld.model.incident import DONE, FAILED, FENCING, Incident
@@ -55,6 +56,6 @@ def known_events(session: Session, answer: HistoryIs) -> list[Event]:
 
 def past_of(session: Session, *names: str) -> Html:
     """The newest events that concern one of these names, as a part of a page."""
-    found = [one for one in known_events(session, record(session)) if one.names & set(names)]
+    found = [one for one in known_events(session, record(session)) if set(one.names) & set(names)]
     text = event_list(found[-SHOWN_MAX:]) if found else tag("p", "Nothing is known.", class_="dim")
     return section("History", text)

@@ -137,7 +137,7 @@ class Hub:
 
     async def follow(self, user_client: UserClient, seen: Version | None) -> EventQueue:
         """Begin a stream of events; those after the version `seen` come first."""
-        news = await self.wait_for(lambda: user_client.read(lambda session: News(session, seen)))
+        news = await self.wait_for(lambda: user_client.read(lambda session: News(session, seen, wants_routine=True)))
         queue = EventQueue()
         self._audiences.setdefault(user_client, Audience(user_client)).followers[queue] = news
         self._dirty.set()
@@ -194,6 +194,6 @@ async def in_thread(threads: Executor, act: Callable[[], A]) -> A:
 
 def sentence(events: list[Event]) -> str:
     """What happened, in a few short sentences."""
-    texts = [event.text for event in events if event.what in _TOLD]
+    texts = [event.told for event in events if event.what in _TOLD]
     rest = len(texts) - SENTENCES_MAX
     return ". ".join((*texts[:SENTENCES_MAX], *([f"And {rest} more changes"] if rest > 0 else [])))

@@ -111,7 +111,7 @@ class AclFilter:
             return msgspec.structs.replace(entry, edits=edits)
         author = msgspec.structs.replace(entry.author, command="")
         named = [edit.object.id if isinstance(edit, Put) else f"-{edit.id}" for edit in edits]
-        return msgspec.structs.replace(entry, edits=edits, author=author, text="changed " + " ".join(named))
+        return msgspec.structs.replace(entry, edits=edits, author=author, text="changed " + " ".join(named), words="")
 
 
 def _touched(edits: tuple[Edit, ...], before: Cib) -> frozenset[str]:

@@ -4,12 +4,19 @@ from __future__ import annotations
 
 from typing import Final
 
+from msgspec.structs import replace
+
+from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put
+from hashelld.cib.summary import Summaries
+from hashelld.core.log import BY_ADMIN, TAKEOVER_DELAY
 from hashelld.core.state import NodeState
+from hashelld.model.wording import listed
 from hashelld.wire.client import HistoryEntry
 from hashelld.wire.log import (
     Author,
     Barrier,
+    Change,
     Commit,
     Confirmation,
     Departure,
@@ -27,7 +34,33 @@ def history(state: NodeState, limit: int) -> tuple[HistoryEntry, ...]:
     """The newest acknowledged entries that people care about, newest last."""
     log = state.log
     found = [e for e in log.entries if e.version <= log.acknowledged and not isinstance(e.change, Barrier)]
-    return tuple(_history_entry(entry) for entry in found[-limit:])
+    shown = found[-limit:]
+    summaries = Summaries((log.cib_at(shown[0].version.serial - 1) if shown else None) or Cib())
+    told = []
+    for entry in shown:
+        if isinstance(entry.change, Founding):
+            summaries = Summaries(entry.change.cib)
+        words = summaries.of(entry.change.edits) if isinstance(entry.change, Commit) else _words(entry.change)
+        told.append(replace(_history_entry(entry), words=words))
+    return tuple(told)
+
+
+def _words(change: Change) -> str:
+    """An entry as a sentence, where its text is not one."""
+    match change:
+        case Founding():
+            return f"the cluster was founded by {listed(sorted(change.electorate.votes))}"
+        case ElectorateChange():
+            voters = sorted(change.electorate.votes)
+            who = f"{voters[0]} now votes alone" if len(voters) == 1 else f"{listed(voters)} now vote"
+            return f"{who}: {change.reason}"
+        case Confirmation(node=node, by=by):
+            if by == TAKEOVER_DELAY:
+                return f"{node} counts as off: it was not fenced, but takeover_delay has passed"
+            user = by.removeprefix(BY_ADMIN)
+            return f"{node} is off, as {user} has confirmed" if user != by else f"{node} is off, as {by} reports"
+        case _:
+            return ""
 
 
 _PATHS: Final[dict[PathState | None, str]] = {

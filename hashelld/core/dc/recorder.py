@@ -24,7 +24,7 @@ from hashelld.core.dc.outages import Outages
 from hashelld.core.dc.results import Bookmark, Known, Results
 from hashelld.core.dc.services import Change, Nature, Service, change_by, nature_of
 from hashelld.core.fencing.history import Ended, History
-from hashelld.core.log import LEFT, TAKEOVER_DELAY
+from hashelld.core.log import BY_ADMIN, LEFT, TAKEOVER_DELAY
 from hashelld.core.membership.presence import Presence
 from hashelld.core.state import NodeState
 from hashelld.model.history import ActionResult, NodeStatus
@@ -50,8 +50,6 @@ from hashelld.policy.state.findings import failure_text
 from hashelld.wire.log import Commit, Confirmation, Departure, Entry
 
 
-BY_ADMIN: Final = "admin "
-"""The prefix of `Confirmation.by` when a user confirmed that a node is off; the user's name follows."""
 PROBED_MS: Final = 60_000
 """A node that returns has probed its resources within this time."""
 _STARTS: Final = frozenset({"start", "migrate_from"})

@@ -54,7 +54,7 @@ MOVED = {
     "hashelld.core.notes": "hashelld.core.log_events",
 }
 """The modules that have another name in the second release."""
-OWN_REQUESTS = ("make-token", "use-token", "list-tokens", "revoke-token")
+OWN_REQUESTS = ("make-token", "use-token", "list-tokens", "revoke-token", "acknowledge")
 """Requests that the daemon of the shell answers itself, and never forwards to another node."""
 READ_ONLY = frozenset(
     {"Envelope.8<forward>.2<set-ticket>", *(f"Envelope.8<forward>.2<{kind}>" for kind in OWN_REQUESTS)}

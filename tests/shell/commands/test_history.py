@@ -8,12 +8,14 @@ from msgspec.structs import replace
 from hashell.errors import Refused, Usage
 from hashell.options import Options
 from hashell.outcomes import Listing, Message, Planned, Table
-from hashell.status.events import at_version, moment_of
+from hashell.status.entries import at_version
+from hashell.status.window import moment_of
 from hashelld.cib.document import Cib
-from hashelld.cib.edit import Delete
+from hashelld.cib.edit import Delete, Put
 from hashelld.cib.lang.format import format_cib
 from hashelld.model.history import ActionResult, NodeStatus
 from hashelld.model.ids import NodeId, ResourceId
+from hashelld.model.resource import Primitive
 from hashelld.wire import client as wire
 from tests.shell.memory import NOON_MS, Shell
 
@@ -57,6 +59,28 @@ def test_the_log_shows_changes_with_their_user() -> None:
     assert [row[4] for row in rows] == ["set web", "set cache"]
     assert len(table(shell, "history log web").rows) == 1
     assert table(shell, "history log --limit 1").rows[0][4] == "set cache"
+
+
+@pytest.mark.parametrize(
+    ("command", "words", "told"),
+    [
+        ("commit", "added vip", "added vip"),
+        ("conf comm --force", "added vip", "added vip"),
+        ("cd ..", "added vip", "added vip"),
+        ("commit", "", "set vip"),
+        ("commit", "set password=geheim", "set password=******"),
+        ("configure load update web.crm", "added vip", "configure load update web.crm: added vip"),
+        ("configure primitive vip Dummy", "added vip", "configure primitive vip Dummy"),
+        ("configure property a=b", "set a=b", "configure property a=b"),
+    ],
+)
+def test_the_log_says_what_was_committed_where_the_command_does_not(command: str, words: str, told: str) -> None:
+    shell = Shell()
+    edits = (Put(Primitive(id=ResourceId("vip"))),)
+    shell.client.entries.append(
+        wire.HistoryEntry(version=shell.client.version, at_ms=1, kind="commit", text=command, edits=edits, words=words)
+    )
+    assert table(shell, "history log").told[-1][4] == told
 
 
 def test_diff_shows_one_change_or_all_between_two_versions() -> None:
@@ -183,10 +207,10 @@ def test_people_read_words_and_programs_the_released_codes() -> None:
     )
     shell.client.entries.append(change)
     seen = table(shell, "history events")
-    assert [(row[1], row[3]) for row in seen.told] == [
-        ("voters changed", "voters node1 node2: node3 left"),
-        ("failure", "monitor of web on node1: FAILED: not running"),
-        ("failure", "start of web on node1: FAILED: not installed"),
+    assert [row[1:] for row in seen.told] == [
+        ("voters", "voters node1 node2: node3 left"),
+        ("failure", "web: monitor failed on node1: not running"),
+        ("failure", "web: start failed on node1: not installed"),
     ]
     assert [(row[1], row[3]) for row in seen.rows] == [
         ("electoratechange", "electorate node1 node2: node3 left"),

@@ -116,6 +116,33 @@ def test_names_and_times_select_incidents() -> None:
     assert len(rows(shell, "history outages w.b --limit 1")) == 1
 
 
+def test_a_group_is_one_outage_and_planned_moves_stand_apart() -> None:
+    first = replace(DOWN, service="apps", resource="disk")
+    second = replace(first, id="7", resource="mail", at_ms=NOON_MS, ended_ms=NOON_MS + 1_900, reason="disk restarts")
+    moved = [
+        replace(one, id=f"m{one.id}", at_ms=NOON_MS + began, ended_ms=NOON_MS + back, is_planned=True, reason=reason)
+        for one, began, back, reason in (
+            (second, 5_000, 8_000, "it follows"),
+            (first, 6_000, 7_000, "node1 in standby"),
+        )
+    ]
+    shell = shell_with(first, second, *moved)
+    for line in ("history outages", "history outages mail", "history outages apps --limit 1"):
+        outcome = shell.run(line)
+        assert isinstance(outcome, Incidents)
+        assert outcome.planned is not None
+        assert [row[1:4] for row in outcome.table.rows] == [("11.0s", "apps", DOWN.reason)]
+        assert [row[1:] for row in outcome.planned.rows] == [("3.0s", "apps", "node1 in standby", "started on node2")]
+        listed = json.loads(to_json(outcome))["incidents"]
+        assert [(one["resource"], one["is_planned"]) for one in listed] == [
+            ("disk", False),
+            ("mail", False),
+            ("mail", True),
+            ("disk", True),
+        ]
+    assert {"Outages", "Planned"} <= set(render(outcome, Theme()))
+
+
 def test_programs_get_every_field() -> None:
     outcome = shell_with(CRASH).run("history failures")
     body = json.loads(to_json(outcome))

@@ -11,8 +11,10 @@ from hashell.errors import Usage
 from hashell.outcomes import StatusReport
 from hashell.run import run_line
 from hashell.session import Session
+from hashell.status.changes import Changes
+from hashell.status.events import logged
 from hashell.terminal.repeat import HOME_AND_CLEAR, watch
-from hashell.views.events import Event, differences, from_log, line_of, with_last_places
+from hashell.views.events import Event, line_of
 from hashell.views.theme import Theme
 from hashelld.cib.edit import Delete
 from hashelld.model.ids import NodeId, Version
@@ -28,10 +30,9 @@ def report(client: MemoryClient) -> StatusReport:
 def shown_lines(change) -> list[str]:
     """The lines that are shown for a change of the cluster's state."""
     client = MemoryClient()
-    before = report(client)
+    changes = Changes(report(client), has_record=False)
     change(client)
-    after = with_last_places(before, report(client))
-    return [f"{one.what}: {one.text}{'!' if one.is_bad else ''}" for one in differences(before, after)]
+    return [f"{one.what}: {one.text}{'!' if one.is_bad else ''}" for one in changes.since_last(report(client))]
 
 
 def changing(**fields):
@@ -78,14 +79,14 @@ def test_nodes_and_resources():
 def test_entries_of_the_log_are_shown():
     version = Version(EPOCH, 7)
     author = Author(user="anna", node=NodeId("node2"), command="configure delete web")
-    (typed,) = from_log([wire.HistoryEntry(version=version, at_ms=1, kind="commit", text="", author=author)])
+    typed = logged(wire.HistoryEntry(version=version, at_ms=1, kind="commit", text="", author=author))
     assert (typed.what, typed.text) == ("commit", "anna on node2: configure delete web")
-    (untold,) = from_log([wire.HistoryEntry(version=version, at_ms=1, kind="commit", text="", edits=(Delete("web"),))])
+    untold = logged(wire.HistoryEntry(version=version, at_ms=1, kind="commit", text="", edits=(Delete("web"),)))
     assert untold.text == "deleted web"
 
 
 def test_the_text_of_an_entry():
-    event = Event(at_ms=0, what="node", text="node2 is\n offline", is_bad=True)
+    event = Event(at_ms=0, what="node", text="", kind="node", told="node2 is\n offline", is_bad=True)
     assert line_of(event, Theme(width=80)) == "--:--:--  node      node2 is offline"
 
 
@@ -95,11 +96,13 @@ def test_events_shows_the_latest_entries():
     client.entries = [
         wire.HistoryEntry(version=one, at_ms=NOON_MS, kind="commit", text=f"change of {one}") for one in versions
     ]
-    rows = run_line(Session(client), "events --limit 5").outcome.rows
-    assert [row[1:] for row in rows] == [("commit", str(one), f"change of {one}") for one in versions]
+    rows = run_line(Session(client), "events --limit 50").outcome.rows
+    assert [row[1:] for row in rows if row[1] == "commit"] == [
+        ("commit", str(one), f"change of {one}") for one in versions
+    ]
 
 
-@pytest.mark.parametrize("line", ["events --limit 0", "mon"])
+@pytest.mark.parametrize("line", ["events --limit 0", "events --follow --since 1h", "mon"])
 def test_invalid_options_are_refused(line):
     with pytest.raises(Usage):
         run_line(Session(MemoryClient()), line)

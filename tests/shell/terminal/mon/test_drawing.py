@@ -96,7 +96,8 @@ def test_many_problems_leave_room_for_the_list():
 
 def test_the_newest_events_and_the_actions_under_way_stand_below_the_list():
     desk = Desk()
-    desk.monitor.take(Happened(tuple(Event(at_ms=NOON_MS, what="node", text=f"event {at}.") for at in range(30))))
+    found = (Event(at_ms=NOON_MS, what="node", text="", kind="node", told=f"event {at}.") for at in range(30))
+    desk.monitor.take(Happened(tuple(found)))
     slow = UnderWay(
         resource="web", operation="start", node=NodeId("node3"), began_ms=NOON_MS - 12_000, timeout_ms=60_000
     )

@@ -1,0 +1,172 @@
+"""The events between two reports of the status, for those who follow the cluster. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from msgspec.structs import replace
+
+from hashell.outcomes import StatusReport
+from hashell.planning.activity import in_words
+from hashell.status.events import done_text, fenced, happened, is_change
+from hashell.views.events import Event
+from hashelld.model.ids import without_number
+from hashelld.model.incident import FAILURE, FENCING, OUTAGE, Incident
+from hashelld.policy.incident_text import grouped, merged, span_text
+
+
+_RUNS: Final = frozenset({"Started", "Promoted", "Unpromoted"})
+_STATES: Final = {
+    "standby": "is in standby",
+    "maintenance": "is in maintenance",
+    "UNCLEAN": "is lost, and not fenced yet",
+    "pending": "has not joined",
+    "arbiter": "is there as the arbiter",
+    "arbiter lost": "is lost as the arbiter",
+}
+"""The states of nodes that do not fit after `is`."""
+
+
+class Changes:
+    """Give it each new report; it returns what has happened since the one before."""
+
+    __slots__ = ("_before", "_has_record", "_told")
+
+    def __init__(self, report: StatusReport, *, has_record: bool) -> None:
+        self._before = report
+        self._has_record = has_record
+        """The cluster keeps a record of incidents, which tells failures and fencings better than the status does."""
+        self._told: set[tuple[object, ...]] = set()
+        """The incidents that were told, with the state in which they were."""
+        self._incidents(report)
+
+    def since_last(self, report: StatusReport) -> list[Event]:
+        """The differences: first of the cluster, then of nodes, then of resources; then the incidents."""
+        before, after = self._before, _with_last_places(self._before, report)
+        self._before = after
+        found = [*_cluster(before, after), *_nodes(before, after), *_resources(before, after), *_lists(before, after)]
+        found += self._incidents(after) if self._has_record else _troubles(before, after)
+        return [replace(one, at_ms=after.status.wall_ms) for one in found]
+
+    def _incidents(self, report: StatusReport) -> list[Event]:
+        """The incidents that have begun, ended or happened again. A group is told when all its members are back."""
+        starting = {without_number(one.resource) for one in report.status.under_way if is_change(one.operation)}
+        busy = {one.member_of for one in report.instances if one.resource in starting}
+        told, found = set(), []
+        for together in grouped(report.status.incidents):
+            whole = merged(together)
+            state = _state_of(whole)
+            if state not in self._told and whole.kind == OUTAGE and whole.service and whole.service in busy:
+                continue
+            told.add(state)
+            found += [] if state in self._told else [happened(*together)]
+        self._told = told
+        return found
+
+
+def _state_of(one: Incident) -> tuple[object, ...]:
+    """An incident is told again when this changes. The end of a failure is that of its outage."""
+    return one.id, one.times, one.is_over and one.kind not in (FAILURE, FENCING)
+
+
+def _with_last_places(before: StatusReport, after: StatusReport) -> StatusReport:
+    """Keep the last known places of resources while there is no DC to report them.
+
+    Otherwise each election would list all resources twice: as unknown, and as started again.
+    """
+    return after if after.status.dc else replace(after, instances=before.instances)
+
+
+def _event(what: str, about: str, text: str, told: str = "", *, is_bad: bool = False) -> Event:
+    names = (about,) if about else ()
+    return Event(at_ms=0, what=what, about=about, text=text, is_bad=is_bad, kind=what, told=told or text, names=names)
+
+
+def _cluster(before: StatusReport, after: StatusReport) -> Iterator[Event]:
+    old, new = before.status, after.status
+    if old.quorum.has_quorum != new.quorum.has_quorum:
+        verdict = "quorum" if new.quorum.has_quorum else "NO QUORUM"
+        text = f"{verdict}: {new.quorum.reason}"
+        yield _event(
+            "quorum", "", text, f"there is {text}" if new.quorum.has_quorum else text, is_bad=not new.quorum.has_quorum
+        )
+    for text in _more(old.quorum.unsafe, new.quorum.unsafe):
+        yield _event("quorum", "", f"UNSAFE: {text}", is_bad=True)
+    if old.dc != new.dc:
+        text = f"{new.dc} is the DC" if new.dc else "there is no DC"
+        yield _event("dc", new.dc or "", text, is_bad=not new.dc)
+
+
+def _nodes(before: StatusReport, after: StatusReport) -> Iterator[Event]:
+    old = {node.node: node.state for node in before.nodes}
+    new = {node.node: node.state for node in after.nodes}
+    unheard = {link.node for link in after.status.links if link.presence in ("silent", "lost")}
+    for name, state in new.items():
+        if old.get(name) != state:
+            told = "does not answer" if state == "pending" and name in unheard else _STATES.get(state, f"is {state}")
+            yield _event("node", name, f"{name} is {state}", f"{name} {told}", is_bad=state in ("offline", "UNCLEAN"))
+    for name in old:
+        if name not in new:
+            yield _event("node", name, f"{name} is no longer a node of the cluster")
+    known = {(one.node, one.waits_for) for one in before.status.takeovers}
+    for one in after.status.takeovers:
+        if (one.node, one.waits_for) not in known and one.due_ms > after.status.wall_ms:
+            left = span_text(one.due_ms - after.status.wall_ms)
+            yield _event("takeover", one.node, f"the takeover from {one.node} waits {left} for {one.awaited}")
+
+
+def _resources(before: StatusReport, after: StatusReport) -> Iterator[Event]:
+    old, new = _places(before), _places(after)
+    doubts = {(one.resource, node) for one in after.instances for node in one.may_run_on}
+    there = {view.node for view in after.status.nodes if view.online}
+    for name in {**old, **new}:
+        was, now = old.get(name, {}), new.get(name, {})
+        for node, role in was.items():
+            if (name, node) in doubts:
+                event = _event("resource", name, f"it is not known whether {name} runs on {node}")
+                yield replace(event, is_routine=node in there)
+            elif node not in now:
+                told = done_text(name, "stop", node) if node in there else f"{name} no longer runs on {node}"
+                yield _event("resource", name, f"{name} is no longer {role.lower()} on {node}", told)
+        for node, role in now.items():
+            if was.get(node) != role:
+                operation = "promote" if role == "Promoted" else "demote" if was.get(node) == "Promoted" else "start"
+                yield _event("resource", name, f"{name} is {role.lower()} on {node}", done_text(name, operation, node))
+
+
+def _troubles(before: StatusReport, after: StatusReport) -> Iterator[Event]:
+    """Failures and fencings of a cluster that keeps no record of them."""
+    known = {failure for one in before.instances for failure in one.failures}
+    for one in after.instances:
+        for failure in one.failures:
+            if failure not in known:
+                yield _event(FAILURE, one.resource, f"{one.resource}: {failure}", is_bad=True)
+    yield from (fenced(one) for one in after.status.fenced if one not in before.status.fenced)
+
+
+def _places(report: StatusReport) -> dict[str, dict[str, str]]:
+    """Active resources: resource -> node -> role."""
+    places: dict[str, dict[str, str]] = {}
+    for one in report.instances:
+        for node in one.nodes if one.role in _RUNS else ():
+            places.setdefault(one.resource, {})[node] = one.role
+    return places
+
+
+def _lists(before: StatusReport, after: StatusReport) -> Iterator[Event]:
+    old, new = before.status, after.status
+    changing = {f"{one.resource}_{one.operation}_0@{one.node}" for one in new.under_way if is_change(one.operation)}
+    for label in _more(old.in_flight, new.in_flight):
+        event = _event("action", label, f"{label} is under way", in_words(label))
+        yield replace(event, names=(), is_routine=label not in changing)
+    for text in _more(old.fencing, new.fencing):
+        yield _event(FENCING, "", text, f"fencing has begun: {text}", is_bad=True)
+    for text in _more(old.blocked, new.blocked):
+        yield _event("blocked", "", text, is_bad=True)
+    for text in _more(old.notices, new.notices):
+        yield _event("notice", "", text)
+
+
+def _more(old: tuple[str, ...], new: tuple[str, ...]) -> list[str]:
+    return [text for text in new if text not in old]

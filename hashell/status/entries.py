@@ -1,0 +1,115 @@
+"""The entries of the cluster's log: what they say, which one a user means, and the configuration at each. Pure."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from typing import Final
+
+from hashell.errors import NoSuch
+from hashell.grammar.secrecy import without_secrets
+from hashelld.cib.document import Cib, Object, candidate_keys, key_of
+from hashelld.cib.edit import Delete, Edit, Put
+from hashelld.wire.client import HistoryEntry
+
+
+FOUNDING: Final = "founding"
+_NODE: Final = "node:"
+"""Begins the keys of nodes."""
+_ELECTORATE: Final = "electorate "
+"""Begins the text of a change of the voters."""
+_COMMITTING: Final = ("commit", "up", "back", "end", "cd", "quit", "exit", "bye")
+"""The commands that commit a draft, or ask whether to do so. They say nothing of what is in it."""
+
+
+def author_of(entry: HistoryEntry) -> tuple[str, str]:
+    """Who, and on which node; empty for what nobody in particular did."""
+    return (entry.author.user, entry.author.node or "") if entry.author is not None else ("", "")
+
+
+def told(entry: HistoryEntry) -> str:
+    """What an entry says, without secrets: the command of a commit, unless that was just `commit`."""
+    if not entry.edits:
+        return without_secrets(entry.text or (entry.author.command if entry.author else "") or entry.kind)
+    if entry.text:
+        return _changed(entry) if _is_committing(entry.text) else without_secrets(entry.text)
+    program = entry.author.command if entry.author is not None else ""  # Pacemaker knows only that.
+    return f"{_changed(entry)} (with {program})" if len(program.split()) == 1 else _changed(entry)
+
+
+def in_words(entry: HistoryEntry) -> str:
+    """The same for people. A command that does not name what it has changed is followed by that."""
+    text = told(entry)
+    if not entry.edits:
+        older = f"voters {text.removeprefix(_ELECTORATE)}" if text.startswith(_ELECTORATE) else text
+        return entry.words or older
+    changed = _changed(entry)
+    named = set(re.findall(r"[\w-]+", text)) & {*ids_of(entry), *re.findall(r"([\w-]+)=", changed)}
+    return text if named or changed in text else f"{text}: {changed}"
+
+
+def _is_committing(command: str) -> bool:
+    """Does the line only commit a draft? Its words may be abbreviated."""
+    words = [word for word in command.split() if not word.startswith("-")]
+    if len(words) > 1 and "configure".startswith(words[0]):
+        del words[0]
+    return not words or any(name.startswith(words[0]) for name in _COMMITTING)
+
+
+def _changed(entry: HistoryEntry) -> str:
+    """What a commit has changed. An older daemon does not say, and its edits do not tell what is new."""
+    if entry.words:
+        return without_secrets(entry.words)
+    put = [edit.object.id for edit in entry.edits if isinstance(edit, Put)]
+    gone = [edit.id for edit in entry.edits if isinstance(edit, Delete) and edit.id not in put]
+    return "; ".join(f"{verb} {' '.join(names)}" for verb, names in (("set", put), ("deleted", gone)) if names)
+
+
+def ids_of(entry: HistoryEntry) -> frozenset[str]:
+    """The objects that an entry changed."""
+    return frozenset(_id(edit) for edit in entry.edits)
+
+
+def find(entries: tuple[HistoryEntry, ...], wanted: str) -> int:
+    """Where the entry of a version stands (`3.node1:17`, or its serial alone); -1 is the newest, -2 the one before."""
+    if re.fullmatch(r"-\d+", wanted) and int(wanted) >= -len(entries) and entries:
+        return len(entries) + int(wanted)
+    for at, entry in enumerate(entries):
+        if wanted in (str(entry.version), str(entry.version.serial)):
+            return at
+    raise NoSuch(f"The history has no version '{wanted}'. Versions are in the first column of history log.")
+
+
+def at_version(entries: tuple[HistoryEntry, ...], at: int, now: Cib) -> tuple[Cib, tuple[str, ...]]:
+    """The configuration after an entry, and the ids of what cannot be told: it was made before the log begins.
+
+    Objects stand in the order of the configuration of now; those that are gone come last.
+    """
+    keys = {key_of(o) for o in now.objects}
+    keys |= {key_of(edit.object) for entry in entries for edit in entry.edits if isinstance(edit, Put)}
+    known = {key: state for entry in entries[: at + 1] for key, state in _states(entry.edits, keys)}
+    later = {key for entry in entries[at + 1 :] for key, _state in _states(entry.edits, keys)}
+    began_empty = bool(entries) and entries[0].kind == FOUNDING
+    objects: list[Object] = []
+    for found in now.objects:
+        key = key_of(found)
+        state = known.pop(key, None if key in later else found)
+        objects += [] if state is None else [state]
+    objects += [state for state in known.values() if state is not None]
+    told_of = {key for entry in entries[: at + 1] for key, _state in _states(entry.edits, keys)}
+    # A founding brings nodes with it, and nothing else.
+    untold = (key for key in later - told_of if key.startswith(_NODE) or not began_empty)
+    return Cib(tuple(objects)), tuple(sorted(key.removeprefix(_NODE) for key in untold))
+
+
+def _states(edits: tuple[Edit, ...], keys: set[str]) -> Iterator[tuple[str, Object | None]]:
+    """What edits make of objects, by their keys; None: deleted."""
+    for edit in edits:
+        if isinstance(edit, Put):
+            yield key_of(edit.object), edit.object
+        else:
+            yield next((key for key in candidate_keys(edit.id) if key in keys), edit.id), None
+
+
+def _id(edit: Edit) -> str:
+    return edit.object.id if isinstance(edit, Put) else edit.id

@@ -1,0 +1,44 @@
+"""Which part of the history is shown: times as people write them, and filters. Pure."""
+
+from __future__ import annotations
+
+import re
+import time
+from typing import Final
+
+from hashell.errors import Usage
+from hashell.options import Window
+from hashell.views.events import Event
+from hashelld.model.duration import parse_duration
+
+
+_FORMS: Final = ("%Y-%m-%d %H:%M:%S", "%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M:%S", "%Y-%m-%dT%H:%M", "%Y-%m-%d")
+_OF_TODAY: Final = ("%H:%M:%S", "%H:%M")
+
+
+def is_shown(event: Event, window: Window) -> bool:
+    """Is an event in the window, and not hidden?"""
+    is_inside = window.since_ms <= event.at_ms and not 0 < window.until_ms < event.at_ms
+    text = f"{event.what} {event.text}\n{event.kind} {event.told}"
+    return is_inside and not any(re.search(pattern, text) for pattern in window.hidden)
+
+
+def moment_of(text: str, now_ms: int) -> int:
+    """A moment as people write it: a time ago (`2h`), a time of today (`12:30`), or a date with or without a time."""
+    ago_ms = parse_duration(text)
+    if ago_ms is not None:
+        return now_ms - ago_ms
+    today = time.localtime(now_ms / 1000)
+    for form in _FORMS:
+        try:
+            return int(time.mktime(time.strptime(text, form)) * 1000)
+        except (ValueError, OverflowError):
+            continue
+    for form in _OF_TODAY:
+        try:
+            parsed = time.strptime(text, form)
+        except ValueError:
+            continue
+        clock = (parsed.tm_hour, parsed.tm_min, parsed.tm_sec)
+        return int(time.mktime((today.tm_year, today.tm_mon, today.tm_mday, *clock, 0, 0, -1)) * 1000)
+    raise Usage(f"'{text}' is not a time. Use 2h (ago), 12:30, 2026-07-01 or '2026-07-01 12:30'")
