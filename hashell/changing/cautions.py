@@ -10,7 +10,7 @@ from hashell.planning.consequences import Forecast
 from hashell.session import Session
 
 
-BUDGET_S: Final = 0.3
+BUDGET_S: Final = 0.2
 """After so much processor time, the loss of no further node is planned for."""
 
 

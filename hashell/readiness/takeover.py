@@ -50,8 +50,8 @@ class Takeover(msgspec.Struct, frozen=True, kw_only=True):
 class Cluster:
     """A cluster as it is once it has done what it is about to do."""
 
-    def __init__(self, view: ClusterView, status: StatusIs, *, is_quick: bool = False) -> None:
-        """With `is_quick`, one plan is enough if it brings every service back."""
+    def __init__(self, view: ClusterView, status: StatusIs, *, is_quick: bool = False, is_idle: bool = False) -> None:
+        """With `is_quick`, one plan is enough if it brings all services back. `is_idle`: nothing is left to do."""
         self.status = status
         self.is_pacemaker = bool(view.feature_set)
         self.has_fencing = properties(view.cib).has_fencing
@@ -60,8 +60,11 @@ class Cluster:
         self._is_quick = is_quick
         self._timers = Timers() if status.setup is None else status.setup.timers
         self._scored = scored_by_agents(view)
-        covers = {cover.node: cover for cover in self.coverage.unfenceable()}
-        self.view = recover(_joined(view, status), Durations(view, status), covers, scored=self._scored).view
+        self.view = _joined(view, status)
+        if not is_idle or self.view is not view:
+            covers = {cover.node: cover for cover in self.coverage.unfenceable()}
+            self.view = recover(self.view, self.durations, covers, scored=self._scored).view
+            self.durations.assumed.clear()
         self.running = running_in(self.view)
         self.nodes = tuple(node.node for node in self.view.nodes if node.online and not node.is_remote)
         """The nodes that are online."""

@@ -21,7 +21,7 @@ def worse(before: ClusterView, after: ClusterView, status: StatusIs, has_time: C
     Nodes are examined while there is time, first those with resources that have changed. What is not managed is left
     out, and so are nodes without a fencing device: `verify` tells of these.
     """
-    new = Cluster(after, status, is_quick=True)
+    new = Cluster(after, status, is_quick=True, is_idle=True)
     if not new.running.services or not new.voters.has_quorum(new.voters.present):
         return ()
     changed = _changed(before, after)

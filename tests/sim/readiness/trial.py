@@ -11,6 +11,7 @@ import msgspec
 
 from hashell.outcomes import Readiness
 from hashell.run import run_line
+from hashell.status.overview import report
 from hashell.survival import Loss, LossKind
 from hashelld.model.ids import Millis
 from tests.sim.machines.agents import Running
@@ -99,10 +100,24 @@ def lose_a_node(seed: int) -> Trial | None:
     if not losses:
         assert not world.dcs()
         return None
+    _compare_with_check(world, readiness)
     loss = random.choice([loss for loss in losses if loss.services] or losses)
     said = foreseen(world, readiness, loss)
     switch_off(world, loss.name)
     return watched(world, loss, said)
+
+
+def _compare_with_check(world: SimWorld, readiness: Readiness) -> None:
+    """The findings name every service that the loss of a node would leave down, and call no other one exposed."""
+    shown = report(session_on(world, world.running()[0]), is_thorough=True, within_ms=600_000)
+    assert shown.readiness is not None
+    assert shown.readiness.verdict == readiness.verdict
+    failing = [loss for loss in readiness.losses if loss.fails]
+    down = [(loss, fate.service) for loss in failing for fate in loss.services if fate.kind.is_down]
+    services = {one.group or one.resource for one in shown.instances}
+    exposed = {name for one in shown.findings if one.label == "EXPOSED" for name in one.resources} & services
+    assert exposed >= {name for loss, name in down if loss.cause != "fencing"}, shown.findings
+    assert exposed <= {name for _, name in down}, shown.findings
 
 
 def main(first: int, count: int) -> int:
