@@ -3,10 +3,15 @@
 from __future__ import annotations
 
 import enum
+from typing import Final
 
 import msgspec
 
 from hashelld.model.ids import NodeId
+
+
+QUORUM_DISK: Final = "quorum-disk"
+"""The name of the quorum disk among the parts."""
 
 
 class FateKind(enum.Enum):
@@ -96,4 +101,4 @@ class Loss(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def called(self) -> str:
         """Its name in sentences."""
-        return self.name if self.kind is LossKind.NODE else f"{self.kind.value} {self.name}"
+        return self.name if self.kind is LossKind.NODE or self.name == QUORUM_DISK else f"{self.kind.value} {self.name}"

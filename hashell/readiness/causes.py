@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Iterator
 
 from hashell.readiness.recovery import Recovery
@@ -37,8 +38,10 @@ class Causes:
             return f"{part} is not managed", f"run resource manage {service}, or end its maintenance"
         why = self._blocked.get(item.history_id) or Objections(self._situation).why_nowhere(item)
         for node in self._lost:  # That goes without saying.
-            why = why.replace(f"; {node} is offline", "").removeprefix(f"{node} is offline; ")
-        return why if part == service else f"{part}: {why}", self._advice(top)
+            offline = f"{re.escape(node)} is offline"
+            why = re.sub(rf"; {offline}|(?<![\w.-]){offline}; ", "", why)
+        is_whole = part == service or len({one.base_id for one in top.primitives()}) == 1
+        return why if is_whole else f"{part}: {why}", self._advice(top)
 
     def of_unpromoted(self, service: str) -> tuple[str, str]:
         """Why no instance of a clone is promoted, and what to do."""

@@ -8,7 +8,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hashell.readiness.takeover import Cluster, Takeover
-from hashell.survival import Loss, LossKind, Survival
+from hashell.survival import QUORUM_DISK, Loss, LossKind, Survival
 from hashelld.cib.properties import NoQuorum, properties
 from hashelld.cib.references import names_in
 from hashelld.model.constraint import Location
@@ -33,7 +33,7 @@ def parts_of(cluster: Cluster) -> Iterator[Part]:
     voters, setup = cluster.voters, cluster.status.setup
     yield from (Part(LossKind.NODE, node, _node) for node in cluster.nodes)
     if voters.arbiter is not None and voters.is_arbiter_heard:
-        yield Part(LossKind.ARBITER, "quorum-disk" if voters.arbiter == voters.disk else voters.arbiter, _arbiter)
+        yield Part(LossKind.ARBITER, QUORUM_DISK if voters.arbiter == voters.disk else voters.arbiter, _arbiter)
     yield from (Part(LossKind.PING, name, _ping) for name in sorted(voters.pings))
     for link in setup.links if setup is not None and len(cluster.nodes) > 1 else ():
         if _joined_by(link):

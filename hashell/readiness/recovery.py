@@ -59,8 +59,8 @@ def recover(
         transition = without_fencing(plan.transition, unfenceable)
         if all(action.kind is ActionKind.PSEUDO for action in transition.actions):
             break
-        if rounds > 1 and not view.feature_set:
-            # While it waits for a device, hashelld plans again. Between equal nodes, the new plan may choose another.
+        if rounds > 1 and not view.feature_set and any(item.allows_migration for item in plan.situation.items):
+            # Then hashelld plans again once a node is fenced, and the new plan may choose another of equal nodes.
             transition = until_fenced(transition)
         ends = durations.ends_ms(transition, began_ms, covers)
         for action, end_ms in zip(transition.actions, ends, strict=True):
