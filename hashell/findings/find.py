@@ -38,7 +38,7 @@ _SOURCES: Final[tuple[Source, ...]] = (
     away.unfinished,
     past.earlier,
 )
-"""These are asked after every change of the cluster, so none of them may plan more than once."""
+"""These are asked after every change of the cluster, so they plan as little as they can."""
 
 
 def _thorough_sources() -> tuple[Source, ...]:

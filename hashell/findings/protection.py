@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import Final
 
 from hashell.findings.facts import Facts, some
 from hashell.outcomes import WARNING, Finding
@@ -11,6 +12,11 @@ from hashelld.model.ids import without_number
 from hashelld.model.incident import FAILURE
 from hashelld.model.wording import by_count
 from hashelld.policy.incident_text import failure_on
+from hashelld.policy.prospects import Stranded
+
+
+PLANNED_MAX: Final = 300
+"""The status plans for no more resources than these, counted once for each node whose loss it plans for."""
 
 
 def used_up(facts: Facts) -> Iterator[Finding]:
@@ -39,7 +45,7 @@ def unprotected(facts: Facts) -> Iterator[Finding]:
     if not facts.has_state or not facts.status.quorum.has_quorum or not any(one.nodes for one in facts.instances):
         return
     alike: dict[tuple[str, bool], list[str]] = {}
-    for one in facts.prospects.stranded(_indispensable(facts)):
+    for one in _confirmed(facts, list(facts.prospects.stranded(_indispensable(facts)))):
         if facts.states.get(one.node) not in ("UNCLEAN", "pending", "offline"):
             goal = "no other instance that could be promoted" if one.role else "no other node to go to"
             alike.setdefault((f"{goal}: {one.reason}" if one.reason else "", one.is_pinned), []).append(one.service)
@@ -53,6 +59,19 @@ def unprotected(facts: Facts) -> Iterator[Finding]:
         yield Finding(
             WARNING, kind, "EXPOSED", text, names[0], resources=facts.within(names), command=command, advice=advice
         )
+
+
+def _confirmed(facts: Facts, stranded: list[Stranded]) -> list[Stranded]:
+    """Without the services that only seem stranded: the plan for the loss of their node makes room for them."""
+    nodes = {one.node for one in stranded if one.is_likely}
+    if not nodes or len(nodes) * len(facts.instances) > PLANNED_MAX:
+        return stranded
+    from hashell.readiness.takeover import Cluster
+
+    cluster = Cluster(facts.view, facts.status, is_quick=True)
+    fates = (fate for node in nodes for fate in cluster.going_on_with(cluster.voters.present - {node}).fates)
+    down = {fate.service for fate in fates if fate.kind.is_down}
+    return [one for one in stranded if not one.is_likely or one.service in down]
 
 
 def _indispensable(facts: Facts) -> frozenset[str]:

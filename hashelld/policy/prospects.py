@@ -59,6 +59,8 @@ class Stranded(msgspec.Struct, frozen=True):
     """"Promoted" if only this role has no other node."""
     is_pinned: bool = False
     """The configuration alone is the reason: it would be the same with all nodes online and no failure."""
+    is_likely: bool = False
+    """The reason may not hold once other resources or instances have moved, which only a plan shows."""
 
 
 class _Bar(msgspec.Struct, frozen=True):
@@ -67,6 +69,7 @@ class _Bar(msgspec.Struct, frozen=True):
     reason: str
     """It has `{}` in the place of the node, or names the node itself."""
     is_configured: bool = False
+    is_likely: bool = False
 
 
 _Bars = dict[int, _Bar]
@@ -195,7 +198,8 @@ class Prospects:
         for at in others:
             alike.setdefault(bars[at].reason, []).append(self._situation.node_id(at))
         reason = "; ".join(why.replace("{}", listed(nodes)) for why, nodes in alike.items())
-        return Stranded(top.id, node, reason, role, is_pinned=all(bars[at].is_configured for at in others))
+        is_pinned, is_likely = all(bars[at].is_configured for at in others), any(bars[at].is_likely for at in others)
+        return Stranded(top.id, node, reason, role, is_pinned, is_likely)
 
     def _is_in_bundle(self, at: int) -> bool:
         connection = self._situation.nodes[at].connection
@@ -260,7 +264,7 @@ class Prospects:
         others = homes.keys() - _promoted(clone)
         if others and others <= bars.keys() and len(homes) >= clone.instance_max:
             # An instance that is started elsewhere for the lost one has no score yet, nor the data to earn one.
-            bar = _Bar(f"{clone.id} has no instance on {{}}", is_configured=True)
+            bar = _Bar(f"{clone.id} has no instance on {{}}", is_configured=True, is_likely=True)
             bars = _merged(bars, {at: bar for at in self._nodes if at not in homes})
         return bars
 
@@ -275,7 +279,7 @@ class Prospects:
             return {}
         homes = {part.home for part in parts}
         return {
-            node.index: _Bar("there is no room on {}")
+            node.index: _Bar("there is no room on {}", is_likely=True)
             for node in self._situation.nodes
             if node.index not in homes and any(node.utilization.get(key, 0) < most for key, most in needed.items())
         }

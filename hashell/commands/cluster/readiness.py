@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Annotated
 
+from hashell.errors import HashellError
 from hashell.grammar.kinds import Kind
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Outcome
 from hashell.session import Session
+from hashell.survival import QUORUM_DISK
 from hashelld.cib.resources import fencing_devices
 
 
@@ -17,8 +19,18 @@ if TYPE_CHECKING:
 
 
 def _parts(scope: Scope, _before: tuple[str, ...]) -> list[Candidate]:
-    nodes = (Candidate(node, "node") for node in scope.node_names())
-    return [*nodes, *(Candidate(device, "fencing device") for device in fencing_devices(scope.cib()))]
+    found = [Candidate(node, "node") for node in scope.node_names()]
+    found += [Candidate(device, "fencing device") for device in fencing_devices(scope.cib())]
+    try:
+        setup = scope.status().setup
+    except HashellError:
+        setup = None
+    if setup is not None:
+        arbiter = setup.electorate.network_arbiter or (setup.electorate.arbiter and QUORUM_DISK)
+        found += [Candidate(link.address, "link") for link in setup.links]
+        found += [Candidate(name, "ping node") for name in setup.pings]
+        found += [Candidate(arbiter, "arbiter")] if arbiter else []
+    return list({one.text: one for one in found}.values())
 
 
 PartName = Annotated[str, Kind(name="part", help="a node, link, fencing device or arbiter", offer=_parts)]
