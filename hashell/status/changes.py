@@ -16,6 +16,9 @@ from hashelld.model.incident import FAILURE, FENCING, OUTAGE, Incident
 from hashelld.policy.incident_text import grouped, merged, span_text
 
 
+Places = dict[str, dict[str, str]]
+"""Active resources: resource -> node -> role."""
+
 _RUNS: Final = frozenset({"Started", "Promoted", "Unpromoted"})
 _STATES: Final = {
     "standby": "is in standby",
@@ -31,10 +34,11 @@ _STATES: Final = {
 class Changes:
     """Give it each new report; it returns what has happened since the one before."""
 
-    __slots__ = ("_before", "_has_record", "_told")
+    __slots__ = ("_before", "_has_record", "_places", "_told")
 
     def __init__(self, report: StatusReport, *, has_record: bool) -> None:
         self._before = report
+        self._places = _places(report, {})
         self._has_record = has_record
         """The cluster keeps a record of incidents, which tells failures and fencings better than the status does."""
         self._told: set[tuple[object, ...]] = set()
@@ -43,9 +47,10 @@ class Changes:
 
     def since_last(self, report: StatusReport) -> list[Event]:
         """The differences: first of the cluster, then of nodes, then of resources; then the incidents."""
-        before, after = self._before, _with_last_places(self._before, report)
-        self._before = after
-        found = [*_cluster(before, after), *_nodes(before, after), *_resources(before, after), *_lists(before, after)]
+        before, after, old = self._before, _with_last_places(self._before, report), self._places
+        self._before, self._places = after, _places(after, old)
+        found = [*_cluster(before, after), *_nodes(before, after), *_resources(old, self._places, after)]
+        found += _lists(before, after)
         found += self._incidents(after) if self._has_record else _troubles(before, after)
         return [replace(one, at_ms=after.status.wall_ms) for one in found]
 
@@ -116,16 +121,14 @@ def _nodes(before: StatusReport, after: StatusReport) -> Iterator[Event]:
             yield _event("takeover", one.node, f"the takeover from {one.node} waits {left} for {one.awaited}")
 
 
-def _resources(before: StatusReport, after: StatusReport) -> Iterator[Event]:
-    old, new = _places(before), _places(after)
+def _resources(old: Places, new: Places, after: StatusReport) -> Iterator[Event]:
     doubts = {(one.resource, node) for one in after.instances for node in one.may_run_on}
     there = {view.node for view in after.status.nodes if view.online}
     for name in {**old, **new}:
         was, now = old.get(name, {}), new.get(name, {})
         for node, role in was.items():
-            if (name, node) in doubts:
-                event = _event("resource", name, f"it is not known whether {name} runs on {node}")
-                yield replace(event, is_routine=node in there)
+            if node not in now and (name, node) in doubts:
+                yield _event("resource", name, f"it is not known whether {name} runs on {node}")
             elif node not in now:
                 told = done_text(name, "stop", node) if node in there else f"{name} no longer runs on {node}"
                 yield _event("resource", name, f"{name} is no longer {role.lower()} on {node}", told)
@@ -145,12 +148,15 @@ def _troubles(before: StatusReport, after: StatusReport) -> Iterator[Event]:
     yield from (fenced(one) for one in after.status.fenced if one not in before.status.fenced)
 
 
-def _places(report: StatusReport) -> dict[str, dict[str, str]]:
-    """Active resources: resource -> node -> role."""
-    places: dict[str, dict[str, str]] = {}
+def _places(report: StatusReport, before: Places) -> Places:
+    """Where resources are active. One whose agent is at work keeps its place until the agent has answered."""
+    places: Places = {}
     for one in report.instances:
+        was = before.get(one.resource, {})
         for node in one.nodes if one.role in _RUNS else ():
             places.setdefault(one.resource, {})[node] = one.role
+        for busy in was.keys() & set(one.busy_on):
+            places.setdefault(one.resource, {}).setdefault(busy, was[busy])
     return places
 
 

@@ -13,7 +13,7 @@ from hashell.run import run_line
 from hashell.session import Session
 from hashell.status.changes import Changes
 from hashell.status.events import events, logged
-from hashell.views.events import Event, line_of
+from hashell.views.events import Event, line_of, lines_of
 from hashell.views.render import theme_of
 from hashelld.model.ids import Version
 from hashelld.wire.client import GetHistory, HistoryIs
@@ -68,7 +68,9 @@ def _writer(stream: TextIO, *, as_json: bool) -> Callable[[Iterable[Event]], Non
     theme = theme_of(stream, is_tty=stream.isatty())
 
     def line(event: Event) -> str:
-        return (msgspec.json.encode(event).decode() if as_json else line_of(event, theme)) + "\n"
+        if as_json:
+            return msgspec.json.encode(event).decode() + "\n"
+        return "\n".join(lines_of(event, theme) if stream.isatty() else [line_of(event, theme)]) + "\n"
 
     def write(found: Iterable[Event]) -> None:
         stream.writelines(map(line, found))

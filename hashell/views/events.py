@@ -6,12 +6,13 @@ from typing import Final
 
 import msgspec
 
-from hashell.views.layout import one_line
+from hashell.views.layout import one_line, wrap
 from hashell.views.theme import Style, Theme
 from hashell.views.times import TIME_OF_DAY, local_time
 
 
 KIND_WIDTH: Final = 9
+HEAD_WIDTH: Final = len("12:31:07  ") + KIND_WIDTH + 1
 
 
 class Event(msgspec.Struct, frozen=True, kw_only=True):
@@ -39,6 +40,20 @@ class Event(msgspec.Struct, frozen=True, kw_only=True):
 
 def line_of(event: Event, theme: Theme) -> str:
     """`12:31:07  node      node2 is offline`."""
+    return _head(event, theme) + _painted(one_line(event.told), event, theme)
+
+
+def lines_of(event: Event, theme: Theme) -> list[str]:
+    """The same, wrapped between words for a terminal."""
+    room = max(theme.width - HEAD_WIDTH, HEAD_WIDTH)
+    first, *rest = (_painted(part, event, theme) for part in wrap(one_line(event.told), room))
+    return [_head(event, theme) + first, *(" " * HEAD_WIDTH + part for part in rest)]
+
+
+def _head(event: Event, theme: Theme) -> str:
     moment = local_time(event.at_ms, TIME_OF_DAY) or "--:--:--"
-    told = theme.paint(one_line(event.told), Style.BAD if event.is_bad else Style.PLAIN)
-    return f"{theme.paint(moment, Style.DIM)}  {event.kind:<{KIND_WIDTH}} {told}"
+    return f"{theme.paint(moment, Style.DIM)}  {event.kind:<{KIND_WIDTH}} "
+
+
+def _painted(text: str, event: Event, theme: Theme) -> str:
+    return theme.paint(text, Style.BAD if event.is_bad else Style.PLAIN)

@@ -10,7 +10,7 @@ from typing import Annotated, Any, Final, Literal, NewType, Union, get_args, get
 
 import msgspec
 
-from hashell.outcomes import Incidents, Table
+from hashell.outcomes import Incidents, Listing, Table
 from hashell.survival import Loss
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import Incident
@@ -28,6 +28,8 @@ _PLAIN: Final[dict[object, Schema]] = {
     NoneType: {"type": "null"},
     object: {},
 }
+_FIELDS: Final[dict[type, tuple[str, ...]]] = {Incidents: ("incidents",), Listing: ("text", "language")}
+"""The outcomes of which programs get only some fields."""
 _NAMES: Final = {one.__name__: one for one in (Blocked, Explanation, Incident, Loss, StatusIs, Transition)} | {
     "NodeId": NodeId
 }
@@ -91,7 +93,7 @@ class Schemas:
     def _object(self, kind: type[msgspec.Struct]) -> Schema:
         config = kind.__struct_config__
         hints = get_type_hints(kind, {**_NAMES, **vars(sys.modules[kind.__module__])}, include_extras=True)
-        names = ("incidents",) if kind is Incidents else kind.__struct_fields__
+        names = _FIELDS.get(kind, kind.__struct_fields__)
         properties = {str(config.tag_field): {"const": config.tag}} if config.tag_field else {}
         properties |= {name: self.of(hints[name]) for name in names}
         text = " ".join((kind.__doc__ or "").split())

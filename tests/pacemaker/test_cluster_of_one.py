@@ -155,6 +155,20 @@ def test_a_running_resource_is_renamed(cluster: PacemakerCluster):
     cluster.shell(HERE, "--wait", "configure", "rename", "sql", "db").ok()
 
 
+def test_an_operation_under_way_has_its_beginning_and_its_timeout(cluster: PacemakerCluster):
+    cluster.shell(HERE, "configure", "primitive", "slow", DUMMY, "op_sleep=2", "op", "start", "timeout=77s").ok()
+
+    def starting() -> tuple[int, int] | None:
+        status = cluster.json(HERE, "status")["status"]
+        found = (one for one in status["under_way"] if (one["resource"], one["operation"]) == ("slow", "start"))
+        return next(((status["wall_ms"] - one["began_ms"], one["timeout_ms"]) for one in found), None)
+
+    elapsed_ms, timeout_ms = wait_until(starting, LIMIT_S, "slow is being started", 0.1)
+    assert 0 <= elapsed_ms < timeout_ms == 77_000
+    cluster.shell(HERE, "--wait", "resource", "stop", "slow").ok()
+    cluster.shell(HERE, "--wait", "configure", "delete", "slow").ok()
+
+
 def test_history_names_who_changed_what(cluster: PacemakerCluster):
     cluster.run(HERE, "crm_attribute", "-n", "batch-limit", "-v", "7").ok()
     wait_until(

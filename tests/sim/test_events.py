@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from hashell.outcomes import Table
+from hashell.outcomes import StatusReport, Table
 from hashell.run import run_line
 from hashell.session import Session
 from hashell.terminal.follow import News
@@ -71,14 +71,36 @@ def test_who_follows_the_cluster_reads_each_event_once_in_the_words_of_the_histo
     session = session_of(world, viewer)
     news = News(session)
     assert [one.told for one in news.latest(session, 20)] == [row[2] for row in table(session, "events").told]
+    for host in world.hosts.values():
+        host.agents.slow_ms |= {("*", "stop"): 300, ("*", "start"): 300}
+    source = home(world, "disk")
     run_line(session, f"resource move stack {other(world, home(world, 'disk'))} --keep")
     live = followed(world, session, news, 3_000)
     assert [one.about for one in live if one.kind == "planned"].count("stack") == 1
     past = {row[1:] for row in table(session, "events --limit 99").told}
     assert {(one.kind, one.told) for one in live if one.what != "action"} <= past
-    assert f"starting service on {home(world, 'service')}" in [one.told for one in live]
+    target = home(world, "service")
+    assert [one.told for one in live if re.search("^service|ing service", one.told)] == [
+        f"stopping service on {source}",
+        f"service stopped on {source}",
+        f"starting service on {target}",
+        f"service started on {target}",
+    ]
     for _ in range(2):
         crash(world, "alpha")
         live = followed(world, session, news, 7_000)
         assert [one.about for one in live if one.kind == "failure"] == ["alpha"]
         assert [one.told for one in live if one.kind == "outage"][-1].startswith("alpha did not work for ")
+
+
+def test_after_a_standby_the_status_tells_of_a_planned_move_of_the_group_and_of_no_outage() -> None:
+    world = settled(3)
+    session = session_of(world, world.dc())
+    for line in ("resource stop alpha beta gamma --wait", f"node standby {home(world, 'disk')} --wait"):
+        run_line(session, line)
+    world.run(1_000)
+    report = run_line(session, "status").outcome
+    assert isinstance(report, StatusReport)
+    (earlier,) = (one.text for one in report.findings if one.label == "EARLIER")
+    assert "1 planned move" in earlier
+    assert "outage" not in earlier

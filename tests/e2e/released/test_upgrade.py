@@ -9,8 +9,10 @@ from pathlib import Path
 
 import pytest
 
+from hashelld.model.incident import Incident
+from hashelld.wire.client import Acknowledge, Done, GetHistory, HistoryIs
 from tests.e2e.harness import PATIENT, ROOT, Daemon, LoopbackCluster, run_program
-from tests.e2e.released.releases import LIMIT_S, Mixed, Visitor, fields_in
+from tests.e2e.released.releases import LIMIT_S, RELEASES, Mixed, Visitor, fields_in
 from tests.e2e.waiting import wait_until
 
 
@@ -144,6 +146,29 @@ def test_a_running_cluster_is_upgraded_node_by_node(mixed: Mixed) -> None:
     assert visitor.nodes == [first, second, third, last]
     assert visitor.longest_s < OUTAGE_MAX_S
     assert mixed.declared_off() == []
+
+
+def test_older_daemons_are_not_disturbed_by_an_acknowledgement_and_pass_it_on(mixed: Mixed) -> None:
+    dc = mixed.dc()
+    first, second = mixed.others(dc)
+    text = "configure\nproperty stonith-enabled=false\nprimitive one ocf:hashell:Dummy\n"
+    mixed.old_shell(dc, "-f", "-", text=f"{text}location home one 50: {first}\ncommit\n")
+    mixed.await_rest()
+    for name in (first, second):
+        mixed.replace(name, ROOT)
+
+    def incidents(name: str) -> tuple[Incident, ...]:
+        return mixed.ask(name, GetHistory(with_incidents=True), HistoryIs).incidents or ()
+
+    names = tuple(one.id for one in incidents(first) if one.is_over)
+    assert bool(names) == (mixed.released.name != RELEASES[0]), "only the second release records the moves"
+    mixed.ask(first, Acknowledge(names), Done)
+    wait_until(
+        lambda: {one.id for one in incidents(second) if one.acknowledged_by} == {*names}, LIMIT_S, "it is passed on"
+    )
+    assert mixed.dc() == dc
+    for words in (("status",), ("history", "events")):
+        mixed.old_shell(dc, *words)
 
 
 def go_back(mixed: Mixed, home: str) -> str:

@@ -14,7 +14,7 @@ from hashell.session import Session
 from hashell.status.changes import Changes
 from hashell.status.events import logged
 from hashell.terminal.repeat import HOME_AND_CLEAR, watch
-from hashell.views.events import Event, line_of
+from hashell.views.events import Event, line_of, lines_of
 from hashell.views.theme import Theme
 from hashelld.cib.edit import Delete
 from hashelld.model.ids import NodeId, Version
@@ -88,6 +88,14 @@ def test_entries_of_the_log_are_shown():
 def test_the_text_of_an_entry():
     event = Event(at_ms=0, what="node", text="", kind="node", told="node2 is\n offline", is_bad=True)
     assert line_of(event, Theme(width=80)) == "--:--:--  node      node2 is offline"
+
+
+def test_a_long_event_is_wrapped_between_words_at_a_terminal():
+    event = Event(at_ms=0, what="outage", text="", kind="outage", told="web did not work for 1.7s: node2 was lost")
+    assert lines_of(event, Theme(width=50)) == [
+        "--:--:--  outage    web did not work for 1.7s:",
+        "                    node2 was lost",
+    ]
 
 
 def test_events_shows_the_latest_entries():
