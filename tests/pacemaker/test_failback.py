@@ -1,0 +1,59 @@
+"""Failbacks on a running Pacemaker with three nodes and fencing."""
+
+from __future__ import annotations
+
+import signal
+import subprocess
+import sys
+from collections.abc import Callable, Iterator
+
+import pytest
+
+from tests.e2e.failback.steps import NAMES, STEPS, Site
+from tests.e2e.harness import Ran
+from tests.pacemaker.cluster import PacemakerCluster
+
+
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.needs("root", "ip", "corosync", "pacemakerd", "crm_mon", "pacemaker:Dummy", "fence_dummy"),
+]
+PID = "/run/failback.pid"
+
+
+class Hosts(Site):
+    agents = "ocf:pacemaker"
+
+    def __init__(self, cluster: PacemakerCluster) -> None:
+        self.cluster = cluster
+
+    def shell_on(self, node: str, *words: str, text: str = "") -> Ran:
+        return self.cluster.shell(node, *words, text=text)
+
+    def begin(self, *words: str) -> subprocess.Popen[str]:
+        program = ("sh", "-c", f'echo $$ >{PID}; exec "$@"', "sh", sys.executable, "-m", "hashell")
+        return self.cluster.begin(self.seer, *program, *words)
+
+    def tell(self, shell: subprocess.Popen[str], number: signal.Signals) -> None:
+        self.cluster.run(self.seer, "sh", "-c", f"kill -{number.value} $(cat {PID})").ok()
+
+    def crash(self, node: str) -> None:
+        self.cluster.cut_power(node)
+        self.cluster.await_ready(*(other for other in NAMES if other != node))
+
+    def boot(self, node: str) -> None:
+        self.cluster.boot(node)
+        self.cluster.await_ready()
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
+    with PacemakerCluster(tmp_path_factory.mktemp("pcmk"), NAMES) as cluster:
+        made = Hosts(cluster)
+        made.set_up()
+        yield made
+
+
+@pytest.mark.parametrize("step", STEPS)
+def test_a_failback(site: Site, step: Callable[[Site], None]):
+    step(site)
