@@ -214,14 +214,12 @@ def _table(changes: Sequence[Change]) -> Table:
     return Table(title="Failback", columns=("resource", "action", "where", "why"), rows=rows, note=note)
 
 
-def _stays(away: Away) -> str:
-    return f"{away.whereabouts} and cannot go home to {away.home}:\n  {away.obstacle}.\n  Next: {away.advice}"
-
-
 def _staying(way: Way) -> list[str]:
-    """What cannot go home, without what only follows another one."""
-    told = {one.resource: one.obstacle for one in way.staying}
-    return [_stays(one) for one in way.staying if not any(told.get(name) == one.obstacle for name in one.follows)]
+    """What cannot go home; each obstacle is told once."""
+    alike: dict[tuple[str, str], list[str]] = {}
+    for one in way.staying:
+        alike.setdefault((one.obstacle, one.advice), []).append(f"{one.whereabouts} and cannot go home to {one.home}")
+    return [",\n".join(told) + f":\n  {obstacle}.\n  Next: {advice}" for (obstacle, advice), told in alike.items()]
 
 
 def _nothing(view: ClusterView, way: Way, resources: Sequence[str], nodes: Sequence[NodeId]) -> Message:

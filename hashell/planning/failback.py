@@ -172,7 +172,7 @@ def _obstacle(possible: Homes, top: Item, at: int, home: int, *, is_role: bool) 
     together += [one for each in together for one in dependents_of(each) if one.kind is not Kind.CLONE]
     roles = [one for one in together if one.is_promotable and (is_role or one is not top)]
     found = (
-        _of_node(node),
+        _of_node(node, is_pacemaker=bool(situation.view.feature_set)),
         *(_of_unmanaged(situation, one, situation.nodes[at]) for one in together),
         *(_of_resource(situation, one, node) for one in together),
         *(_of_role(possible, one, situation.nodes[at], node) for one in roles),
@@ -188,7 +188,7 @@ def _all_primaries(top: Item) -> list[Item]:
     return found[1:]
 
 
-def _of_node(node: Node) -> Obstacle | None:
+def _of_node(node: Node, *, is_pacemaker: bool) -> Obstacle | None:
     name = node.id
     if node.is_usable:
         return None
@@ -196,7 +196,7 @@ def _of_node(node: Node) -> Obstacle | None:
         return f"{name} is still joining", "failback --wait"
     if node.is_unclean or node.is_leaving or not node.is_online:
         state = "lost" if node.is_unclean else "leaving" if node.is_leaving else "offline"
-        return f"{name} is {state}", f"cluster start {name}"
+        return f"{name} is {state}", f"on {name}: systemctl start pacemaker" if is_pacemaker else f"cluster start {name}"
     if node.is_maintenance:
         return f"{name} is in maintenance", f"node ready {name}"
     if node.trouble != f"{name} in standby":  # A failure with on-fail=standby.

@@ -5,7 +5,7 @@
   resource whose past is not known is at home, and none goes back and forth.
 - hashelld records each move of a service as an outage. Pacemaker only keeps the newest operation on each node, and
   nothing of a node that has restarted. There, a start that follows the fencing or the standby of a node at once is
-  taken for a move from that node.
+  taken for a move from that node; so is a start after which only that node has had the resource cleaned up.
 """
 
 from __future__ import annotations
@@ -39,6 +39,8 @@ COMMITS_MAX: Final = 16
 """So many of the newest commits are searched for a standby. On Pacemaker, each is a whole CIB that has to be read."""
 FOLLOWS_MS: Final = 300_000
 """A start within this time after the trouble of another node is taken for its consequence."""
+MOVE_MS: Final = 60_000
+"""A stop or a new location within this time before a start is taken for its cause."""
 SLACK_MS: Final = 1_000
 """Pacemaker records whole seconds."""
 _NEVER: Final = 2**62
@@ -122,6 +124,10 @@ class Failovers:
         self._cib = view.cib
         self._past = past
         self._newest = _newest_results(view.nodes)
+        self._oldest_ms = {
+            node.node: min((one.ended_ms for one in node.status.operations if one.ended_ms), default=_NEVER)
+            for node in view.nodes
+        }
         self._troubles = sorted((*_standbys(view, past), *_losses(view, past)), key=lambda one: one.from_ms)
         self._incidents: defaultdict[tuple[str, str], list[Incident]] = defaultdict(list)
         for one in past.incidents or ():
@@ -169,11 +175,39 @@ class Failovers:
         trouble = self._followed(resource, node, at_ms, is_role=is_role)
         if trouble is not None and (not departures or departures[-1][0] < trouble.from_ms - SLACK_MS):
             return trouble.node
+        is_explained = bool(departures) and departures[-1][0] >= at_ms - MOVE_MS
+        if is_single and not is_role and not is_explained and (cleaned := self._cleaned(resource, at_ms)):
+            return cleaned
         for left_ms, left in reversed(departures if is_single else departures[-1:]):
-            if not any(one.node == left and one.covers(resource, left_ms) for one in self._troubles):
+            if not self._had_to_leave(resource, left, left_ms):
                 break
             node = left
         return node
+
+    def _had_to_leave(self, resource: str, node: NodeId, at_ms: int) -> bool:
+        """Was a stop forced? A lost node records none, and after a failure a user may still have moved the resource."""
+        return any(
+            one.serial is not None or (one.resource and not self._was_located(one.from_ms, at_ms))
+            for one in self._troubles
+            if one.node == node and one.covers(resource, at_ms)
+        )
+
+    def _was_located(self, from_ms: int, until_ms: int) -> bool:
+        """Was a location committed in this time? One for another resource may have drawn this one along."""
+        edits = (edit for one in self._past.commits if from_ms <= one.at_ms <= until_ms for edit in one.edits)
+        return any(isinstance(edit, Put) and isinstance(edit.object, Location) for edit in edits)
+
+    def _cleaned(self, resource: str, at_ms: int) -> NodeId | None:
+        """The one node that has probed the resource again since its start, without a restart of its own.
+
+        A cleanup does that where the resource has failed, and deletes the record of the failure.
+        """
+        probed = [
+            node
+            for node, result in self._newest[resource].items()
+            if result.operation == "monitor" and self._oldest_ms[node] <= at_ms < result.ended_ms
+        ]
+        return probed[0] if len(probed) == 1 and not self._was_located(at_ms - MOVE_MS, at_ms) else None
 
     def _followed(self, resource: str, node: NodeId, at_ms: int, *, is_role: bool) -> _Trouble | None:
         """The trouble of another node that alone explains why the resource was started or promoted at this time."""

@@ -17,6 +17,7 @@ from tests.pacemaker.cluster import PacemakerCluster
 pytestmark = [
     pytest.mark.slow,
     pytest.mark.needs("root", "ip", "corosync", "pacemakerd", "crm_mon", "pacemaker:Dummy", "fence_dummy"),
+    pytest.mark.needs("heartbeat:Delay"),
 ]
 PID = "/run/failback.pid"
 
@@ -40,6 +41,9 @@ class Hosts(Site):
     def crash(self, node: str) -> None:
         self.cluster.cut_power(node)
         self.cluster.await_ready(*(other for other in NAMES if other != node))
+
+    def break_(self, node: str, resource: str) -> None:
+        self.cluster.run(node, "rm", f"/run/Dummy-{resource}.state").ok()
 
     def boot(self, node: str) -> None:
         self.cluster.boot(node)

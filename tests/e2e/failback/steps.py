@@ -23,7 +23,7 @@ rsc_defaults resource-stickiness=1000
 primitive web {agents}:Dummy
 location web-home web 100: {home}
 primitive cache {agents}:Dummy
-primitive queue {agents}:Dummy
+primitive queue {agents}:Dummy op monitor interval=1s timeout=60s
 group apps cache queue
 primitive db {agents}:Stateful op monitor interval=10s role=Promoted op monitor interval=11s role=Unpromoted
 clone dbs db meta promotable=true
@@ -56,6 +56,10 @@ class Site(ABC):
     @abstractmethod
     def crash(self, node: str) -> None:
         """End a node with all that it runs."""
+
+    @abstractmethod
+    def break_(self, node: str, resource: str) -> None:
+        """Make a Dummy fail."""
 
     @abstractmethod
     def boot(self, node: str) -> None:
@@ -117,7 +121,8 @@ def after_a_crash_of_the_dc(site: Site) -> None:
     refused = site.run("failback --wait")
     assert refused.code == 1
     for name in ("web", "apps", "dbs"):
-        assert re.search(rf"{name} .* cannot go home to {site.home}:\n  {site.home} is offline.", refused.err)
+        assert re.search(rf"{name} .* cannot go home to {site.home}", refused.err)
+    assert refused.err.count(f"{site.home} is offline.") == 1
     site.boot(site.home)
     site.await_away("web", "apps", "dbs")
     told = site.run("failback --wait").ok().out
@@ -147,6 +152,18 @@ def a_banned_home_and_a_deliberate_move(site: Site) -> None:
     assert "apps" not in site.run("failback").ok().out
     site.run("resource meta web delete resource-stickiness").ok()
     site.run(f"resource move apps {site.home}").ok()
+    site.assert_home()
+
+
+def after_a_failure_limit(site: Site) -> None:
+    site.run("resource meta queue set migration-threshold 1").ok()
+    site.break_(site.home, "queue")
+    wait_until(lambda: site.places().get("queue") not in (None, site.home), LIMIT_S, "apps has moved", 0.2)
+    refused = site.run("failback apps")
+    assert "queue has reached its failure limit" in refused.err
+    site.run(refused.err.partition("Next: ")[2] + " --wait").ok()
+    site.run("failback apps").ok()
+    site.run("resource meta queue delete migration-threshold").ok()
     site.assert_home()
 
 
@@ -189,6 +206,7 @@ def a_window(site: Site) -> None:
 STEPS: Final[tuple[Callable[[Site], None], ...]] = (
     after_a_crash_of_the_dc,
     after_a_standby,
+    after_a_failure_limit,
     a_banned_home_and_a_deliberate_move,
     a_shell_that_is_ended_during_the_move,
     a_window,

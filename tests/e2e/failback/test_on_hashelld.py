@@ -13,7 +13,7 @@ from tests.e2e.failback.steps import NAMES, STEPS, Site
 from tests.e2e.harness import LoopbackCluster, Ran, environment
 
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.needs("heartbeat:Delay")]
 TIMERS = {"warntime": "1s", "deadtime": "2s", "initdead": "10s"}
 
 
@@ -37,6 +37,9 @@ class Daemons(Site):
         self.cluster[node].end(signal.SIGKILL)
         for state in self.cluster[node].folder.rglob("*.state"):
             state.unlink()
+
+    def break_(self, node: str, resource: str) -> None:
+        next(self.cluster[node].folder.rglob(f"Dummy-{resource}.state")).unlink()
 
     def boot(self, node: str) -> None:
         self.cluster[node].start()

@@ -96,6 +96,15 @@ def test_a_deliberate_move_makes_a_new_home_also_for_what_moves_along():
     assert cluster.homes() == {"apps": "node3", "vip": "node3"}
 
 
+def test_a_deliberate_move_soon_after_a_fencing_makes_a_new_home():
+    cluster = Cluster(APPS)
+    cluster.client.fence("node1")
+    cluster.client.boot("node1")
+    cluster.run("failback")
+    cluster.run("resource move apps node3")
+    assert cluster.away() == ()
+
+
 def outage(resource: str, node: str, to: str, at_ms: int, reason: str) -> Incident:
     moved = Incident(id=f"{resource}{at_ms}", kind=OUTAGE, at_ms=at_ms, ended_ms=at_ms + 5, resource=resource)
     return replace(moved, node=NodeId(node), to=NodeId(to), outcome=MOVED, reason=reason)
