@@ -92,7 +92,7 @@ def check_cluster(session: Session) -> None:
     """Raise `Refused` unless there is a cluster that can move resources."""
     if not session.client.has_cluster:
         raise Refused(
-            "A failback moves what runs now, so it needs a cluster: not a file, a shadow or one of several changes. "
+            "A failback needs a running cluster, and cannot be part of a file, a shadow or a set of changes. "
             "To let the cluster do it by itself: resource failback RESOURCE auto"
         )
     if not session.status().quorum.has_quorum:

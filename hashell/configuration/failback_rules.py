@@ -1,7 +1,7 @@
 """`resource failback R auto|manual`: the stickiness and the rules with which the cluster fails back by itself, or not.
 
-The stickiness of all resources that must run together counts, so all of them get it. What else is written has a name
-that ends in `-failback-window`, `-failback-home`, or is `failback-recheck`; `manual` deletes that again.
+The stickiness of all resources that must run together counts, so all of them get it. `manual` deletes whatever else
+`auto` has written: the rule of a window, a location for the home, and a shorter interval of Pacemaker.
 """
 
 from __future__ import annotations
@@ -24,9 +24,9 @@ from hashell.planning.homes import dependents_of, primaries_of, seats
 from hashell.planning.way_home import observed
 from hashell.session import Session
 from hashelld.cib.diff import difference
-from hashelld.cib.document import PROPERTY, Cib, Properties
+from hashelld.cib.document import DEFAULT_SETS, PROPERTY, Cib, Properties
 from hashelld.cib.edit import Delete, Put, apply
-from hashelld.cib.properties import RECHECK, properties
+from hashelld.cib.properties import RECHECK, is_set, properties
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.cib.view import ClusterView
 from hashelld.model.constraint import Location
@@ -34,7 +34,7 @@ from hashelld.model.duration import format_duration
 from hashelld.model.ids import ConstraintId, ResourceId
 from hashelld.model.resource import AttributeSet, NvPair, Resource, value_of, with_value
 from hashelld.model.rule import DateSpan, DateTest, Rule
-from hashelld.model.score import INFINITY, Score, format_score
+from hashelld.model.score import INFINITY, Score, format_score, parse_score
 from hashelld.model.wording import listed
 from hashelld.policy.placing.location_scores import apply_locations
 from hashelld.policy.placing.read_colocations import read_colocations
@@ -46,7 +46,7 @@ STICKINESS: Final = "resource-stickiness"
 RECHECK_MS: Final = 60_000
 DAY_MINUTES: Final = 24 * 60
 HOME_SCORE: Final = 100
-_WINDOW, _HOME, _RECHECK_SET = "-failback-window", "-failback-home", "failback-recheck"
+_WINDOW, _HOME, _RECHECK_ID = "-failback-window", "-failback-home", "failback-recheck"
 
 
 class Hours(msgspec.Struct, frozen=True):
@@ -114,8 +114,8 @@ def set_failback(session: Session, name: str, *, is_auto: bool, hours: Hours | N
         cib = _holding(replace(view, cib=cib), top, notes)
     if hours is not None:
         cib = _with_window(session, cib, together, hours, notes)
-    elif cib.find(_RECHECK_SET) is not None and not any(_has_window(one) for one in cib.resources):
-        cib = apply(cib, (Delete(_RECHECK_SET),))
+    elif not any(_has_window(one) for one in cib.resources):
+        cib = _with_recheck(cib, None)
     if len(together) > 1:
         notes.append(f"This also holds for {listed(one.id for one in together[1:])}, which must run with it.")
     if not is_auto:
@@ -216,13 +216,24 @@ def _with_stickiness(cib: Cib, together: list[Item], score: Score, notes: list[s
 
 
 def _has_window(resource: Resource) -> bool:
-    return any(one.id == f"{resource.id}{_WINDOW}" for one in resource.meta)
+    return any(map(_is_window, resource.meta))
+
+
+def _is_window(meta: AttributeSet) -> bool:
+    """Is this the set that `_with_window` writes? Its id does not tell: `configure edit` does not show or keep it."""
+    tests = [test for rule in meta.rules for test in rule.conditions]
+    return (
+        parse_score(meta.score or "0") == INFINITY
+        and [pair.name for pair in meta.pairs] == [STICKINESS]
+        and bool(tests)
+        and all(isinstance(test, DateTest) and test.spec is not None for test in tests)
+    )
 
 
 def _without_windows(cib: Cib, together: list[Item]) -> Cib:
     parts = (resource_of(cib, name) for top in together for name in (top.id, *members_of(cib, top.id)))
     edits = (
-        Put(replace(part, meta=tuple(one for one in part.meta if one.id != f"{part.id}{_WINDOW}")))
+        Put(replace(part, meta=tuple(one for one in part.meta if not _is_window(one))))
         for part in parts
         if _has_window(part)
     )
@@ -247,12 +258,22 @@ def _waking(cib: Cib, hours: Hours, notes: list[str]) -> Cib:
     """Pacemaker does not wake up for a `date_spec`: it has to look often enough to notice the window."""
     if not 0 < properties(cib).recheck_ms <= hours.length_ms // 2:
         wanted = format_duration(min(RECHECK_MS, hours.length_ms // 4))
-        often = Properties(kind=PROPERTY, id=_RECHECK_SET, set=AttributeSet((NvPair(RECHECK, wanted),)))
-        cib = apply(cib, (Put(often),))
-        if not 0 < properties(cib).recheck_ms <= hours.length_ms // 2:
+        cib = _with_recheck(cib, None)
+        if is_set(cib, RECHECK):
             raise Refused(
                 f"Pacemaker looks at such a rule only once in {RECHECK}, and could miss these hours. "
                 f"Choose more time, or first: configure property {RECHECK}={wanted}"
             )
+        cib = _with_recheck(cib, wanted)
     notes.append(f"Pacemaker looks at the rule every {format_duration(properties(cib).recheck_ms)} ({RECHECK}).")
     return cib
+
+
+def _with_recheck(cib: Cib, value: str | None) -> Cib:
+    """Set or delete our own value, which has its own id. A running Pacemaker 2.1 would not notice a new set."""
+    name = DEFAULT_SETS[PROPERTY]
+    main = cib.find(name)
+    main = main if isinstance(main, Properties) else Properties(kind=PROPERTY, id=name)
+    others = tuple(pair for pair in main.set.pairs if pair.id != _RECHECK_ID)
+    pairs = others if value is None else (*others, NvPair(RECHECK, value, id=_RECHECK_ID))
+    return cib if pairs == main.set.pairs else apply(cib, (Put(replace(main, set=replace(main.set, pairs=pairs))),))

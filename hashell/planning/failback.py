@@ -18,6 +18,7 @@ from hashelld.cib.view import ClusterView
 from hashelld.model.constraint import Colocation, Location
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.score import INFINITY, format_score
+from hashelld.model.wording import listed
 from hashelld.policy.placing.location_scores import is_threshold_reached, threshold_text
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
@@ -164,6 +165,8 @@ def _obstacle(possible: Homes, top: Item, at: int, home: int, *, is_role: bool) 
     situation = possible.situation
     node = situation.nodes[home]
     if home in _planned(top, is_role=is_role) and not (is_role and _forbidden_promotion(possible, top, node)):
+        if stranded := [one.id for one in dependents_of(top) if _is_stranded(one)]:
+            return f"{listed(stranded)} would then run nowhere", f"resource why {stranded[0]} {node.id}"
         if top not in possible.unsteady:
             return "", ""
         why = f"{top.id} has no stickiness, so the cluster would move it away again to balance the load"
@@ -181,6 +184,11 @@ def _obstacle(possible: Homes, top: Item, at: int, home: int, *, is_role: bool) 
     return next(filter(None, found), otherwise)
 
 
+def _is_stranded(top: Item) -> bool:
+    """Does it run, and would it have no node after the placement?"""
+    return top.is_active() and not _planned(top, is_role=False) and not any(one.why_stopped for one in leaders_of(top))
+
+
 def _all_primaries(top: Item) -> list[Item]:
     found = [top]
     for known in found:
@@ -196,7 +204,10 @@ def _of_node(node: Node, *, is_pacemaker: bool) -> Obstacle | None:
         return f"{name} is still joining", "failback --wait"
     if node.is_unclean or node.is_leaving or not node.is_online:
         state = "lost" if node.is_unclean else "leaving" if node.is_leaving else "offline"
-        return f"{name} is {state}", f"on {name}: systemctl start pacemaker" if is_pacemaker else f"cluster start {name}"
+        return (
+            f"{name} is {state}",
+            f"on {name}: systemctl start pacemaker" if is_pacemaker else f"cluster start {name}",
+        )
     if node.is_maintenance:
         return f"{name} is in maintenance", f"node ready {name}"
     if node.trouble != f"{name} in standby":  # A failure with on-fail=standby.

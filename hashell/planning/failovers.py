@@ -18,7 +18,7 @@ import msgspec
 
 from hashell.errors import Refused
 from hashelld.cib.document import Cib
-from hashelld.cib.edit import Put, touched
+from hashelld.cib.edit import Delete, Put, touched
 from hashelld.cib.resources import containers_of
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.constraint import Location, Order
@@ -39,11 +39,10 @@ COMMITS_MAX: Final = 16
 """So many of the newest commits are searched for a standby. On Pacemaker, each is a whole CIB that has to be read."""
 FOLLOWS_MS: Final = 300_000
 """A start within this time after the trouble of another node is taken for its consequence."""
-MOVE_MS: Final = 60_000
-"""A stop or a new location within this time before a start is taken for its cause."""
 SLACK_MS: Final = 1_000
 """Pacemaker records whole seconds."""
 _NEVER: Final = 2**62
+_STEERING: Final = ("cli-prefer-", "cli-ban-")
 _ARRIVALS: Final = {False: ("start", "migrate_from"), True: ("promote",)}
 _DEPARTURES: Final = {False: ("stop",), True: ("demote",)}
 _LEAVING: Final = ("in standby", "on-fail standby", "is leaving", "there was no DC")
@@ -101,10 +100,22 @@ def _may_have_moved(nodes: tuple[NodeView, ...]) -> bool:
     if any(not node.online and not node.is_remote for node in nodes):
         return bool(newest)
     for results in newest.values():
-        arrivals = [one.ended_ms for one in results.values() if one.operation in ("start", "migrate_from", "promote")]
-        if arrivals and any(one.operation == "stop" or one.ended_ms > min(arrivals) for one in results.values()):
+        arrivals = [one for one in results.values() if one.operation in ("start", "migrate_from", "promote")]
+        if any(
+            one.operation in ("stop", "demote") or _is_after(one, first)
+            for first in arrivals
+            for one in results.values()
+        ):
             return True
     return False
+
+
+def _is_after(one: ActionResult, other: ActionResult) -> bool:
+    """Did an operation end after another one? Within a second, the transitions of Pacemaker's DC tell."""
+    (number, _, dc), (other_number, _, other_dc) = one.transition.partition(":"), other.transition.partition(":")
+    if one.ended_ms == other.ended_ms and dc and dc == other_dc:
+        return int(number) > int(other_number)
+    return one.ended_ms > other.ended_ms
 
 
 def _newest_results(nodes: tuple[NodeView, ...]) -> dict[str, dict[NodeId, ActionResult]]:
@@ -144,7 +155,7 @@ class Failovers:
         if self._past.incidents is not None and is_single and not is_migrated:
             found = self._by_outages(resource, node)
         elif arrival is not None and arrival.operation in _ARRIVALS[is_role]:
-            found = self._by_operations(resource, node, arrival.ended_ms, is_role=is_role, is_single=is_single)
+            found = self._by_operations(resource, node, arrival, is_role=is_role, is_single=is_single)
         else:
             found = node
         return None if found == node else found
@@ -166,7 +177,10 @@ class Failovers:
             for one in causes
         )
 
-    def _by_operations(self, resource: str, node: NodeId, at_ms: int, *, is_role: bool, is_single: bool) -> NodeId:
+    def _by_operations(
+        self, resource: str, node: NodeId, arrival: ActionResult, *, is_role: bool, is_single: bool
+    ) -> NodeId:
+        at_ms = arrival.ended_ms
         departures = sorted(
             (result.ended_ms, left)
             for left, result in self._newest[resource].items()
@@ -175,29 +189,35 @@ class Failovers:
         trouble = self._followed(resource, node, at_ms, is_role=is_role)
         if trouble is not None and (not departures or departures[-1][0] < trouble.from_ms - SLACK_MS):
             return trouble.node
-        is_explained = bool(departures) and departures[-1][0] >= at_ms - MOVE_MS
-        if is_single and not is_role and not is_explained and (cleaned := self._cleaned(resource, at_ms)):
-            return cleaned
+        origin = node
         for left_ms, left in reversed(departures if is_single else departures[-1:]):
             if not self._had_to_leave(resource, left, left_ms):
                 break
-            node = left
-        return node
+            origin = left
+        if origin == node and is_single and not is_role and not self._was_steered(at_ms):
+            return self._cleaned(resource, arrival) or node
+        return origin
 
     def _had_to_leave(self, resource: str, node: NodeId, at_ms: int) -> bool:
         """Was a stop forced? A lost node records none, and after a failure a user may still have moved the resource."""
         return any(
-            one.serial is not None or (one.resource and not self._was_located(one.from_ms, at_ms))
+            one.serial is not None or (one.resource and not self._was_steered(at_ms))
             for one in self._troubles
             if one.node == node and one.covers(resource, at_ms)
         )
 
-    def _was_located(self, from_ms: int, until_ms: int) -> bool:
-        """Was a location committed in this time? One for another resource may have drawn this one along."""
-        edits = (edit for one in self._past.commits if from_ms <= one.at_ms <= until_ms for edit in one.edits)
-        return any(isinstance(edit, Put) and isinstance(edit.object, Location) for edit in edits)
+    def _was_steered(self, at_ms: int) -> bool:
+        """Was there a new constraint of a move, ban or failback at this time? It may draw other resources along."""
+        there: set[str] = set()
+        for entry in self._past.commits:
+            for edit in entry.edits:
+                if isinstance(edit, Put) and at_ms - FOLLOWS_MS <= entry.at_ms <= at_ms:
+                    there.add(edit.object.id)
+                elif isinstance(edit, Delete) and entry.at_ms < at_ms:
+                    there.discard(edit.id.rpartition(":")[2])
+        return any(name.startswith(_STEERING) for name in there)
 
-    def _cleaned(self, resource: str, at_ms: int) -> NodeId | None:
+    def _cleaned(self, resource: str, arrival: ActionResult) -> NodeId | None:
         """The one node that has probed the resource again since its start, without a restart of its own.
 
         A cleanup does that where the resource has failed, and deletes the record of the failure.
@@ -205,9 +225,11 @@ class Failovers:
         probed = [
             node
             for node, result in self._newest[resource].items()
-            if result.operation == "monitor" and self._oldest_ms[node] <= at_ms < result.ended_ms
+            if result.operation == "monitor"
+            and self._oldest_ms[node] <= arrival.ended_ms
+            and _is_after(result, arrival)
         ]
-        return probed[0] if len(probed) == 1 and not self._was_located(at_ms - MOVE_MS, at_ms) else None
+        return probed[0] if len(probed) == 1 else None
 
     def _followed(self, resource: str, node: NodeId, at_ms: int, *, is_role: bool) -> _Trouble | None:
         """The trouble of another node that alone explains why the resource was started or promoted at this time."""

@@ -161,7 +161,8 @@ def after_a_failure_limit(site: Site) -> None:
     wait_until(lambda: site.places().get("queue") not in (None, site.home), LIMIT_S, "apps has moved", 0.2)
     refused = site.run("failback apps")
     assert "queue has reached its failure limit" in refused.err
-    site.run(refused.err.partition("Next: ")[2] + " --wait").ok()
+    site.run(refused.err.partition("Next: ")[2]).ok()
+    site.await_away("apps")
     site.run("failback apps").ok()
     site.run("resource meta queue delete migration-threshold").ok()
     site.assert_home()

@@ -279,7 +279,7 @@ def test_without_quorum_it_is_refused():
 def test_in_a_file_it_is_refused(run: Run):
     code, _out, err = run("failback")
     assert code == 1
-    assert "needs a cluster" in err
+    assert "needs a running cluster" in err
 
 
 @pytest.mark.parametrize("word", ["f", "fa", "fail"])

@@ -178,6 +178,13 @@ def test_a_home_that_is_not_ready_says_why_and_what_helps(line: str, obstacle: s
     ]
 
 
+def test_a_home_is_not_ready_while_a_dependent_could_not_follow():
+    cluster = Cluster(VIP + "primitive web ocf:test:Dummy\ncolocation together inf: vip web\n")
+    cluster.run("configure location web-home web 100: node3")
+    cluster.run("configure location rather-not vip -20: node3")
+    assert [(one.resource, one.obstacle) for one in cluster.away()] == [("web", "vip would then run nowhere")]
+
+
 def test_the_second_choice_is_not_the_home():
     cluster = Cluster(WEB + "location second web 50: node2\n")
     cluster.visit_standby("node1", "node2")

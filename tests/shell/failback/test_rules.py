@@ -96,6 +96,14 @@ def test_a_second_window_replaces_the_first_and_manual_turns_it_round():
     assert "hours=18-23 or date spec hours=0-7" in shown(cluster, "web")
 
 
+def test_manual_finds_a_window_that_was_written_out_and_read_again():
+    first = Cluster(WEB)
+    first.run("resource failback web auto --between 02:00 04:00")
+    cluster = Cluster(first.run("configure show").text, base="")
+    cluster.run("resource failback web manual")
+    assert "rule" not in shown(cluster, "web")
+
+
 def test_another_meta_attribute_does_not_get_into_the_window():
     cluster = Cluster(WEB)
     cluster.run("resource failback web auto --between 02:00 04:00")
@@ -146,6 +154,12 @@ def test_a_resource_named_auto_is_moved_if_it_comes_first():
     cluster.visit_standby("node1")
     assert cluster.said("resource failback auto").startswith("auto is back on node1")
     assert cluster.said("resource failback auto auto").startswith("auto goes back to its home by itself")
+
+
+def test_a_pattern_stands_for_resources():
+    cluster = Cluster(WEB)
+    cluster.visit_standby("node1")
+    assert cluster.said("resource failback 'w*'").startswith("web is back on node1")
 
 
 def test_a_dry_run_shows_the_move_that_auto_causes():
