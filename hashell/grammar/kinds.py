@@ -76,7 +76,7 @@ class Kind(msgspec.Struct, frozen=True, kw_only=True):
 
         cib = scope.cib()
         names = (one.text for one in self.candidates(scope, before) if fnmatchcase(one.text, pattern))
-        return [name for name in names if not isinstance(cib.find(name), Node | Properties)]
+        return [name for name in names if not isinstance(cib.find(name), Node | Properties | None)]
 
 
 def choice(*words: str, help: str = "") -> Kind:  # noqa: A002 - the clearest name in a declaration

@@ -34,7 +34,9 @@ def _offer(scope: Scope, before: tuple[str, ...]) -> Iterator[Candidate]:
         yield from (Candidate(text, meaning) for text in _TIMES if text not in before)
 
 
-Words = Annotated[str, Kind(name="resource", help="resources; or one, followed by auto or manual", offer=_offer)]
+Words = Annotated[
+    str, Kind(name="resource", help="resources; or one, followed by auto or manual", offer=_offer, takes_patterns=True)
+]
 Between = Annotated[
     bool,
     Kind(name="flag", help="auto or manual holds only between these times of day", is_flag=True, may_take="FROM TO"),
