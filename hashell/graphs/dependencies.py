@@ -137,11 +137,15 @@ def needs_of(cib: Cib) -> Iterator[Need]:
 
 
 def _of_colocation(cib: Cib, colocation: Colocation) -> Iterator[Need]:
+    if all(
+        isinstance(cib.find(name or ""), Tag | Template) for name in (colocation.resource, colocation.with_resource)
+    ):
+        return  # It does not say which resources belong together, and has no effect.
     sets = [_opened(cib, one) for one in colocation.sets] or [
         _opened(cib, ResourceSet(members=(name or ResourceId(""),), sequential=False, role=role))
         for name, role in ((colocation.resource, colocation.role), (colocation.with_resource, colocation.with_role))
     ]
-    score = score_of(colocation.score, INFINITY)
+    score = score_of(colocation.score, 0)
     for one in sets:
         inner = score if one.score is None else score_of(one.score, 0)
         if inner and one.sequential is not False:

@@ -23,6 +23,7 @@ from hashelld.model.wording import counted
 
 WIDE: Final = 140
 """With this many columns, a description stands beside the list."""
+NARROW: Final = 60
 LIST_MIN: Final = 3
 EVENTS_MIN: Final = 3
 ROOMY: Final = 16
@@ -93,9 +94,11 @@ class Drawing:
         if pane.ticket and not pane.is_live:
             pane.first = len(lines)  # The progress of a command is followed.
         pane.first = max(min(pane.first, len(lines) - height), 0)
-        if pane.kind is not Kind.NOTE or pane.has_failed:
+        pane.is_cut, place = len(lines) > height, ""
+        if pane.is_cut:
             self._monitor.page = max(height - 1, 1)
-        place = f"{pane.first + 1}-{pane.first + height} of {len(lines)}" if len(lines) > height else ""
+            key = "" if self._monitor.is_covered or theme.width < NARROW else ", PgUp PgDn"
+            place = f"{pane.first + 1}-{pane.first + height} of {len(lines)}{key}"
         return [rule(one_line(pane.title), place, theme), *lines[pane.first : pane.first + height]][:room]
 
     def _pane_lines(self, pane: Pane, theme: Theme) -> list[str]:

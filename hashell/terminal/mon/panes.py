@@ -74,6 +74,8 @@ class Pane(msgspec.Struct, kw_only=True, eq=False):
     results: tuple[Result, ...] = ()
     first: int = 0
     """The first line that is in sight."""
+    is_cut: bool = False
+    """Are some lines out of sight? The drawing sets it."""
 
     @property
     def is_live(self) -> bool:

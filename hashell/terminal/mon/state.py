@@ -227,9 +227,9 @@ class Monitor:
                 self._open(other)
 
     def _page(self, sign: int) -> None:
-        if self.pane is not None and (self.pane.kind is not Kind.NOTE or self.pane.has_failed):
+        if self.pane is not None and self.pane.is_cut:
             self.pane.first = max(self.pane.first + sign * self.page, 0)
-        else:
+        elif self.proposal is None and not self.is_covered:
             self._select(self.at + sign * self.page)
 
     def _next_problem(self) -> None:

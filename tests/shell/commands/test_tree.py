@@ -93,6 +93,7 @@ def test_an_unknown_resource_is_refused():
         ("order x Mandatory: a:promote b:start", ["b starts after a is promoted"]),
         ("order x Mandatory: ( a b ) c", ["c starts after a", "c starts after b"]),
         ("tag t a b\norder x Mandatory: t c", ["c starts after a", "c starts after b"]),
+        ("tag t a b\ntag u c\ncolocation x inf: t u", []),
         ("group g a b meta ordered=false", ["b runs with a"]),
         ("rsc_ticket x site: a", ["a needs ticket site"]),
     ],

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from msgspec.structs import replace
 
@@ -12,7 +14,7 @@ from hashell.terminal.mon.lines import ENDLESS, REFUSED
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import FAILURE, Incident
 from tests.shell.memory import NOON_MS, WEB
-from tests.shell.terminal.mon.desk import Desk
+from tests.shell.terminal.mon.desk import Desk, many
 
 
 @pytest.mark.parametrize(
@@ -243,8 +245,15 @@ def test_a_result_is_not_lost_behind_another_pane():
     assert "nosuch" in desk.press("escape")
 
 
-def test_a_secret_is_not_shown_in_the_title():
-    assert "hunter2" not in Desk().command("resource param web set password hunter2 --dry-run").split("\n─ ")[-1][:70]
+def test_a_secret_is_not_shown():
+    assert "hunter2" not in Desk().command("resource param web set password hunter2 --force")
+
+
+def test_a_long_preview_scrolls_and_the_selection_stays():
+    desk = Desk(many(90))
+    assert re.search(r"─ 1-\d+ of \d+, PgUp PgDn ─", desk.press("s"))
+    assert "resources stay as they are" in desk.press("pagedown", "pagedown")
+    assert desk.monitor.selected.name == "node1"
 
 
 @pytest.mark.parametrize(
