@@ -24,6 +24,7 @@ from hashelld.model.ids import without_number
 from hashelld.model.incident import FAILURE
 
 
+_IF_LOST: Final = "If it were lost"
 _SECTIONS: Final = {
     Sort.RESOURCE: (
         ("Why", "resource why {}"),
@@ -35,7 +36,7 @@ _SECTIONS: Final = {
     Sort.NODE: (
         ("Attributes", "node show {}"),
         ("Failures", "history failures {} --limit 5"),
-        ("If it were lost", "simulate --node-fail {}"),
+        (_IF_LOST, "simulate --node-fail {}"),
         ("Events", "history node {} --limit 10"),
     ),
 }
@@ -124,8 +125,10 @@ def _lines(pane: Pane, report: StatusReport | None, theme: Theme) -> Iterator[st
         yield from render_findings(report.findings, theme, is_full=True) or ["There are no problems."]
     elif pane.item is not None and report is not None:
         yield from _summary(pane.item, report, theme)
+        is_off = any(node.node == pane.item.name and node.state in ("offline", "UNCLEAN") for node in report.nodes)
         for (title, _line), line, result in zip(_SECTIONS[pane.item.sort], pane.lines, pane.results, strict=False):
-            yield from _section(title, line, result, theme)
+            if not (is_off and title == _IF_LOST):
+                yield from _section(title, line, result, theme)
     else:
         yield from clean(pane.said).strip("\n").splitlines()
         for result in pane.results:

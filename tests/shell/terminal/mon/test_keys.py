@@ -177,6 +177,10 @@ def test_the_description_of_a_node_says_what_its_loss_would_mean():
     desk.press("enter")
     assert "● web Started node1" in desk.words()
     assert "If it were lost simulate --node-fail node1" in desk.words()
+    desk.shell.client.lose("node1")
+    desk.look()
+    desk.work()
+    assert "If it were lost" not in desk.text()
 
 
 def test_a_description_follows_the_cluster_and_keys_act_on_it():
