@@ -92,6 +92,8 @@ def test_a_command_is_run_and_its_effects_are_told(followed):
 
 
 def test_what_others_do_becomes_an_event(followed):
+    followed.client.happened.set()
+    followed.until(Looked)  # By its second look, the worker has read what happened before it began.
     followed.client.lose("node3")
     followed.client.happened.set()
     followed.until(Happened, lambda told: any("node3" in event.text for event in told.events))
