@@ -25,7 +25,7 @@ def attempts(facts: Facts) -> Iterator[Finding]:
             is_old = 0 < done.ended_ms < facts.status.wall_ms - DAY_MS
             if is_old or (tries and all(one.acknowledged_by for one in tries)):
                 continue
-            text += f". When the device works again: acknowledge fencing {name}"
+            text += f". That is over; once you know why, run: acknowledge fencing {name}"
         yield Finding(CRITICAL, "fencing", "FENCING", text, node=name, command=f"node power {name} status")
 
 

@@ -63,10 +63,11 @@ def _double(facts: Facts, service: str, names: tuple[str, ...], incidents: Seque
 
 
 def _most(facts: Facts, one: Instance) -> int:
-    """On how many nodes a primitive may have its role."""
+    """On how many nodes a primitive may have its role. A fencing device that runs twice does no harm."""
     if one.role == "Promoted" and one.is_promotable:
         return promoted_max_of(facts.cib, one.group)
-    return len(one.nodes) if one.clone or one.container == "bundle" or one.is_removed else 1
+    is_free = one.clone or one.container == "bundle" or one.is_removed or one.agent.startswith("stonith:")
+    return len(one.nodes) if is_free else 1
 
 
 def failures(facts: Facts) -> Iterator[Finding]:

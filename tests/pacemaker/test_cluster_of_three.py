@@ -167,6 +167,25 @@ def test_the_prompt_begins_without_advice_for_another_cluster(cluster: Pacemaker
         screen.close()
 
 
+def test_the_status_and_check_tell_a_used_up_node_and_a_service_without_another(cluster: PacemakerCluster):
+    words = ("primitive", "frail", DUMMY, "meta", "migration-threshold=1", "op", "monitor", "interval=1s")
+    cluster.shell("node1", "--wait", "configure", *words).ok()
+    (home,) = cluster.places("frail")
+    cluster.run(home, "crm_resource", "--force-stop", "--resource", "frail").ok()
+    wait_until(lambda: cluster.places("frail") not in ([], [home]), LIMIT_S, "frail has moved", 0.5)
+    (spare,) = set(NAMES) - {home, *cluster.places("frail")}
+    cluster.shell("node1", "--wait", "resource", "ban", "frail", spare).ok()
+    checked = cluster.shell("node1", "check", "--resource", "frail")
+    assert checked.code == 1, checked.out
+    for out in (checked.out, cluster.shell("node1", "status").ok().out):
+        assert f"frail may not run on {home} until resource cleanup frail" in out
+        assert "frail has no other node to go to" in out
+    cluster.shell("node1", "--wait", "resource", "clear", "frail").ok()
+    cluster.shell("node1", "--wait", "resource", "cleanup", "frail").ok()
+    wait_until(lambda: cluster.shell("node1", "check", "--resource", "frail").code == 0, LIMIT_S, "all is well", 0.5)
+    cluster.shell("node1", "--wait", "configure", "delete", "frail", "--force").ok()
+
+
 def test_a_change_without_quorum_is_refused(cluster: PacemakerCluster):
     # The first two nodes that hear each other again have a quorum, and would fence the third one.
     cluster.shell("node1", "configure", "property", "stonith-enabled=false").ok()

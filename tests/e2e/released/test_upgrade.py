@@ -167,6 +167,7 @@ def test_older_daemons_are_not_disturbed_by_an_acknowledgement_and_pass_it_on(mi
         lambda: {one.id for one in incidents(second) if one.acknowledged_by} == {*names}, LIMIT_S, "it is passed on"
     )
     assert mixed.dc() == dc
+    assert "too old for acknowledge" in mixed.cluster[dc].shell("acknowledge").err
     for words in (("status",), ("history", "events")):
         mixed.old_shell(dc, *words)
 

@@ -76,7 +76,7 @@ def test_what_is_going_on_stays() -> None:
     said(scene, "acknowledge")
     answer = said(scene, "acknowledge outage alpha")
     assert answer.is_bad
-    assert "This is not over, and stays in the status:\n  alpha has not worked" in answer.text
+    assert "This is not over, and stays in the status:\n  alpha does not work" in answer.text
     assert labels(scene) == before
     twice = running_twice()
     said(twice, "acknowledge")
