@@ -3,11 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import Final
 
 from hashell.findings.facts import Facts, some
 from hashell.outcomes import NOTE, Finding
 from hashell.planning.failback import Away, away_from_home, temporary_constraints
-from hashelld.model.wording import by_count
+from hashelld.model.wording import by_count, listed
+
+
+APART_MAX: Final = 3
+"""If more services than this have the same home, they are one finding."""
 
 
 def away(facts: Facts) -> Iterator[Finding]:
@@ -27,12 +32,20 @@ def away(facts: Facts) -> Iterator[Finding]:
             first = found[primary]
             seen.add(primary)
         together.setdefault((first.resource, one.node, one.home), []).append(one)
-    for (name, node, home), ones in together.items():
-        subjects = some(one.subject for one in sorted(ones, key=lambda one: one.resource != name))
-        verb, its = by_count(len(ones), "is", "are"), by_count(len(ones), "its", "their")
-        text = f"{subjects} {verb} on {node}, and {its} home {home} is ready"
-        resources = facts.within(one.resource for one in ones)
-        yield Finding(NOTE, "away", "AWAY", text, name, home, resources, command=f"failback {name}")
+    for home in dict.fromkeys(one.home for one in ready):
+        parties = {key: ones for key, ones in together.items() if key[2] == home}
+        if len(parties) > APART_MAX:
+            yield _finding(facts, [one for one in ready if one.home == home], "", f"failback --node {home}")
+        else:
+            yield from (_finding(facts, ones, name, f"failback {name}") for (name, *_nodes), ones in parties.items())
+
+
+def _finding(facts: Facts, ones: list[Away], name: str, command: str) -> Finding:
+    home, nodes = ones[0].home, listed(dict.fromkeys(one.node for one in ones))
+    subjects = some(one.subject for one in sorted(ones, key=lambda one: one.resource != name))
+    verb, its = by_count(len(ones), "is", "are"), by_count(len(ones), "its", "their")
+    text = f"{subjects} {verb} on {nodes}, and {its} home {home} is ready"
+    return Finding(NOTE, "away", "AWAY", text, name, home, facts.within(one.resource for one in ones), command=command)
 
 
 def unfinished(facts: Facts) -> Iterator[Finding]:

@@ -30,6 +30,7 @@ _LABELS: Final = {
     "resource move": "Move {} to {}",
     "resource ban": "Ban {} from {}",
     "failback": "Fail back {}",
+    "failback --node": "Fail back to {}",
     "resource clear": "Clear constraints of {}",
     "resource cleanup": "Clean up {}",
     "resource manage": "Manage {}",

@@ -191,9 +191,9 @@ commit --force --wait
 
 
 def a_window(site: Site) -> None:
-    """The window begins with a minute that is at least 15 s away."""
+    """The window begins with a minute that is at least 5 s away."""
     site.run(f"resource move web {site.seer}").ok()
-    begin_s = (int(time.time()) + 15) // 60 * 60 + 60
+    begin_s = (int(time.time()) + 5) // 60 * 60 + 60
     times = " ".join(time.strftime("%H:%M", time.localtime(begin_s + later_s)) for later_s in (0, 60))
     before = site.run("configure show").ok().out
     site.run(f"resource failback web auto --between {times}").ok()

@@ -36,6 +36,14 @@ def test_what_moves_together_is_named_together():
     assert notes(cluster) == [("web and apps are on node2, and their home node1 is ready", "failback web")]
 
 
+def test_many_services_with_one_home_are_one_note():
+    cluster = Cluster("".join(WEB.replace("web", name) for name in "abcde"))
+    cluster.visit_standby("node1")
+    told = "a, b, c and 2 more are on node2 and node3, and their home node1 is ready"
+    assert notes(cluster) == [(told, "failback --node node1")]
+    assert label_of("failback --node node1") == "Fail back to node1"
+
+
 def test_the_page_has_a_button_that_shows_the_move_first():
     cluster = Cluster(WEB)
     cluster.visit_standby("node1")
