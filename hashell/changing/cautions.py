@@ -18,6 +18,8 @@ def cautions(session: Session, found: Forecast) -> tuple[str, ...]:
     """What is worse after a change than before it, a sentence each."""
     if not found.placement or not found.after.has_quorum or len(found.after.nodes) < 2:
         return ()
+    if any(change.verb == "fence" for change in found.planned.changes):
+        return ()  # The forecast ends with the node off, but a fenced node usually boots and joins again.
     from hashell.readiness.worse import worse
 
     try:

@@ -140,6 +140,6 @@ def _times(readiness: Readiness) -> Iterator[str]:
     timed = [loss for loss in readiness.losses if loss.waits and loss.cause != "only-link"]
     for loss in timed if readiness.is_detailed else sorted(timed, key=lambda loss: -(loss.after_ms or 0))[:1]:
         parts = ", ".join(f"{wait.what} {about(wait.ms)}" for wait in loss.waits)
-        yield f"Estimate for {loss.called}: {parts}."
+        yield f"Time for {loss.called}: {parts}."
     if readiness.assumed:
         yield f"Not measured yet, and taken as 1 s each: {some(readiness.assumed)}."

@@ -41,7 +41,7 @@ Ready: every service would survive the loss of any one node.
 - device pw        services go on, but node1, node2 and node3 could
                    not be fenced
 
-Estimate for node1: deadtime 0.6 s, election 0.1 s, fencing 1.0 s.
+Time for node1: deadtime 0.6 s, election 0.1 s, fencing 1.0 s.
 Not measured yet, and taken as 1 s each: fencing with pw.
 """
 
