@@ -132,6 +132,7 @@ def test_a_running_cluster_is_upgraded_node_by_node(mixed: Mixed) -> None:
         with mixed.untouched(second, "web"):
             mixed.replace(second, ROOT, signal.SIGKILL)
         compare_shells(mixed.cluster[third], mixed.released)
+        assert "too old to report" in mixed.cluster[third].shell("cluster", "readiness", root=ROOT).out
         mixed.old_shell(first, "resource", "move", "web", third, "--keep")
         visitor.await_answer(third)
         mixed.shell(third, "resource", "clear", "web")

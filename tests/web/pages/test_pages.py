@@ -20,6 +20,13 @@ def test_nothing_wrong_is_one_line():
     assert "Nothing is wrong : 3 of 3 nodes online, 3 resources running" in text
 
 
+def test_the_pages_say_whether_the_cluster_would_survive():
+    assert "Ready : every service would survive the loss of any one node." in read(Shell()).text
+    text = read(Shell(WEB + "location only web rule -inf: #uname ne node1"), "/health").text
+    assert "Not ready : the cluster would not survive the loss of node1." in text
+    assert "web is down: location only forbids node2, node3" in text
+
+
 def test_problems_come_first_with_what_to_do():
     shell = Shell()
     shell.run("resource ban web node1")
