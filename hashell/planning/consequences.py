@@ -40,19 +40,15 @@ def forecast(before: ClusterView, intent: Intent, meant_to_stop: Collection[str]
     transition, after = until_idle(intent.events[0](view) if intent.events else view, intent.events[1:])
     was, placement = active(before), active(after)
     nowhere, unpromoted = _lost(was, placement)
-    if nowhere or unpromoted:
-        spared = {part for name in meant_to_stop for part in (name, *members_of(before.cib, name))}
-        anyway = _lost(was, active(until_idle(before)[1]))
-        nowhere = tuple(
-            name
-            for name in nowhere
-            if name not in spared and name not in anyway[0] and _is_missed(name, before.cib, after.cib, placement)
-        )
-        unpromoted = tuple(
-            name
-            for name in unpromoted
-            if name not in spared and name not in anyway[1] and is_promotable(after.cib, name)
-        )
+    spared = {part for name in meant_to_stop for part in (name, *members_of(before.cib, name))}
+    nowhere = tuple(
+        name for name in nowhere if name not in spared and _is_missed(name, before.cib, after.cib, placement)
+    )
+    unpromoted = tuple(name for name in unpromoted if name not in spared and is_promotable(after.cib, name))
+    if nowhere or unpromoted:  # What the cluster gives up anyway is not lost by this change.
+        stopping, demoting = _lost(was, active(until_idle(before)[1]))
+        nowhere = tuple(name for name in nowhere if name not in stopping)
+        unpromoted = tuple(name for name in unpromoted if name not in demoting)
     whole = replace(planned(transition, was), nowhere=nowhere, unpromoted=unpromoted)
     return Forecast(planned=whole, before=before, after=after, placement=placement)
 

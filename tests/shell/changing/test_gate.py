@@ -15,11 +15,13 @@ from hashell.changing.dry_run import rehearse
 from hashell.changing.gate import Gate
 from hashell.client.draft_files import draft_store_of
 from hashell.errors import Refused
+from hashell.main import _script
 from hashell.options import Options
 from hashell.outcomes import Listing, Planned
 from hashell.session import Session
 from hashell.views.as_json import to_json
 from hashell.views.render import show
+from hashell.web import actions
 from hashelld.cib.edit import Delete
 from hashelld.model.ids import NodeId
 from hashelld.wire import client as wire
@@ -28,7 +30,7 @@ from hashelld.wire.setup import Setup, Timers
 from tests.shell.changing.lines import FENCING, PINNED, PROMOTABLE
 from tests.shell.changing.steps import foreseen, prepared, said, shown, state
 from tests.shell.conftest import Run
-from tests.shell.memory import NODES, Shell
+from tests.shell.memory import NODES, MemoryClient, Shell
 
 
 def after(*lines: str, answers: bool | None = None) -> Shell:
@@ -313,3 +315,13 @@ def test_programs_of_other_clusters_neither_ask_nor_tell() -> None:
     shell = Shell(answers=False, options=Options(tells_effects=False))
     assert said(shell, "node standby --all").effect == ""
     assert shell.questions == []
+
+
+def test_a_file_of_commands_and_the_http_api_are_scripts(tmp_path: Path) -> None:
+    (tmp_path / "script").write_text("node standby --all\n")
+    shell = Shell(answers=False)
+    assert _script(shell.session, str(tmp_path / "script")) == 0
+    assert shell.questions == []
+    ran = actions.run(MemoryClient(), ("node standby --all",))
+    assert ran.result.is_done
+    assert ran.result.text.endswith("Then cache, queue and web run nowhere.")
