@@ -16,7 +16,7 @@ from tests.sim.faults.settings import Faults
 from tests.sim.machines.agents import Process
 from tests.sim.machines.host import WALL_MS
 from tests.sim.scenarios.record_steps import crash, home, told, told_by_all
-from tests.sim.scenarios.steps import finish, leave, other, pair, settled, status_of
+from tests.sim.scenarios.steps import finish, leave, other, pair, resource_of, settled, status_of
 from tests.sim.world import SimWorld
 
 
@@ -108,6 +108,23 @@ def test_a_move_keeps_its_cause_when_the_dc_changes_in_the_middle_of_it(after_ms
     assert {one.reason for one in recorded if one.node == member} == {f"{member} in standby"}
 
 
+@pytest.mark.parametrize("stop_ms", [10, 30, 70])
+def test_a_dc_that_is_lost_just_after_it_stopped_a_service_leaves_no_double_run(stop_ms: int) -> None:
+    world = settled(3)
+    dc = world.dc()
+    name = resource_of(world, dc)
+    target = world.host(other(world, dc))
+    target.agents.slow_ms[name, "start"] = 300
+    world.host(dc).agents.slow_ms[name, "stop"] = stop_ms
+    world.commit(dc, *map(Put, configuration(f"location there {name} inf: {target.name}").objects))
+    for _ in range(SOON_MS):
+        if not target.agents.is_active(name):
+            world.run(1)
+    world.host(dc).power_cut()
+    world.run(SOON_MS)
+    assert told(world, target.name, DOUBLE) == []
+
+
 def test_new_dcs_leave_outages_as_they_are_and_make_none_of_what_a_user_stopped() -> None:
     world = settled(3)
     crash(world, "alpha")
@@ -124,6 +141,17 @@ def test_new_dcs_leave_outages_as_they_are_and_make_none_of_what_a_user_stopped(
         world.run(300)
     world.run(2 * SOON_MS)
     assert told_by_all(world, OUTAGE) == before
+
+
+def test_a_move_has_its_true_length_after_the_clock_of_the_dc_was_set_back() -> None:
+    world = settled(3)
+    world.host(world.dc()).jump_wall(-3_600_000)
+    world.run(1_000)
+    truth = Interruptions(world)
+    say(world, f"resource move alpha {other(world, home(world))}")
+    ((_, began_ms, back_ms),) = (one for one in truth.seen if one[0] == "alpha")
+    (moved,) = told_by_all(world, OUTAGE, "alpha")
+    assert abs(moved.ended_ms - moved.at_ms - (back_ms - began_ms)) < SLACK_MS / 5
 
 
 def test_a_change_of_parameters_and_a_move_are_planned() -> None:

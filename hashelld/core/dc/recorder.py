@@ -78,6 +78,7 @@ class Recorder:
         self._outages = Outages(self.incident_log)
         self._results = Results(state)
         self._causes = Causes()
+        self._wall_offset_ms = state.wall_offset_ms
         self._joined: dict[NodeId, frozenset[str]] = {}
         """The nodes that have just joined, each with the resources of which it has a history."""
         self.has_presence_changed = True
@@ -153,6 +154,7 @@ class Recorder:
     def work(self, now: Millis, *, has_all: bool, is_idle: bool) -> None:
         """Write what has happened. Until all connected nodes have reported, the order of events is not known."""
         wall_ms = now + self._state.wall_offset_ms
+        self._follow_clock()
         if has_all:
             self._read()
             joined, self._joined = self._joined, {}
@@ -251,6 +253,8 @@ class Recorder:
         if change is Change.UP:
             is_found = result.operation == "monitor"
             is_migrated = result.operation == "migrate_from"
+            if nature.is_single and not is_found and not is_migrated:
+                self._on_replaced(name, nature, node, result)
             self._outages.on_up(name, nature, node, at_ms, is_migrated=is_migrated, is_found=is_found)
         elif change is Change.DOWN:
             is_found = result.operation == "monitor"
@@ -261,6 +265,17 @@ class Recorder:
             if is_found:  # If its node was assumed to be off, nothing tells that the assumption was wrong.
                 self._outages.services[name].assumed_off.pop(node, None)
             self._outages.on_down(name, nature, node, began_ms, result.started_ms, None if is_past else cause)
+
+    def _on_replaced(self, name: str, nature: Nature, node: NodeId, result: ActionResult) -> None:
+        """A DC has started a service, so it had stopped it on the nodes that have not reported to this one.
+
+        That DC was lost before it could pass this on. Without it, the service would seem to work on two nodes.
+        """
+        began_ms = self._state.own_wall_ms(node, result.started_ms)
+        ending = replace(result, operation="demote" if nature.is_promotable else "stop")
+        for other in self._outages.services[name].up.keys() - self._results.statuses.keys():
+            cause = self._causes.take(other, ending)
+            self._outages.on_down(name, nature, other, began_ms, began_ms, None if cause is WITHOUT_DC else cause)
 
     def _missed_ms(self, name: str, node: NodeId, at_ms: int) -> int:
         """When a service ended that a monitor finds stopped: at the loss of its node, if that was lost just before."""
@@ -384,6 +399,12 @@ class Recorder:
             self.incident_log.write(noticed)
 
     # -- times
+
+    def _follow_clock(self) -> None:
+        """Move the services' times with this node's clock. After it was set back, outages would last 0 ms."""
+        by_ms, self._wall_offset_ms = self._state.wall_offset_ms - self._wall_offset_ms, self._state.wall_offset_ms
+        if by_ms:
+            self._outages.services.update({name: one.shifted(by_ms) for name, one in self._outages.services.items()})
 
     def _heard_ms(self, node: NodeId, wall_ms: int) -> int:
         """When a node was heard last."""
