@@ -84,8 +84,11 @@ def programs_for(client: Client) -> Programs:
 
         return DemoPrograms(demo, client)
     from hashell.client.programs import LocalPrograms
+    from hashell.client.secret_files import secrets_dir
 
-    return LocalPrograms()
+    beside = f"{client.socket.rpartition('/')[0] or '.'}/hashelld.toml"  # Where cluster init --dir puts it.
+    is_own = bool(client.socket) and os.path.exists(beside)  # noqa: PTH110 - pathlib would cost start-up time
+    return LocalPrograms(secrets_dir(os.path.realpath(beside)) if is_own else None)
 
 
 def keep_files_in_demo(environment: MutableMapping[str, str], back_end: BackEnd) -> None:

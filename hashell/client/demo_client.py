@@ -9,7 +9,7 @@ from hashell.client.daemon import DaemonSocket
 from hashell.client.demo_folder import demo_of, node_of, sockets_of
 from hashell.client.one_shot import OneShotClient
 from hashell.errors import Unreachable
-from hashelld.wire.client import Answer, Changed, Request
+from hashelld.wire.client import Answer, Changed, GetCib, GetHistory, GetStatus, Request
 
 
 LOOK_MS: Final = 200
@@ -68,7 +68,14 @@ class DemoClient:
         return DemoClient(self.socket, leader=self._leader or self)
 
     def ask(self, request: Request, timeout_ms: int = 10_000) -> Answer:
-        """Send a request and wait for its answer. It is never sent twice."""
+        """Send a request and wait for its answer. A question that a dying daemon leaves open goes to the next one."""
+        self.roam()
+        try:
+            return self._client.ask(request, timeout_ms)
+        except Unreachable:
+            is_question = isinstance(request, GetStatus | GetCib | GetHistory)
+            if not (self.roams and is_question) or _listens(self.socket):
+                raise
         self.roam()
         return self._client.ask(request, timeout_ms)
 

@@ -28,12 +28,17 @@ def demo_of(socket: str) -> str:
     """The folder of the demo to which a daemon's socket belongs; empty if it belongs to none.
 
     This holds also after the demo has ended: a shell that is still open must not turn to the machine then.
+    Another user's demo is not trusted, like that user's daemons: the shell would run the scripts in its folder.
     """
     *above, _node, name = os.path.realpath(socket or "/").split("/")
     if name != SOCKET or not above or not above[-1].startswith(PREFIX):
         return ""
     folder = "/".join(above)
-    return folder if _exists(f"{folder}/{STAND_IN}") or not _exists(folder) else ""
+    try:
+        owner = os.stat(folder).st_uid  # noqa: PTH116 - pathlib would cost every command 4 ms
+    except OSError:
+        return folder
+    return folder if owner in (0, os.getuid()) and _exists(f"{folder}/{STAND_IN}") else ""
 
 
 def node_of(socket: str) -> str:

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import os
 from contextlib import closing
 from pathlib import Path
 from socket import AF_UNIX, SOCK_STREAM, socket
 
 import pytest
 
+from hashell.client.connect import programs_for
 from hashell.client.demo_folder import PREFIX, STAND_IN, demo_of
 from hashell.client.offline import OfflineClient
 from hashell.client.one_shot import OneShotClient
@@ -74,6 +76,14 @@ def test_the_files_of_another_daemon_are_those_beside_its_socket(tmp_path_factor
     assert "127.0.0.3" in (folder / "hashelld.toml").read_text()
 
 
+def test_the_secrets_of_another_daemon_are_in_the_folder_that_its_file_names(tmp_path: Path) -> None:
+    (tmp_path / "hashelld.toml").write_text('[agents]\nsecrets = "kept"\n')
+    (tmp_path / "kept").mkdir()
+    (tmp_path / "kept" / "only-here").write_text("value\n")
+    (tmp_path / "kept" / "only-here").chmod(0o600)
+    assert programs_for(OneShotClient(str(tmp_path / "hashelld.sock"))).secret("only-here") == ("value", "")
+
+
 def test_a_demo_is_known_by_its_socket_also_through_a_link_and_after_its_end(tmp_path: Path) -> None:
     demo = tmp_path / f"{PREFIX}x"
     path = str(demo / "node1" / "hashelld.sock")
@@ -84,6 +94,15 @@ def test_a_demo_is_known_by_its_socket_also_through_a_link_and_after_its_end(tmp
     (tmp_path / "link").symlink_to(path)
     assert demo_of(str(tmp_path / "link")) == str(demo)
     assert demo_of(SOCKET_DEFAULT) == demo_of("") == ""
+
+
+@pytest.mark.needs("root")
+def test_the_demo_of_another_user_is_not_trusted(tmp_path: Path) -> None:
+    demo = tmp_path / f"{PREFIX}x"
+    demo.mkdir()
+    (demo / STAND_IN).touch()
+    os.chown(demo, 65534, 65534)
+    assert demo_of(str(demo / "node1" / "hashelld.sock")) == ""
 
 
 @pytest.mark.parametrize(

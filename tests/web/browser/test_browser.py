@@ -253,4 +253,6 @@ def test_a_killed_node_is_seen_without_a_reload(window: Window, cluster: DemoClu
 def test_a_page_says_since_when_it_is_not_current(window: Window, cluster: DemoCluster) -> None:
     page = window.open("/")
     cluster.kill(cluster.nodes[0])
+    page.get_by_text("as node2 sees it").first.wait_for()  # The page of a demo goes on while any daemon answers.
+    cluster.kill(cluster.nodes[1])
     page.locator("#live", has_text="NOT CURRENT since").wait_for()
