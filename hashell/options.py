@@ -17,6 +17,8 @@ class Options(msgspec.Struct, kw_only=True):
     """Change nothing, and tell what would happen."""
     is_script: bool = False
     """The commands come from a file or a program. They are not asked whether a service may run nowhere."""
+    stages_failure: bool = False
+    """The command breaks a node of the demo on purpose. That is no change to be warned of."""
     tells_effects: bool = True
     """Say what the cluster does after a change. Programs that answer as other clusters' commands do not."""
     wait: bool = False

@@ -16,6 +16,8 @@ BUDGET_S: Final = 0.2
 
 def cautions(session: Session, found: Forecast) -> tuple[str, ...]:
     """What is worse after a change than before it, a sentence each."""
+    if session.options.stages_failure:
+        return ()
     if not found.placement or not found.after.has_quorum or len(found.after.nodes) < 2:
         return ()
     if any(change.verb == "fence" for change in found.planned.changes):

@@ -112,7 +112,7 @@ class DemoClient:
             old, self._client = self._client, OneShotClient(socket)
             old.close()
 
-    def roam(self) -> None:
+    def roam(self, *, is_silent: bool = False) -> None:
         """Go on through another node if this daemon has ended, and say so."""
         leader = self._leader or self
         wanted = leader.chosen or leader.socket
@@ -130,7 +130,7 @@ class DemoClient:
                 raise
             ended = node_of(self.socket)
             self._switch(others[0])
-            if self.tell is not None:
+            if self.tell is not None and not is_silent:
                 told = f"The daemon of {ended} has ended. This shell goes on through {node_of(self.socket)}."
                 self.tell("\n".join((told, *(f"  hashell --socket {one}" for one in others))))
 

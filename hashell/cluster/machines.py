@@ -107,8 +107,9 @@ class Machines:
         self.require_service(verb, (node,))
         return self.run_on(node, service_line(verb))
 
-    def after_stop(self) -> None:
-        """Daemons were stopped, perhaps also the one that the shell talks to."""
+    def after_stop(self) -> str:
+        """Daemons were stopped. If the shell goes on through another node because of that, returns its name."""
+        return ""
 
     def kill_daemon(self, pid: int) -> str:
         """Kill the daemon that the shell talks to, for its supervisor to restart it. Returns why that failed."""
@@ -262,13 +263,15 @@ class DemoMachines(Machines):
             return Ended(code=1, err=str(refusal))
         return Ended(code=0)
 
-    def after_stop(self) -> None:
-        """The prompt goes on through another node, and says so now."""
+    def after_stop(self) -> str:
+        """The prompt leaves a node that is stopped."""
         from hashell.client.demo_client import DemoClient
 
+        before = self.own_node()
         if isinstance(client := self._session.live_client, DemoClient):
             with suppress(Unreachable):
-                client.roam()
+                client.roam(is_silent=True)
+        return "" if self.own_node() == before else self.own_node()
 
     def kill_daemon(self, pid: int) -> str:
         """The demo kills it and starts another. A daemon that dies in any other way takes its node with it."""

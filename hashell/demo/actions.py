@@ -61,7 +61,7 @@ class RunningDemo:
         """Switch a node off without a word to the others."""
         if self._state(node) == "off":
             return self._said(node, f"{node} is off already.", is_changed=False)
-        self._session.intend(f"kill all processes of {node}", events=self._loss(node))
+        self._intend_loss(f"kill all processes of {node}", node)
         moved = self._leave(node)
         self._states = order(self._folder, "off", node)
         return self._lost(node, f"Killed {node}: its daemon and its resources are gone.", moved)
@@ -73,7 +73,7 @@ class RunningDemo:
             return self._said(node, f"{node} is cut off already.", is_changed=False)
         if state != "running":
             raise Refused(f"{node} is {state}. Bring it back first: demo revive {node}")
-        self._session.intend(f"cut {node} off from the other nodes", events=self._loss(node))
+        self._intend_loss(f"cut {node} off from the other nodes", node)
         moved = self._leave(node)
         self._states = order(self._folder, "cut", node)
         return self._lost(node, f"Cut {node} off: it runs on, but no other node hears it.", moved)
@@ -138,6 +138,10 @@ class RunningDemo:
 
     def _is_majority(self, count: int) -> bool:
         return 2 * count > len(self._states)
+
+    def _intend_loss(self, deed: str, node: str) -> None:
+        self._session.options.stages_failure = True
+        self._session.intend(deed, events=self._loss(node))
 
     def _loss(self, node: str) -> tuple[Event, ...]:
         """What the others see. Nothing new, if they do not see the node now."""

@@ -111,9 +111,10 @@ def _unit(session: Session, verb: str, nodes: tuple[str, ...], *, is_all: bool) 
     for node in names:
         with session.progress.waiting(f"{_DOING.get(verb, 'disabling')} hashelld on {node}"):
             answers.append((node, machines.service(verb, node)))
-    if verb == "stop":
-        machines.after_stop()
-    done = Message(text=_DONE[verb].format(listed(names)), data={"nodes": list(names), "verb": verb})
+    text = _DONE[verb].format(listed(names))
+    if verb == "stop" and (other := machines.after_stop()):
+        text += f" This shell goes on through {other}."
+    done = Message(text=text, data={"nodes": list(names), "verb": verb})
     return refuse_failures(answers, done)
 
 

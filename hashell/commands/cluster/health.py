@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from hashell.cluster.machines import machines_of
 from hashell.commands.cluster.quorum import unresolved
 from hashell.grammar.registry import command
 from hashell.outcomes import Finding, Message, Outcome, Table
@@ -20,7 +21,7 @@ def cluster_health(session: Session) -> Outcome:
 
     shown = report(session, is_thorough=True)
     names = sorted({*shown.status.quorum.voters, *(one.node for one in shown.nodes)})
-    found = in_order((*shown.findings, *without_address(unresolved(names))))
+    found = in_order((*shown.findings, *without_address(() if machines_of(session).demo else unresolved(names))))
     verdict = "" if shown.readiness is None else shown.readiness.verdict
     if not found:
         return Message(text=f"No problems found.\n{verdict}".strip(), data={"findings": [], "readiness": verdict})

@@ -83,7 +83,9 @@ def test_a_node_is_killed_and_revived_and_web_stays_away_until_failback(demo: De
     assert prompt.places() == ["node1"]
     with pytest.raises(NoSuch, match="Its nodes are node1, node2, node3"):
         prompt.say("demo kill node9")
-    assert "This shell goes on through node2." in prompt.say("demo kill node1").text
+    killed = prompt.say("demo kill node1")
+    assert "This shell goes on through node2." in killed.text
+    assert killed.warnings == ()
     assert demo.nodes[0].pids() == []
     prompt.await_place("node2", "node3")
     for line, first in (("demo revive ", ("node1", "off")), ("demo kill ", ("node2", "running"))):
@@ -133,9 +135,9 @@ def test_a_command_of_mon_takes_the_whole_shell_to_another_node(prompt: Prompt) 
 def test_cluster_stop_and_start_act_on_the_daemons_of_the_demo(demo: DemoCluster, prompt: Prompt) -> None:
     with closing(OneShotClient(demo.nodes[0].socket)) as open_shell:
         open_shell.ask(GetStatus())
-        assert prompt.say("cluster stop").text == "Stopped hashelld on node1."
+        assert prompt.say("cluster stop").text == "Stopped hashelld on node1. This shell goes on through node2."
         assert demo.nodes[0].pids() == []
-        assert "goes on through node2" in prompt.warnings[0]
+        assert prompt.warnings == []
         assert prompt.say("cluster start").text == "Started hashelld on node1."
         assert isinstance(open_shell.ask(GetStatus()), StatusIs), "the first command after a restart works"
     prompt.say("cluster stop --all")
@@ -183,6 +185,7 @@ def test_a_new_demo_verifies_without_warnings_and_names_its_stand_ins(prompt: Pr
     verified = prompt.say("verify")
     assert verified.warnings == ()
     assert "no errors, no warnings" in verified.text
+    assert "/etc/hosts" not in repr(run_line(prompt.session, "cluster health").outcome)
     told = prompt.say("configure primitive u systemd:hashell-test-none --force")
     assert any("a stand-in for systemd:hashell-test-none" in one for one in told.warnings)
     prompt.await_place("node1", "node2", "node3", resource="u")
