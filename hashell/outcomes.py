@@ -54,7 +54,7 @@ class Incidents(msgspec.Struct, frozen=True, kw_only=True, tag="incidents"):
 
     incidents: tuple[Incident, ...]
     table: Table
-    planned: Table | None = None
+    planned_table: Table | None = None
     """Among outages: the planned interruptions, which people see apart."""
 
 

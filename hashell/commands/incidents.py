@@ -58,7 +58,7 @@ def history_outages(session: Session, *names: Name, limit: Limit = 50, since: Mo
     if not planned:
         return Incidents(incidents=members, table=_outages(outages, "", "Nothing is recorded."))
     return Incidents(
-        incidents=members, table=_outages(outages, "Outages", "None."), planned=_outages(planned, "Planned")
+        incidents=members, table=_outages(outages, "Outages", "None."), planned_table=_outages(planned, "Planned")
     )
 
 

@@ -32,4 +32,4 @@ def render_table(table: Table, theme: Theme) -> list[str]:
 def render_incidents(incidents: Incidents, theme: Theme) -> list[str]:
     """Their tables."""
     lines = render_table(incidents.table, theme)
-    return lines if incidents.planned is None else [*lines, "", *render_table(incidents.planned, theme)]
+    return lines if incidents.planned_table is None else [*lines, "", *render_table(incidents.planned_table, theme)]

@@ -116,7 +116,8 @@ def check_json(outcome: Outcome | None) -> None:
         return
     assert body.pop("schema") == SCHEMA
     kind = TYPES[body.pop("type")]
-    assert set(body) == set(kind.__struct_fields__) - {"headings", "table", "told"}  # These are for people only.
+    for_people = {"headings", "table", "planned_table", "told"}
+    assert set(body) == set(kind.__struct_fields__) - for_people
     if kind is Table:
         assert all(list(row) == body["columns"] for row in body["rows"])
         assert all(isinstance(value, str) for row in body["rows"] for value in row.values())

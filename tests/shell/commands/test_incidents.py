@@ -130,9 +130,11 @@ def test_a_group_is_one_outage_and_planned_moves_stand_apart() -> None:
     for line in ("history outages", "history outages mail", "history outages apps --limit 1"):
         outcome = shell.run(line)
         assert isinstance(outcome, Incidents)
-        assert outcome.planned is not None
+        assert outcome.planned_table is not None
         assert [row[1:4] for row in outcome.table.rows] == [("11.0s", "apps", DOWN.reason)]
-        assert [row[1:] for row in outcome.planned.rows] == [("3.0s", "apps", "node1 in standby", "started on node2")]
+        assert [row[1:] for row in outcome.planned_table.rows] == [
+            ("3.0s", "apps", "node1 in standby", "started on node2")
+        ]
         listed = json.loads(to_json(outcome))["incidents"]
         assert [(one["resource"], one["is_planned"]) for one in listed] == [
             ("disk", False),
