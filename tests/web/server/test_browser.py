@@ -64,7 +64,7 @@ def test_a_page_gets_what_changed_and_nothing_else(site: Site) -> None:
     first = stream.until('"matrix"')
     assert "quorum" in pieces(first)
     browser.post("/run", command="resource stop web")
-    changed = stream.until("web is no longer started")
+    changed = stream.until("web stopped on node1")
     assert changed[-1][1] == "told"
     assert "matrix" in pieces(changed)
     assert "quorum" not in pieces(changed)
@@ -80,7 +80,7 @@ def test_many_open_pages_are_computed_once(site: Site) -> None:
     before, asked = hub.looks, len(site.cluster.asked)
     browser.post("/run", command="resource stop web")
     for stream in streams:
-        stream.until("web is no longer started")
+        stream.until("web stopped on node1")
     assert hub.looks - before <= 4
     assert len(site.cluster.asked) - asked < 40
     for stream in streams:
@@ -120,7 +120,7 @@ def test_a_browser_that_stops_reading_is_dropped_and_harms_nobody(site: Site) ->
 
         wait_until(is_dropped, 20.0, "the lazy browser is dropped")
         browser.post("/run", command="resource stop web")
-        stream.until("web is no longer started")
+        stream.until("web stopped on node1")
 
 
 def test_a_page_of_something_that_is_gone_is_not_current(site: Site) -> None:
