@@ -9,7 +9,7 @@ import msgspec
 from hashell.changing.gate import Gate
 from hashell.errors import Refused
 from hashell.grammar.bind import Call, Target, call_of
-from hashell.grammar.registry import EVERYWHERE
+from hashell.grammar.registry import EVERYWHERE, Command
 from hashell.options import Options
 from hashell.outcomes import Checked, Message, Outcome, Readiness, Simulation
 from hashell.session import Session
@@ -77,7 +77,7 @@ def _run(session: Session, wanted: Call | Target | None) -> Ran:
 def _through_gate(session: Session, call: Call) -> Outcome | None:
     """Carry out a command so that all its changes pass the gate."""
     is_dry = session.options.dry_run
-    if call.command.changes and call.command.path not in _COPIES:
+    if _takes_absent_file(session, call.command):
         session.needs_file = False
     gate = Gate()
     session.gate = gate.admit
@@ -93,6 +93,13 @@ def _through_gate(session: Session, call: Call) -> Outcome | None:
         options[DRY_RUN] = True
     tried = msgspec.structs.replace(call, options=options)
     return rehearse(session, lambda: _carry_out(session, tried), has_own_preview=call.command.has_own_dry_run)
+
+
+def _takes_absent_file(session: Session, command: Command) -> bool:
+    """Is a CIB file that does not exist an empty one? It is for `configure`, but it is not verified or copied."""
+    if command.path in _COPIES or command.name == "verify":
+        return False
+    return command.changes or command.path == "configure show" or session.level == command.level == CONFIGURE
 
 
 def _wait(session: Session, gate: Gate) -> None:

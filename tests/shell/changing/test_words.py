@@ -175,7 +175,7 @@ def test_a_line_that_lacks_something_says_what_and_then_the_usage(line: str) -> 
         Shell().run(line)
 
 
-@pytest.mark.parametrize("line", ["configure verify", "verify", "status", "configure show", "configure save a.crm"])
+@pytest.mark.parametrize("line", ["configure verify", "verify", "status", "configure preview", "configure save a.crm"])
 def test_a_cib_file_that_does_not_exist_is_an_error(
     line: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -186,7 +186,8 @@ def test_a_cib_file_that_does_not_exist_is_an_error(
 
 
 def test_a_cib_file_that_does_not_exist_is_created_by_a_change(tmp_path: Path) -> None:
-    (tmp_path / "script").write_text("configure\nnode n1\nshow\ncommit\n")
+    (tmp_path / "script").write_text("configure\nshow\ndiff\nnode n1\nshow\ncommit\n")
+    assert main(["--cib", str(tmp_path / "one.xml"), "configure", "show"]) == 0
     assert main(["--cib", str(tmp_path / "one.xml"), "configure", "node", "n1"]) == 0
     assert main(["--cib", str(tmp_path / "two.xml"), "-f", str(tmp_path / "script")]) == 0
     assert (tmp_path / "one.xml").read_text() == (tmp_path / "two.xml").read_text()
