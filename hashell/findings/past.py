@@ -31,20 +31,23 @@ _BREAK: Final = "planned interruption"
 
 
 def earlier(facts: Facts) -> Iterator[Finding]:
-    """How much went wrong in the last day, and was repaired. Double runs and devices that still fail are told apart."""
+    """How much went wrong in the last day, and was repaired. What was planned did not go wrong.
+
+    Double runs and devices that still fail are told apart.
+    """
     status = facts.status
     over = [one for one in status.incidents if is_open_to_acknowledge(one) and one.kind != DOUBLE]
     unfenced = failed_fencings(status)
     over = [one for one in over if not (one.kind == FENCING and one.node in unfenced)]
     counts = counts_of(over, status, facts.cib)
+    del counts[_MOVE], counts[_BREAK]
     if not counts:
         return
-    is_harmless = counts.keys() <= {_MOVE, _BREAK}
     text = f"in the last 24 hours the cluster had {summary_of(counts)}"
-    text += "" if is_harmless else f"; {by_count(counts.total(), 'it is', 'all are')} over"
+    text += f"; {by_count(counts.total(), 'it is', 'all are')} over"
     look = "history events --since 24h"
     if status.can_acknowledge:
-        yield Finding(NOTE, "earlier", "EARLIER", f"{text}. See {look}", command="acknowledge")
+        yield Finding(NOTE, "earlier", "EARLIER", f"{text} (details: {look})", command="acknowledge")
     else:
         yield Finding(NOTE, "earlier", "EARLIER", text, command=look)
 

@@ -235,7 +235,7 @@ SITUATIONS: dict[str, Situation] = {
     "two nodes with fencing": Situation(lambda: Scene(2), 0),
     "a resource is stopped on purpose": Situation(lambda: Scene().run("resource stop stack"), 0),
     "a failure was repaired": Situation(lambda: Scene().crash(), 0, "EARLIER"),
-    "a node is back from standby": Situation(back_from_standby, 0, "EARLIER"),
+    "a node is back from standby": Situation(back_from_standby, 0, ""),
     "a database has a replica that can be promoted": Situation(lambda: _database(10, 5, 5), 0),
     "fencing is off": Situation(lambda: Scene(stonith=False), 1, "UNSAFE"),
     "a node is in standby": Situation(lambda: _standby(Scene()), 1, "STANDBY"),

@@ -96,9 +96,8 @@ def test_a_waiting_takeover_says_how_long_it_still_waits() -> None:
 def test_a_planned_move_is_no_outage_and_a_group_counts_once() -> None:
     scene = Scene()
     scene.run("resource stop alpha beta gamma fencing").run(f"node standby {scene.home('disk')}")
-    sentence = "in the last 24 hours the cluster had 1 planned move"
-    assert [line.partition(".")[0] for line in lines_of(scene, "EARLIER")] == [sentence]
-    assert texts_for_released(scene, "EARLIER") == [sentence]
+    assert lines_of(scene, "EARLIER") == texts_for_released(scene, "EARLIER") == []
+    assert "acknowledge 1 planned move:" in screen(scene, "acknowledge --dry-run")
 
 
 def test_the_outage_of_a_group_counts_once() -> None:
