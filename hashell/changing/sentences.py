@@ -7,11 +7,14 @@ from typing import Final
 
 from hashell.errors import HashellError
 from hashell.grammar.secrecy import repeated
+from hashell.intent import Intent
 from hashell.outcomes import Change, Planned
 from hashell.planning.changes import Placement
 from hashell.planning.consequences import Forecast
 from hashell.planning.preview import active
 from hashell.session import Session
+from hashelld.cib.edit import Put
+from hashelld.model.administration import AclRole, AclTarget, Alert, Topology
 from hashelld.model.duration import format_duration
 from hashelld.model.history import read_fail_count_name
 from hashelld.model.ids import without_number
@@ -21,6 +24,7 @@ from hashelld.wire import client as wire
 
 NAMED_MAX: Final = 8
 """A sentence names so many resources or changes, and counts the others."""
+_BYSTANDERS: Final = (AclRole, AclTarget, Alert, Topology)
 
 
 def losses(planned: Planned, modal: str = "") -> str:
@@ -36,16 +40,26 @@ def losses(planned: Planned, modal: str = "") -> str:
     return " ".join(parts)
 
 
-def effect(session: Session, found: Forecast) -> str:
-    """What the cluster does after a change; after a wait, what it did. Only a terminal is told that this is nothing."""
+def effect(session: Session, intent: Intent, found: Forecast) -> str:
+    """What the cluster does after a change; after a wait, what it did.
+
+    That it does nothing is told only at a terminal, and only after a change that might have moved something.
+    """
     changes = _told(found.planned)
     if not changes:
-        return "No resource starts, stops or moves." if session.is_interactive and not session.options.is_script else ""
+        is_news = session.is_interactive and not session.options.is_script and _concerns_placement(intent)
+        return "No resource starts, stops or moves." if is_news else ""
     if session.has_waited and (surprise := _surprise(session, found)):
         return surprise
     told = f"The cluster {'did' if session.has_waited else 'now does'}: {actions(changes)}."
     lost = losses(found.planned)
     return f"{told} {'Now' if session.has_waited else 'Then'} {lost}" if lost else told
+
+
+def _concerns_placement(intent: Intent) -> bool:
+    """Does it change something that decides where resources run? Acknowledging, a cleanup or an alert does not."""
+    edits = (edit for edit in intent.edits if not (isinstance(edit, Put) and isinstance(edit.object, _BYSTANDERS)))
+    return any(edits) or any(isinstance(request, wire.SetAttribute | wire.SetTicket) for request in intent.requests)
 
 
 def facts(planned: Planned) -> dict[str, object]:

@@ -296,6 +296,11 @@ def test_a_terminal_is_told_that_nothing_moves() -> None:
     assert said(Shell(), "node standby node3").effect == ""
 
 
+@pytest.mark.parametrize("line", ["resource cleanup web", "configure alert mail /bin/true"])
+def test_it_is_not_told_where_nobody_expects_a_move(line: str) -> None:
+    assert said(Shell(answers=True), line).effect == ""
+
+
 def test_scripts_get_the_effect_beside_standard_output(capsys: pytest.CaptureFixture[str]) -> None:
     done = said(Shell(), "node standby node1")
     show(done, sys.stdout)
