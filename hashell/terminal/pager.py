@@ -12,7 +12,7 @@ from typing import Final, TextIO
 from hashell.errors import Refused
 from hashell.files import append_file, write_file
 from hashell.outcomes import Message, Outcome
-from hashell.views.render import show, theme_of, written
+from hashell.views.render import show, tell_warnings, theme_of, written
 
 
 SH: Final = "/bin/sh"
@@ -24,6 +24,7 @@ def show_paged(outcome: Outcome, stream: TextIO, *, as_json: bool, pager: str) -
     if pager and not isinstance(outcome, Message):
         text = written(outcome, theme_of(stream, is_tty=True), as_json=as_json)
         if _is_long(text) and _page(text, pager):
+            tell_warnings(outcome)
             return
     show(outcome, stream, as_json=as_json, is_tty=True)
 
@@ -34,6 +35,7 @@ def show_piped(outcome: Outcome, program: str, *, as_json: bool) -> None:
     theme = theme_of(sys.stdout, is_tty=is_pager)
     theme.has_colour = False
     _feed(written(outcome, theme, as_json=as_json), [SH, "-c", program])
+    tell_warnings(outcome)
 
 
 def show_in_file(outcome: Outcome | None, path: str, *, as_json: bool, appends: bool) -> None:

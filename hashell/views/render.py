@@ -64,18 +64,27 @@ def render(outcome: Outcome, theme: Theme) -> list[str]:
 def show(outcome: Outcome, stream: TextIO, *, as_json: bool = False, is_tty: bool = False) -> None:
     """Write an outcome, and its warnings to standard error; an empty text writes nothing."""
     aside = ""
-    if isinstance(outcome, Planned):
-        warn(outcome.warnings)
-    elif isinstance(outcome, Listing) and not as_json:
+    has_errors = isinstance(outcome, Planned) and bool(outcome.errors)  # They come first, and the warnings last.
+    if not has_errors:
+        tell_warnings(outcome)
+    if isinstance(outcome, Listing) and not as_json:
         aside = outcome.told
-    elif isinstance(outcome, Message):
-        tell(*_warned(outcome.warnings), *outcome.notes)
-        if not is_tty and not as_json:  # Scripts read standard output, which has only the message.
-            aside, outcome = outcome.effect, replace(outcome, effect="")
+    elif isinstance(outcome, Message) and not is_tty and not as_json:
+        aside, outcome = outcome.effect, replace(outcome, effect="")  # Scripts read only the message.
     stream.write(written(outcome, theme_of(stream, is_tty=is_tty), as_json=as_json))
     stream.flush()
+    if has_errors:
+        tell_warnings(outcome)
     if aside:
         tell(clean(aside))
+
+
+def tell_warnings(outcome: Outcome) -> None:
+    """Write the warnings and notes of an outcome to standard error, wherever the outcome itself goes."""
+    if isinstance(outcome, Planned):
+        warn(outcome.warnings)
+    elif isinstance(outcome, Message):
+        tell(*_warned(outcome.warnings), *outcome.notes)
 
 
 def tell(*messages: str) -> None:

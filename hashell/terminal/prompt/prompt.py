@@ -24,7 +24,7 @@ from hashell.draft import Stayed
 from hashell.errors import HashellError
 from hashell.grammar.lines import CLEAR, Step, first_step
 from hashell.grammar.pasted import statements, unfolded
-from hashell.outcomes import Message
+from hashell.outcomes import Message, Outcome, Planned
 from hashell.run import Ran
 from hashell.session import Session
 from hashell.settings import Settings, read
@@ -180,7 +180,7 @@ class Prompt:
                 show_piped(ran.outcome, program, as_json=ran.as_json)
             else:
                 self._show(ran)
-            self._print_remarks(found)
+            self._print_remarks(found, ran.outcome)
             if step.rest and isinstance(ran.outcome, Message) and ran.exit_code:
                 return False  # In `verify; commit`, errors end the line, as they end a script.
         except Stayed:
@@ -204,9 +204,12 @@ class Prompt:
             pager = "" if self._dumb is not None else self._settings.pager
             show_paged(ran.outcome, sys.stdout, as_json=ran.as_json, pager=pager)
 
-    def _print_remarks(self, remarks: tuple[Remark, ...]) -> None:
-        """Print the mistakes of a statement that is now in the draft: a commit would refuse it, or warn."""
-        tell(*(f"{'warning' if one.is_warning else 'error'}: {one.text_with_hint}" for one in remarks))
+    def _print_remarks(self, remarks: tuple[Remark, ...], outcome: Outcome | None) -> None:
+        """Print the mistakes of a statement that is now in the draft, unless the command has told them itself."""
+        told = outcome.warnings if isinstance(outcome, Message | Planned) else ()
+        told += outcome.errors if isinstance(outcome, Planned) else ()
+        new = (one for one in remarks if not any(one.text in text for text in told))
+        tell(*(f"{'warning' if one.is_warning else 'error'}: {one.text_with_hint}" for one in new))
 
     def _read(self) -> str:
         if self._prompt is None:

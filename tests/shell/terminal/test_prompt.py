@@ -76,3 +76,28 @@ def test_control_c_discards_the_line_and_control_d_leaves(terminal, tmp_path):
     child.close()
     assert child.exitstatus == 0
     assert "nosuch" in (tmp_path / "hashell" / "history").read_text()
+
+
+SHORT = "configure primitive a ocf:hashell:Dummy op monitor interval=1s timeout=1s"
+
+
+def answer_to(child: pexpect.spawn, line: str) -> str:
+    """All that the prompt prints for a line; it then ends."""
+    child.send(f"{line}\r")
+    child.expect(r"\n[^\n]*web\.crm\)?# ")
+    printed = str(child.before)
+    child.send("quit\r")
+    child.expect(pexpect.EOF)
+    return printed
+
+
+@pytest.mark.parametrize("more", ["", " --dry-run", " | cat", " --dry-run | cat"])
+def test_a_warning_is_printed_once(terminal, more):
+    printed = answer_to(terminal("dumb", 200), SHORT + more)
+    assert printed.count("is shorter than the recommended") == printed.count("[short-timeout]") == 1
+
+
+def test_a_preview_has_its_errors_before_its_warnings(terminal):
+    line = f"configure; {SHORT.removeprefix('configure ')}; primitive b ocf:hashell:Dumy; preview; discard --yes; up"
+    printed = answer_to(terminal("dumb", 200), line)
+    assert printed.index("error: [unknown-agent]") < printed.index("warning: [short-timeout]")
