@@ -8,6 +8,7 @@ import re
 import socket
 import subprocess
 import sys
+import tomllib
 from pathlib import Path
 
 import pytest
@@ -177,3 +178,26 @@ def test_tab_at_a_terminal(folder, shell):
             terminal.await_text("ID: a name for the new resource")
     finally:
         terminal.close()
+
+
+@pytest.mark.slow
+@pytest.mark.needs("fish")
+def test_fish_completes_after_the_steps_of_the_manual(folder):
+    """The steps run in a folder that stands for /, and fish reads its completions from the place that it names."""
+    steps = re.search(
+        r"link its files:\s+```text\n(.*?)```", (ROOT / "man/hashelld-operation.7.md").read_text(), re.DOTALL
+    )
+    assert steps is not None
+    settings = tomllib.loads((ROOT / "pyproject.toml").read_text())
+    for source, target in settings["tool"]["hatch"]["build"]["targets"]["wheel"]["shared-data"].items():
+        installed = folder / "opt/hashell" / target
+        installed.parent.mkdir(parents=True, exist_ok=True)
+        installed.symlink_to(ROOT / source)
+    subprocess.run(["sh", "-ec", steps[1].replace(" /", f" {folder}/")], check=True, cwd=folder)
+    script = (
+        f"set fish_complete_path {folder}$fish_complete_path; complete -C 'hashell failb'; complete -C 'hashelld ke'"
+    )
+    environment = {"HOME": str(folder), "PATH": path_with(folder)}
+    (folder / "hashelld").symlink_to("hashell")
+    done = subprocess.run(["fish", "-c", script], capture_output=True, text=True, check=True, env=environment)
+    assert [line.split()[0] for line in done.stdout.splitlines()] == ["failback", "keygen"]
