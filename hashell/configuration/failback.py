@@ -206,7 +206,7 @@ def _ended_later_by_signals() -> Iterator[None]:
 
 def _table(changes: Sequence[Change]) -> Table:
     rows = tuple(
-        (one.resource, one.verb, " to ".join((listed(one.nodes), *filter(None, [one.to]))), one.reason)
+        (one.resource, one.verb, " → ".join((listed(one.nodes), *filter(None, [one.to]))), one.reason)
         for one in changes
     )
     names = interrupted(changes)

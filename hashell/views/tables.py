@@ -18,9 +18,10 @@ def render_table(table: Table, theme: Theme) -> list[str]:
     lines = [theme.paint(clean(table.title), Style.HEADING)] if table.title else []
     indent = "  " if table.title else ""
     if table.rows:
+        arrow = theme.mark("arrow")
         header = [Cell(column, Style.DIM) for column in table.headings or table.columns]
         body = [
-            [Cell(cell, Style.NAME if at == 0 else Style.PLAIN) for at, cell in enumerate(r)]
+            [Cell(cell.replace("→", arrow), Style.PLAIN if at else Style.NAME) for at, cell in enumerate(r)]
             for r in table.told or table.rows
         ]
         lines += columns(theme, [header, *body], indent=indent)

@@ -19,7 +19,7 @@ from hashelld.cib.edit import Edit, Put
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
 from hashelld.model.resource import value_of, with_value
-from hashelld.model.wording import stated
+from hashelld.model.wording import by_count, stated
 from hashelld.wire.client import Done, SetAttribute
 
 
@@ -66,7 +66,33 @@ def node_online(
     wish = replace(_wish(session, nodes, is_all=all_), is_on=False)
     if failback:
         return _online_with_failback(session, wish)
-    return _switch(session, wish, "standby", "on", "online again", wait=wait)
+    staying = _staying_away(session, wish)
+    said = _switch(session, wish, "standby", "on", "online again", wait=wait)
+    return replace(said, text=f"{said.text}\n{staying}") if staying and isinstance(said, Message) else said
+
+
+def _end_of_standby(session: Session, wish: Wish) -> Intent:
+    cib = session.applied().cib
+    return Intent(
+        edits=tuple(edit for node in wish.nodes for edit in _edits(session, cib, node, wish, "standby", "on")),
+        requests=tuple(SetAttribute(node=node, name="standby") for node in _passing(session, wish, "standby")),
+    )
+
+
+def _staying_away(session: Session, wish: Wish) -> str:
+    """For a user at a terminal: what is at home on these nodes, and will not come back by itself."""
+    if not session.is_interactive or session.options.is_script or not session.client.has_cluster:
+        return ""
+    from hashell.findings.facts import some
+    from hashell.planning.consequences import changed
+    from hashell.planning.failback import away_from_home
+    from hashell.planning.failovers import read_past
+
+    view = changed(session.applied_view(), _end_of_standby(session, wish))
+    away = away_from_home(view, read_past(session.client, session.status()))
+    names = dict.fromkeys(one.subject for one in away if one.is_ready and one.home in wish.nodes)
+    stay = by_count(len(names), "stays where it is; failback moves it", "stay where they are; failback moves them")
+    return f"{some(names)} {stay} home." if names else ""
 
 
 def _online_with_failback(session: Session, wish: Wish) -> Outcome:
@@ -74,11 +100,8 @@ def _online_with_failback(session: Session, wish: Wish) -> Outcome:
     from hashell.planning.consequences import changed
 
     check_cluster(session)
-    passing = _passing(session, wish, "standby")
-    cib = session.applied().cib
-    edits = tuple(edit for node in wish.nodes for edit in _edits(session, cib, node, wish, "standby", "on"))
+    intent = _end_of_standby(session, wish)
     if session.options.dry_run:
-        intent = Intent(edits=edits, requests=tuple(SetAttribute(node=node, name="standby") for node in passing))
         return foresee_failback(session, (), wish.nodes, changed(session.applied_view(), intent))
     session.options.tells_effects = False
     waits, session.options.wait = session.options.wait, True
@@ -89,7 +112,7 @@ def _online_with_failback(session: Session, wish: Wish) -> Outcome:
         said = fail_back(session, (), wish.nodes)
     except Refused as refusal:
         raise Failed(f"{ended} But {refusal}") from refusal
-    data = {**said.data, "changed": bool(edits or passing or said.data["changed"])}
+    data = {**said.data, "changed": bool(intent.concerns_cluster or said.data["changed"])}
     return replace(said, text=f"{stated(wish.nodes, 'is online again.')}\n{said.text}", data=data)
 
 

@@ -64,8 +64,8 @@ class Cluster(Shell):
 
     client: TimedClient
 
-    def __init__(self, text: str, base: str = BASE) -> None:
-        super().__init__(base)
+    def __init__(self, text: str, base: str = BASE, *, answers: bool | None = None) -> None:
+        super().__init__(base, answers=answers)
         self.client = self.session.client = TimedClient(base + text)
 
     def said(self, line: str) -> str:

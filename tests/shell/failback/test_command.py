@@ -42,6 +42,15 @@ def test_it_moves_home_and_leaves_the_configuration_as_it_was(line: str, stickin
     assert cluster.said("failback") == "Nothing to do: no resource is away from home."
 
 
+@pytest.mark.parametrize(
+    ("stickiness", "more"), [("1000", ["web stays where it is; failback moves it home."]), ("0", [])]
+)
+def test_the_end_of_a_standby_names_what_stays_away(stickiness: str, more: list[str]):
+    cluster = Cluster(WEB, BASE.replace("1000", stickiness), answers=True)
+    cluster.said("node standby node1")
+    assert cluster.said("node online node1").split("\n") == ["node1 is online again.", *more]
+
+
 def test_help_explains_it():
     assert "A resource's home is where" in " ".join(Cluster(WEB).run("help failback").text.split())
 
