@@ -84,11 +84,11 @@ def _staying_away(session: Session, wish: Wish) -> str:
     if not session.is_interactive or session.options.is_script or not session.client.has_cluster:
         return ""
     from hashell.findings.facts import some
-    from hashell.planning.consequences import changed
+    from hashell.planning.consequences import forecast
     from hashell.planning.failback import away_from_home
     from hashell.planning.failovers import read_past
 
-    view = changed(session.applied_view(), _end_of_standby(session, wish))
+    view = forecast(session.applied_view(), _end_of_standby(session, wish), frozenset()).after
     away = away_from_home(view, read_past(session.client, session.status()))
     names = dict.fromkeys(one.subject for one in away if one.is_ready and one.home in wish.nodes)
     stay = by_count(len(names), "stays where it is; failback moves it", "stay where they are; failback moves them")
