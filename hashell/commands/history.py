@@ -108,8 +108,11 @@ def history_log(session: Session, *ids: PastResource, limit: Limit = 30, since: 
 
 @command(LEVEL, "events", examples=("history events", "history events --since 10min", "history events --all"))
 def history_events(session: Session, *, limit: Limit = 50, since: Moment | None = None, all_: All = False) -> Outcome:
-    """Show what happened, newest last: commits, nodes, failures, outages, moves, and the last starts and stops."""
-    return _told(session, lambda event: all_ or not event.is_routine, limit, since)
+    """Show what happened, newest last: commits, nodes, failures, outages, moves, and the last starts and stops.
+
+    With --all or --json, probes and monitors that succeeded are listed, too.
+    """
+    return _told(session, lambda event: all_ or session.options.json or not event.is_routine, limit, since)
 
 
 @command(LEVEL, "resource", examples=("history resource web", "history resource web.*"))
