@@ -27,6 +27,8 @@ class Options(msgspec.Struct, kw_only=True):
     """How long to wait at most."""
     shows_secrets: bool = True
     """Print secrets such as passwords. On a terminal this is off, unless the user asks for it."""
+    asks_for_secrets: bool = False
+    """The user has given --show-secrets. Without it, a dry run masks them also in a pipe: it often ends in a log."""
     width: int = 80
     """The columns for texts that commands lay out themselves, such as help."""
 

@@ -11,7 +11,7 @@ from hashell.errors import Refused
 from hashell.grammar.bind import Call, Target, call_of
 from hashell.grammar.registry import EVERYWHERE, Command
 from hashell.options import Options
-from hashell.outcomes import Checked, Message, Outcome, Readiness, Simulation
+from hashell.outcomes import Checked, Message, Outcome, Planned, Readiness, Simulation
 from hashell.session import Session
 from hashelld.wire.client import StatusIs
 
@@ -69,9 +69,18 @@ def _run(session: Session, wanted: Call | Target | None) -> Ran:
     session.options.wait = session.options.wait or wanted.options.get("wait") is True
     session.options.dry_run = before.dry_run or wanted.options.get(DRY_RUN) is True
     try:
-        return Ran(_through_gate(session, wanted), session.options.json)
+        return Ran(_masked(session, _through_gate(session, wanted)), session.options.json)
     finally:
         session.options, session.gate = before, outer
+
+
+def _masked(session: Session, outcome: Outcome | None) -> Outcome | None:
+    """The actions of a plan carry the parameters of their resources, which --json prints."""
+    if not isinstance(outcome, Planned) or session.options.shows_secrets:
+        return outcome
+    from hashell.configuration.masking import masked_transition
+
+    return msgspec.structs.replace(outcome, transition=masked_transition(outcome.transition))
 
 
 def _through_gate(session: Session, call: Call) -> Outcome | None:
@@ -88,6 +97,8 @@ def _through_gate(session: Session, call: Call) -> Outcome | None:
     from hashell.changing.dry_run import rehearse
 
     session.options.wait = False
+    if call.command.changes and not session.options.asks_for_secrets:
+        session.options.shows_secrets = False
     options = {name: value for name, value in call.options.items() if name not in (DRY_RUN, "wait")}
     if call.command.has_own_dry_run:
         options[DRY_RUN] = True

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable
 import msgspec
 
 from hashell.grammar.secrecy import secrets_of
-from hashelld.cib.document import Cib, Object
+from hashelld.cib.document import Cib, Object, Properties
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.model.secret import SecretRefused, path_of, referred
 
@@ -25,6 +25,7 @@ def references(objects: Iterable[Object]) -> tuple[Reference, ...]:
     return tuple(
         Reference(found.id, parameter, name)
         for found in objects
+        if not isinstance(found, Properties)  # No agent gets them.
         for parameter, value in secrets_of(found, lambda _name: True).items()
         if (name := referred(value)) is not None
     )

@@ -10,7 +10,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashell.grammar.words import split
-from hashelld.cib.document import Cib, Object, key_of
+from hashelld.cib.document import Cib, Object, Properties, key_of
 from hashelld.model.administration import Alert
 from hashelld.model.node import Node
 from hashelld.model.pattern import pattern
@@ -114,6 +114,8 @@ def _with_pairs(item: Object, pair: Callable[[NvPair], NvPair]) -> Object:
             return replace(item, params=sets(item.params))
         case Node():
             return replace(item, attributes=sets(item.attributes))
+        case Properties():
+            return replace(item, set=sets((item.set,))[0])
         case _:
             return item
 
@@ -127,6 +129,8 @@ def secrets_of(item: Object, hides: Callable[[str], bool] = is_secret) -> dict[s
             sets = item.params
         case Node():
             sets = item.attributes
+        case Properties():
+            sets = (item.set,)
         case _:
             return {}
     return {p.name: p.value for one in sets for p in one.pairs if p.value is not None and hides(p.name)}

@@ -27,7 +27,7 @@ GLOBAL_OPTIONS: Final = {
     "--yes": COMMON["--yes"],
     "--wait": COMMON["--wait"],
     "--dry-run": "only show what the command would change",
-    "--show-secrets": "show passwords in plain text at a terminal",
+    "--show-secrets": "show passwords also on a terminal and in a dry run",
     "--version": "print the version",
     "--help": "show help",
 }

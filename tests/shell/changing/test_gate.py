@@ -330,3 +330,24 @@ def test_a_file_of_commands_and_the_http_api_are_scripts(tmp_path: Path) -> None
     ran = actions.run(MemoryClient(), ("node standby --all",))
     assert ran.result.is_done
     assert ran.result.text.endswith("Then cache, queue and web run nowhere.")
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "resource stop web",
+        "resource param web set password other-word",
+        "resource param web set password other-word --json",
+        "configure property ldap_password=other-word",
+    ],
+)
+def test_a_dry_run_masks_secrets_also_in_a_pipe(line: str) -> None:
+    shell = after(
+        "resource param web set password old-word --force", "configure property ldap_password=old-word --force"
+    )
+    assert shell.session.options.shows_secrets
+    told = repr(foreseen(shell, f"{line} --force --dry-run"))
+    assert "******" in told
+    assert "-word" not in told
+    shell.session.options.asks_for_secrets = True
+    assert "old-word" in foreseen(shell, f"{line} --force --dry-run").diff
