@@ -14,6 +14,7 @@ from hashelld.cib.resources import containers_of
 from hashelld.model.ids import without_number
 from hashelld.model.incident import DOUBLE, FAILED, FAILURE, FENCING, LOST, MOVED, OUTAGE, Incident
 from hashelld.model.wording import by_count, counted, listed
+from hashelld.policy.incident_text import grouped
 from hashelld.wire.client import StatusIs
 
 
@@ -66,22 +67,18 @@ def is_planned(outage: Incident, status: StatusIs) -> bool:
 
 def counts_of(incidents: Iterable[Incident], status: StatusIs, cib: Cib) -> Counter[str]:
     """How many there are of each sort. What happened to the members of a group at the same time counts once."""
-    counts = Counter[str]()
-    seen: dict[tuple[str, str], list[Incident]] = {}
-    for one in incidents:
-        word = WORDS[one.kind]
-        if one.kind == OUTAGE and is_planned(one, status):
-            word = _MOVE if one.outcome == MOVED else _BREAK
-        elif one.kind == FENCING and one.outcome == FAILED:
-            word = _VAIN
-        if one.kind in (OUTAGE, DOUBLE):
-            others = seen.setdefault((service_of(one, cib), word), [])
-            is_part = any(_overlap(one, other) for other in others)
-            others.append(one)
-            if is_part:
-                continue
-        counts[word] += 1
+
+    def whole_of(one: Incident) -> str:
+        return f"{_word(one, status)} of {service_of(one, cib)}" if one.kind in (OUTAGE, DOUBLE) else ""
+
+    counts = Counter(_word(together[0], status) for together in grouped(incidents, whole_of))
     return Counter({word: counts[word] for word in (*WORDS.values(), _VAIN, _MOVE, _BREAK) if counts[word]})
+
+
+def _word(one: Incident, status: StatusIs) -> str:
+    if one.kind == OUTAGE and is_planned(one, status):
+        return _MOVE if one.outcome == MOVED else _BREAK
+    return _VAIN if one.kind == FENCING and one.outcome == FAILED else WORDS[one.kind]
 
 
 def service_of(incident: Incident, cib: Cib) -> str:

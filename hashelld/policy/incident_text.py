@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import Final
 
 from msgspec.structs import replace
@@ -83,19 +83,26 @@ def by_service(incidents: Iterable[Incident]) -> list[Incident]:
     return [merged(together) for together in grouped(incidents)]
 
 
-def grouped(incidents: Iterable[Incident]) -> list[list[Incident]]:
-    """The incidents of each entry of `by_service`. They are given and returned oldest first."""
+def _group_of(one: Incident) -> str:
+    return one.service if one.kind == OUTAGE else ""
+
+
+def grouped(incidents: Iterable[Incident], whole_of: Callable[[Incident], str] = _group_of) -> list[list[Incident]]:
+    """The incidents of each entry of `by_service`. They are given and returned oldest first.
+
+    Incidents that overlap are together if `whole_of` gives them the same name. One without a name stands alone.
+    """
     found: list[list[Incident]] = []
     newest: dict[str, list[Incident]] = {}
     for one in incidents:
-        is_member = one.kind == OUTAGE and bool(one.service)
-        before = newest.get(one.service, []) if is_member else []
+        whole = whole_of(one)
+        before = newest.get(whole, [])
         if any(not other.is_over or one.at_ms <= other.ended_ms for other in before):
             before.append(one)
             continue
         found.append([one])
-        if is_member:
-            newest[one.service] = found[-1]
+        if whole:
+            newest[whole] = found[-1]
     return found
 
 
