@@ -14,8 +14,7 @@ import msgspec
 
 from hashell.session import Session
 from hashelld.model.ids import NodeId
-from hashelld.policy.history.read_all import observe
-from hashelld.policy.state.expand import expand
+from hashelld.policy.active import observed
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind, Stage
@@ -57,8 +56,7 @@ class Service(msgspec.Struct, frozen=True, kw_only=True):
 
 def services(session: Session) -> tuple[Service, ...]:
     """All services, by name."""
-    situation = expand(session.view())
-    observe(situation)
+    situation = observed(session.view())
     found = [_service(situation, item) for item in situation.top if _is_service(item)]
     return tuple(sorted(found, key=lambda one: one.name))
 

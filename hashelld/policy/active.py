@@ -31,9 +31,14 @@ def whereabouts(view: ClusterView) -> tuple[Active, ...]:
     Each replica of a bundle is one entry, with the role of the resource inside. Implicit connections to guests are left
     out.
     """
+    return active_in(observed(view))
+
+
+def observed(view: ClusterView) -> Situation:
+    """The resources and nodes of a view, with their histories."""
     situation = expand(view)
     observe(situation)
-    return active_in(situation)
+    return situation
 
 
 def active_in(situation: Situation) -> tuple[Active, ...]:

@@ -17,8 +17,7 @@ from hashelld.agents.shims.options import Known, Options
 from hashelld.agents.shims.parse import RELEASE
 from hashelld.cib.xml.tree import Element, text_of
 from hashelld.model.duration import parse_duration
-from hashelld.policy.history.read_all import observe
-from hashelld.policy.state.expand import expand
+from hashelld.policy.active import observed
 from hashelld.policy.state.situation import Situation
 
 
@@ -72,15 +71,13 @@ def _write(path: Path, text: str) -> None:
 
 def xml_of(cluster: Cluster) -> str:
     """What `crm_mon --as-xml` prints."""
-    situation = expand(cluster.view())
-    observe(situation)
+    situation = observed(cluster.view())
     children = as_xml(situation, _ALL, None, cluster.last_change())
     return text_of(Element("crm_mon", {"version": RELEASE}, children=children))
 
 
 def _rendered(cluster: Cluster, options: Options) -> str:
-    situation = expand(cluster.view())
-    observe(situation)
+    situation = observed(cluster.view())
     if "simple" in options:
         return _simple(situation)
     form = "xml" if "xml" in options else "html" if "html" in options else options.value("format") or "text"

@@ -13,8 +13,7 @@ from hashelld.agents.shims.options import Options
 from hashelld.agents.shims.parse import RESOURCE
 from hashelld.model.history import ActionResult, OpStatus
 from hashelld.model.ids import NodeId, ResourceId, without_number
-from hashelld.policy.history.read_all import observe
-from hashelld.policy.state.expand import expand
+from hashelld.policy.active import observed
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind, Stage
@@ -35,8 +34,7 @@ def answer(cluster: Cluster, options: Options) -> Answer:
     if "wait" in options:
         cluster.settle()
         return Answer()
-    situation = expand(cluster.view())
-    observe(situation)
+    situation = observed(cluster.view())
     if any(name in options for name in ("move", "clear", "restart")):
         return _relocated(cluster, situation, options)
     if "locate" in options:

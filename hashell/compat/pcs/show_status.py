@@ -10,8 +10,7 @@ from hashell.compat.pcs.job import Job, Shown, is_device
 from hashell.compat.pcs.levels import lines as level_lines
 from hashell.compat.pcs.refusal import PcsRefused
 from hashell.settings import HASHELLD
-from hashelld.policy.history.read_all import observe
-from hashelld.policy.state.expand import expand
+from hashelld.policy.active import observed
 from hashelld.policy.state.situation import Situation
 
 
@@ -21,8 +20,7 @@ _INACTIVE: Final = "--hide-inactive"
 
 
 def _situation(job: Job) -> Situation:
-    situation = expand(job.view())
-    observe(situation)
+    situation = observed(job.view())
     return situation
 
 
