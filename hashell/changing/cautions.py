@@ -29,4 +29,4 @@ def cautions(session: Session, found: Forecast) -> tuple[str, ...]:
     except HashellError:  # The change is made, and may have stopped the daemon that answered.
         return ()
     end_s = time.thread_time() + BUDGET_S
-    return worse(found.before, found.after, status, lambda: time.thread_time() < end_s)
+    return worse(found.before, found.idle, status, lambda: time.thread_time() < end_s)

@@ -11,7 +11,7 @@ from hashell.draft import edited
 from hashell.intent import Intent
 from hashell.outcomes import Planned
 from hashell.planning.changes import Placement
-from hashell.planning.preview import active, planned, until_idle
+from hashell.planning.preview import active, active_of, planned, until_idle
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import is_device, is_promotable, members_of
 from hashelld.cib.view import ClusterView, NodeView
@@ -20,6 +20,8 @@ from hashelld.model.ids import without_number
 from hashelld.model.resource import Primitive
 from hashelld.model.score import parse_score
 from hashelld.policy import whatif
+from hashelld.policy.active import observed
+from hashelld.policy.state.situation import Situation
 from hashelld.wire import client as wire
 
 
@@ -30,6 +32,8 @@ class Forecast(msgspec.Struct, frozen=True, kw_only=True):
     before: ClusterView
     after: ClusterView
     """The cluster when it is idle again."""
+    idle: Situation
+    """The same with its histories read, which takes long in a large cluster."""
     placement: Placement
     """What is active then."""
 
@@ -38,7 +42,8 @@ def forecast(before: ClusterView, intent: Intent, meant_to_stop: Collection[str]
     """What the cluster does after a change. Resources that the user stops or demotes by name do not count as lost."""
     view = changed(before, intent)
     transition, after = until_idle(intent.events[0](view) if intent.events else view, intent.events[1:])
-    was, placement = active(before), active(after)
+    idle = observed(after)
+    was, placement = active(before), active_of(idle)
     nowhere, unpromoted = _lost(was, placement)
     spared = {part for name in meant_to_stop for part in (name, *members_of(before.cib, name))}
     nowhere = tuple(
@@ -50,7 +55,7 @@ def forecast(before: ClusterView, intent: Intent, meant_to_stop: Collection[str]
         nowhere = tuple(name for name in nowhere if name not in stopping)
         unpromoted = tuple(name for name in unpromoted if name not in demoting)
     whole = replace(planned(transition, was), nowhere=nowhere, unpromoted=unpromoted)
-    return Forecast(planned=whole, before=before, after=after, placement=placement)
+    return Forecast(planned=whole, before=before, after=after, idle=idle, placement=placement)
 
 
 def changed(before: ClusterView, intent: Intent) -> ClusterView:

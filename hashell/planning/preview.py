@@ -14,13 +14,14 @@ from hashelld.cib.properties import properties
 from hashelld.cib.view import ClusterView
 from hashelld.model.action import LEFT_RUNNING, Action, ActionKind
 from hashelld.model.ids import NodeId, ResourceId
-from hashelld.policy.active import whereabouts
+from hashelld.policy.active import active_in, observed
 from hashelld.policy.explain import explain
 from hashelld.policy.explanation import Explanation
 from hashelld.policy.graph import Transition
 from hashelld.policy.no_quorum import as_without_dc
 from hashelld.policy.plan import plan
 from hashelld.policy.simulate import carry_out
+from hashelld.policy.state.situation import Situation
 
 
 ROUNDS_MAX = 10
@@ -58,7 +59,12 @@ def planned(transition: Transition, before: Placement, diff: str = "") -> Planne
 
 def active(view: ClusterView) -> Placement:
     """The resource, node and role of every active instance, sorted."""
-    return tuple((one.resource, one.node, one.role) for one in whereabouts(view))
+    return active_of(observed(view))
+
+
+def active_of(situation: Situation) -> Placement:
+    """The same for a situation whose histories were read."""
+    return tuple((one.resource, one.node, one.role) for one in active_in(situation))
 
 
 def _append(actions: list[Action], transition: Transition) -> None:

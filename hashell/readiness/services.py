@@ -10,9 +10,8 @@ from hashell.survival import Fate, FateKind
 from hashelld.cib.view import ClusterView
 from hashelld.model.history import Role
 from hashelld.model.ids import Millis, NodeId
-from hashelld.policy.active import Active, active_in
-from hashelld.policy.history.read_all import observe
-from hashelld.policy.state.expand import expand
+from hashelld.policy.active import Active, active_in, observed
+from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind
 
 
@@ -44,8 +43,11 @@ class Running(msgspec.Struct, frozen=True):
 
 def running_in(view: ClusterView) -> Running:
     """What is active in a view, without resources that are no longer configured."""
-    situation = expand(view)
-    observe(situation)
+    return running_of(observed(view))
+
+
+def running_of(situation: Situation) -> Running:
+    """The same for a situation whose histories were read."""
     parts: dict[str, str] = {}
     service_of: dict[str, str] = {}
     devices: set[str] = set()

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from hashell.readiness.causes import Causes
 from hashell.readiness.durations import Durations
 from hashell.readiness.recovery import Recovery, recover, scored_by_agents
-from hashell.readiness.services import Running, fates, running_in
+from hashell.readiness.services import Running, fates, running_in, running_of
 from hashell.readiness.voters import Voters
 from hashell.survival import Fate, FateKind, Wait
 from hashelld.cib.properties import NoQuorum, properties
@@ -21,6 +21,7 @@ from hashelld.model.wording import listed
 from hashelld.policy import whatif
 from hashelld.policy.no_quorum import demote_everything, stop_everything
 from hashelld.policy.simulate import carry_out
+from hashelld.policy.state.situation import Situation
 from hashelld.takeover.coverage import Cover, Coverage, Means
 from hashelld.takeover.devices import configured_devices
 from hashelld.takeover.priority_delay import claim_delay_ms
@@ -50,8 +51,13 @@ class Takeover(msgspec.Struct, frozen=True, kw_only=True):
 class Cluster:
     """A cluster as it is once it has done what it is about to do."""
 
-    def __init__(self, view: ClusterView, status: StatusIs, *, is_quick: bool = False, is_idle: bool = False) -> None:
-        """With `is_quick`, one plan is enough if it brings all services back. `is_idle`: nothing is left to do."""
+    def __init__(
+        self, view: ClusterView, status: StatusIs, *, is_quick: bool = False, idle: Situation | None = None
+    ) -> None:
+        """With `is_quick`, one plan is enough if it brings all services back.
+
+        `idle` is the view with its histories read, if it is known that nothing is left to do.
+        """
         self.status = status
         self.is_pacemaker = bool(view.feature_set)
         self.has_fencing = properties(view.cib).has_fencing
@@ -61,11 +67,13 @@ class Cluster:
         self._timers = Timers() if status.setup is None else status.setup.timers
         self._scored = scored_by_agents(view)
         self.view = _joined(view, status)
-        if not is_idle or self.view is not view:
+        if idle is not None and self.view is view:
+            self.running = running_of(idle)
+        else:
             covers = {cover.node: cover for cover in self.coverage.unfenceable()}
             self.view = recover(self.view, self.durations, covers, scored=self._scored).view
             self.durations.assumed.clear()
-        self.running = running_in(self.view)
+            self.running = running_in(self.view)
         self.nodes = tuple(node.node for node in self.view.nodes if node.online and not node.is_remote)
         """The nodes that are online."""
         self.voters = Voters(status, frozenset(self.nodes))

@@ -12,16 +12,18 @@ from hashelld.cib.resources import members_of
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import listed
+from hashelld.policy.state.situation import Situation
 from hashelld.wire.client import StatusIs
 
 
-def worse(before: ClusterView, after: ClusterView, status: StatusIs, has_time: Callable[[], bool]) -> tuple[str, ...]:
+def worse(before: ClusterView, idle: Situation, status: StatusIs, has_time: Callable[[], bool]) -> tuple[str, ...]:
     """Sentences about services that would not survive the loss of a node after a change, and were safe or new before.
 
     Nodes are examined while there is time, first those with resources that have changed. What is not managed is left
     out, and so are nodes without a fencing device: `verify` tells of these.
     """
-    new = Cluster(after, status, is_quick=True, is_idle=True)
+    after = idle.view
+    new = Cluster(after, status, is_quick=True, idle=idle)
     if not new.running.services or not new.voters.has_quorum(new.voters.present):
         return ()
     changed = _changed(before, after)

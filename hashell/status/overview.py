@@ -178,9 +178,9 @@ def _instances(status: StatusIs, cib: Cib, known: Iterable[InstanceState]) -> tu
     for state in known:
         found.setdefault(without_number(state.resource), []).append(state)
     shown: list[Instance] = []
-    fail_counts = _fail_counts(status)
+    fail_counts, earlier = _fail_counts(status), _earlier_failures(status)
     for name in _displayed(cib):
-        shown += _of_primitive(status, cib, name, found.pop(name, []), fail_counts.get(name, {}))
+        shown += _of_primitive(status, cib, name, found.pop(name, []), fail_counts.get(name, {}), earlier.get(name, ()))
     for name, states in found.items():
         shown += [_instance(cib, name, states, role) for role in dict.fromkeys(state.role for state in states)]
     return tuple(_with_activity(shown, status))
@@ -229,14 +229,19 @@ def _displayed(cib: Cib) -> list[str]:
 
 
 def _of_primitive(
-    status: StatusIs, cib: Cib, name: str, states: list[InstanceState], fail_counts: Mapping[NodeId, int]
+    status: StatusIs,
+    cib: Cib,
+    name: str,
+    states: list[InstanceState],
+    fail_counts: Mapping[NodeId, int],
+    earlier: Iterable[str],
 ) -> list[Instance]:
     roles = dict.fromkeys(state.role for state in states if state.node is not None and state.is_sure)
     first, *others = [_instance(cib, name, states, role) for role in roles or (Role.STOPPED,)]
     hidden = tuple(state.node for state in states if state.node is not None and not state.is_sure)
     first = replace(first, fail_counts=tuple(fail_counts.items()), may_run_on=hidden)
     if not roles and not hidden and not first.note:
-        first = replace(first, failures=first.failures or _earlier_failures(status, name))
+        first = replace(first, failures=first.failures or tuple(earlier))
     if hidden:
         since = [one.since_ms for one in unknown_nodes(status) if one.node in hidden and one.since_ms]
         role = first.role if roles else UNKNOWN
@@ -244,13 +249,15 @@ def _of_primitive(
     return [first, *others]
 
 
-def _earlier_failures(status: StatusIs, name: str) -> tuple[str, ...]:
-    """Why a resource does not run anywhere although it should: what failed stays known after it was stopped."""
+def _earlier_failures(status: StatusIs) -> dict[str, dict[str, None]]:
+    """Why resources do not run anywhere although they should: what failed stays known after it was stopped."""
     from hashell.planning.failures import failures_of
     from hashelld.policy.history.report import failure_text
 
-    failures = [(node, result) for node, result in failures_of(status) if without_number(result.resource) == name]
-    return tuple(dict.fromkeys(failure_text(result, node) for node, result in failures))
+    found: dict[str, dict[str, None]] = {}
+    for node, result in failures_of(status):
+        found.setdefault(without_number(result.resource), {})[failure_text(result, node)] = None
+    return found
 
 
 def _fail_counts(status: StatusIs) -> dict[str, dict[NodeId, int]]:
