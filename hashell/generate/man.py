@@ -63,7 +63,8 @@ _CHANGES: Final = """
 Every command that changes something takes `--dry-run`. It then sends no change, writes no file and starts no program
 that changes anything. It shows what it would do, the difference in the configuration, and the plan of the cluster. It
 is refused where the command would be, as far as the configuration and the status tell. At the level `configure` it
-leaves the draft as it is, and shows the plan for the whole draft with this statement.
+leaves the draft as it is, and shows the plan for the whole draft with this statement. Passwords are masked, also in a
+pipe, unless `--show-secrets` is given.
 
 After a change, the command says what the cluster now does; after `--wait`, what it did. Without a terminal this
 sentence goes to standard error. With `--json` it is the field `effect`, and `data` has the lists `actions` and

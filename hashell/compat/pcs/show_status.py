@@ -20,8 +20,7 @@ _INACTIVE: Final = "--hide-inactive"
 
 
 def _situation(job: Job) -> Situation:
-    situation = observed(job.view())
-    return situation
+    return observed(job.view())
 
 
 _OF_HASHELLD: Final = re.compile(r"  \* Stack: .*\n| \(version [^)]*\)")
