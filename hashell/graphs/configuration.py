@@ -85,7 +85,7 @@ class _Graph:
                 for one, other in _pairs(constraint.sets, constraint.resource, constraint.with_resource):
                     ends = {**style, "dir": "none"} if constraint.sets else style
                     tail, head = self._end(one), self._end(other)
-                    yield Line(tail=tail, head=head, label=_score(constraint.score), style=ends, kind=kind)
+                    yield Line(tail=tail, head=head, label=_score(constraint.score or "0"), style=ends, kind=kind)
             case Order():
                 is_mandatory = (constraint.kind or "Mandatory") == "Mandatory"
                 kind, style = ("order", _ORDER) if is_mandatory else ("optional", _OPTIONAL)
@@ -161,7 +161,9 @@ class _Text:
                 role = f" as {constraint.role}" if constraint.role else ""
                 other_role = f" {constraint.with_role}" if constraint.with_role else ""
                 how = "not with" if (constraint.score or "").startswith("-") else "with"
-                self._add(name or "", f"{how} {other}{other_role}{role} ({_score(constraint.score)})", constraint.id)
+                self._add(
+                    name or "", f"{how} {other}{other_role}{role} ({_score(constraint.score or '0')})", constraint.id
+                )
             case Order(first=first, then=then):
                 manner = f" ({_manner(constraint)})" if _manner(constraint) else ""
                 self._add(then or "", f"after {first}{manner}", constraint.id)

@@ -58,7 +58,7 @@ class Colocation(_Constraint, frozen=True, omit_defaults=True, kw_only=True, tag
     """`resource` (the dependent) is placed relative to `with_resource` (the primary)."""
 
     score: str | None = None
-    """None means INFINITY; only XML can leave the score out."""
+    """Only XML can leave the score out. As in Pacemaker it is 0 then, and only sets with a score have an effect."""
     resource: ResourceId | None = None
     with_resource: ResourceId | None = None
     role: str | None = None

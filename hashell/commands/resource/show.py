@@ -67,9 +67,8 @@ def resource_constraints(session: Session, resource: ResourceRef) -> Outcome:
                 where = f"on {node_of(found)}" if node_of(found) else "by its rules"
                 rows.append((found.id, "location", found.score or "", f"{found.resource} {where}"))
             case Colocation() if names & {found.resource, found.with_resource}:
-                rows.append(
-                    (found.id, "colocation", found.score or "inf", f"{found.resource} with {found.with_resource}")
-                )
+                what = f"{found.resource} with {found.with_resource}"
+                rows.append((found.id, "colocation", found.score or "0", what))
             case Order() if names & {found.first, found.then}:
                 rows.append((found.id, "order", found.kind or "Mandatory", f"{found.first} before {found.then}"))
             case _:

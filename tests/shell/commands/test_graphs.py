@@ -14,9 +14,12 @@ from hashell.graphs.drawing import Drawing, Frame, Line, Spot, quoted, to_dot
 from hashell.graphs.transition import transition_graph
 from hashell.outcomes import Listing, Message
 from hashelld.cib.document import Cib
+from hashelld.cib.edit import Put, apply
 from hashelld.cib.lang.diagnostic import errors
 from hashelld.cib.lang.lower import read_cib
 from hashelld.model.action import Action, ActionKind
+from hashelld.model.constraint import Colocation
+from hashelld.model.ids import ConstraintId, ResourceId
 from hashelld.policy.graph import Transition
 from tests.shell.memory import Shell
 
@@ -120,6 +123,16 @@ def test_arrows_end_at_frames():
 
 
 # Configurations.
+
+
+def test_a_colocation_without_a_score_is_shown_with_the_score_0_that_it_has():
+    shell = Shell("primitive a ocf:test:Dummy\nprimitive b ocf:test:Dummy\nproperty stonith-enabled=false")
+    bare = Colocation(id=ConstraintId("c"), resource=ResourceId("a"), with_resource=ResourceId("b"))
+    shell.client.by_somebody_else(apply(shell.client.cib, (Put(bare),)))
+    assert shell.run("configure show c").text.strip() == "colocation c 0: a b"
+    assert shell.run("resource constraints a").rows == (("c", "colocation", "0", "a with b"),)
+    assert [line.label for line in configuration_graph(shell.client.cib).lines] == ["0"]
+
 
 EVERYTHING = """
 node n1

@@ -23,7 +23,7 @@ _KINDS: Final[tuple[Kind, ...]] = (Colocation, Location, Order, TicketConstraint
 
 def score_text(text: str | None) -> str:
     """A score as Pacemaker writes it."""
-    score = parse_score(text or "INFINITY")
+    score = parse_score(text or "0")
     if score is None:
         return text or ""
     return format_score(score).replace("inf", "INFINITY") if abs(score) >= INFINITY else str(score)
