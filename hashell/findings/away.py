@@ -13,6 +13,8 @@ from hashelld.model.wording import by_count, listed
 
 APART_MAX: Final = 3
 """If more services than this have the same home, they are one finding."""
+TRIED_MAX: Final = 60
+"""The status tries failbacks out for no more resources than these, counted once for each failback."""
 
 
 def away(facts: Facts) -> Iterator[Finding]:
@@ -25,6 +27,7 @@ def away(facts: Facts) -> Iterator[Finding]:
         return
     together: dict[tuple[str, str, str], list[Away]] = {}
     ready = [one for one in away_from_home(facts.view, facts.past) if one.is_ready]
+    ready = _able(facts, ready)
     found = {one.resource: one for one in ready}
     for one in ready:
         first, seen = one, {one.resource}
@@ -35,9 +38,21 @@ def away(facts: Facts) -> Iterator[Finding]:
     for home in dict.fromkeys(one.home for one in ready):
         parties = {key: ones for key, ones in together.items() if key[2] == home}
         if len(parties) > APART_MAX:
-            yield _finding(facts, [one for one in ready if one.home == home], "", f"failback --node {home}")
+            told = [([one for one in ready if one.home == home], "", f"failback --node {home}")]
         else:
-            yield from (_finding(facts, ones, name, f"failback {name}") for (name, *_nodes), ones in parties.items())
+            told = [(ones, name, f"failback {name}") for (name, *_nodes), ones in parties.items()]
+        for ones, name, command in told:
+            is_free = len(ones) == len(ready) or _able(facts, ones, tries=len(together)) == ones
+            yield _finding(facts, ones, name, command if is_free else "failback")  # Others have to make room for it.
+
+
+def _able(facts: Facts, ready: list[Away], tries: int = 1) -> list[Away]:
+    """Those that a failback would really move. Only its plans show that, and a large cluster has no time for them."""
+    if not ready or tries * len(facts.instances) > TRIED_MAX:
+        return ready
+    from hashell.planning.way_home import able
+
+    return able(facts.view, ready)
 
 
 def _finding(facts: Facts, ones: list[Away], name: str, command: str) -> Finding:

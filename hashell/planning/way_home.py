@@ -49,6 +49,17 @@ class Way(msgspec.Struct, frozen=True, kw_only=True):
 
 def way_home(view: ClusterView, wanted: Sequence[Away]) -> Way:
     """Plan the failback of all that can arrive, stay there, and leave no other service without a node."""
+    going, staying, is_firm = _sorted_out(view, wanted)
+    return _way(view, going, staying, is_firm=is_firm) if going else Way(staying=tuple(staying))
+
+
+def able(view: ClusterView, wanted: Sequence[Away]) -> list[Away]:
+    """Those that a failback of all these would bring home."""
+    return _sorted_out(view, wanted)[0]
+
+
+def _sorted_out(view: ClusterView, wanted: Sequence[Away]) -> tuple[list[Away], list[Away], bool]:
+    """What can go, what has to stay, and whether it takes bans."""
     staying = [one for one in wanted if not one.is_ready]
     going = [one for one in wanted if one.is_ready]
     while going:
@@ -56,10 +67,10 @@ def way_home(view: ClusterView, wanted: Sequence[Away]) -> Way:
         if refused:  # A preference is not enough against an infinite stickiness.
             is_firm, refused = True, _tried(view, going, is_firm=True)
         if not refused:
-            return _way(view, going, staying, is_firm=is_firm)
+            return going, staying, is_firm
         staying += [replace(one, obstacle=why, advice=advice) for one, (why, advice) in refused.items()]
         going = [one for one in going if one not in refused]
-    return Way(staying=tuple(staying))
+    return [], staying, False
 
 
 def at_rest(view: ClusterView) -> ClusterView:

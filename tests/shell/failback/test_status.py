@@ -2,13 +2,19 @@
 
 from __future__ import annotations
 
+import pytest
+
+from hashell.errors import Refused
 from hashell.outcomes import NOTE, Checked, CheckState, StatusReport
 from hashell.web import actions
 from hashell.web.pages.buttons import label_of
 from hashell.web.pages.node import node_page
 from hashell.web.pages.overview import overview
-from tests.shell.failback.scene import APPS, WEB, Cluster
+from tests.shell.failback.scene import APPS, BASE, DB, WEB, Cluster
 from tests.web.pages.scene import ADMIN
+
+
+STUCK = BASE.replace("1000", "INFINITY")
 
 
 def notes(cluster: Cluster) -> list[tuple[str, str]]:
@@ -70,3 +76,22 @@ def test_the_page_of_a_node_in_standby_offers_to_bring_its_resources_back():
     assert [one.to for one in asked.changes.changes] == ["node1"]
     assert actions.run(cluster.client, [line], seen=asked.version, confirmed="").result.is_done
     assert cluster.places("web") == ["node1"]
+
+
+def test_a_home_is_not_called_ready_if_the_failback_would_refuse():
+    cluster = Cluster(DB + WEB + "location db-home dbs 100: node1\ncolocation apart -100: web dbs:Promoted\n", STUCK)
+    cluster.rate(node1=10, node2=10, node3=10)
+    assert [one.is_ready for one in cluster.away()] == [True]
+    with pytest.raises(Refused, match="would move it away again"):
+        cluster.run("failback")
+    assert notes(cluster) == []
+
+
+def test_what_needs_another_to_make_room_gets_the_command_for_all():
+    homed = "primitive {0} ocf:test:Dummy\nlocation {0}-home {0} 100: {1}\n"
+    cluster = Cluster(homed.format("a", "node2") + homed.format("b", "node1") + "colocation apart -inf: b a\n", STUCK)
+    cluster.run("configure update location a-home a 100: node1")
+    cluster.run("configure update location b-home b 100: node2")
+    assert [command for _text, command in notes(cluster)] == ["failback", "failback b"]
+    cluster.run("failback")
+    assert (cluster.places("a"), cluster.places("b"), notes(cluster)) == (["node1"], ["node2"], [])
