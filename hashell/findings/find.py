@@ -45,7 +45,7 @@ def _thorough_sources() -> tuple[Source, ...]:
     """These take longer, or tell what is not urgent. The status neither asks nor loads them."""
     from hashell.findings import readiness, risks
 
-    return (risks.secrets, risks.risks, readiness.losses, readiness.unexamined)
+    return (risks.secrets, risks.risks, risks.unmonitored, readiness.losses, readiness.unexamined)
 
 
 def find(facts: Facts, *, is_thorough: bool = False) -> tuple[Finding, ...]:

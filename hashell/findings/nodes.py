@@ -82,8 +82,8 @@ def _absent(facts: Facts, node: NodeLine, link: LinkStatus | None) -> Finding:
         return found("LOST", f"{name} is lost{heard}")
     if presence == "never":
         return found("OFFLINE", f"{name} has never been heard by {facts.status.node}")
-    if presence == "left":
-        return found("OFFLINE", f"{name} left the cluster", advice="")
+    if presence == "left":  # To Pacemaker, a node that was lost and fenced looks the same.
+        return found("OFFLINE", f"{name} {'is offline' if is_pacemaker else 'left the cluster'}", advice="")
     if node.state == "pending":
         return found("OFFLINE", f"{name} is heard but has not joined", "", f"see the log of the daemon on {name}")
     return found("OFFLINE", f"{name} is offline")

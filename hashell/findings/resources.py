@@ -109,12 +109,19 @@ def not_running(facts: Facts) -> Iterator[Finding]:
         elif nodes:
             hidden.setdefault(nodes, []).append((name, missing))
         else:
-            yield _about(name, missing, CRITICAL, "stopped", "DOWN", _down(facts, name, missing, outage))
+            state = WARNING if _is_displaced_device(facts, missing) else CRITICAL
+            yield _about(name, missing, state, "stopped", "DOWN", _down(facts, name, missing, outage))
     for nodes, services in hidden.items():
         names = tuple(one.resource for _, missing in services for one in missing)
         whether = f"{some(name for name, _ in services)} {by_count(len(services), 'runs', 'run')}"
         text = f"it is not known whether {whether} on {listed(nodes, 'or')}"
         yield Finding(CRITICAL, "unknown", "UNKNOWN", text, names[0], resources=names, advice="see: resource why")
+
+
+def _is_displaced_device(facts: Facts, missing: Sequence[Instance]) -> bool:
+    """Is it a fencing device that has not failed, while a node is away? In a pair, each has only one node to run on."""
+    is_node_away = any(state in ("offline", "standby") for state in facts.states.values())
+    return is_node_away and all(one.agent.startswith("stonith:") and not one.failures for one in missing)
 
 
 def idle_bundles(facts: Facts) -> Iterator[Finding]:

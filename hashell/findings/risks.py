@@ -6,14 +6,14 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from hashell.configuration.secret_references import flaws
-from hashell.findings.facts import Facts
+from hashell.findings.facts import Facts, some
 from hashell.findings.fencing import counts_on_watchdogs
 from hashell.outcomes import NOTE, WARNING, Finding
 from hashelld.cib.properties import properties
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import without_number
 from hashelld.model.score import INFINITY
-from hashelld.model.wording import times
+from hashelld.model.wording import by_count, times
 from hashelld.wire.client import QuorumStatus, StatusIs
 from hashelld.wire.drops import DROPS
 
@@ -43,6 +43,17 @@ def risks(facts: Facts) -> Iterator[Finding]:
         advice = "who sends it? keep others away from the cluster's port; io.dropped in the log of hashelld tells more"
         text = f"{one.count} {one.kind} dropped by {status.node}: {what}"
         yield Finding(NOTE, "earlier" if one.kind in _ROUTINE else "risk", "RISK", text, advice=advice)
+
+
+def unmonitored(facts: Facts) -> Iterator[Finding]:
+    """Services that count as running even after they have failed."""
+    found = dict(facts.prospects.unmonitored())
+    for is_role, option in ((False, "interval=10s"), (True, "interval=9s role=Promoted")):
+        if names := tuple(name for name, only_role in found.items() if only_role is is_role):
+            lack = f"{by_count(len(names), 'has', 'have')} no monitor{' for the promoted role' if is_role else ''}"
+            text = f"{some(names)} {lack}: the cluster would not notice a failure"
+            advice = f"add op monitor {option} with: configure edit {names[0]}"
+            yield Finding(NOTE, "risk", "RISK", text, names[0], resources=names, advice=advice)
 
 
 def without_address(names: Sequence[str]) -> Iterator[Finding]:

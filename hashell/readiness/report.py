@@ -10,9 +10,9 @@ from hashell.outcomes import Readiness
 from hashell.readiness.losses import Part, parts_of
 from hashell.readiness.takeover import Cluster
 from hashell.survival import Loss, LossKind, Survival
-from hashell.views.readiness import NAMES_MAX
+from hashell.views.readiness import NAMES_MAX, some
 from hashelld.cib.view import ClusterView
-from hashelld.model.wording import listed, stated
+from hashelld.model.wording import by_count, listed, stated
 from hashelld.wire.client import StatusIs
 
 
@@ -78,12 +78,14 @@ def _summary(cluster: Cluster, losses: tuple[Loss, ...], *, is_whole: bool) -> s
         return f"every service would survive the loss of {names}" if is_harmless else f"{names} is the only one"
     if not cluster.running.services:
         return "no service runs that could be lost"
-    return "every service would survive the loss of any one node"
+    return f"every service{' that runs' if cluster.running.down else ''} would survive the loss of any one node"
 
 
 def _missing(cluster: Cluster) -> Iterator[str]:
     """What is lost already."""
     status, voters = cluster.status, cluster.voters
+    if down := cluster.running.down:
+        yield f"{some(list(down))} {by_count(len(down), 'is', 'are')} down already; see: status"
     if absent := [node for node in cluster.coverage.nodes if node not in cluster.nodes]:
         yield stated(absent, "is not online")
     if voters.arbiter is not None and not voters.is_arbiter_heard:

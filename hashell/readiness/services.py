@@ -12,7 +12,7 @@ from hashelld.model.history import Role
 from hashelld.model.ids import Millis, NodeId
 from hashelld.policy.active import Active, active_in, observed
 from hashelld.policy.state.situation import Situation
-from hashelld.policy.state.stages import Kind
+from hashelld.policy.state.stages import Kind, Stage
 
 
 class Running(msgspec.Struct, frozen=True):
@@ -28,6 +28,8 @@ class Running(msgspec.Struct, frozen=True):
     """For the name of each instance, its service."""
     unmanaged: frozenset[str]
     """The services of which a part is not managed."""
+    down: tuple[str, ...] = ()
+    """The services of which a part should run, and works nowhere."""
 
     def without(self, nodes: Collection[NodeId]) -> Running:
         """The same, but nothing runs on these nodes."""
@@ -63,7 +65,11 @@ def running_of(situation: Situation) -> Running:
             services[service_of[one.resource]].append(one)
     found = {name: tuple(active) for name, active in services.items() if active}
     unmanaged = frozenset(item.top.id for item in situation.primitives() if not item.is_managed)
-    return Running(found, frozenset(devices), parts, service_of, unmanaged)
+    counted = [item for item in situation.primitives() if item.history_id in parts]
+    working = {parts[item.history_id] for item in counted if item.active and not item.is_failed}
+    wanted = (item for item in counted if item.target is not Stage.STOPPED)
+    down = (item.top.id for item in wanted if parts[item.history_id] not in working)
+    return Running(found, frozenset(devices), parts, service_of, unmanaged, tuple(dict.fromkeys(down)))
 
 
 def fates(before: Running, after: Running, up_ms: Mapping[tuple[str, NodeId], Millis]) -> Iterator[Fate]:

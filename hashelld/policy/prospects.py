@@ -32,7 +32,7 @@ from hashelld.policy.state.expand import expand
 from hashelld.policy.state.items import ColocationPair, Item
 from hashelld.policy.state.node import Node
 from hashelld.policy.state.situation import Situation
-from hashelld.policy.state.stages import Kind, Stage
+from hashelld.policy.state.stages import STAGES, Kind, Stage
 
 
 _OWN_SCORES: Final = ("node attribute", "no promotion score", "location ")
@@ -114,6 +114,15 @@ class Prospects:
         """Does any part of a resource count as active?"""
         top = self._situation.named(name)
         return top is not None and top.is_active()
+
+    def unmonitored(self) -> Iterator[tuple[str, bool]]:
+        """The running primitives without a recurring monitor, each with whether only its promoted role lacks one."""
+        for item in self._situation.primitives():
+            if item.active and _is_service(item) and item.top.kind is not Kind.BUNDLE:
+                monitors = (op for op in item.ops.values() if op.name == "monitor" and op.interval_ms and op.is_enabled)
+                stages = {STAGES.get(op.role) for op in monitors} - {Stage.STOPPED}
+                if not stages or (item.stage is Stage.PROMOTED and Stage.PROMOTED not in stages):
+                    yield item.base_id, bool(stages)
 
     # -- The placement
 
@@ -222,7 +231,9 @@ class Prospects:
         for (source, at), _score in sorted(item.against.items(), key=lambda pair: pair[1]):
             if at not in sources or source.startswith("location "):
                 sources[at] = source
-        return {at: _bar(sources.get(at) or sources.get(None), item) for at in self._nodes if table.score(at) < 0}
+        bars = {at: _bar(sources.get(at) or sources.get(None), item) for at in self._nodes if table.score(at) < 0}
+        # A colocation may outweigh a finite score.
+        return {at: msgspec.structs.replace(bar, is_likely=table.score(at) > -INFINITY) for at, bar in bars.items()}
 
     def _of(self, item: Item) -> _Bars:
         """The nodes on which a resource cannot run, also for the sake of those that it must run with or avoid."""
@@ -253,7 +264,8 @@ class Prospects:
         is_of_role = tie.primary_stage is Stage.PROMOTED and primary.kind is Kind.CLONE
         bars = self._of_promoted(primary) if is_of_role else self._of(primary)
         if not is_of_role and primary.top is not item.top:
-            bars = {at: _Bar(f"{primary.top.id} cannot run on {{}}", bar.is_configured) for at, bar in bars.items()}
+            reason = f"{primary.top.id} cannot run on {{}}"
+            bars = {at: msgspec.structs.replace(bar, reason=reason) for at, bar in bars.items()}
         return {at: bar for at, bar in bars.items() if all(other in bars for other in matching(at, tie))}
 
     def _of_promoted(self, clone: Item) -> _Bars:

@@ -194,3 +194,34 @@ def test_commit_warns_when_the_draft_makes_it_worse() -> None:
     shell.enter("configure")
     shell.run(PINNED.strip())
     assert len(warnings(shell, "commit")) == 1
+
+
+def test_a_service_that_is_down_already_is_not_said_to_survive() -> None:
+    found = readiness(shell_of("location nowhere web rule -inf: defined #uname\n"))
+    assert found.summary == "every service that runs would survive the loss of any one node"
+    assert "web is down already; see: status" in found.notes
+    shell = shell_of()
+    shell.run("resource stop web")
+    assert readiness(shell).summary == "every service would survive the loss of any one node"
+
+
+def test_a_negative_score_that_a_colocation_outweighs_exposes_nothing() -> None:
+    shell = shell_of(
+        "primitive a ocf:test:Dummy\nprimitive b ocf:test:Dummy\nclone all b\n"
+        "location far a rule -50: #uname ne node3\ncolocation near 100: a all\n"
+    )
+    assert readiness(shell).is_ready
+    assert checked(shell).state is CheckState.OK
+
+
+def test_health_names_what_no_monitor_looks_at() -> None:
+    shell = shell_of(
+        "primitive blind ocf:test:Dummy op monitor interval=5s enabled=false\n"
+        "primitive seen ocf:test:Dummy op monitor interval=5s\n"
+        "primitive db ocf:test:Dummy op monitor interval=5s\nclone ms db meta promotable=true\n"
+        "location lead ms rule $role=Promoted 5: defined #uname\n"
+    )
+    plain, role = (one for one in report(shell.session, is_thorough=True).findings if "no monitor" in one.text)
+    assert {"blind", "seen", "db", "pw"} & set(plain.resources) == {"blind"}
+    assert role.text == "db has no monitor for the promoted role: the cluster would not notice a failure"
+    assert checked(shell).state is CheckState.OK

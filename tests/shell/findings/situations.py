@@ -240,6 +240,9 @@ SITUATIONS: dict[str, Situation] = {
     "fencing is off": Situation(lambda: Scene(stonith=False), 1, "UNSAFE"),
     "a node is in standby": Situation(lambda: _standby(Scene()), 1, "STANDBY"),
     "one of two nodes is in standby": Situation(lambda: _standby(Scene(2)), 1, "STANDBY,EXPOSED"),
+    "the node of a fencing device is in standby": Situation(
+        lambda: Scene(2).configure("location own fencing -inf: n1").run("node standby n2"), 1, "DOWN,STANDBY,EXPOSED"
+    ),
     "all nodes are in standby": Situation(lambda: Scene().run("node standby n1 n2 n3"), 2, "DOWN,STANDBY"),
     "a node is in maintenance": Situation(lambda: Scene().run("node maintenance n2"), 1, "PAUSED"),
     "the cluster is in maintenance": Situation(lambda: Scene().run("maintenance on"), 1, "PAUSED"),

@@ -200,3 +200,13 @@ def test_only_what_should_run_can_be_down(text: str, summary: str) -> None:
     fencing = "" if "stonith-enabled" in text else "property stonith-enabled=false"
     found = checked(Shell(f"node node1\nnode node2\nnode node3\nprimitive p Dummy\n{fencing}\n{text}"))
     assert [one.text for one in found.findings if one.label == "DOWN"] == ([summary] if summary else [])
+
+
+@pytest.mark.parametrize(("feature_set", "told"), [("", "node3 left the cluster"), ("3.16.2", "node3 is offline")])
+def test_only_hashelld_knows_that_an_absent_node_has_left(feature_set: str, told: str):
+    shell = Shell()
+    shell.client.lose("node3")
+    status, view = shell.session.status(), replace(shell.session.view(), feature_set=feature_set)
+    links = tuple(replace(one, presence="left") if one.node == "node3" else one for one in status.links)
+    found = report_of(replace(status, links=links, view=view), shell.client.cib).findings
+    assert [one.text for one in found if one.label == "OFFLINE"] == [told]
