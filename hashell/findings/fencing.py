@@ -7,8 +7,10 @@ from collections.abc import Iterator
 from hashell.findings.facts import DAY_MS, Facts
 from hashell.outcomes import CRITICAL, WARNING, Finding
 from hashelld.cib.properties import properties
-from hashelld.cib.resources import is_device
+from hashelld.cib.resources import effective_agent, fencing_devices, is_device
+from hashelld.model.device import NULL
 from hashelld.model.incident import FAILED, FENCING, Incident
+from hashelld.model.resource import Agent
 from hashelld.wire.client import NODE_LEVEL, Fenced, StatusIs
 
 
@@ -40,7 +42,7 @@ def _is_failure(one: Incident, node: str) -> bool:
 
 
 def devices(facts: Facts) -> Iterator[Finding]:
-    """Nodes that nothing could fence, and names in host lists that are no nodes."""
+    """Nodes that nothing could fence, devices that only pretend to, and names in host lists that are no nodes."""
     cib = facts.cib
     if not any(is_device(cib, one) for one in cib.resources):
         is_needed = properties(cib).has_fencing and cib.resources and not counts_on_watchdogs(facts.status)
@@ -49,6 +51,10 @@ def devices(facts: Facts) -> Iterator[Finding]:
             advice = "configure a device (ra list stonith), or property stonith-enabled=false"
             yield Finding(WARNING, "device", "NO FENCE", text, resources=facts.within(facts.services), advice=advice)
         return
+    for name in fencing_devices(cib):
+        if effective_agent(cib, cib.find(name)) == Agent("stonith", "", NULL):
+            text = f"{name} is stonith:null, which reports success and fences nothing"
+            yield Finding(WARNING, "unsafe", "UNSAFE", text, advice="replace it by a real device: ra list stonith")
     from hashelld.takeover.coverage import Coverage
 
     coverage = Coverage(cib, facts.status)

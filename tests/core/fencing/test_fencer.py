@@ -65,14 +65,14 @@ def test_the_reason_of_a_failure(rig, ended, reason):
 
 
 def test_an_agent_that_is_not_a_fencing_agent_is_skipped(rig):
-    rig.request(cib(device("d1", agent=Agent("stonith", "", "null")), device("d2")))
+    rig.request(cib(device("d1", agent=Agent("stonith", "", "suicide")), device("d2")))
     assert [run.label for run in rig.called] == ["stonith-node3-off"]
     rig.succeed()
     assert rig.done[0].device == "d2"
 
 
 def test_fencing_fails_at_once_without_a_valid_agent(rig):
-    rig.request(cib(device("d1", agent=Agent("stonith", "", "null"))))
+    rig.request(cib(device("d1", agent=Agent("stonith", "", "suicide"))))
     assert not rig.done[0].ok
     assert "does not fence" in rig.done[0].reason
     assert not rig.machine.is_called(TARGET)

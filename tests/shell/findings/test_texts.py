@@ -60,6 +60,12 @@ def test_a_node_without_a_device_and_a_name_that_is_no_node_are_told_everywhere(
     assert checked(scene, "check --ignore device").state is CheckState.OK
 
 
+def test_a_device_that_only_pretends_to_fence_is_unsafe() -> None:
+    shell = Shell(f'{WEB}\nprimitive toy stonith:null params hostlist="node1 node2 node3"\n')
+    unsafe = [one.text for one in checked(shell).findings if one.kind == "unsafe"]
+    assert "toy is stonith:null, which reports success and fences nothing" in unsafe
+
+
 def test_a_used_up_node_is_a_warning_until_the_cleanup() -> None:
     scene = situations.used_up()
     first = render_check(checked(scene))[0]
