@@ -67,7 +67,7 @@ def test_a_command_that_knows_nothing_of_dry_runs_changes_nothing(
 
     outcome = rehearse(shell.session, command, has_own_preview=False)
     assert isinstance(outcome, Planned)
-    assert told in shown(outcome)
+    assert told in " ".join(shown(outcome).split())  # A long path is on a line of its own.
     assert state(shell, tmp_path) == before
 
 
