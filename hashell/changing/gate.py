@@ -60,9 +60,9 @@ class Gate:
             self._seen, self._forecast = seen, found
         if found is None:
             return intent.question
-        from hashell.changing.sentences import losses
+        from hashell.changing.sentences import groups_of, losses
 
-        lost = losses(found.planned, "would")
+        lost = losses(found.planned, "would", groups_of(found))
         return f"{lost} {intent.question or 'Do it anyway?'}" if lost else intent.question
 
     def told(self, session: Session, outcome: Outcome | None) -> Outcome | None:

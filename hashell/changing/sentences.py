@@ -18,6 +18,7 @@ from hashelld.model.administration import AclRole, AclTarget, Alert, Topology
 from hashelld.model.duration import format_duration
 from hashelld.model.history import read_fail_count_name
 from hashelld.model.ids import without_number
+from hashelld.model.resource import Group
 from hashelld.model.wording import by_count, listed
 from hashelld.wire import client as wire
 
@@ -25,14 +26,15 @@ from hashelld.wire import client as wire
 NAMED_MAX: Final = 8
 """A sentence names so many resources or changes, and counts the others."""
 _BYSTANDERS: Final = (AclRole, AclTarget, Alert, Topology)
+Groups = Sequence[Group]
 
 
-def losses(planned: Planned, modal: str = "") -> str:
+def losses(planned: Planned, modal: str = "", groups: Groups = ()) -> str:
     """`web and db would run nowhere.`, or without `modal`: `web runs nowhere.` Empty if no service is lost."""
     parts = []
     for names, one, several, rest in (
-        (planned.nowhere, "runs", "run", "nowhere"),
-        (planned.unpromoted, "has", "have", "no promoted instance"),
+        (_as_groups(planned.nowhere, groups), "runs", "run", "nowhere"),
+        (_as_groups(planned.unpromoted, groups), "has", "have", "no promoted instance"),
     ):
         if names:
             verb = f"{modal} {several}" if modal else by_count(len(names), one, several)
@@ -51,8 +53,9 @@ def effect(session: Session, intent: Intent, found: Forecast) -> str:
         return "No resource starts, stops or moves." if is_news else ""
     if session.has_waited and (surprise := _surprise(session, found)):
         return surprise
-    told = f"The cluster {'did' if session.has_waited else 'now does'}: {actions(changes)}."
-    lost = losses(found.planned)
+    groups = groups_of(found)
+    told = f"The cluster {'did' if session.has_waited else 'now does'}: {actions(changes, groups)}."
+    lost = losses(found.planned, groups=groups)
     return f"{told} {'Now' if session.has_waited else 'Then'} {lost}" if lost else told
 
 
@@ -72,13 +75,26 @@ def facts(planned: Planned) -> dict[str, object]:
     return {name: values for name, values in found.items() if values}
 
 
-def actions(changes: Iterable[Change]) -> str:
+def actions(changes: Iterable[Change], groups: Groups = ()) -> str:
     """`stop db on node2; move vip and web from node1 to node2`."""
     alike: dict[tuple[object, ...], list[Change]] = {}
     for change in changes:
         alike.setdefault((change.verb, change.nodes, change.to, bool(change.resource)), []).append(change)
-    told = [_action(same[0], _some([*dict.fromkeys(one.resource for one in same)])) for same in alike.values()]
+    told = [_action(same[0], _some(_as_groups([one.resource for one in same], groups))) for same in alike.values()]
     return "; ".join(told[:NAMED_MAX]) + (f"; and {len(told) - NAMED_MAX} more" if len(told) > NAMED_MAX else "")
+
+
+def groups_of(found: Forecast) -> Groups:
+    """The groups that a change neither makes, alters nor dissolves."""
+    kept = {(one.id, one.members) for one in found.before.cib.resources if isinstance(one, Group)}
+    return [one for one in found.after.cib.resources if isinstance(one, Group) and (one.id, one.members) in kept]
+
+
+def _as_groups(names: Sequence[str], groups: Groups) -> list[str]:
+    """The names, each once. A group stands for its members if all of them are named."""
+    named = set(names)
+    whole: dict[str, str] = {name: one.id for one in groups if named.issuperset(one.members) for name in one.members}
+    return [*dict.fromkeys(whole.get(name, name) for name in names)]
 
 
 def _told(planned: Planned) -> list[Change]:

@@ -72,10 +72,10 @@ sentence goes to standard error. With `--json` it is the field `effect`, and `da
 
 ```text
 hashell# node standby node1 node2 node3
-cache, queue and web would run nowhere. Do it anyway? [y/N] y
+apps and web would run nowhere. Do it anyway? [y/N] y
 node1, node2 and node3 are in standby.
-The cluster now does: stop web on node1; stop queue and cache on node2. Then
-cache, queue and web run nowhere.
+The cluster now does: stop web on node1; stop apps on node2. Then apps and web
+run nowhere.
 ```
 
 At a terminal you are asked before a running service would run nowhere, or lose its last promoted instance. `--yes`

@@ -72,7 +72,7 @@ CHANGING: Final[dict[str, tuple[str, ...]]] = LINES | {
 }
 """For each command, lines of which the last one changes something."""
 
-_ALL: Final = "cache, queue and web"
+_ALL: Final = "apps and web"
 LOSING: Final[dict[str, tuple[tuple[str, ...], str]]] = {
     "resource stop": (("resource stop cache",), "queue"),
     "resource ban": ((*PINNED, "resource ban web"), "web"),
@@ -105,7 +105,7 @@ LOSING: Final[dict[str, tuple[tuple[str, ...], str]]] = {
     "configure rsc_defaults": (("configure rsc_defaults target-role=Stopped",), _ALL),
     "configure group": (("configure group g web meta target-role=Stopped",), "web"),
     "configure clone": (("configure clone c web meta clone-max=0",), "web"),
-    "configure update": (("configure update group apps cache queue meta target-role=Stopped",), "cache and queue"),
+    "configure update": (("configure update group apps cache queue meta target-role=Stopped",), "apps"),
     "configure set": (("configure set web.meta.target-role Stopped",), "web"),
     "configure unset": (
         (
@@ -134,7 +134,7 @@ LOSING: Final[dict[str, tuple[tuple[str, ...], str]]] = {
 
 MOVING: Final[dict[str, tuple[tuple[str, ...], str]]] = {
     "resource start": (("resource stop web", "resource start web"), "start web on node1"),
-    "resource stop": (("resource stop apps",), "stop queue and cache on node2"),
+    "resource stop": (("resource stop apps",), "stop apps on node2"),
     "resource restart": (("resource restart web",), "restart web on node1"),
     "resource move": (("resource move web node3",), "move web from node1 to node3"),
     "resource ban": (("resource ban web",), "move web from node1 to node2"),

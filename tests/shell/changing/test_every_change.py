@@ -138,7 +138,7 @@ def test_a_script_is_never_asked(path: str, has_terminal: bool, tmp_path: Path) 
     shell.session.options.is_script = has_terminal
     done = said(shell, prepared(shell, lines, tmp_path))
     assert shell.questions == []
-    assert done.data["nowhere"] == lost.replace(" and", ",").split(", ")
+    assert done.data["nowhere"] == lost.replace("apps", "cache, queue").replace(" and", ",").split(", ")
 
 
 @pytest.mark.parametrize("path", MOVING)

@@ -229,7 +229,7 @@ def test_stopping_the_daemons_of_a_majority_loses_all_services_and_asks_once() -
     with pytest.raises(Refused):
         shell.run("cluster stop node1 node3")
     (question,) = shell.questions
-    assert question.startswith("cache, queue and web would run nowhere. Stop 2 of 3 nodes?")
+    assert question.startswith("apps and web would run nowhere. Stop 2 of 3 nodes?")
     assert shell.programs.ran == []
 
 
@@ -242,11 +242,11 @@ def test_a_restart_of_one_daemon_after_the_other_loses_nothing() -> None:
 def test_standby_of_all_nodes_says_what_stops() -> None:
     shell = Shell(answers=True)
     done = said(shell, "node standby node1 node2 node3")
-    assert shell.questions == ["cache, queue and web would run nowhere. Do it anyway?"]
+    assert shell.questions == ["apps and web would run nowhere. Do it anyway?"]
     assert shown(done) == (
         "node1, node2 and node3 are in standby.\n"
-        "The cluster now does: stop web on node1; stop queue and cache on node2. Then\n"
-        "cache, queue and web run nowhere."
+        "The cluster now does: stop web on node1; stop apps on node2. Then apps and web\n"
+        "run nowhere."
     )
 
 
@@ -329,7 +329,7 @@ def test_a_file_of_commands_and_the_http_api_are_scripts(tmp_path: Path) -> None
     assert shell.questions == []
     ran = actions.run(MemoryClient(), ("node standby --all",))
     assert ran.result.is_done
-    assert ran.result.text.endswith("Then cache, queue and web run nowhere.")
+    assert ran.result.text.endswith("Then apps and web run nowhere.")
 
 
 @pytest.mark.parametrize(
