@@ -11,6 +11,8 @@ from hashell.views.layout import clean, width_of, wrap
 
 _MARKS: Final = re.compile(r"(?P<before>(?:\s*│)?\s*)(?P<marks>\^+)(?: (?P<hint>.*))?$")
 _SOURCE: Final = re.compile(r"(\s*\d+ │ |\s*)(.*)$")
+_HANGING: Final = " " * 4
+"""Before the further lines of an error or a warning; more than before its hint."""
 HINT_MIN: Final = 30
 """With fewer columns beside the marks, the hint stands on lines of its own."""
 
@@ -32,7 +34,9 @@ def _line(lines: list[str], at: int, line: str, columns: int) -> Iterator[str]:
         yield line
     else:
         indent = line[: len(line) - len(line.lstrip())]
-        yield from (indent + part for part in wrap(line, columns - len(indent)))
+        hanging = _HANGING if line.startswith(("error: ", "warning: ")) else ""
+        first, *more = wrap(line, columns - len(indent + hanging))
+        yield from (indent + first, *(indent + hanging + part for part in more))
 
 
 def _source(line: str, marks: re.Match[str], columns: int) -> tuple[str, str, str]:

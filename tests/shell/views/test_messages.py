@@ -34,3 +34,8 @@ def test_the_marks_stay_below_their_word(columns):
 def test_no_word_is_cut():
     text = "error: the agent ocf:heartbeat:Dummmy is not installed; did you mean 'ocf:heartbeat:Dummy'?"
     assert fitted(text, 60).split() == text.split()
+
+
+def test_the_further_lines_of_a_warning_are_indented():
+    told = fitted("warning: no device can fence node3: it is in no host list\n  add it to one", 40)
+    assert told.split("\n") == ["warning: no device can fence node3:", "    it is in no host list", "  add it to one"]
