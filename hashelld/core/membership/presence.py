@@ -21,6 +21,10 @@ LOSSY_STILL_FACTOR: Final = 50
 """The same if many of its beats are lost: TCP is slow there, which is not the peer's fault."""
 REFUSALS_APART_MS: Final = 1_000
 """A Linux kernel reports refused packets to an address no more often than this (net.ipv4.icmp_ratelimit)."""
+CLOCK_BEATS: Final = 4
+"""So many beats tell the time of a peer's clock."""
+CLOCK_STEP_MS: Final = 500
+"""If its clock seems to fall behind by this much at once, it was set back."""
 
 
 class Presence(Enum):
@@ -59,6 +63,7 @@ class _Peer:
         "refused_ms",
         "since_ms",
         "wall_offset_ms",
+        "wall_offsets_ms",
     )
 
     def __init__(self, now: Millis) -> None:
@@ -80,7 +85,15 @@ class _Peer:
         self.since_ms: Millis = now
         """Since when the presence has been what it is."""
         self.wall_offset_ms: int | None = None
-        """Its clock minus this node's CLOCK_BOOTTIME, by its newest beat."""
+        """Its clock minus this node's CLOCK_BOOTTIME, by the fastest of its newest beats."""
+        self.wall_offsets_ms: tuple[int, ...] = ()
+        """The same by each of these beats."""
+
+    def read_clock(self, offset_ms: int) -> None:
+        """A beat that was delayed makes the clock seem behind, so one such beat must not count."""
+        recent = self.wall_offsets_ms[1 - CLOCK_BEATS :]
+        self.wall_offsets_ms = (*(one for one in recent if one - offset_ms < CLOCK_STEP_MS), offset_ms)
+        self.wall_offset_ms = max(self.wall_offsets_ms)
 
 
 class Membership:
@@ -221,7 +234,7 @@ class Membership:
         if had_heard and not hears and not beat.content.is_quorate_dc:
             peer.deaf_ms = now  # It echoes the beats of this node, so it can only miss its messages.
         peer.heard_ms, peer.refused_ms = beat.at_ms, None
-        peer.wall_offset_ms = beat.wall_ms - beat.at_ms
+        peer.read_clock(beat.wall_ms - beat.at_ms)
         if beat.content.is_quorate_dc:
             self._quorate_dc_ms = beat.at_ms
         return self._judge(now, beat.sender, peer, is_new=is_new)

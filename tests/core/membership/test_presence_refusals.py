@@ -41,6 +41,19 @@ def test_the_wall_clock_of_a_peer_is_known_while_it_is_heard():
     assert membership.wall_offset_ms(PEER) is None
 
 
+@pytest.mark.parametrize(
+    ("behind_ms", "taken_ms"), [((0, 70), 0), ((70, 0), 0), ((0, 70, 70, 70, 70), 70), ((0, 60_000), 60_000)]
+)
+def test_a_late_beat_is_not_taken_for_a_clock_that_is_behind(behind_ms, taken_ms):
+    """Else a stop on that node seems later than it was, and a move is recorded with an outage of 0 ms."""
+    membership = Membership(SETTINGS, (PEER,), 0)
+    for number, late_ms in enumerate(behind_ms, 1):
+        now = number * 100
+        beat = HeardBeat(PEER, Incarnation(1, "a"), number, now, now, CONTENT, 1_000_000 + now - late_ms)
+        membership.on_beat(now, beat)
+    assert membership.wall_offset_ms(PEER) == 1_000_000 - taken_ms
+
+
 def test_a_silent_peer_is_lost_after_deadtime():
     assert presences([], 2_000)[Presence.LOST] == 600
 
