@@ -277,7 +277,9 @@ class _Binder:
             known = [one.text for one in kind.candidates(self.scope, tuple(self.texts))]
             if text not in known:
                 again = " again" if text in self.texts else ""
-                self._wrong(word, f"no {kind.name} '{text}'{again}", did_you_mean(text, known))
+                is_pattern = kind.matches(text, self.scope, ()) is not None
+                hint = f"{self.command.path} takes one name, not a pattern" if is_pattern else did_you_mean(text, known)
+                self._wrong(word, f"no {kind.name} '{text}'{again}", hint)
         return value
 
     def _option(self, word: Word) -> bool:

@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
 from hashell.configuration.changes import CONFIGURE
+from hashell.errors import Refused
 from hashell.grammar.kinds import Rest
-from hashell.grammar.registry import command
-from hashell.outcomes import Outcome, Table
+from hashell.grammar.registry import command, commands_of
+from hashell.outcomes import Message, Outcome, Table
 from hashell.session import Session
 from hashelld.cib.document import OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Properties
 from hashelld.cib.properties import properties
+from hashelld.model.ids import NodeId
 from hashelld.model.option import Option
 from hashelld.model.options import CLUSTER_PROPERTIES, META_ATTRIBUTES, OPERATION_ATTRIBUTES
 from hashelld.model.resource import pairs_of
@@ -25,7 +29,16 @@ def configure_node(session: Session, statement: Rest) -> Outcome:
 
     Attributes that are not mentioned stay as they are.
     """
-    return _add(session, "node", statement)
+    name = statement.partition(" ")[0]
+    is_new = session.level == CONFIGURE and session.draft.cib.node(NodeId(name)) is None
+    if not is_new or not any(name in (one.name, *one.aliases) for one in commands_of("node").values()):
+        return _add(session, "node", statement)
+    meant = f"in configure, this describes a node named {name}; for the command node {name}, type up first"
+    try:
+        said = _add(session, "node", statement)
+    except Refused as refusal:
+        raise Refused(f"{refusal}\n  {meant}", line=refusal.line) from refusal
+    return replace(said, warnings=(*said.warnings, meant)) if isinstance(said, Message) else said
 
 
 @command(

@@ -102,7 +102,7 @@ def test_a_pattern_stands_for_the_resources_that_match(line, names):
     [
         ("resource stop 'x*'", r"no resource matches 'x\*'"),
         ("configure delete 'node*'", "matches"),
-        ("resource move 'ca*'", "no resource"),
+        ("resource move 'ca*'", "resource move takes one name, not a pattern"),
     ],
 )
 def test_a_pattern_without_a_match_or_for_a_single_resource_is_refused(line, told):
