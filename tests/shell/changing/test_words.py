@@ -89,6 +89,10 @@ def test_discard_ends_the_draft_and_leaves_diff_its_abbreviation() -> None:
     assert not shell.session.is_dirty
 
 
+def test_tree_leaves_trace_its_abbreviation() -> None:
+    assert text(Shell(), "resource tr --help") == text(Shell(), "resource trace --help")
+
+
 def test_a_statement_replaces_what_is_not_committed_yet() -> None:
     shell = drafting("primitive db ocf:test:Dummy", "group g db")
     line = "primitive db ocf:test:Dummy op monitor interval=10s timeout=20s"
