@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from typing import Annotated
 
-from hashell.commands.history import All, Moment, history_events
+from hashell.commands.history import All, Moment, latest_events
 from hashell.errors import Usage
 from hashell.grammar.kinds import Limit, flag
 from hashell.grammar.registry import command
@@ -26,7 +26,7 @@ def events(
     quorum and actions. With --json, each line is then an object.
     """
     if not follow:
-        return history_events(session, limit=limit, since=since, all_=all_)
+        return latest_events(session, limit, since, wants_routine=all_)
     if since is not None:
         raise Usage("--follow shows only new events. To see earlier ones, use --since without it.")
     from hashell.terminal.follow import follow as follow_events

@@ -112,7 +112,12 @@ def history_events(session: Session, *, limit: Limit = 50, since: Moment | None 
 
     With --all or --json, probes and monitors that succeeded are listed, too.
     """
-    return _told(session, lambda event: all_ or session.options.json or not event.is_routine, limit, since)
+    return latest_events(session, limit, since, wants_routine=all_ or session.options.json)
+
+
+def latest_events(session: Session, limit: int, since: str | None, *, wants_routine: bool) -> Outcome:
+    """The list of events; probes and monitors that succeeded are routine."""
+    return _told(session, lambda event: wants_routine or not event.is_routine, limit, since)
 
 
 @command(LEVEL, "resource", examples=("history resource web", "history resource web.*"))

@@ -53,7 +53,8 @@ def set_results(shell: Shell, *results: tuple[str, str, str, int, int]) -> None:
 def test_events_for_programs_include_successful_monitors() -> None:
     shell = Shell()
     set_results(shell, ("node1", "monitor", "web", 5, 0))
-    assert not [row for row in table(shell, "history events").rows if row[1] == "operation"]
+    for line in ("history events", "events --json"):
+        assert not [row for row in table(shell, line).rows if row[1] == "operation"]
     assert [row[3] for row in table(shell, "history events --json").rows if row[1] == "operation"] == [
         "monitor of web on node1: done"
     ]
