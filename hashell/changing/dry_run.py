@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -21,6 +22,11 @@ from hashell.session import Session
 from hashelld.cib.diff import difference, unified
 from hashelld.cib.document import Cib
 from hashelld.policy.graph import Transition
+from hashelld.wire.client import HIDDEN_QUORUM
+
+
+_NO_PLAN: Final = "access rights hide the state of the cluster from you, so its plan cannot be shown"
+_PART: Final = "access rights hide parts of the cluster from you: it may do more, or something else"
 
 
 def rehearse(session: Session, call: Callable[[], Outcome | None], *, has_own_preview: bool) -> Outcome | None:
@@ -57,10 +63,14 @@ def preview(session: Session, intent: Intent) -> Planned:
         return Planned(transition=Transition(), deeds=deeds, has_plan=False)  # Such as the start of the first daemon.
     after = edited(view.cib, intent.edits)
     warnings = check_commit(session, view.cib, after) if intent.edits else ()
-    found = forecast(view, intent, session.meant_to_stop)
     diff = unified(
         *shown_pair(session, view.cib, after), "applied", "draft" if session.level == "configure" else "with this"
     )
+    status = session.status()
+    if status.quorum == HIDDEN_QUORUM:
+        return Planned(transition=Transition(), diff=diff, deeds=deeds, warnings=(*warnings, _NO_PLAN), has_plan=False)
+    warnings += (_PART,) if status.is_restricted else ()
+    found = forecast(view, intent, session.meant_to_stop)
     return replace(found.planned, diff=diff, deeds=deeds, warnings=(*warnings, *cautions(session, found)))
 
 

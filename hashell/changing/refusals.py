@@ -36,6 +36,8 @@ def _reasons(session: Session, intent: Intent) -> Iterator[str]:
     status = session.status()
     if not status.may_change:
         yield "you are not permitted to make this change"
+    if status.quorum == wire.HIDDEN_QUORUM:
+        return
     if client.software.lower() == PACEMAKER:
         yield from _of_pacemaker(session, status, intent)
         return

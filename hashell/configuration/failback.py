@@ -37,7 +37,7 @@ from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId, Version, without_number
 from hashelld.model.wording import listed, stated
 from hashelld.policy.history.report import failure_text
-from hashelld.wire.client import StatusIs
+from hashelld.wire.client import HIDDEN_QUORUM, StatusIs
 
 
 BUSY_MS: Final = 30_000
@@ -95,7 +95,10 @@ def check_cluster(session: Session) -> None:
             "A failback needs a running cluster, and cannot be part of a file, a shadow or a set of changes. "
             "To let the cluster do it by itself: resource failback RESOURCE auto"
         )
-    if not session.status().quorum.has_quorum:
+    quorum = session.status().quorum
+    if quorum == HIDDEN_QUORUM:
+        raise Refused("Access rights hide the state of the cluster from you, and a failback needs it.")
+    if not quorum.has_quorum:
         raise Refused("The cluster has no quorum, so it cannot move anything. See: cluster quorum")
 
 

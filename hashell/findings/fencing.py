@@ -48,6 +48,8 @@ def devices(facts: Facts) -> Iterator[Finding]:
         is_needed = properties(cib).has_fencing and cib.resources and not counts_on_watchdogs(facts.status)
         if is_needed and not (facts.status.watchdog is None and properties(cib).has_watchdog):
             text = "fencing is enabled, but there is no device: resources of a lost node are not started elsewhere"
+            if facts.status.is_restricted:
+                text = "no fencing device is visible with your access rights: a lost node may not be fenced"
             advice = "configure a device (ra list stonith), or property stonith-enabled=false"
             yield Finding(WARNING, "device", "NO FENCE", text, resources=facts.within(facts.services), advice=advice)
         return

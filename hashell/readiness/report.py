@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator
 
-from hashell.errors import NoSuch
+from hashell.errors import NoSuch, Refused
 from hashell.grammar.mistake import did_you_mean
 from hashell.outcomes import Readiness
 from hashell.readiness.losses import Part, parts_of
@@ -13,7 +13,7 @@ from hashell.survival import Loss, LossKind, Survival
 from hashell.views.readiness import NAMES_MAX, some
 from hashelld.cib.view import ClusterView
 from hashelld.model.wording import by_count, listed, stated
-from hashelld.wire.client import StatusIs
+from hashelld.wire.client import HIDDEN_QUORUM, StatusIs
 
 
 GoOn = Callable[[Part, int, int], bool]
@@ -32,6 +32,8 @@ def examine(
 
     With `is_quick` the verdicts are the same, but a service may end on another node than the one that is named.
     """
+    if status.quorum == HIDDEN_QUORUM:
+        raise Refused("Access rights hide the state of the cluster from you, so its readiness cannot be told.")
     if not status.quorum.has_quorum:
         return Readiness(is_ready=False, summary=f"the cluster has no quorum now ({status.quorum.reason})")
     cluster = Cluster(view, status, is_quick=is_quick)
@@ -106,7 +108,9 @@ def _unknown(cluster: Cluster, losses: tuple[Loss, ...]) -> Iterator[str]:
         yield "without fencing, a node that only seems lost may go on running its services"
     if remote := [node.node for node in status.nodes if node.is_remote]:
         yield f"remote and guest nodes are not examined: {listed(remote)}"
-    if status.setup is None and status.quorum.voters:
+    if status.is_restricted:
+        yield "access rights hide parts of the cluster from you: the answer holds only for what you may see"
+    elif status.setup is None and status.quorum.voters:
         yield "this hashelld is too old to report its timers and links: times and links are left out"
     elif status.setup is None:
         pair = ", and two_node" if voters.electorate.two_node else ""

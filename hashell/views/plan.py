@@ -41,11 +41,11 @@ def render_plan(planned: Planned, theme: Theme) -> list[str]:
     if planned.deeds:
         deeds = (paragraph(theme, one_line(deed), indent="    ", first="  ") for deed in planned.deeds)
         lines += [theme.paint("This would", Style.HEADING), *(line for deed in deeds for line in deed)]
-        if not planned.has_plan:
-            return lines
         lines.append("")
     if planned.diff:
         lines += [theme.paint("Changes", Style.HEADING), *render_diff(planned.diff, theme), ""]
+    if not planned.has_plan and (planned.deeds or planned.diff):
+        return lines[:-1]
     return [*lines, *render_changes(planned, theme, "The cluster would"), *render_blocked(planned, theme)]
 
 

@@ -265,6 +265,10 @@ class WatchdogStatus(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=Tr
     """How long after its loss a node counts as fenced by its watchdog (stonith-watchdog-timeout). None: never."""
 
 
+HIDDEN_QUORUM = QuorumStatus(has_quorum=False, votes=0, total=0, reason="hidden by access rights")
+"""The quorum in the status of a user who may not read the state of the cluster."""
+
+
 class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="status"):
     """The answer to `GetStatus`. With `nodes` and the applied `Cib`, the shell can simulate the cluster offline."""
 
@@ -311,6 +315,8 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     daemon_version: str = ""
     may_change: bool = True
     """May the user who asked change anything? Access rights (enable-acl) can forbid it."""
+    is_restricted: bool = False
+    """Access rights hide parts of the configuration or the status from the user who asked."""
     setup: Setup | None = None
     """None if it is not reported: by an older daemon, or for a file."""
     view: ClusterView | None = None

@@ -16,12 +16,11 @@ from hashelld.cib.rights.state import reads_cluster, visible_nodes
 from hashelld.cib.view import NodeView
 from hashelld.core.state import NodeState
 from hashelld.model.resource import Bundle, Clone, Group
-from hashelld.wire.client import Answer, CibIs, Conflict, HistoryEntry, HistoryIs, QuorumStatus, StatusIs
+from hashelld.wire.client import HIDDEN_QUORUM, Answer, CibIs, Conflict, HistoryEntry, HistoryIs, StatusIs
 
 
 HISTORY_MAX = 100
 """At most so many entries, the newest ones, are filtered for one answer."""
-_HIDDEN = QuorumStatus(has_quorum=False, votes=0, total=0, reason="hidden by access rights")
 
 
 class AclFilter:
@@ -64,7 +63,7 @@ class AclFilter:
         if status.nodes is not self._nodes:
             self._nodes, self._seen_nodes = status.nodes, visible_nodes(status.nodes, self.rights)
         if self._reads_status:
-            return msgspec.structs.replace(status, nodes=self._seen_nodes)
+            return msgspec.structs.replace(status, nodes=self._seen_nodes, is_restricted=True)
         is_open = reads_cluster(self.rights)
         return StatusIs(
             cluster=status.cluster,
@@ -73,12 +72,13 @@ class AclFilter:
             epoch=status.epoch,
             phase=status.phase,
             version=status.version,
-            quorum=status.quorum if is_open else _HIDDEN,
+            quorum=status.quorum if is_open else HIDDEN_QUORUM,
             links=status.links if is_open else (),
             nodes=self._seen_nodes,
             wall_ms=status.wall_ms,
             daemon_version=status.daemon_version,
             may_change=status.may_change,
+            is_restricted=True,
         )
 
     def _history(self, entries: Iterable[HistoryEntry]) -> Iterable[HistoryEntry]:

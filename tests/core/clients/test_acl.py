@@ -145,6 +145,7 @@ def test_the_status_is_filtered() -> None:
     assert "transient" in text_of(whole)
     assert "transient" not in text_of(answer)
     assert (answer.dc, answer.in_flight, answer.drops, answer.blocked) == ("n1", (), (), ())
+    assert (whole.is_restricted, answer.is_restricted) == (False, True)
 
 
 def test_the_status_is_empty_without_the_right_to_read_it() -> None:
