@@ -142,9 +142,11 @@ def asked_of_a_daemon(place: Place, runs: int) -> tuple[str, bool]:
     """The line for completion with a running daemon."""
     live = place.folder / "live"
     live.mkdir()
+    harmless = live / "cib.xml"  # The daemon would set the addresses on this machine.
+    harmless.write_text(place.cib.read_text().replace('"heartbeat" type="IPaddr2"', '"hashell" type="Dummy"'))
     with LoopbackCluster(live, ("node1",)) as cluster:
         cluster.start()
-        cluster["node1"].shell("--yes", "configure", "load", "replace", str(place.cib)).ok()
+        cluster["node1"].shell("--yes", "--force", "configure", "load", "replace", str(harmless)).ok()
         return measured(place.live(cluster["node1"].socket), runs)
 
 
