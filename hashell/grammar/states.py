@@ -13,12 +13,13 @@ from hashell.grammar.offers import OfNode, OfResource
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate
 from hashelld.cib.document import Cib
-from hashelld.cib.resources import is_promotable, members_of
+from hashelld.cib.resources import is_promotable, members_of, resource_names_of
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.constraint import Location
 from hashelld.model.history import Role
 from hashelld.model.ids import without_number
 from hashelld.model.option import parse_boolean
+from hashelld.model.wording import counted
 from hashelld.wire.client import StatusIs
 
 
@@ -27,7 +28,7 @@ if TYPE_CHECKING:
 
 
 ONLINE: Final = "online"
-NODES_NAMED_MAX: Final = 3
+NAMED_MAX: Final = 3
 
 
 class States:
@@ -74,6 +75,15 @@ class States:
         """The resources for which a move or a ban has left a constraint."""
         return {one.resource for one in self.cib.constraints if isinstance(one, Location) and one.id.startswith("cli-")}
 
+    @cached_property
+    def services(self) -> dict[str, list[str]]:
+        """Node -> the resources that are active there; a group or clone counts as one."""
+        found: dict[str, list[str]] = {}
+        for name in resource_names_of(self.cib):
+            for node in self.where(name):
+                found.setdefault(node, []).append(name)
+        return found
+
     def where(self, resource: str) -> dict[str, InstanceState]:
         """The nodes on which a resource or a part of it is active, with its state there."""
         active = self._active or {}
@@ -88,7 +98,7 @@ class States:
         if self._active is None or self.cib.find(resource) is None:
             return ""
         nodes = [f"{node}{_remark(state)}" for node, state in self.where(resource).items()]
-        named = f"{len(nodes)} nodes" if len(nodes) > NODES_NAMED_MAX else " ".join(sorted(nodes))
+        named = f"{len(nodes)} nodes" if len(nodes) > NAMED_MAX else " ".join(sorted(nodes))
         primitives = [one for one in self._parts(resource) if not members_of(self.cib, one)]
         on = "on" if all(one in self._active for one in primitives) else "partly on"
         return (f"{on} {named}" if nodes else "stopped") + (", has failed" if self.has_failed(resource) else "")
@@ -221,6 +231,9 @@ def _described(candidate: Candidate, states: States, subject: str) -> Candidate:
         state = states.of_resource(candidate.text)
         return Candidate(candidate.text, f"{state}: {candidate.description}") if state else candidate
     if isinstance(candidate, OfNode) and candidate.text in states.nodes:
-        runs = f", runs {subject}" if subject and candidate.text in states.where(subject) else ""
-        return Candidate(candidate.text, states.nodes[candidate.text] + runs)
+        names = states.services.get(candidate.text, [])
+        if subject and candidate.text in states.where(subject):
+            names = [subject]
+        runs = counted(len(names), "resource") if len(names) > NAMED_MAX else ", ".join(names)
+        return Candidate(candidate.text, states.nodes[candidate.text] + (f", runs {runs}" if names else ""))
     return candidate

@@ -84,7 +84,8 @@ def test_nodes_have_their_states_and_those_that_make_sense_come_first():
 
 
 def test_the_states_of_nodes_are_those_of_the_status():
-    assert offered("node show ", "") == {one.node: one.state for one in node_lines(full_session())}
+    states = {one.node: one.state for one in node_lines(full_session())}
+    assert offered("node show ", "") == {**states, "node1": f"{states['node1']}, runs apps"}
 
 
 def test_resources_have_their_states_and_those_that_make_sense_come_first():
