@@ -18,6 +18,8 @@ def cautions(session: Session, found: Forecast) -> tuple[str, ...]:
     """What is worse after a change than before it, a sentence each."""
     if session.options.stages_failure:
         return ()
+    if session.meant_to_stop:
+        return ()  # What needs a stopped resource stops with it, and is told; all others only get more room.
     if not found.placement or not found.after.has_quorum or len(found.after.nodes) < 2:
         return ()
     if any(change.verb == "fence" for change in found.planned.changes):
