@@ -188,7 +188,7 @@ class Node:
         may_begin_leaving = beat.content.is_leaving and beat.sender not in state.membership.leaving
         self._on_presence(now, state.membership.on_beat(now, beat))
         state.off_nodes.on_beat(beat)
-        if may_begin_leaving and beat.sender in state.membership.leaving:
+        if may_begin_leaving and beat.sender in state.membership.leaving and not state.off_nodes.has_left(beat.sender):
             state.note("peer.leaving", peer=beat.sender)
 
     def _on_presence(self, now: Millis, changes: list[PresenceChanged]) -> None:

@@ -392,8 +392,8 @@ class Lrm:
 
     def _note(self, event: str, action: Action, fields: dict[str, object]) -> None:
         operation = "probe" if action.operation == "monitor" and not action.interval_ms else action.operation
-        about: dict[str, object] = {"action": action.label, "resource": action.resource, "operation": operation}
-        self._out.append(Note(event, about | fields, MESSAGES[event][0]))
+        about = {"action": action.label, **fields, "resource": action.resource, "operation": operation}
+        self._out.append(Note(event, about, MESSAGES[event][0]))
 
     def _flush(self) -> list[LrmOutput]:
         """What was collected; a changed status comes before the answers that depend on it."""
