@@ -33,7 +33,7 @@ rsc_defaults resource-stickiness=100
 node node2 attributes rack=b
 primitive web ocf:hashell:WebServer params address={address} port={port} content=secret:page op monitor interval=3s
 primitive one ocf:hashell:Dummy
-primitive two ocf:hashell:Dummy
+primitive two ocf:hashell:Dummy op start timeout=9s
 group apps one two
 primitive db ocf:hashell:Stateful op monitor interval=5s role=Promoted op monitor interval=6s role=Unpromoted
 clone dbs db meta promotable=true
