@@ -16,7 +16,7 @@ from pathlib import Path
 from types import MappingProxyType
 from typing import Final
 
-from tests.e2e.harness import START_LIMIT_S, LoopbackCluster
+from tests.e2e.harness import START_LIMIT_S, LoopbackCluster, end_agents
 from tests.e2e.restarts import HEARTBEAT, dc_of, kill_and_restart, troubles
 from tests.e2e.tick import add_tick, signatures
 from tests.e2e.waiting import let_pass, wait_until
@@ -34,12 +34,16 @@ DISK: Final = '[quorum.disk]\npath = "{path}"'
 def measure(runs: int, timers: str) -> dict[str, list[float]]:
     """Each scenario so many times; seconds."""
     with redirect_stdout(sys.stderr):  # The ends of the daemons' logs.
-        return {
+        times = {
             "restart: a DC again": restarts(runs, timers),
             "cold start: service runs": [cold_start(timers) for _ in range(runs)],
             "quorum disk, idle node lost: gap": [lose_idle(timers, is_dc=False) for _ in range(runs)],
             "quorum disk, idle DC lost: gap": [lose_idle(timers, is_dc=True) for _ in range(runs)],
         }
+        if timers == "default":  # With Heartbeat's timers, each run would take five minutes.
+            times["no fencing, node silent: gap"] = [lose_unfenced(signal.SIGSTOP) for _ in range(runs)]
+            times["no fencing, daemon killed: gap"] = [lose_unfenced(signal.SIGKILL) for _ in range(runs)]
+        return times
 
 
 def restarts(runs: int, timers: str) -> list[float]:
@@ -96,6 +100,23 @@ def lose_idle(timers: str, *, is_dc: bool) -> float:
             let_pass(WATCHED_S[timers])
             cluster[lost].end(signal.SIGKILL)
             return longest_pause(file, began)
+
+
+def lose_unfenced(number: signal.Signals) -> float:
+    """One of three nodes dies with its service, and the others wait for the default takeover_delay: the longest pause.
+
+    The host of a killed daemon still answers, so they wait for restart_grace first; a stopped one is just silent.
+    """
+    with tempfile.TemporaryDirectory(prefix="hashell-bench-") as folder, LoopbackCluster(Path(folder)) as cluster:
+        for daemon in cluster.daemons.values():
+            daemon.config.write_text(daemon.config.read_text().replace('takeover_delay = "0s"', ""))
+        cluster.start()
+        file, began = add_tick(cluster, home="node1"), time.time()
+        os.kill(cluster["node1"].pid, number)
+        end_agents(cluster["node1"].folder)
+        wait_until(lambda: "node1" not in signatures(file)[-1], START_LIMIT_S, "the service runs elsewhere", 0.1)
+        cluster["node1"].end(signal.SIGKILL)
+        return longest_pause(file, began)
 
 
 def longest_pause(file: Path, since: float) -> float:
