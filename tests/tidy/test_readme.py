@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from hashell import main
+from hashell.findings.labels import LABELS
 from hashell.generate.__main__ import files
 from hashell.grammar.bind import call_of
 from hashell.grammar.registry import LEVELS
@@ -99,3 +100,13 @@ def test_links_and_paths_exist(page):
 def test_a_command_that_does_not_exist_is_found(line):
     with pytest.raises((Exception, SystemExit)):
         assert is_valid(line)
+
+
+def test_the_readme_lists_every_page():
+    listed = re.findall(r"^\| \[.*?\]\(man/(.*?)\)", README.read_text(encoding="utf-8"), flags=re.MULTILINE)
+    assert sorted(listed) == sorted(path.name for path in (ROOT / "man").glob("*.md"))
+
+
+def test_troubleshooting_explains_every_label():
+    labels = (ROOT / "man" / "hashell-troubleshooting.7.md").read_text(encoding="utf-8").partition("## LABELS")[2]
+    assert re.findall(r"^\| `([A-Z ]+)` \|", labels, flags=re.MULTILINE) == list(LABELS)
