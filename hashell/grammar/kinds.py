@@ -15,7 +15,7 @@ from hashell.grammar import machine
 from hashell.grammar.offers import Files, Hint, OfNode, OfResource, Stem
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate
-from hashelld.cib.document import Properties
+from hashelld.cib.document import Cib, Properties
 from hashelld.model import duration, score
 from hashelld.model.constraint import TicketConstraint
 from hashelld.model.ids import NodeId, ResourceId
@@ -140,11 +140,12 @@ def user(meaning: str, name: str = "user") -> Kind:
 
 def resource_candidates(scope: Scope, before: tuple[str, ...] = ()) -> list[Candidate]:
     """Resources that can be started and stopped, without those already given."""
-    return [
-        OfResource(found.id, _describe(found))
-        for found in scope.cib().resources
-        if not isinstance(found, Template) and found.id not in before
-    ]
+    return [one for one in scope.cib().derived(_resources) if one.text not in before]
+
+
+def _resources(cib: Cib) -> tuple[Candidate, ...]:
+    """The prompt asks for these at every key."""
+    return tuple(OfResource(found.id, _describe(found)) for found in cib.resources if not isinstance(found, Template))
 
 
 def node_candidates(scope: Scope, before: tuple[str, ...] = ()) -> list[Candidate]:

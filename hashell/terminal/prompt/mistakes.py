@@ -64,6 +64,8 @@ def remarks_while_typing(line: str, cursor: int, scope: Scope) -> tuple[Remark, 
     """The remarks about the first command of a line. Where free text is next, the first unmarked one says what."""
     command = line[: first_sign(line, scope.level)[0]]
     found = remarks(command, cursor, scope) if command.strip() != CLEAR else ()
+    if found and found[0].is_wrong:
+        return found  # Only the first remark is shown, and looking for a hint takes as long as a completion.
     choice = choice_on_line(line[:cursor], scope) if cursor == len(line) else None
     if choice is None or choice.hint is None or not choice.hint.text or (choice.candidates and not choice.partial):
         return found
