@@ -10,7 +10,7 @@ from typing import Final
 READ_MAX: Final = 256 * 1024
 _TITLES: Final = {
     # An OCF agent prints its metadata from a here-document; its own title stands before those of its parameters.
-    b"<resource-agent": re.compile(rb"(?:[^<]|<(?!parameters?\b|shortdesc))*+<shortdesc[^>]*>([^<]*)<"),
+    b"<resource-agent": re.compile(rb"[^<]*(?:<(?!parameters?\b|shortdesc)[^<]*)*<shortdesc[^>]*>([^<]*)<"),
     b'docs["shortdesc"]': re.compile(rb"""\s*=\s*["']([^"'\n]*)["']"""),
     b"docs['shortdesc']": re.compile(rb"""\s*=\s*["']([^"'\n]*)["']"""),
     b"getinfo-devname)": re.compile(rb'\s*echo\s+"([^"\n]*)"'),
