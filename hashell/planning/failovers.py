@@ -40,7 +40,7 @@ COMMITS_MAX: Final = 16
 FOLLOWS_MS: Final = 300_000
 """A start within this time after the trouble of another node is taken for its consequence."""
 SLACK_MS: Final = 1_000
-"""Pacemaker records whole seconds."""
+"""Pacemaker records whole seconds, and the clocks of two nodes are never compared exactly."""
 _NEVER: Final = 2**62
 _STEERING: Final = ("cli-prefer-", "cli-ban-")
 _ARRIVALS: Final = {False: ("start", "migrate_from"), True: ("promote",)}
@@ -173,7 +173,9 @@ class Failovers:
         known = self._incidents
         causes = (*known[LOST, outage.node], *known[FENCING, outage.node], *known[FAILURE, outage.resource])
         return outage.reason.endswith(_LEAVING) or any(
-            one.node == outage.node and one.at_ms <= outage.ended_ms and outage.at_ms <= (one.ended_ms or _NEVER)
+            one.node == outage.node
+            and one.at_ms - SLACK_MS <= outage.ended_ms
+            and outage.at_ms <= (one.ended_ms or _NEVER)
             for one in causes
         )
 

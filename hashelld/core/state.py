@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from collections.abc import Set as AbstractSet
+from typing import Final
 
 from hashelld.core.effects import Effect, Level, Note, Persist, Remembered, Reply, SelfFence, Send, Stored
 from hashelld.core.incidents import Incidents
@@ -26,6 +27,10 @@ from hashelld.wire.peer import Body, Envelope, Pulse
 
 Draw = Callable[[int, int], int]
 """A random whole number between two bounds, both included."""
+
+
+BEAT_UNREAD_MS: Final = 120
+"""Beats are read in batches, so a peer's clock may seem behind by this much although it agrees with this node's."""
 
 
 class NodeState:
@@ -84,7 +89,8 @@ class NodeState:
         if node == self.node or node not in self.membership.peers:
             return at_ms
         offset_ms = self.membership.last_wall_offset_ms(node)
-        return at_ms if offset_ms is None else at_ms - offset_ms + self.wall_offset_ms
+        behind_ms = 0 if offset_ms is None else self.wall_offset_ms - offset_ms
+        return at_ms if 0 <= behind_ms <= BEAT_UNREAD_MS else at_ms + behind_ms
 
     # -- who votes
 
