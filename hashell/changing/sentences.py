@@ -19,7 +19,7 @@ from hashelld.model.duration import format_duration
 from hashelld.model.history import read_fail_count_name
 from hashelld.model.ids import without_number
 from hashelld.model.resource import Group
-from hashelld.model.wording import by_count, listed
+from hashelld.model.wording import by_count, listed, shortened
 from hashelld.wire import client as wire
 
 
@@ -38,7 +38,7 @@ def losses(planned: Planned, modal: str = "", groups: Groups = ()) -> str:
     ):
         if names:
             verb = f"{modal} {several}" if modal else by_count(len(names), one, several)
-            parts.append(f"{_some(names)} {verb} {rest}.")
+            parts.append(f"{shortened(names, NAMED_MAX)} {verb} {rest}.")
     return " ".join(parts)
 
 
@@ -80,7 +80,10 @@ def actions(changes: Iterable[Change], groups: Groups = ()) -> str:
     alike: dict[tuple[object, ...], list[Change]] = {}
     for change in changes:
         alike.setdefault((change.verb, change.nodes, change.to, bool(change.resource)), []).append(change)
-    told = [_action(same[0], _some(_as_groups([one.resource for one in same], groups))) for same in alike.values()]
+    told = [
+        _action(same[0], shortened(_as_groups([one.resource for one in same], groups), NAMED_MAX))
+        for same in alike.values()
+    ]
     return "; ".join(told[:NAMED_MAX]) + (f"; and {len(told) - NAMED_MAX} more" if len(told) > NAMED_MAX else "")
 
 
@@ -107,10 +110,6 @@ def _action(change: Change, resources: str) -> str:
     if not resources:
         return f"{change.verb} {nodes}"
     return f"{change.verb} {resources} " + (f"on {nodes}" if change.to is None else f"from {nodes} to {change.to}")
-
-
-def _some(names: Sequence[str]) -> str:
-    return listed(names if len(names) <= NAMED_MAX else (*names[: NAMED_MAX - 1], f"{len(names) - NAMED_MAX + 1} more"))
 
 
 def _surprise(session: Session, found: Forecast) -> str:

@@ -21,7 +21,6 @@ from hashell.outcomes import Message
 from hashell.planning.failback import away_from_home
 from hashell.planning.failovers import read_past
 from hashell.planning.homes import dependents_of, primaries_of, seats
-from hashell.planning.way_home import observed
 from hashell.session import Session
 from hashelld.cib.diff import difference
 from hashelld.cib.document import DEFAULT_SETS, PROPERTY, Cib, Properties
@@ -36,6 +35,7 @@ from hashelld.model.resource import AttributeSet, NvPair, Resource, value_of, wi
 from hashelld.model.rule import DateSpan, DateTest, Rule
 from hashelld.model.score import INFINITY, Score, format_score, parse_score
 from hashelld.model.wording import listed
+from hashelld.policy.active import observed
 from hashelld.policy.placing.location_scores import apply_locations
 from hashelld.policy.placing.read_colocations import read_colocations
 from hashelld.policy.state.items import Item

@@ -9,7 +9,7 @@ from typing import Final
 from hashell.outcomes import Instance, Readiness, StatusReport
 from hashell.planning.failovers import Past
 from hashelld.model.ids import without_number
-from hashelld.model.wording import listed
+from hashelld.model.wording import shortened
 from hashelld.policy.prospects import Prospects
 from hashelld.policy.state.situation import Situation
 
@@ -99,7 +99,4 @@ class Facts:
 
 def some(names: Iterable[str]) -> str:
     """`a, b and c`, or of many names the first ones: `a, b, c and 97 more`."""
-    found = list(dict.fromkeys(names))
-    if len(found) > NAMED_MAX:
-        found[NAMED_MAX - 1 :] = [f"{len(found) - NAMED_MAX + 1} more"]
-    return listed(found)
+    return shortened(dict.fromkeys(names), NAMED_MAX)

@@ -25,9 +25,8 @@ from hashelld.model.ids import ConstraintId
 from hashelld.model.rule import AttributeTest, Condition, DateTest, Rule
 from hashelld.model.score import INFINITY, format_score
 from hashelld.model.wording import listed
+from hashelld.policy.active import observed
 from hashelld.policy.graph import Transition
-from hashelld.policy.history.read_all import observe
-from hashelld.policy.state.expand import expand
 from hashelld.policy.state.situation import Situation
 
 
@@ -101,13 +100,6 @@ def lost_services(before: ClusterView, after: ClusterView) -> list[str]:
     left = services(after)
     gone = (name for name, is_promoted in services(before) - left if is_promoted or (name, True) not in left)
     return sorted(set(gone))
-
-
-def observed(view: ClusterView) -> Situation:
-    """The resources and nodes of a view, with what runs where."""
-    situation = expand(view)
-    observe(situation)
-    return situation
 
 
 def _way(view: ClusterView, going: list[Away], staying: list[Away], *, is_firm: bool) -> Way:

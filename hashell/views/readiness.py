@@ -9,7 +9,7 @@ from hashell.outcomes import Readiness
 from hashell.survival import Fate, FateKind, Loss, LossKind, Survival
 from hashell.views.layout import Cell, columns, one_line, paragraph
 from hashell.views.theme import Style, Theme
-from hashelld.model.wording import by_count, listed
+from hashelld.model.wording import by_count, shortened
 
 
 NAMES_MAX: Final = 4
@@ -67,9 +67,9 @@ def about(span_ms: int) -> str:
     return f"{round(span_ms / 1000)} s" if span_ms < 180_000 else f"{round(span_ms / 60_000)} min"
 
 
-def some(names: Sequence[str], most: int = NAMES_MAX) -> str:
+def some(names: Sequence[str]) -> str:
     """`a and b`, or `a, b, c and 12 more`."""
-    return listed(names if len(names) <= most else (*names[: most - 1], f"{len(names) - most + 1} more"))
+    return shortened(names, NAMES_MAX)
 
 
 def sentences(fates: Sequence[Fate], *, is_detailed: bool = False) -> Iterator[tuple[str, list[Fate]]]:

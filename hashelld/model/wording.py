@@ -30,6 +30,12 @@ def listed(words: Iterable[str], conjunction: str = "and") -> str:
     return f"{', '.join(first)} {conjunction} {last}" if first else last
 
 
+def shortened(words: Iterable[str], most: int) -> str:
+    """As `listed`, in at most so many parts: `a, b, c and 97 more`."""
+    found = tuple(words)
+    return listed(found if len(found) <= most else (*found[: most - 1], f"{len(found) - most + 1} more"))
+
+
 def stated(subjects: Iterable[str], predicate: str) -> str:
     """A statement about one thing or several: `web is stopped`, `web and db are stopped`.
 
