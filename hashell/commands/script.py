@@ -9,7 +9,6 @@ from typing import Annotated
 
 from hashell.configuration.checks import Origin, check_change, refuse, resolver
 from hashell.configuration.objects import carry_out
-from hashell.configuration.recipes import BUILT_IN, Recipe, Wanted, read_recipe
 from hashell.errors import Incomplete, NoSuch, Refused
 from hashell.files import read_file
 from hashell.grammar.kinds import Kind, Wait, agent_candidates, resource_candidates
@@ -18,6 +17,7 @@ from hashell.grammar.offers import Hint, Stem, unused
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
+from hashell.recipes.recipe import Recipe, Wanted, read_recipe
 from hashell.session import Session
 from hashell.settings import settings_path
 from hashelld.cib.edit import Edit, apply
@@ -29,6 +29,7 @@ from hashelld.model.wording import stated
 LEVEL = "script"
 OWN = "hashell"
 SUFFIX = ".crm"
+BUILT_IN = f"{__file__.rsplit('/', 2)[0]}/recipes/built_in"
 FOLDER = "/etc/hashell/scripts"
 """Recipes of this machine; those of the user are in `scripts`, beside the file of preferences."""
 
@@ -99,7 +100,8 @@ def _made(session: Session, name: str, values: tuple[str, ...]) -> tuple[str, tu
     """The statements of a script with its values, as edits, and the warnings about them; errors are `Refused`."""
     if not all("=" in value for value in values):
         raise Incomplete(f"script run {name}", "each parameter with its value", "NAME=VALUE …")
-    text = _find(name).with_values(dict(value.partition("=")[::2] for value in values))
+    recipe = _find(name)
+    text = recipe.statements(recipe.values(dict(value.partition("=")[::2] for value in values), session.node_names()))
     cib = session.applied().cib
     statements, found = parse_text(text)
     edits, more = lower(statements, cib, Mode.CREATE, resolver(session))
@@ -117,7 +119,7 @@ def _find(name: str) -> Recipe:
 
 
 def _read(name: str, origin: str) -> Recipe:
-    return read_recipe(name, BUILT_IN[name] if origin == OWN else read_file(f"{origin}/{name}{SUFFIX}"))
+    return read_recipe(name, read_file(f"{BUILT_IN if origin == OWN else origin}/{name}{SUFFIX}"))
 
 
 def _summary(name: str, origin: str) -> str:
@@ -130,15 +132,15 @@ def _summary(name: str, origin: str) -> str:
 
 def _all() -> dict[str, str]:
     """Every script by name, with where it comes from; your own go before the others."""
-    found = dict.fromkeys(BUILT_IN, OWN)
-    for folder in (FOLDER, _own_folder()):
+    found: dict[str, str] = {}
+    for folder in (BUILT_IN, FOLDER, _own_folder()):
         try:
             names = sorted(os.listdir(folder)) if folder else []  # noqa: PTH208 - pathlib would cost start-up time
         except OSError:
             continue
         for name in names:
             if name.endswith(SUFFIX):
-                found[name.removesuffix(SUFFIX)] = folder
+                found[name.removesuffix(SUFFIX)] = OWN if folder == BUILT_IN else folder
     return found
 
 

@@ -14,6 +14,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("run",),
         ("changing",),
         ("migration",),
+        ("recipes",),
         ("cluster",),
         ("status", "monitoring"),
         ("findings",),

@@ -8,16 +8,18 @@ from pathlib import Path
 
 import pytest
 
-from hashell.configuration.recipes import BUILT_IN, read_recipe
+from hashell.commands import script
 from hashell.errors import Refused, Usage
 from hashell.grammar.complete import complete
 from hashell.outcomes import Listing, Message, Table
+from hashell.recipes.recipe import read_recipe
 from hashelld.cib.lang.diagnostic import errors
 from hashelld.cib.lang.lower import read_cib
 from hashelld.model.resource import Primitive, value_of
 from tests.shell.memory import Shell
 
 
+BUILT_IN = {path.stem: path.read_text() for path in sorted(Path(script.BUILT_IN).glob("*.crm"))}
 OWN = """\
 #: A server of ours
 #: id: its name
@@ -43,7 +45,7 @@ def shell(tmp_path: Path) -> Iterator[Shell]:
 def test_built_in_scripts_are_valid(name: str) -> None:
     recipe = read_recipe(name, BUILT_IN[name])
     values = {one.name: f"x{at}" for at, one in enumerate(recipe.parameters) if one.default is None}
-    text = recipe.with_values(values)
+    text = recipe.statements(recipe.values(values, ("x0",)))
     assert "{" not in text
     _cib, found = read_cib("node x0\n" + text)
     assert not errors(found), found
