@@ -33,6 +33,7 @@ PACKAGES = {
     "crm": "crmsh",
     "pcs": "pcs",
     "group:haclient": "pacemaker-common",
+    "heartbeat:pgsqlms": "resource-agents-paf",
     "heartbeat:*": "resource-agents",
     "linbit:*": "drbd-utils",
     "pacemaker:*": "pacemaker-resource-agents",
@@ -51,6 +52,15 @@ PACKAGES = {
     "/usr/share/pacemaker/*": "pacemaker-common",
     "/usr/lib/stonith/*": "cluster-glue",
     "stonith": "cluster-glue",
+    "pg_createcluster": "postgresql",
+    "mariadbd": "mariadb-server",
+    "/usr/lib/galera/*": "galera-4",
+    "rsync": "rsync",
+    "redis-server": "redis-server",
+    "haproxy": "haproxy",
+    "mkfs.xfs": "xfsprogs",
+    "modprobe": "kmod",
+    "exportfs": "nfs-kernel-server",
 }
 """What a test may need (`needs`), and the Debian package that provides it."""
 SYSTEM_PATH = os.pathsep.join([os.environ.get("PATH", ""), "/usr/local/sbin", "/usr/sbin", "/sbin"])
@@ -64,13 +74,13 @@ def missing(thing: str) -> str:
 
 
 def is_here(thing: str) -> bool:
-    """Does this machine have the group, the OCF agent (PROVIDER:NAME) or the program?"""
+    """Does this machine have the group, the OCF agent (PROVIDER:NAME), the file or the program?"""
     kind, _, name = thing.rpartition(":")
     if kind == "group":
         return any(group.gr_name == name for group in grp.getgrall())
     if kind:
         return (OCF_ROOT / kind / name).is_file()
-    return shutil.which(name, path=SYSTEM_PATH) is not None
+    return shutil.which(name, path=SYSTEM_PATH) is not None or (name.startswith("/") and Path(name).is_file())
 
 
 def is_known(thing: str) -> bool:
