@@ -66,7 +66,7 @@ class OperationHistory:
         """The newest result of an operation."""
         return self._operations.get(operation)
 
-    def take(self, action: Action, result: ActionResult, wall_ms: int) -> None:
+    def take(self, action: Action, result: ActionResult, wall_ms: int, *, is_counted: bool = True) -> None:
         """Remember how an operation ended."""
         if action.agent is not None:
             self._agents[result.resource] = action.agent
@@ -75,7 +75,7 @@ class OperationHistory:
             self._reload(action, result)
             return
         self.put(result)
-        if result.is_failed:
+        if result.is_failed and is_counted:
             self._count(action, result, wall_ms)
 
     def _see(self, action: Action, result: ActionResult) -> None:

@@ -38,6 +38,7 @@ from hashelld.core.lrm.results import (
     Began,
     as_heard,
     fields_of,
+    is_same_outcome,
     local_result,
     rc_without_agent,
     result_of,
@@ -227,8 +228,9 @@ class Lrm:
         resource = resource_of(action)
         if action.interval_ms > 0:
             operation = (resource, action.operation, action.interval_ms)
+            replaced = self._recurring.get(operation)
             self._end_recurring(now, wall_ms, operation)
-            recurring = Recurring(action, None, key)
+            recurring = Recurring(action, None, key, last=None if replaced is None else replaced.last)
             self._recurring[operation] = recurring
             if action.start_delay_ms > 0:
                 self._wake_at(now + action.start_delay_ms, resource, recurring)
@@ -288,25 +290,37 @@ class Lrm:
         job = run.job
         result = job.with_last_good(result)
         self._out += self._devices.on_result(job.action, result)
-        if self._is_news(job, result):
-            self.news.append(result)
-            if job.action.operation not in UNRECORDED:
-                self._history.take(job.action, result, wall_ms)
-            if result.is_failed or job.recurring is None:
-                self._note("agent.failed" if result.is_failed else "agent.done", job.action, fields_of(result))
-            if not result.is_failed:
-                self._out += move_notes(job.action, is_done=True)
+        if not self._is_repeated(job, result):
+            self._record(job, wall_ms, result)
+        elif job.key is not None:
+            self._history.put(result)  # It has the digest of the new order.
         if job.action.operation in MERELY_TOLD:
             result = as_heard(result)
         if job.key is not None:
             self._answer(job.key, result)
 
-    def _is_news(self, job: Job, result: ActionResult) -> bool:
-        """Is this the first run of a monitor, or a run that failed or differs from the one before?"""
-        if job.key is not None or job.recurring is None or result.is_failed:
-            return True
-        before = self._history.newest((result.resource, result.operation, result.interval_ms))
-        return before is None or (before.rc, before.status) != (result.rc, result.status)
+    def _is_repeated(self, job: Job, result: ActionResult) -> bool:
+        """Does a recurring monitor give the result that is on record?
+
+        That is no new failure: a crash would count again with each run until the resource is stopped.
+        """
+        last = None if job.recurring is None else job.recurring.last
+        is_kept = self._history.newest((result.resource, result.operation, result.interval_ms)) is not None
+        return last is not None and is_kept and is_same_outcome(last, result)
+
+    def _record(self, job: Job, wall_ms: int, result: ActionResult) -> None:
+        """Keep a result, count it if it is a failure, and tell the log and the alert agents."""
+        action = job.action
+        self.news.append(result)
+        if job.recurring is not None:
+            job.recurring.last = result
+        if action.operation not in UNRECORDED:
+            is_ignored = job.key is not None and action.on_fail == "ignore"  # Pacemaker counts only later runs, too.
+            self._history.take(action, result, wall_ms, is_counted=not is_ignored)
+        if result.is_failed or result.reason or job.recurring is None:
+            self._note("agent.failed" if result.is_failed else "agent.done", action, fields_of(result))
+        if not result.is_failed:
+            self._out += move_notes(action, is_done=True)
 
     def _answer(self, key: OrderKey, result: ActionResult) -> None:
         self._orders.end(key, result)

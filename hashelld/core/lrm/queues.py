@@ -55,6 +55,8 @@ class Recurring:
     """When it succeeded last (wall-clock milliseconds)."""
     said: frozenset[str] = frozenset()
     """What its agent logged in the last run."""
+    last: ActionResult | None = None
+    """Its newest result that was recorded, or that of the monitor that it has replaced."""
 
 
 @dataclass(slots=True, eq=False)

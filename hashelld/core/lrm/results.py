@@ -133,6 +133,12 @@ def as_heard(result: ActionResult) -> ActionResult:
     return msgspec.structs.replace(result, status=OpStatus.COMPLETE, expected_rc=result.rc)
 
 
+def is_same_outcome(one: ActionResult, other: ActionResult) -> bool:
+    """Did two runs of a monitor end alike? The words of a failure may differ; a success has words if it is degraded."""
+    is_alike = (one.status, one.rc, one.expected_rc) == (other.status, other.rc, other.expected_rc)
+    return is_alike and (one.is_failed or bool(one.reason) == bool(other.reason))
+
+
 def is_finding(result: ActionResult) -> bool:
     """Did a probe find the resource running or stopped? Whatever the plan assumed, that is no failure."""
     is_probe = result.operation == "monitor" and result.interval_ms == 0
