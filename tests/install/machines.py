@@ -65,7 +65,7 @@ class Machine(Host):
         with suppress(OSError):
             self._cgroup.rmdir()
 
-    def run(self, *arguments: str, text: str = "") -> Ran:
+    def run(self, *arguments: str, text: str = "", limit_s: float = RUN_LIMIT_S) -> Ran:
         """Run a program on this machine, as root after a login."""
         done = subprocess.run(
             self.inside(*arguments),
@@ -73,7 +73,7 @@ class Machine(Host):
             capture_output=True,
             text=True,
             check=False,
-            timeout=RUN_LIMIT_S,
+            timeout=limit_s,
             env=PLAIN,
         )
         return Ran(done.returncode, done.stdout, done.stderr)

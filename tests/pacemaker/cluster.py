@@ -5,13 +5,14 @@ from __future__ import annotations
 import json
 import subprocess
 import tempfile
-import threading
+from collections.abc import Mapping
 from pathlib import Path
 from shutil import chown
 from xml.etree import ElementTree as ET
 
 from tests.e2e.harness import Ran, environment
 from tests.e2e.hosts.netns import Host, Network
+from tests.e2e.hosts.rack import Rack
 from tests.e2e.waiting import TookTooLong, wait_until
 
 
@@ -19,27 +20,6 @@ OWN = ("/etc/corosync", "/var/lib/corosync", "/var/lib/pacemaker", "/var/log/cor
 """What each host has for itself, beside the folders of every host."""
 STATE = ("cib", "pengine", "cores", "blackbox")
 LOG = "/var/log/pacemaker/pacemaker.log"
-DEVICE = "/usr/sbin/fence_dummy"
-"""An installed agent, which the hosts replace by one that cuts the power of the tests' hosts."""
-AGENT = """\
-#!/bin/sh
-# Asks the test to cut a host's power, and waits until that is done.
-while IFS='=' read -r name value; do
-    case $name in action) action=$value ;; plug | port | nodename) node=$value ;; esac
-done
-case $action in
-metadata)
-    echo '<resource-agent name="fence_dummy" shortdesc="Cuts power"><parameters>'
-    echo '<parameter name="action" required="1"><content type="string" default="reboot"/></parameter>'
-    echo '<parameter name="plug" required="0"><content type="string"/></parameter></parameters>'
-    echo '<actions><action name="off"/><action name="reboot"/><action name="monitor"/><action name="list"/>'
-    echo '<action name="metadata"/></actions></resource-agent>' ;;
-list) cat "{folder}/nodes" ;;
-off | reboot)
-    : >"{folder}/ask/$node"
-    while [ -e "{folder}/ask/$node" ]; do sleep 0.05; done ;;
-esac
-"""
 COROSYNC = """\
 totem {{
     version: 2
@@ -47,6 +27,7 @@ totem {{
     transport: knet
     crypto_cipher: none
     crypto_hash: none
+    token: {token_ms}
 }}
 nodelist {{
 {nodes}}}
@@ -65,12 +46,9 @@ logging {{
 }}
 """
 NODE = "    node {{\n        name: {name}\n        nodeid: {number}\n        ring0_addr: {address}\n    }}\n"
-PROPERTIES = """\
-<cluster_property_set id="cib-bootstrap-options">
-<nvpair id="cib-bootstrap-options-dc-deadtime" name="dc-deadtime" value="2s"/>
-<nvpair id="cib-bootstrap-options-startup-fencing" name="startup-fencing" value="false"/>
-<nvpair id="cib-bootstrap-options-stonith-enabled" name="stonith-enabled" value="{fencing}"/>
-</cluster_property_set>"""
+TOKEN_MS = 3000
+"""The default of Corosync."""
+PROPERTIES = {"dc-deadtime": "2s", "startup-fencing": "false"}
 """On every disk before the first start: else the first election takes 20 s, and may fence a host that still boots."""
 POWER = '<primitive id="power" class="stonith" type="fence_dummy"/>'
 PREPARE = """\
@@ -95,18 +73,13 @@ class PacemakerCluster:
         self.folder = folder
         self.network = Network(folder / "net", names)
         self.names = names
-        self._has_ended = threading.Event()
-        self._switching = threading.Lock()
-        self._rack = threading.Thread(target=self._serve, daemon=True)
+        self._rack = Rack(folder, self.network)
 
     def __enter__(self) -> PacemakerCluster:
-        (self.folder / "ask").mkdir(parents=True)
-        (self.folder / "nodes").write_text("".join(f"{name}\n" for name in self.names))
         self.network.__enter__()
         try:
-            for host in self.network.hosts.values():
-                self._format(host)
-            self._rack.start()
+            self._install()
+            self._rack.__enter__()
             for name in self.names:
                 self.boot(name)
             self.await_ready()
@@ -116,9 +89,7 @@ class PacemakerCluster:
         return self
 
     def __exit__(self, *_: object) -> None:
-        self._has_ended.set()
-        if self._rack.is_alive():
-            self._rack.join()
+        self._rack.__exit__()
         for name in self.names:  # pytest shows this if the test fails.
             log = self.network[name].path(LOG)
             print(f"--- {name}", *_troubles(log), sep="\n")
@@ -160,8 +131,7 @@ class PacemakerCluster:
 
     def monitor(self, node: str = "") -> ET.Element | None:
         """What `crm_mon` says; None while nobody answers."""
-        ran = self.run(node or self.names[0], "crm_mon", "--output-as=xml")
-        return ET.fromstring(ran.out) if ran.code == 0 else None
+        return monitor(self.network[node or self.names[0]])
 
     def places(self, resource: str, node: str = "") -> list[str]:
         """The nodes on which a resource is active, according to `crm_mon`."""
@@ -183,7 +153,7 @@ class PacemakerCluster:
     def await_ready(self, *names: str) -> None:
         """Wait until these nodes (by default all) are online, none is unclean, and the DC is idle."""
         try:
-            wait_until(lambda: self._is_ready(names or self.names), READY_LIMIT_S, "the cluster is idle", 0.1)
+            wait_until(lambda: is_ready(self.network, names or self.names), READY_LIMIT_S, "the cluster is idle", 0.1)
         except TookTooLong as failure:
             for name in self.names:
                 failure.add_note(f"--- {name}\n{self._describe(name)}")
@@ -191,9 +161,7 @@ class PacemakerCluster:
 
     def leader(self, node: str = "") -> str:
         """The DC, according to `crm_mon`."""
-        seen = self.monitor(node)
-        dc = None if seen is None else seen.find("summary/current_dc")
-        return "" if dc is None else dc.get("name", "")
+        return leader(self.network[node or self.names[0]])
 
     def boot(self, name: str) -> None:
         """Switch a host on, and start its cluster software."""
@@ -202,9 +170,8 @@ class PacemakerCluster:
         self.start(name)
 
     def cut_power(self, name: str) -> None:
-        """Switch a host off. A test and the fencing agent may ask for that at the same time."""
-        with self._switching:
-            self.network[name].cut_power()
+        """Switch a host off."""
+        self._rack.cut_power(name)
 
     def power_cycle(self, name: str) -> None:
         """Switch a host off, and on again when the others have fenced it. Wait until it has joined."""
@@ -221,16 +188,8 @@ class PacemakerCluster:
         """Start the cluster software of a host."""
         self.run(name, "sh", "-c", START).ok()
 
-    def _is_ready(self, names: tuple[str, ...]) -> bool:
-        seen = self.monitor(names[0])
-        dc = None if seen is None else seen.find("summary/current_dc")
-        if seen is None or dc is None or dc.get("present") != "true":
-            return False
-        if seen.find("nodes/node[@unclean='true']") is not None:
-            return False
-        online = {one.get("name") for one in seen.iterfind("nodes/node") if one.get("online") == "true"}
-        leader = str(dc.get("name"))
-        return online == set(names) and "S_IDLE" in self.run(leader, "crmadmin", "--status", leader).out
+    def _install(self) -> None:
+        install(self.network)
 
     def _describe(self, name: str) -> str:
         """What a node says about the cluster, with its newest warnings."""
@@ -238,46 +197,67 @@ class PacemakerCluster:
         seen = host.run("sh", "-c", f"crm_mon -1; crmadmin --timeout 5 --status {name}").out if host.pid else "off"
         return "\n".join([seen, *_troubles(host.path(LOG))[-10:]])
 
-    def _format(self, host: Host) -> None:
-        """The disk of a host: configuration of Corosync, first CIB, fencing agent."""
+
+def install(network: Network, token_ms: int = TOKEN_MS, properties: Mapping[str, str] = PROPERTIES) -> None:
+    """Write the configuration of Corosync and the first CIB on the disk of every host."""
+    hosts = network.hosts.values()
+    members = (NODE.format(name=host.name, number=at, address=host.address) for at, host in enumerate(hosts, start=1))
+    corosync = COROSYNC.format(nodes="".join(members), two_node=int(len(hosts) == 2), token_ms=token_ms)
+    cib = _first_cib(properties, has_fencing=len(hosts) > 1)
+    for host in hosts:
         for folder in OWN:
             host.path(folder).mkdir(parents=True)
         for folder in STATE:
             host.path(f"/var/lib/pacemaker/{folder}").mkdir()
             chown(host.path(f"/var/lib/pacemaker/{folder}"), "hacluster", "haclient")
         chown(host.path("/var/log/pacemaker"), "hacluster", "haclient")
-        members = (
-            NODE.format(name=name, number=number, address=self.network[name].address)
-            for number, name in enumerate(self.names, start=1)
-        )
-        two_node = int(len(self.names) == 2)
-        host.write("/etc/corosync/corosync.conf", COROSYNC.format(nodes="".join(members), two_node=two_node))
-        host.write(DEVICE, AGENT.replace("{folder}", str(self.folder)), 0o755)
-        host.write("/var/lib/pacemaker/cib/cib.xml", self._first_cib(), 0o600)
+        host.write("/etc/corosync/corosync.conf", corosync)
+        host.write("/var/lib/pacemaker/cib/cib.xml", cib, 0o600)
         chown(host.path("/var/lib/pacemaker/cib/cib.xml"), "hacluster", "haclient")
-        with (host.disk / "binds").open("a") as binds:
-            binds.write("".join(f"\n{path}" for path in (*OWN, DEVICE)))
+        host.own(*OWN)
 
-    def _first_cib(self) -> str:
-        has_fencing = len(self.names) > 1
-        empty = subprocess.run(["cibadmin", "--empty"], capture_output=True, text=True, check=True, env=environment())
-        root = ET.fromstring(empty.stdout)
-        root.set("epoch", "1")
-        properties, resources = root.find(".//crm_config"), root.find(".//resources")
-        assert properties is not None
-        assert resources is not None
-        properties.append(ET.fromstring(PROPERTIES.format(fencing=str(has_fencing).lower())))
-        if has_fencing:
-            resources.append(ET.fromstring(POWER))
-        return ET.tostring(root, encoding="unicode")
 
-    def _serve(self) -> None:
-        """The rack: cuts the power of the hosts that the fencing agent names."""
-        while not self._has_ended.wait(0.05):
-            for wish in (self.folder / "ask").iterdir():
-                if wish.name in self.names:
-                    self.cut_power(wish.name)
-                wish.unlink()
+def monitor(host: Host) -> ET.Element | None:
+    """What `crm_mon` says on a host; None while nobody answers."""
+    ran = host.run("crm_mon", "--output-as=xml")
+    return ET.fromstring(ran.out) if ran.code == 0 else None
+
+
+def leader(host: Host) -> str:
+    """The DC, according to `crm_mon` on a host; empty if there is none."""
+    seen = monitor(host)
+    dc = None if seen is None else seen.find("summary/current_dc")
+    return "" if dc is None else dc.get("name", "")
+
+
+def is_ready(network: Network, names: tuple[str, ...]) -> bool:
+    """Are exactly these nodes online, is none unclean, and is the DC idle?"""
+    seen = monitor(network[names[0]])
+    dc = None if seen is None else seen.find("summary/current_dc")
+    if seen is None or dc is None or dc.get("present") != "true":
+        return False
+    if seen.find("nodes/node[@unclean='true']") is not None:
+        return False
+    online = {one.get("name") for one in seen.iterfind("nodes/node") if one.get("online") == "true"}
+    name = str(dc.get("name"))
+    if online != set(names) or name not in names:
+        return False
+    return "S_IDLE" in network[name].run("crmadmin", "--timeout", "5000", "--status", name).out
+
+
+def _first_cib(properties: Mapping[str, str], *, has_fencing: bool) -> str:
+    empty = subprocess.run(["cibadmin", "--empty"], capture_output=True, text=True, check=True, env=environment())
+    root = ET.fromstring(empty.stdout)
+    root.set("epoch", "1")
+    config, resources = root.find(".//crm_config"), root.find(".//resources")
+    assert config is not None
+    assert resources is not None
+    options = ET.SubElement(config, "cluster_property_set", id="cib-bootstrap-options")
+    for name, value in {**properties, "stonith-enabled": str(has_fencing).lower()}.items():
+        ET.SubElement(options, "nvpair", id=f"cib-bootstrap-options-{name}", name=name, value=value)
+    if has_fencing:
+        resources.append(ET.fromstring(POWER))
+    return ET.tostring(root, encoding="unicode")
 
 
 def _troubles(log: Path) -> list[str]:

@@ -81,6 +81,7 @@ class Machines(PacemakerCluster):
 
     def __init__(self, folder: Path, names: tuple[str, ...]) -> None:
         super().__init__(folder, names)
+        self._has_ended = threading.Event()
         self._line = threading.Thread(target=self._carry, daemon=True)
 
     def __enter__(self) -> Machines:
@@ -95,16 +96,20 @@ class Machines(PacemakerCluster):
         return self
 
     def __exit__(self, *error: object) -> None:
+        self._has_ended.set()
         super().__exit__(*error)
         if self._line.is_alive():
             self._line.join()
 
+    def _install(self) -> None:
+        super()._install()
+        for host in self.network.hosts.values():
+            self._format(host)
+
     def _format(self, host: Host) -> None:
         """Names are only looked up in /etc/hosts: there is no name server to wait for."""
-        super()._format(host)
         host.write("/etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files\n")
-        with (host.disk / "binds").open("a") as binds:
-            binds.write("\n/etc/nsswitch.conf")
+        host.own("/etc/nsswitch.conf")
 
     @property
     def _path(self) -> str:

@@ -5,6 +5,7 @@ node1 has 10.211.55.45, node2 .46, and so on. The switch is the gateway .1. A cl
 
 from __future__ import annotations
 
+import itertools
 import os
 import shutil
 import signal
@@ -26,8 +27,9 @@ SWITCH_MAC = "02:00:0a:d3:37:01"
 SHARED_FOLDERS = ("/etc/hashell", "/var/lib/hashell", "/etc/init.d")
 SHARED_FILES = ("/etc/hosts",)
 PID1_PROGRAMS = ("pid1.py", "systemd")
-BOOT_LIMIT_S = 20.0
+BOOT_LIMIT_S = 60.0
 OFF_LIMIT_S = 60.0
+_NETWORKS = itertools.count(1)
 
 
 def command(*arguments: str, check: bool = True) -> str:
@@ -78,6 +80,11 @@ class Host:
         names = [f"{host.address} {host.name}\n" for host in self._network.hosts.values()]
         self.write("/etc/hosts", f"127.0.0.1 localhost\n{''.join(names)}")
         (self.disk / "binds").write_text("\n".join((*SHARED_FOLDERS, *SHARED_FILES)))
+
+    def own(self, *paths: str) -> None:
+        """From its next boot, the host has these files and folders of its disk in place of the real machine's."""
+        with (self.disk / "binds").open("a") as binds:
+            binds.write("".join(f"\n{path}" for path in paths))
 
     def path(self, path: str) -> Path:
         """The path on the real machine for a path of this host. Also works while the host is off."""
@@ -156,7 +163,7 @@ class Host:
         assert pid, f"{self.name} is off"
         return ["nsenter", f"--target={pid}", "--mount", "--uts", "--ipc", "--net", "--pid", "--wdns=/", *arguments]
 
-    def run(self, *arguments: str, text: str = "") -> Ran:
+    def run(self, *arguments: str, text: str = "", limit_s: float = SHELL_LIMIT_S) -> Ran:
         """Run a program on this host and wait for its end."""
         done = subprocess.run(
             self.inside(*arguments),
@@ -164,7 +171,7 @@ class Host:
             capture_output=True,
             text=True,
             check=False,
-            timeout=SHELL_LIMIT_S,
+            timeout=limit_s,
             env=environment(),
         )
         return Ran(done.returncode, done.stdout, done.stderr)
@@ -201,7 +208,7 @@ class Network:
 
     def __init__(self, folder: Path, names: tuple[str, ...] = ("node1", "node2")) -> None:
         self.folder = folder
-        self.prefix = f"hs{os.getpid()}"
+        self.prefix = f"hs{os.getpid()}-{next(_NETWORKS)}"
         self.switch = f"{self.prefix}-switch"
         self.client = f"{self.prefix}-client"
         self.hosts: dict[str, Host] = {}

@@ -1,0 +1,103 @@
+"""Hosts that run hashelld, and have none of Pacemaker's commands."""
+
+from __future__ import annotations
+
+import os
+import signal
+import stat
+from pathlib import Path
+
+from hashell.client.zmq import ZmqClient
+from hashell.errors import TimedOut, Unreachable
+from hashelld.wire.client import Answer, GetStatus, Request, StatusIs
+from tests.e2e.harness import run_program
+from tests.e2e.hosts.netns import Host, file_of
+from tests.e2e.hosts.pair import Pair
+from tests.e2e.waiting import wait_until
+from tests.stacks.stack import LIMIT_S, LOOK_S, Stack
+
+
+SOCKET = "/run/hashell/hashelld.sock"
+ANSWER_LIMIT_MS = 3_000
+PACEMAKERS_COMMANDS = ("crm*", "cib*", "attrd_updater", "stonith_admin", "pacemaker*", "corosync*")
+FENCING = "primitive power stonith:fence_dummy\nproperty stonith-enabled=true\n"
+
+
+class Hashelld(Stack):
+    name = "hashelld"
+
+    def is_running(self, name: str) -> bool:
+        return bool(self._pid(name))
+
+    def kill(self, name: str) -> None:
+        os.kill(Pair(self.network).daemon_pid(name), signal.SIGKILL)
+        wait_until(lambda: not self.is_running(name), LIMIT_S, f"hashelld is gone on {name}")
+
+    def dc(self) -> str:
+        told = self.status(self.running()[0])
+        return (told and told.dc) or ""
+
+    def log(self, name: str) -> Path:
+        return self[name].path("/var/lib/hashell/log")
+
+    def ask(self, name: str, request: Request) -> Answer | None:
+        """The answer of a node's daemon; None if it does not answer. That is much cheaper than to start the shell."""
+        client = ZmqClient(f"/proc/{self[name].pid}/root{SOCKET}")
+        try:
+            return client.ask(request, ANSWER_LIMIT_MS)
+        except (Unreachable, TimedOut):
+            return None
+        finally:
+            client.close()
+
+    def status(self, name: str) -> StatusIs | None:
+        """The status according to a node; None if it does not answer."""
+        told = self.ask(name, GetStatus())
+        return told if isinstance(told, StatusIs) else None
+
+    def _pid(self, name: str) -> int:
+        try:
+            return Pair(self.network).daemon_pid(name)
+        except (AssertionError, OSError):
+            return 0
+
+    def _install(self) -> None:
+        dead_s = self.setup.deadtime_s
+        timers = {"keepalive": "500ms", "warntime": f"{dead_s * 500}ms", "deadtime": f"{dead_s}s", "initdead": "120s"}
+        timers["restart_grace"] = f"{max(self.setup.restart_grace_s, dead_s)}s"
+        key = self.folder / "cluster.key"
+        run_program("hashelld", "keygen", str(key)).ok()
+        quorum = "two_node = true" if len(self.names) == 2 else ""
+        for host in self.network.hosts.values():
+            host.write("/etc/hashell/hashelld.toml", file_of(host, self.network.hosts, quorum, timers))
+            host.write("/etc/hashell/cluster.key", key.read_text(), 0o600)
+            for command in (path for pattern in PACEMAKERS_COMMANDS for path in Path("/usr/sbin").glob(pattern)):
+                os.mknod(host.path(str(command)), stat.S_IFCHR, 0)  # In an overlay, this device hides the file.
+
+    def _found(self) -> None:
+        self.await_idle(*self.names)
+        self.configure(FENCING)
+
+    def _start(self, host: Host) -> None:
+        host.start_daemon()
+        wait_until(lambda: self.is_running(host.name), LIMIT_S, f"hashelld runs on {host.name}", LOOK_S)
+
+    def _ask_to_end(self, host: Host) -> None:
+        if pid := self._pid(host.name):
+            os.kill(pid, signal.SIGTERM)
+
+    def _clear_up(self, host: Host) -> None:
+        """hashelld is a single daemon."""
+
+    def _is_idle(self, online: tuple[str, ...]) -> bool:
+        told = [status for name in online if (status := self.status(name))]
+        office = next((status for status in told if status.dc == status.node), None)
+        if office is None or len(told) < len(online) or len({(status.dc, status.version) for status in told}) > 1:
+            return False
+        if office.phase != "idle" or office.in_flight or office.pending or office.fencing or office.takeovers:
+            return False
+        is_clean = not any(view.unclean or view.pending for view in office.nodes)
+        return is_clean and {view.node for view in office.nodes if view.online} == set(online)
+
+    def _is_notable(self, line: str) -> bool:
+        return bool(line)
