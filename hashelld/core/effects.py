@@ -10,6 +10,7 @@ from hashelld.agents.kinds import Invocation
 from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId, Version
 from hashelld.model.incident import Incident
 from hashelld.wire.access_tokens import AccessToken, TokenIs
+from hashelld.wire.attributes import KeptAttributes
 from hashelld.wire.client import Answer
 from hashelld.wire.log import Checkpoint, Entry
 from hashelld.wire.peer import BeatContent, Envelope
@@ -80,6 +81,14 @@ class Stored(msgspec.Struct, frozen=True, kw_only=True):
     """Access tokens by their hashes."""
     devices: frozenset[ResourceId] = frozenset()
     """The last `KeepDevices` since this machine booted."""
+    attributes: KeptAttributes | None = None
+    """The last `KeepAttributes` of the daemon before this one, if the machine has not booted since."""
+
+
+class KeepAttributes(msgspec.Struct, frozen=True):
+    """Keep this for the next daemon, until a reboot; None: keep nothing. It is done before any answer is sent."""
+
+    kept: KeptAttributes | None
 
 
 class KeepDevices(msgspec.Struct, frozen=True):
@@ -247,6 +256,7 @@ Effect = (
     | Record
     | KeepTokens
     | KeepDevices
+    | KeepAttributes
     | RunAgent
     | KillAgent
     | Ping

@@ -6,6 +6,7 @@ from itertools import count
 
 from hashelld.agents.kinds import Read
 from hashelld.core.alerts.alerts import Alerts
+from hashelld.core.attributes.shared import SharedAttributes
 from hashelld.core.clients.access_tokens import AccessTokens
 from hashelld.core.clients.connections import Clients
 from hashelld.core.consensus.arbiter import Arbiter
@@ -50,6 +51,7 @@ class Machines:
         self.stop_all = StopAll(state, self.lrm)
         self.member = Member(state, self.lrm, self.stop_all, self.member_replication)
         self.role = DcRole(now, state, disk, self.election, self.arbiter, self.clients)
+        self.attributes = SharedAttributes(state, self.lrm, self.member, self.role, stored.attributes)
         self.moves = Moves(state, self._last_node)
 
     def _last_node(self, name: str) -> NodeId | None:

@@ -7,6 +7,7 @@ from typing import Final
 from hashelld.core.events import MessageHeard
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Incarnation, Millis, NodeId
+from hashelld.wire.attributes import AttributeAnswer, ReadAttribute, WriteAttribute
 from hashelld.wire.drops import Dropped
 from hashelld.wire.peer import Envelope, PreVote, PreVoteAnswer, Pulse, Refusal, Vote, VoteAnswer
 
@@ -85,7 +86,8 @@ class MessageChecks:
             return "implausible epoch"
         state.highest = max(state.highest, envelope.epoch.number)
         is_ballot = isinstance(envelope.body, PreVote | PreVoteAnswer | Vote | VoteAnswer | Refusal)
-        if envelope.epoch < state.epoch and not (is_ballot or is_pulse):
+        needs_no_dc = isinstance(envelope.body, ReadAttribute | WriteAttribute | AttributeAnswer)
+        if envelope.epoch < state.epoch and not (is_ballot or is_pulse or needs_no_dc):
             return "older epoch"
         return None
 

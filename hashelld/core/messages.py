@@ -10,6 +10,7 @@ from hashelld.cib.view import NodeView
 from hashelld.core.events import MessageHeard
 from hashelld.core.lrm.member import NOT_JOINED
 from hashelld.model.ids import Epoch, Millis, NodeId
+from hashelld.wire.attributes import AttributeAnswer, ReadAttribute, WriteAttribute
 from hashelld.wire.client import SetAttribute
 from hashelld.wire.peer import (
     Append,
@@ -57,7 +58,7 @@ class Messages:
         self._read: tuple[bytes, tuple[NodeView, ...]] = (b"", ())
         """The last state of the nodes that a DC sent, encoded and decoded."""
 
-    def on_message(self, now: Millis, event: MessageHeard) -> None:  # noqa: C901 - one case a message
+    def on_message(self, now: Millis, event: MessageHeard) -> None:  # noqa: C901, PLR0912 - one case a message
         """Check a message, then handle it."""
         envelope = event.envelope
         self._notice_delay(now, event)
@@ -81,6 +82,10 @@ class Messages:
                 self._role.on_higher_epoch(now, envelope.epoch)
                 if body.reason == NOT_JOINED and self._role.dc is not None:
                     self._role.dc.nodes.on_not_joined(peer)
+            case ReadAttribute() | WriteAttribute() | AttributeAnswer():
+                self._machines.attributes.on_message(now, peer, body)
+            case Join() | JoinRequest() if self._machines.attributes.holds_for(peer):
+                pass  # The DC asks again. By then the peer has the attributes that were set while it was away.
             case Forward(request=SetAttribute()):
                 self._requests.on_forwarded_here(now, peer, body.ticket, body.author, body.request)
             case _:
@@ -134,6 +139,7 @@ class Messages:
                 self._role.on_acknowledged(now, self._machines.member_replication.on_install(peer, epoch, body))
             case JoinRequest(void=void, fenced_by=fenced_by):
                 self._yield_to(now, epoch)
+                self._machines.attributes.own.on_off(now, body.outlived)
                 self._machines.member.fenced_by = fenced_by
                 self._machines.election.seen_all = True
                 self._machines.member.on_join_request(now, peer, epoch, void)

@@ -125,6 +125,7 @@ class Node:
             state.membership.deadline(),
             machines.lrm.deadline(),
             machines.fencer.deadline(),
+            machines.attributes.questions.deadline(),
             machines.member.deadline(),
             self.no_quorum.deadline(now),
             self.self_fencing.deadline(now),
@@ -286,6 +287,7 @@ class Node:
             self._without_office(now)
         if machines.election.is_elected:
             self._take_office(now)
+        machines.attributes.on_time(now)
         self.role.work(now)
         machines.member.on_time(now)
         self.requests.pass_on()
@@ -294,6 +296,7 @@ class Node:
         self.self_fencing.on_time(now)
         state.emit(*state.ping_nodes.on_time(now))
         machines.disk.go_on(now)
+        machines.attributes.keep(is_serving=machines.stop_all.is_serving)
         self._alert(now)
         self._say(now)
 
@@ -387,6 +390,7 @@ class Node:
             is_leaving=state.is_leaving,
             ends_itself=self.self_fencing.ends_itself,
             timings=state.settings.timings_digest,
+            shares_attributes=True,
         )
         if content != self._beat:
             self._beat = content

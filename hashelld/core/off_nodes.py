@@ -13,10 +13,13 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from hashelld.cib.properties import properties
 from hashelld.core.events import HeardBeat
 from hashelld.core.log import LEFT, TAKEOVER_DELAY, Log
 from hashelld.core.membership.presence import Membership
-from hashelld.model.ids import Incarnation, Millis, NodeId
+from hashelld.model.ids import NO_INCARNATION, Incarnation, Millis, NodeId
+from hashelld.model.option import parse_boolean
+from hashelld.model.resource import value_of
 
 
 class OffNodes:
@@ -64,6 +67,23 @@ class OffNodes:
         """Does the log say that the peer's newest incarnation left or is off, whether or not it is still heard?"""
         applied = self._log.applied
         return applied is not None and applied.off.get(peer) == self._membership.incarnation(peer)
+
+    def outlived(self, node: NodeId) -> Incarnation:
+        """The incarnation of a node without which the cluster has gone on, until the log says that the node is back.
+
+        In maintenance the cluster takes nothing over, so only a fencing counts then.
+        """
+        applied = self._log.applied
+        if applied is None or node not in applied.off:
+            return NO_INCARNATION
+        is_paused = applied.off_by[node] in (LEFT, TAKEOVER_DELAY) and self.is_in_maintenance(node)
+        return NO_INCARNATION if is_paused else applied.off[node]
+
+    def is_in_maintenance(self, node: NodeId) -> bool:
+        """Does the configuration put the node, or the whole cluster, into maintenance?"""
+        found = self._log.cib.node(node)
+        own = None if found is None else value_of(found.attributes, "maintenance")
+        return properties(self._log.cib).is_in_maintenance or parse_boolean(own or "") is True
 
     def on_confirmed(self, now: Millis, peer: NodeId) -> None:
         """A departure or a confirmation is acknowledged. It counts from now on, unless the node is heard again."""

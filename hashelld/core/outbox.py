@@ -10,6 +10,7 @@ from hashelld.core.effects import (
     DiskRound,
     Effect,
     Exit,
+    KeepAttributes,
     KeepDevices,
     KeepTokens,
     KillAgent,
@@ -25,7 +26,7 @@ from hashelld.core.effects import (
 from hashelld.wire.peer import Pulse
 
 
-_FREE: Final = (RunAgent, KillAgent, DiskRound, Ping, Arm, SelfFence, Record, KeepTokens, KeepDevices)
+_FREE: Final = (RunAgent, KillAgent, DiskRound, Ping, Arm, SelfFence, Record, KeepTokens, KeepDevices, KeepAttributes)
 
 
 class Outbox:

@@ -38,6 +38,10 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
         Level.WARNING,
         "the started fencing devices cannot be noted: if the daemon restarts, they may start again on another node",
     ),
+    "io.attributes-unnoted": (
+        Level.WARNING,
+        "the transient attributes cannot be noted: if the daemon restarts, what depends on them may stop or move",
+    ),
     "io.no-announce": (
         Level.WARNING,
         "the system does not allow raw sockets: moved addresses are not announced by ARP",

@@ -19,6 +19,7 @@ from hashelld.core.effects import (
     DiskRound,
     Effect,
     Exit,
+    KeepAttributes,
     KeepDevices,
     KeepTokens,
     KillAgent,
@@ -37,7 +38,14 @@ from hashelld.core.effects import (
 from hashelld.core.events import Event
 from hashelld.io import keys
 from hashelld.io.agents.shims import write_shims
-from hashelld.io.agents.state_folder import SYSTEM, keep_devices, open_state_folder, started_devices
+from hashelld.io.agents.state_folder import (
+    SYSTEM,
+    inherit_attributes,
+    keep_attributes,
+    keep_devices,
+    open_state_folder,
+    started_devices,
+)
 from hashelld.io.announce import announce
 from hashelld.io.beats import BeatThread
 from hashelld.io.clients import ClientSocket
@@ -96,7 +104,9 @@ class World:
                 raise StartFailed(f"{failure.filename}: {failure.strerror}") from failure
             opened.callback(self.journal.close)
             _end_orphans(self.journal)
-            self.stored = msgspec.structs.replace(self.store.load(), devices=started_devices(self._state_folder))
+            stored, folder = self.store.load(), self._state_folder
+            attributes = inherit_attributes(folder, stored.incarnation.counter)
+            self.stored = msgspec.structs.replace(stored, devices=started_devices(folder), attributes=attributes)
             self.processes = Processes(self.journal, Secrets(config.secrets))
             opened.callback(self.processes.close)
             self.pings = Pinger()
@@ -162,6 +172,8 @@ class World:
                 self.store.keep(effect)
             case KeepDevices():
                 self._keep_devices(effect)
+            case KeepAttributes():
+                self._keep_attributes(effect)
             case RunAgent():
                 self._run_agent(effect)
             case KillAgent():
@@ -254,6 +266,12 @@ class World:
             keep_devices(self._state_folder, effect.started)
         except OSError as failure:
             self.note("io.devices-unnoted", folder=str(self._state_folder), reason=failure.strerror)
+
+    def _keep_attributes(self, effect: KeepAttributes) -> None:
+        try:
+            keep_attributes(self._state_folder, self.stored.incarnation.counter, effect.kept)
+        except OSError as failure:
+            self.note("io.attributes-unnoted", folder=str(self._state_folder), reason=failure.strerror)
 
     def _run_agent(self, effect: RunAgent) -> None:
         if effect.is_unprivileged:

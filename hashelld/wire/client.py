@@ -93,8 +93,9 @@ class ForceStart(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, 
 
 
 class SetAttribute(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="set-attribute"):
-    """Set a transient attribute of a node; None removes it. It is lost when the node's daemon ends. Answer: `Done`.
+    """Set a transient attribute of a node; None removes it. Answer: `Done`.
 
+    It lasts until the node reboots or leaves.
     `fail-count-RESOURCE#OPERATION_INTERVAL` sets how often an operation failed (`model.history.fail_count_name`).
     """
 

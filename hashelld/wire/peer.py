@@ -6,8 +6,9 @@ import msgspec
 
 from hashelld.model.action import Action
 from hashelld.model.history import ActionResult, NodeStatus
-from hashelld.model.ids import NO_VERSION, Epoch, Incarnation, NodeId, Number, Version
+from hashelld.model.ids import NO_INCARNATION, NO_VERSION, Epoch, Incarnation, NodeId, Number, Version
 from hashelld.model.incident import Incident
+from hashelld.wire.attributes import AttributeAnswer, ReadAttribute, WriteAttribute
 from hashelld.wire.client import Answer, Request
 from hashelld.wire.log import Author, Checkpoint, Entry
 
@@ -30,6 +31,8 @@ class BeatContent(msgspec.Struct, frozen=True, array_like=True):
     """If this node loses quorum and does not stop everything in time, its watchdog resets it (core.lifeline)."""
     timings: str = ""
     """Digest of the timings alone."""
+    shares_attributes: bool = False
+    """The daemon knows the messages of `wire.attributes`."""
 
 
 class Beat(msgspec.Struct, frozen=True, array_like=True):
@@ -122,6 +125,8 @@ class JoinRequest(msgspec.Struct, frozen=True, array_like=True, tag="join?"):
     void: Number = 0
     fenced_by: str = ""
     """The devices that said that this node is off. It is not, so it has to react (`fence-reaction`)."""
+    outlived: Incarnation = NO_INCARNATION
+    """The incarnation of this node without which the cluster has gone on: its transient attributes are void."""
 
 
 class Join(msgspec.Struct, frozen=True, array_like=True, tag="join"):
@@ -249,6 +254,9 @@ Body = (
     | Forwarded
     | Pulse
     | Refusal
+    | ReadAttribute
+    | WriteAttribute
+    | AttributeAnswer
 )
 
 

@@ -46,7 +46,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("messages",),
         ("requests", "shutdown"),
         ("machines",),
-        ("alerts",),
+        ("alerts", "attributes"),
         ("dc",),
         ("lrm",),
         ("consensus",),

@@ -130,14 +130,20 @@ def _attribute(options: Options, resource: str) -> ToolRequest:
         raise OptionsRefused("no attribute given: name it with -n, or use -p")
     place = _place(options, is_score=is_score)
     is_of_node = place in (Place.STATUS, Place.NODES, Place.NODE_UTILIZATION)
-    owner = options.value("node" if is_of_node else "set") or ""
-    slot = Slot(place=place, name=name, owner="" if owner in ("localhost", "auto") else owner)
+    owner = _named_node(options) if is_of_node else options.value("set") or ""
+    slot = Slot(place=place, name=name, owner=owner)
     if "update" in options:
         return Set(slot=slot, value=options.value("update"))
     if "delete" in options:
         return Set(slot=slot, value=None)
     style = Style.PLAIN if "quiet" in options else Style.SCOPED
     return Get(slot=slot, style=style, default=options.value("default"))
+
+
+def _named_node(options: Options) -> str:
+    """The node whose attribute is meant; empty for this one."""
+    name = options.value("node") or ""
+    return "" if name.lower() in ("localhost", "auto") else name
 
 
 def _place(options: Options, *, is_score: bool) -> Place:
@@ -165,7 +171,7 @@ def _master(options: Options, resource: str) -> ToolRequest:
     place = _LIFETIMES.get(options.value("lifetime") or _FOR_EVER)
     if place is None:
         raise OptionsRefused(f"'{options.value('lifetime')}' is not a lifetime: use reboot or forever")
-    slot = Slot(place=place, name=f"master-{resource}", owner=options.value("node") or "")
+    slot = Slot(place=place, name=f"master-{resource}", owner=_named_node(options))
     if "update" in options:
         return Set(slot=slot, value=options.value("update"))
     if "delete" in options:
@@ -179,13 +185,13 @@ def _updater(options: Options, _resource: str) -> ToolRequest:
         return FixedAnswer()  # Nothing to do: values reach all nodes anyway, and the delay is sent with each value.
     if not name:
         raise OptionsRefused("Command requires --name argument")
-    slot = Slot(place=Place.STATUS, name=name, owner=options.value("node") or "")
+    slot = Slot(place=Place.STATUS, name=name, owner=_named_node(options))
+    is_private = "private" in options
     if "update" in options:
-        return Set(slot=slot, value=options.value("update"), delay_ms=_delay_ms(options.value("delay")))
+        delay_ms = _delay_ms(options.value("delay"))
+        return Set(slot=slot, value=options.value("update"), delay_ms=delay_ms, is_private=is_private)
     if "delete" in options:
-        return Set(slot=slot, value=None)
-    if "query" not in options:
-        raise OptionsRefused("Must specify a command")
+        return Set(slot=slot, value=None, is_private=is_private)
     return Get(slot=slot, style=Style.QUOTED, is_everywhere="all" in options)
 
 

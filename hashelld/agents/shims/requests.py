@@ -10,7 +10,7 @@ import msgspec
 from hashelld.model.ids import Millis
 
 
-OK, ERROR, USAGE, NOT_FOUND = 0, 1, 64, 105
+OK, ERROR, USAGE, UNKNOWN_NAME, NOT_FOUND = 0, 1, 64, 78, 105
 """Exit codes of Pacemaker's commands."""
 
 NO_SUCH: Final = "No such device or address"
@@ -19,7 +19,7 @@ NO_SUCH: Final = "No such device or address"
 class Place(Enum):
     """Where an attribute is stored. The enum's values are the names that queries print (`scope=…`)."""
 
-    STATUS = "status"  # Transient: lost when the node's daemon ends.
+    STATUS = "status"  # Transient: lost when the node reboots or leaves.
     NODES = "nodes"
     NODE_UTILIZATION = "node utilization"
     CRM_CONFIG = "crm_config"
@@ -58,6 +58,17 @@ class Get(msgspec.Struct, frozen=True, kw_only=True):
     is_everywhere: bool = False
     """Print the values of all nodes that have the attribute."""
 
+    def line(self, owner: str, value: str) -> str:
+        """How one value is printed."""
+        match self.style:
+            case Style.PLAIN:
+                return f"{value}\n"
+            case Style.QUOTED:
+                return f'name="{self.slot.name}" host="{owner}" value="{value}"\n'
+            case Style.SCOPED:
+                place = Place.NODES if self.slot.place is Place.NODE_UTILIZATION else self.slot.place
+                return f"scope={place.value}  name={self.slot.name} value={value}\n"
+
 
 class Set(msgspec.Struct, frozen=True, kw_only=True):
     """Set an attribute, or remove it if the value is None."""
@@ -65,6 +76,8 @@ class Set(msgspec.Struct, frozen=True, kw_only=True):
     slot: Slot
     value: str | None
     delay_ms: Millis = 0
+    is_private: bool = False
+    """If this creates the attribute, only `attrd_updater` sees it."""
 
 
 class Fact(Enum):

@@ -239,7 +239,7 @@ class ClusterNodes:
             if now - self._asked_ms.get(node, -1_000_000) >= state.settings.again_ms // 2:
                 self._asked_ms[node] = now
                 state.note("join.asked", peer=node)
-                state.send(node, JoinRequest(void, self.survivors.get(node, "")))
+                state.send(node, JoinRequest(void, self.survivors.get(node, ""), state.off_nodes.outlived(node)))
 
     def _has_our_timings(self, node: NodeId) -> bool:
         """Does the node's hashelld.toml have the same timings as this one's? If not, a notice says so."""

@@ -1,28 +1,71 @@
-"""Transient attributes of this node that change after a delay, so that other nodes have time to see the same."""
+"""The transient attributes of this node.
+
+- Plans and the status see the effective ones, which stand in the history. A change with a delay becomes effective
+  later, so that other nodes have time to see the same. A private attribute never does.
+- They outlive the daemon, like the services that set them (hashelld-safety(7), Attributes last as long as services).
+"""
 
 from __future__ import annotations
+
+from typing import Final
 
 from hashelld.core.lrm.history import OperationHistory
 from hashelld.model.action import Action
 from hashelld.model.device import DIGESTS_ALL, DIGESTS_SECURE, UNFENCED
 from hashelld.model.ids import Millis
+from hashelld.wire.attributes import KeptAttributes, Reading
+
+
+_OF_ACCESS: Final = frozenset({UNFENCED, DIGESTS_ALL, DIGESTS_SECURE})
+"""A new daemon does not take these over: a device may have cut off the node's access while no daemon was there."""
 
 
 class Attributes:
-    """The changes that are not effective yet, in front of the attributes of the history."""
+    """The private attributes and the changes that are not effective yet, in front of the attributes of the history."""
 
     def __init__(self, history: OperationHistory) -> None:
         self._history = history
+        self._private: dict[str, str] = {}
         self._delayed: dict[str, tuple[Millis, str | None]] = {}
         """What is to change, and when."""
+        self.changes = 0
+        """Rises whenever `kept` changes."""
 
-    def set(self, now: Millis, name: str, value: str | None, delay_ms: Millis) -> None:
-        """Set an attribute, or (None) delete it, once no other value was set for so long."""
-        if not delay_ms:
+    def restore(self, kept: KeptAttributes) -> None:
+        """Begin with what the last daemon has left."""
+        for name, value in kept.effective.items():
+            self._history.set_attribute(name, value)
+        self._private, self._delayed = dict(kept.private), dict(kept.delayed)
+
+    def kept(self, since: int) -> KeptAttributes:
+        """What the next daemon begins with."""
+        effective = {name: value for name, value in self._history.status().attributes.items() if name not in _OF_ACCESS}
+        return KeptAttributes(
+            since=since, effective=effective, private=dict(self._private), delayed=dict(self._delayed)
+        )
+
+    def set(self, now: Millis, name: str, value: str | None, delay_ms: Millis, *, is_private: bool = False) -> None:
+        """Set an attribute, or (None) delete it, once no other value was set for so long.
+
+        As with Pacemaker, the write that creates an attribute decides whether it is private.
+        """
+        before = (self.read(name), name in self._delayed)
+        if name in self._private or (is_private and not before[0].is_known):
+            self._private.pop(name, None)
+            if value is not None:
+                self._private[name] = value
+        elif not delay_ms:
             self._delayed.pop(name, None)
             self._history.set_attribute(name, value)
-        elif self.told().get(name) != value:
+        elif before[0].newest != value:
             self._delayed[name] = (now + delay_ms, value)
+        self.changes += before != (self.read(name), name in self._delayed)
+
+    def read(self, name: str) -> Reading:
+        """One attribute. It is known while it has a value."""
+        effective = self._history.attribute(name)
+        newest = self._delayed[name][1] if name in self._delayed else self._private.get(name, effective)
+        return Reading(effective, newest, is_known=effective is not None or newest is not None)
 
     def note_access(self, action: Action, wall_ms: int) -> None:
         """All devices have given this node access: plans learn this, and with which parameters."""
@@ -34,14 +77,15 @@ class Attributes:
         """Set the attributes whose delay is over."""
         for name in [name for name, (at, _) in self._delayed.items() if at <= now]:
             self._history.set_attribute(name, self._delayed.pop(name)[1])
+            self.changes += 1
 
     def deadline(self) -> Millis | None:
         """When the next change becomes effective."""
         return min((at for at, _ in self._delayed.values()), default=None)
 
     def told(self) -> dict[str, str]:
-        """All attributes, with the changes that are not effective yet."""
-        told = dict(self._history.status().attributes)
+        """All attributes, with the private ones and the changes that are not effective yet."""
+        told = self._history.status().attributes | self._private
         for name, (_, value) in self._delayed.items():
             if value is None:
                 told.pop(name, None)

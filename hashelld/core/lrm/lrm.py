@@ -74,7 +74,7 @@ class Lrm:
         self._exists: Exists = lambda path: read(path) is not None
         self._history = OperationHistory(settings.node)
         self._devices = StartedDevices(devices)
-        self._attributes = Attributes(self._history)
+        self.transient = Attributes(self._history)
         self._queues: dict[ResourceId, Queue] = {}
         self._runs: dict[int, Run] = {}
         self._recurring: dict[Operation, Recurring] = {}
@@ -109,7 +109,7 @@ class Lrm:
                 self._forget(now, wall_ms, action.resource)
                 self._answer(key, local_result(action, wall_ms))
             case ActionKind.FENCE if action.operation == "on":
-                self._attributes.note_access(action, wall_ms)
+                self.transient.note_access(action, wall_ms)
                 self._answer(key, local_result(action, wall_ms))
             case ActionKind.FENCE | ActionKind.SHUTDOWN | ActionKind.PSEUDO:
                 raise AssertionError(f"{action.label} is not an action of the lrm")
@@ -136,7 +136,7 @@ class Lrm:
 
     def on_deadline(self, now: Millis, wall_ms: int) -> list[LrmOutput]:
         """Begin the monitors that are due, and set the attributes whose delay is over."""
-        self._attributes.on_time(now)
+        self.transient.on_time(now)
         while (wake := self._wakes.take(now)) is not None:
             recurring = wake.recurring
             if recurring is not None and wake.is_wanted:
@@ -147,7 +147,7 @@ class Lrm:
 
     def deadline(self) -> Millis | None:
         """When `on_deadline` is due."""
-        moments = (self._attributes.deadline(), self._wakes.deadline())
+        moments = (self.transient.deadline(), self._wakes.deadline())
         return min((moment for moment in moments if moment is not None), default=None)
 
     def drop_queued(self) -> None:
@@ -171,9 +171,11 @@ class Lrm:
                 self._history.forget(known)
         return self._flush()
 
-    def set_attribute(self, now: Millis, name: str, value: str | None, delay_ms: Millis = 0) -> list[LrmOutput]:
+    def set_attribute(
+        self, now: Millis, name: str, value: str | None, delay_ms: Millis = 0, *, is_private: bool = False
+    ) -> list[LrmOutput]:
         """Set a transient attribute of this node, or (None) delete it, once no other value was set for so long."""
-        self._attributes.set(now, name, value, delay_ms)
+        self.transient.set(now, name, value, delay_ms, is_private=is_private)
         return self._flush()
 
     def set_failures(self, operation: Operation, count: int, wall_ms: int) -> list[LrmOutput]:
@@ -182,8 +184,8 @@ class Lrm:
         return self._flush()
 
     def attributes(self) -> dict[str, str]:
-        """The transient attributes of this node, with the changes that are not effective yet."""
-        return self._attributes.told()
+        """The transient attributes of this node, with the private ones and the changes that are not effective yet."""
+        return self.transient.told()
 
     # Output.
 

@@ -19,7 +19,6 @@ from hashelld.agents.shims.requests import (
     Place,
     Set,
     Slot,
-    Style,
     Tell,
 )
 from hashelld.cib.document import DEFAULT_SETS, OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Properties
@@ -30,7 +29,7 @@ from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId, without_number
 from hashelld.model.node import Node as ConfiguredNode
 from hashelld.model.resource import AttributeSet, Bundle, Clone, Group, Primitive, value_of, with_value
-from hashelld.wire.client import AgentAsk, AgentTold, FenceNode, MakeCommit, SetAttribute
+from hashelld.wire.client import AgentAsk, AgentTold, MakeCommit
 
 
 if TYPE_CHECKING:
@@ -40,9 +39,6 @@ if TYPE_CHECKING:
 _KINDS: Final = {Place.CRM_CONFIG: PROPERTY, Place.RSC_DEFAULTS: RSC_DEFAULTS, Place.OP_DEFAULTS: OP_DEFAULTS}
 _NODE_FIELDS: Final = {Place.NODES: "attributes", Place.NODE_UTILIZATION: "utilization"}
 _RESOURCE_FIELDS: Final = {Place.PARAMS: "params", Place.META: "meta", Place.UTILIZATION: "utilization"}
-_TERMINATE: Final = "terminate"
-"""DRBD's handlers and SAPHanaSR's hooks set this attribute of a node to have it fenced."""
-_NO: Final = frozenset({"0", "false", "no", "off", "n"})
 _Sets = tuple[AttributeSet, ...]
 _Owner = ConfiguredNode | Primitive | Group | Clone | Bundle
 
@@ -54,27 +50,35 @@ class AgentCommands:
         self._machines = machines
         self._commits = 0
 
-    def resolve(self, ask: AgentAsk) -> AgentTold | SetAttribute | MakeCommit | FenceNode:
-        """The answer, or the request to carry out instead."""
-        program = ask.words[0] if ask.words else ""
+    def resolve(self, ask: AgentAsk) -> AgentTold | MakeCommit | Get | Set:
+        """The answer, the commit to make instead, or what is wanted of a transient attribute."""
         match understand(ask.words, ask.resource):
             case FixedAnswer(code=code, out=out, err=err):
                 return AgentTold(code, out, err)
             case ForShell():
                 return AgentTold(is_for_shell=True)
-            case Get() as wish:
-                return self._get(program, wish)
+            case Get() | Set() as wish:
+                return self._of_value(ask, wish)
             case Tell(fact=fact, number=number):
                 return self._tell(fact, number)
             case Ban(resource=resource, node=node):
                 return self._ban(ask, resource, node)
-            case Set(slot=slot, value=value, delay_ms=delay_ms):
-                if slot.place is Place.STATUS:
-                    node = NodeId(slot.owner) or self._own
-                    if slot.name == _TERMINATE and value and value.lower() not in _NO:
-                        return FenceNode(node)
-                    return SetAttribute(node=node, name=slot.name, value=value, delay_ms=delay_ms)
-                return self._set(ask, slot, value)
+
+    def _of_value(self, ask: AgentAsk, wish: Get | Set) -> AgentTold | MakeCommit | Get | Set:
+        slot = wish.slot
+        if slot.owner and (slot.place is Place.STATUS or slot.place in _NODE_FIELDS):
+            node = self._node_named(slot.owner)
+            if node is None:
+                return AgentTold(NOT_FOUND, err=f"{ask.words[0]}: Could not map name={slot.owner} to a UUID\n")
+            wish = msgspec.structs.replace(wish, slot=msgspec.structs.replace(slot, owner=node))
+        if slot.place is Place.STATUS:
+            return wish
+        return self._get(ask.words[0], wish) if isinstance(wish, Get) else self._set(ask, wish.slot, wish.value)
+
+    def _node_named(self, name: str) -> NodeId | None:
+        """Like Pacemaker, this ignores the case: pgsql writes the names of nodes in lower case."""
+        nodes = self._machines.state.configured
+        return NodeId(name) if name in nodes else next((one for one in nodes if one.lower() == name.lower()), None)
 
     @property
     def _own(self) -> NodeId:
@@ -88,7 +92,7 @@ class AgentCommands:
 
     def _get(self, program: str, wish: Get) -> AgentTold:
         slot = wish.slot
-        found = self._values(slot, is_everywhere=wish.is_everywhere)
+        found = self._values(slot)
         if not found and wish.default is not None:
             found = {self._own: wish.default}
         if not found:
@@ -96,14 +100,10 @@ class AgentCommands:
             if slot.place in _RESOURCE_FIELDS:
                 text = f"Attribute '{slot.name}' not found for '{slot.owner}'"
             return AgentTold(NOT_FOUND, err=f"{program}: {text}\n")
-        return AgentTold(out="".join(_line(wish, owner, value) for owner, value in found.items()))
+        return AgentTold(out="".join(wish.line(owner, value) for owner, value in found.items()))
 
-    def _values(self, slot: Slot, *, is_everywhere: bool = False) -> dict[str, str]:
+    def _values(self, slot: Slot) -> dict[str, str]:
         """The values of a name by their owners."""
-        if slot.place is Place.STATUS:
-            told = self._transient()
-            owners = tuple(told) if is_everywhere else (NodeId(slot.owner) or self._own,)
-            return {owner: told[owner][slot.name] for owner in owners if slot.name in told.get(owner, {})}
         if slot.place in _KINDS:
             value = self._property(slot)
         elif slot.place in _NODE_FIELDS:
@@ -113,12 +113,6 @@ class AgentCommands:
             found = _resource(self._cib, slot.owner)
             value = None if found is None else value_of(_sets(found, _RESOURCE_FIELDS[slot.place]) or (), slot.name)
         return {} if value is None else {slot.owner or self._own: value}
-
-    def _transient(self) -> dict[NodeId, dict[str, str]]:
-        """The transient attributes of all nodes; those of this node are current."""
-        told = {view.node: view.status.attributes for view in self._machines.role.picture}
-        told[self._own] = self._machines.lrm.attributes()
-        return told
 
     def _property(self, slot: Slot) -> str | None:
         if not slot.owner:
@@ -136,7 +130,9 @@ class AgentCommands:
         return AgentTold(out="".join(f"{line}\n" for line in lines))
 
     def _lines(self, fact: Fact, number: str) -> list[str]:
-        present = {self._own, *self._machines.state.membership.heard}
+        state = self._machines.state
+        # PAF sets a score for each member, and waits until it can read it. An arbiter has no attributes.
+        present = {self._own, *(one for one in state.membership.heard if self._cib.node(one) is not None)}
         numbers = node_numbers(self._cib, self._own, *sorted(present))
         match fact:
             case Fact.NAME:
@@ -148,7 +144,7 @@ class AgentCommands:
             case Fact.LIST:
                 return [f"{at} {name} {'member' if name in present else 'lost'}" for name, at in numbers.items()]
             case Fact.MEMBERS:
-                return [" ".join(sorted(present))]
+                return ["".join(f"{name} " for name in sorted(present))]
             case Fact.QUORUM:
                 return [str(int(self._machines.role.heard is not None))]
             case Fact.MAP:
@@ -209,17 +205,6 @@ class AgentCommands:
             command=" ".join(ask.words),
             force=True,
         )
-
-
-def _line(wish: Get, owner: str, value: str) -> str:
-    match wish.style:
-        case Style.PLAIN:
-            return f"{value}\n"
-        case Style.QUOTED:
-            return f'name="{wish.slot.name}" host="{owner}" value="{value}"\n'
-        case Style.SCOPED:
-            place = Place.NODES if wish.slot.place is Place.NODE_UTILIZATION else wish.slot.place
-            return f"scope={place.value}  name={wish.slot.name} value={value}\n"
 
 
 def _sets(owner: _Owner, field: str) -> _Sets | None:

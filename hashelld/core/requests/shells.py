@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
+from hashelld.agents.shims.requests import Get, Set
 from hashelld.cib.properties import properties
 from hashelld.core.clients.acl import primitives_of
 from hashelld.core.clients.connections import Origin
@@ -11,9 +12,8 @@ from hashelld.core.effects import CutOff, TellLog
 from hashelld.core.events import ClientAsked
 from hashelld.core.requests.agent_commands import AgentCommands
 from hashelld.core.requests.status import status_of
-from hashelld.model.history import read_fail_count_name
+from hashelld.core.requests.transient import TransientCommands, done
 from hashelld.model.ids import Millis, NodeId
-from hashelld.model.score import parse_score
 from hashelld.model.wording import counted
 from hashelld.wire.access_tokens import ListTokens, MakeToken, RevokeToken, UseToken
 from hashelld.wire.client import (
@@ -50,10 +50,6 @@ if TYPE_CHECKING:
     from hashelld.core.machines import Machines
 
 
-ATTRIBUTES_MAX: Final = 1_000
-"""Transient attributes of one node."""
-ATTRIBUTE_LENGTH_MAX: Final = 4_096
-
 _NO_QUORUM = Refused(
     "no-quorum", "there is no DC with a quorum: nothing was changed; 'hashell cluster health' shows what is missing"
 )
@@ -68,6 +64,7 @@ class Requests:
     def __init__(self, machines: Machines) -> None:
         self._machines = machines
         self._agents = AgentCommands(machines)
+        self._transient = TransientCommands(machines)
         self._own_end: Author | None = None
         """Who asked this node, as DC, to have itself fenced."""
 
@@ -82,12 +79,16 @@ class Requests:
         if refused is not None:
             machines.clients.reply(event.client, event.ticket, refused)
             return
-        request: Request | AgentTold = event.request
-        if isinstance(request, GetLog):
-            machines.state.emit(TellLog(event.client, event.ticket, request.limit))
+        if isinstance(event.request, GetLog):
+            machines.state.emit(TellLog(event.client, event.ticket, event.request.limit))
             return
-        if isinstance(request, AgentAsk):
-            request = self._agents.resolve(request)
+        meant = self._agents.resolve(event.request) if isinstance(event.request, AgentAsk) else event.request
+        request = self._transient.begin(now, event, meant) if isinstance(meant, Get | Set) else meant
+        if request is not None:
+            self._pass(now, event, request)
+
+    def _pass(self, now: Millis, event: ClientAsked, request: Request | AgentTold) -> None:
+        machines = self._machines
         answer = self._answer_here(now, event, request)
         if answer is not None:
             machines.clients.reply(event.client, event.ticket, answer)
@@ -128,37 +129,17 @@ class Requests:
                 origin = Origin(event.ticket, event.client)
                 return self._machines.force.on_request(now, event.author, request, origin, self._machines.role.heard)
             case SetAttribute(node=owner) if owner == self._machines.state.node:
-                is_agent = isinstance(event.request, AgentAsk)
-                return self._set_attribute(now, None if is_agent else event.author, request)
+                return self._set_attribute(now, event.author, request)
             case SetAttribute(node=owner) if not self._machines.state.membership.is_heard(owner):
                 return Refused("unknown-node", f"node '{owner}' is not online")
             case _:
                 return self._machines.clients.answer_locally(event.client, event.ticket, request)
 
-    def _set_attribute(self, now: Millis, author: Author | None, request: SetAttribute) -> Answer:
-        """Without an author, an agent sets it, which happens all the time."""
-        machines = self._machines
-        text = request.name + (request.value or "")
-        if not request.name or len(text) > ATTRIBUTE_LENGTH_MAX or "\0" in text:
-            return Refused("invalid", f"an attribute has a name, and {ATTRIBUTE_LENGTH_MAX} characters with it at most")
-        operation = read_fail_count_name(request.name)
-        if operation is not None:
-            count = parse_score(request.value or "0")
-            if count is None or count < 0:
-                return Refused("invalid", f"'{request.value}' is not a count: a number from 0, or INFINITY")
-            outcomes = machines.lrm.set_failures(operation, count, now + machines.state.wall_offset_ms)
-        else:
-            known = machines.lrm.attributes()
-            if request.name not in known and len(known) >= ATTRIBUTES_MAX:
-                return Refused("invalid", f"{ATTRIBUTES_MAX} transient attributes are set already")
-            outcomes = machines.lrm.set_attribute(now, request.name, request.value, request.delay_ms)
-        if machines.role.dc is not None:
-            machines.role.dc.controller.on_own(now, [*outcomes])
-        else:
-            machines.member.on_outcomes(now, [*outcomes])
-        if author is not None:
+    def _set_attribute(self, now: Millis, author: Author, request: SetAttribute) -> Answer:
+        refusal = self._machines.attributes.own.write(now, request)
+        if not refusal:
             self._note(author, f"{'removed' if request.value is None else 'set'} {request.name} of {request.node}")
-        return Done(f"{request.name} of {request.node} is {'deleted' if request.value is None else request.value}")
+        return done(request, refusal)
 
     def _isolate(self, now: Millis, author: Author, request: Isolate) -> Answer:
         if not ISOLATION_MS_MIN <= request.for_ms <= ISOLATION_MS_MAX:

@@ -5,17 +5,22 @@ If it were not, a node would claim after a power failure that its resources run,
 
 from __future__ import annotations
 
+import os
 import shutil
 from pathlib import Path
 from typing import Final
 
+import msgspec
+
 from hashelld.model.ids import ResourceId
+from hashelld.wire.attributes import KeptAttributes
 
 
 SYSTEM: Final = Path("/run/resource-agents")
 """/run is empty after a reboot."""
 _MARK: Final = ".boot"
 _DEVICES: Final = "hashelld.devices"
+_ATTRIBUTES: Final = "hashelld.attributes"
 _BOOT_ID: Final = Path("/proc/sys/kernel/random/boot_id")
 _OLD: Final = ("*.state", "*.pid", "iface-*", "pingd-*", "*_tomcatstate")
 """What agents left in the daemon's state directory, which earlier versions gave them as this folder."""
@@ -49,6 +54,37 @@ def keep_devices(folder: Path, started: frozenset[ResourceId]) -> None:
     file.unlink(missing_ok=True)
     if started:
         file.write_text("".join(f"{device}\n" for device in sorted(started)), encoding="utf-8")
+
+
+def inherit_attributes(folder: Path, counter: int) -> KeptAttributes | None:
+    """What the daemon before the one with this counter has kept. It becomes this one's, even if its start fails.
+
+    What an earlier one kept is out of date: a daemon of an older release has run since, or the store was replaced.
+    """
+    try:
+        noted, kept = msgspec.json.decode((folder / _ATTRIBUTES).read_bytes(), type=tuple[int, KeptAttributes])
+        if noted + 1 != counter:
+            return None
+        keep_attributes(folder, counter, kept)
+    except (OSError, ValueError, msgspec.MsgspecError):
+        return None
+    return kept
+
+
+def keep_attributes(folder: Path, counter: int, kept: KeptAttributes | None) -> None:
+    """Note the transient attributes, or that there are none. After an `OSError`, no older values are left."""
+    file, fresh = folder / _ATTRIBUTES, folder / f"{_ATTRIBUTES}.new"
+    if kept is None:
+        file.unlink(missing_ok=True)
+        return
+    try:
+        fresh.unlink(missing_ok=True)
+        with os.fdopen(os.open(fresh, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, 0o600), "wb") as opened:
+            opened.write(msgspec.json.encode((counter, kept)))
+        fresh.replace(file)
+    except OSError:
+        file.unlink(missing_ok=True)
+        raise
 
 
 def _move_old_files(state: Path, folder: Path) -> None:

@@ -13,6 +13,7 @@ from hashelld.core.effects import (
     DiskRound,
     Effect,
     Exit,
+    KeepAttributes,
     KeepDevices,
     KillAgent,
     Note,
@@ -76,7 +77,7 @@ class Daemon:
         self._settings = settings
         self._timeline = world.timeline
         token = f"{self._timeline.random.getrandbits(32):08x}"
-        stored = msgspec.structs.replace(host.disk.load(token), devices=host.agents.devices)
+        stored = msgspec.structs.replace(host.disk.load(token), devices=host.agents.devices, attributes=host.kept)
         self.incarnation: Incarnation = stored.incarnation
         self.heartbeats = Heartbeats(settings.node, self.incarnation)
         self.content: BeatContent | None = None
@@ -225,6 +226,8 @@ class Daemon:
                 host.disk.content.keep(effect)
             case KeepDevices(started=started):
                 host.agents.devices = started
+            case KeepAttributes(kept=kept):
+                host.kept = kept
             case DiskRound():
                 assert world.qdisk is not None
                 world.qdisk.begin(host.name, effect, self.take)

@@ -9,6 +9,7 @@ from hashelld.core.events import (
 )
 from hashelld.core.settings import Settings
 from hashelld.model.ids import Millis, NodeId
+from hashelld.wire.attributes import KeptAttributes
 from tests.sim.machines.agents import Agents
 from tests.sim.machines.daemon import WALL_MS, Daemon
 from tests.sim.machines.disk import Disk, Trouble
@@ -31,6 +32,8 @@ class Host:
         self.agents = Agents(name, world.timeline, world.faults, world, lambda other: world.hosts[other].agents)
         self.watchdog = SimWatchdog(self, world)
         self.daemon: Daemon | None = None
+        self.kept: KeptAttributes | None = None
+        """The transient attributes that a daemon has noted since the boot."""
         self.is_powered = False
         self.is_paused = False
         self.is_stuck = False
@@ -126,6 +129,7 @@ class Host:
         self.is_powered = False
         self.watchdog.power_off()
         self.agents.power_off()
+        self.kept = None
         self._end_daemon()
         self.disk.power_cut()
         self.is_paused = self.is_stuck = False

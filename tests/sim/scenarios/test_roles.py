@@ -51,17 +51,17 @@ def test_an_attribute_can_be_set_for_another_node() -> None:
         )
     )
     assert isinstance(say(world, member, f"attrd_updater -D -n boot -N {third}"), Done)
-    assert told(world, third, "attrd_updater -n boot -Q").code == 105
+    assert told(world, third, "crm_attribute -l reboot -n boot -G").code == 105
     left = {view.node: view.status.attributes.get("boot") for view in status_of(world, third).nodes}
     assert left == {NodeId(third): None, NodeId(dc): member, NodeId(member): dc}
 
 
-def test_an_attribute_of_an_unknown_or_lost_node_is_refused() -> None:
+def test_a_shell_cannot_set_an_attribute_of_an_unknown_or_lost_node() -> None:
     world = settled(3)
     dc, member = pair(world)
     world.host(member).power_cut()
     world.run(3_000)
-    refused = say(world, dc, f"crm_attribute -l reboot -N {member} -n x -v 1")
+    refused = world.answer(dc, SetAttribute(node=NodeId(member), name="x", value="1"))
     assert isinstance(refused, Refused)
     assert refused.code == "unknown-node"
     assert isinstance(world.answer(dc, SetAttribute(node=NodeId("stranger"), name="x", value="1")), Refused)
@@ -144,7 +144,7 @@ def test_agents_can_ask_about_the_cluster() -> None:
     world.boots_fenced = False
     world.run(3_000)
     left = sorted((dc, member))
-    assert say(world, dc, "crm_node -p") == AgentTold(out=" ".join(left) + "\n")
+    assert say(world, dc, "crm_node -p") == AgentTold(out=" ".join(left) + " \n")
     listed = told(world, dc, "crm_node -l").out.splitlines()
     assert sorted(line.split()[1:] for line in listed) == [
         [name, "lost" if name == lost else "member"] for name in world.names
