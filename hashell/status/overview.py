@@ -319,9 +319,9 @@ def _note(cib: Cib, name: str) -> str:
     return "to be stopped" if stopped == name else f"{stopped} is to be stopped"
 
 
-def whereabouts(session: Session, name: str) -> str:
+def whereabouts(session: Session, name: str, role: Role | None = None) -> str:
     """Where a resource is running, to end a sentence with: "on node1", "nowhere", or "perhaps on node2"."""
-    nodes = active_nodes(session, name)
+    nodes = active_nodes(session, name, role)
     if nodes:
         return f"on {listed(nodes)}"
     within = {name, *members_of(session.applied().cib, name)}
@@ -329,8 +329,9 @@ def whereabouts(session: Session, name: str) -> str:
     return f"perhaps on {listed(hidden)}" if hidden else "nowhere"
 
 
-def active_nodes(session: Session, name: str) -> tuple[NodeId, ...]:
-    """The nodes on which a resource, or anything inside it, is active."""
+def active_nodes(session: Session, name: str, role: Role | None = None) -> tuple[NodeId, ...]:
+    """The nodes on which a resource, or anything inside it, is active; with a role, those on which it has that."""
     within = {name, *members_of(session.applied().cib, name)}
-    nodes = (node for i in instances(session) if i.resource in within for node in i.nodes)
+    found = (i for i in instances(session) if i.resource in within and (role is None or i.role == role.value))
+    nodes = (node for i in found for node in i.nodes)
     return tuple(dict.fromkeys(nodes))

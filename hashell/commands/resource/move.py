@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Annotated
 
+import msgspec
 from msgspec.structs import replace
 
 from hashell.configuration.lifetimes import NodeFor, Wish, end_of, read_wish, until
@@ -16,13 +17,39 @@ from hashell.session import Session
 from hashell.status.overview import active_nodes, whereabouts
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, Edit, Put, apply
+from hashelld.cib.resources import promoted_max_of
 from hashelld.model.constraint import Location
+from hashelld.model.history import Role
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
 from hashelld.model.score import INFINITY, format_score
 from hashelld.model.wording import listed
 
 
 Keep = Annotated[bool, flag("do not wait; the constraint stays until: resource clear")]
+
+
+class _Moved(msgspec.Struct, frozen=True):
+    """What moves: a resource, or only its instance with one role."""
+
+    resource: ResourceId
+    role: Role | None = None
+
+    def __str__(self) -> str:
+        return f"The promoted instance of {self.resource}" if self.role else self.resource
+
+    def nodes(self, session: Session) -> tuple[NodeId, ...]:
+        return active_nodes(session, self.resource, self.role)
+
+    def is_on(self, session: Session, node: NodeId) -> bool:
+        """Several instances may be promoted, and then the others stay where they are."""
+        return node in self.nodes(session) if self.role else self.nodes(session) == (node,)
+
+    def whereabouts(self, session: Session) -> str:
+        return whereabouts(session, self.resource, self.role)
+
+    def location(self, name: str, node: NodeId, score: int) -> Location:
+        role = self.role.value if self.role else None
+        return Location(id=ConstraintId(name), resource=self.resource, node=node, score=format_score(score), role=role)
 
 
 @command(
@@ -35,6 +62,7 @@ Keep = Annotated[bool, flag("do not wait; the constraint stays until: resource c
         "resource move web node2 for 2h",
         "resource move web node2 --keep",
         "resource move web node2 --dry-run",
+        "resource move db-ha node2",
     ),
     remote=True,
 )
@@ -47,25 +75,28 @@ def resource_move(
     would go back. With --keep or without a node, the constraint stays until `resource clear`; with `for 2h`, until the
     time is over. In a CIB file or a shadow it always stays. With --dry-run nothing is changed, and you see what the
     cluster would do.
+
+    Of a promotable clone that already runs on the node, the promoted role moves: that is a switchover.
     """
     cib = session.applied().cib
     resource_of(cib, resource)
     wish = _one(session, node)
+    moved = _Moved(resource, Role.PROMOTED if _is_switchover(session, resource, wish) else None)
     if not wish.nodes:
-        return _ban(session, resource, wish, wait=wait)
+        return _ban(session, moved, wish, wait=wait)
     target = wish.nodes[0]
-    if active_nodes(session, resource) == (target,):
-        raise Refused(f"{resource} already runs on {target}.")
-    edits = _bound(session, cib, resource, target, wish)
+    if moved.is_on(session, target):
+        raise Refused(f"{moved} already runs on {target}.")
+    edits = _bound(session, cib, moved, target, wish)
     if keep or wish.for_ms or not session.client.has_cluster:
-        told = f"{resource} moves to {target} and stays there {_until(resource, wish)}"
+        told = f"{moved} moves to {target} and stays there {_until(resource, wish)}"
         said = carry_out(session, edits, told, wait=wait or session.options.wait)
-        if session.has_waited and active_nodes(session, resource) == (target,):
-            return replace(said, text=f"{resource} runs on {target} and stays there {_until(resource, wish)}")
+        if session.has_waited and moved.is_on(session, target):
+            return replace(said, text=f"{moved} runs on {target} and stays there {_until(resource, wish)}")
         return said
     session.intend(edits=edits)
     said = carry_out(session, edits, "", wait=True)
-    return _settled(session, resource, target, said)
+    return _settled(session, moved, target, said)
 
 
 @command(
@@ -78,7 +109,7 @@ def resource_move(
 def resource_ban(session: Session, resource: ResourceRef, *node: NodeFor, wait: Wait = False) -> Outcome:
     """Ban a resource from a node (by default where it runs) until `resource clear`, or for a time (`for 30min`)."""
     resource_of(session.applied().cib, resource)
-    return _ban(session, resource, _one(session, node), wait=wait)
+    return _ban(session, _Moved(resource), _one(session, node), wait=wait)
 
 
 @command("resource", "clear", aliases=("unmove", "unmigrate", "unban"), examples=("resource clear web",), remote=True)
@@ -105,25 +136,25 @@ def _until(resource: str, wish: Wish) -> str:
     return wish.told.strip() + "." if wish.for_ms else f"until: resource clear {resource}"
 
 
-def _bound(session: Session, cib: Cib, resource: ResourceId, node: NodeId, wish: Wish) -> tuple[Edit, ...]:
-    prefer = Location(
-        id=ConstraintId(f"{CLI_PREFER}{resource}"), resource=resource, node=node, score=format_score(INFINITY)
-    )
-    return _replacing(session, cib, prefer, wish)
+def _is_switchover(session: Session, resource: ResourceId, wish: Wish) -> bool:
+    """Is this a promotable clone of which no instance has to move, because one is on the node, or several run?"""
+    if not promoted_max_of(session.applied().cib, resource):
+        return False
+    running = active_nodes(session, resource)
+    return wish.nodes[0] in running if wish.nodes else len(running) > 1
 
 
-def _ban(session: Session, resource: ResourceId, wish: Wish, *, wait: bool) -> Outcome:
-    nodes = wish.nodes or active_nodes(session, resource)
+def _bound(session: Session, cib: Cib, moved: _Moved, node: NodeId, wish: Wish) -> tuple[Edit, ...]:
+    return _replacing(session, cib, moved.location(f"{CLI_PREFER}{moved.resource}", node, INFINITY), wish)
+
+
+def _ban(session: Session, moved: _Moved, wish: Wish, *, wait: bool) -> Outcome:
+    nodes = wish.nodes or moved.nodes(session)
     if len(nodes) != 1:
-        raise Refused(f"{resource} runs {whereabouts(session, resource)}: name the node.")
-    ban = Location(
-        id=ConstraintId(f"{CLI_BAN}{resource}-on-{nodes[0]}"),
-        resource=resource,
-        node=nodes[0],
-        score=format_score(-INFINITY),
-    )
+        raise Refused(f"{moved} runs {moved.whereabouts(session)}: name the node.")
+    ban = moved.location(f"{CLI_BAN}{moved.resource}-on-{nodes[0]}", nodes[0], -INFINITY)
     edits = _replacing(session, session.applied().cib, ban, wish)
-    told = f"{resource} is banned from {nodes[0]} {_until(resource, wish)}"
+    told = f"{moved} is banned from {nodes[0]} {_until(moved.resource, wish)}"
     return carry_out(session, edits, told, wait=wait)
 
 
@@ -135,21 +166,21 @@ def _replacing(session: Session, cib: Cib, made: Location, wish: Wish) -> tuple[
     return (*stale, Put(until(made, end_of(session, wish.for_ms)) if wish.for_ms else made))
 
 
-def _settled(session: Session, resource: ResourceId, target: NodeId, said: Message) -> Outcome:
+def _settled(session: Session, moved: _Moved, target: NodeId, said: Message) -> Outcome:
     """The resource is where it was sent: remove what sent it there, if it then stays."""
-    constraint = ConstraintId(f"{CLI_PREFER}{resource}")
+    constraint = ConstraintId(f"{CLI_PREFER}{moved.resource}")
     data: dict[str, object] = {**said.data, "node": target}
-    advice = f"{constraint} stays until: resource clear {resource}"
-    if active_nodes(session, resource) != (target,):
-        text = f"{resource} is to move to {target}; now it runs {whereabouts(session, resource)}. {advice}"
+    advice = f"{constraint} stays until: resource clear {moved.resource}"
+    if not moved.is_on(session, target):
+        text = f"{moved} is to move to {target}; now it runs {moved.whereabouts(session)}. {advice}"
         return Message(text=text, data={**data, "constraint": constraint}, warnings=said.warnings)
     gone = (Delete(constraint),)
     from hashell.planning.preview import foresee
 
     if foresee(replace(session.view(), cib=apply(session.applied().cib, gone)), "").changes:
-        text = f"{resource} runs on {target}. Without its constraint it would go elsewhere, so {advice}"
+        text = f"{moved} runs on {target}. Without its constraint it would go elsewhere, so {advice}"
         return Message(text=text, data={**data, "constraint": constraint}, warnings=said.warnings)
     settled = session.commit(gone)
     settle(session, settled.version)
-    told = f"{resource} runs on {target}. The temporary constraint was deleted."
+    told = f"{moved} runs on {target}. The temporary constraint was deleted."
     return replace(said, text=told, data={**data, "version": str(settled.version)})
