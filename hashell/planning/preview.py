@@ -10,7 +10,7 @@ from hashell.intent import Event
 from hashell.outcomes import Outcome, Planned, Why
 from hashell.planning.changes import Placement, changes_of, steps_of, untouched
 from hashell.session import Session
-from hashelld.cib.properties import properties
+from hashelld.cib.maintenance import may_leave_running
 from hashelld.cib.view import ClusterView
 from hashelld.model.action import LEFT_RUNNING, Action, ActionKind
 from hashelld.model.ids import NodeId, ResourceId
@@ -84,7 +84,7 @@ def left_running(view: ClusterView, node: str) -> str:
 
     Pacemaker lets a node leave even if it leaves something running.
     """
-    if view.feature_set or properties(view.cib).is_in_maintenance:
+    if view.feature_set or may_leave_running(view.cib, NodeId(node), has_watchdog=bool(view.has_watchdog)):
         return ""
     nodes = tuple(replace(one, is_leaving=True) if one.node == node else one for one in view.nodes)
     actions = plan(replace(view, nodes=nodes)).actions

@@ -64,6 +64,13 @@ def is_device(cib: Cib, item: Object | None) -> bool:
     return agent is not None and agent.standard == "stonith"
 
 
+def is_lockable(cib: Cib, name: str) -> bool:
+    """Does shutdown-lock apply to it? It does to primitives outside clones and bundles, except fencing devices."""
+    found = cib.find(name)
+    is_single = all(isinstance(parent, Group) for parent in parents_of(cib, name))
+    return isinstance(found, Primitive) and is_single and not is_device(cib, found)
+
+
 def fencing_devices(cib: Cib) -> tuple[str, ...]:
     """The configured fencing devices that are not stopped."""
     return tuple(device.id for device in cib.resources if is_device(cib, device) and not _is_to_stop(device))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from hashelld.core.consensus.two_node import MAINTENANCE
 from hashelld.core.effects import Note
 
 
@@ -63,6 +64,8 @@ def sentence_of(note: Note, meaning: str) -> str:
     """What happened, for people. `meaning` is the event's line in the tables of events. No reason is left out."""
     if note.event == "peer.lost" and note.fields.get("is_off"):
         return f"{note.fields['peer']} is down."
+    if note.event == "claim.confirmed" and note.fields.get("by") == MAINTENANCE:
+        return f"{note.fields['peer']} has ended its daemon in maintenance: this node continues alone."
     template = SENTENCES.get(note.event, "")
     try:
         text = template.format_map(note.fields)

@@ -178,6 +178,7 @@ class Messages:
         self._role.picture = self._read[1]
         self._role.summary, self._role.told_by = body.plan, peer
         self._role.memory = body.memory
+        self._machines.state.absences.merge(body.absences)
         own = next((view for view in self._role.picture if view.node == self._machines.state.node), None)
         if own is not None:
             self._machines.member.on_picture(own.status.serial)

@@ -201,7 +201,8 @@ class Node:
             is_new = change.before is Presence.NEVER or change.is_new_incarnation
             is_starting = is_new and change.after is Presence.SILENT
             if name is not None and change.after is not change.before and not is_starting:
-                is_off = change.after is Presence.LOST and state.off_nodes.has_left(change.peer)
+                has_ended = state.off_nodes.has_left(change.peer) or state.absences.left_running(change.peer)
+                is_off = change.after is Presence.LOST and has_ended
                 state.note(name, peer=change.peer, **({"is_off": True} if is_off else {}))
             if change.is_new_incarnation:
                 state.on_new_incarnation(change.peer)

@@ -10,6 +10,7 @@ from collections.abc import Callable
 from collections.abc import Set as AbstractSet
 from typing import Final
 
+from hashelld.core.absences import Absences
 from hashelld.core.effects import Effect, Level, Note, Persist, Remembered, Reply, SelfFence, Send, Stored
 from hashelld.core.incidents import Incidents
 from hashelld.core.log import Log, members_of
@@ -57,6 +58,7 @@ class NodeState:
         self.may_vote = stored.may_vote and not self.log.is_empty
         self.membership = Membership(settings, tuple(n for n in settings.founding.votes if n != self.node), now)
         self.off_nodes = OffNodes(self.log, self.membership, self.incarnation_of, settings.deadtime_ms)
+        self.absences = Absences(self.log, self.incarnation_of)
         self.ping_nodes = PingNodes(settings.ping, now)
         self.notices: dict[str, str] = {}
         self.incidents = Incidents(stored.incidents)

@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Iterable
 from typing import Final
 
-from hashelld.model.action import Action, ActionKind
+from hashelld.model.action import LEFT_RUNNING, Action, ActionKind
 from hashelld.model.ids import NodeId
 from hashelld.policy.graph import Transition
 
@@ -146,9 +146,10 @@ class TransitionRun:
 
     @property
     def has_effects(self) -> bool:
-        """Does it do more than notify?"""
+        """Does it do more than notify, and let nodes go that leave resources running?"""
         return any(
-            action.kind is not ActionKind.PSEUDO and action.operation != "notify" for action in self._transition.actions
+            action.kind is not ActionKind.PSEUDO and action.operation != "notify" and LEFT_RUNNING not in action.meta
+            for action in self._transition.actions
         )
 
     @property

@@ -11,12 +11,12 @@ from typing import Final
 
 import msgspec
 
+from hashelld.cib.resources import is_lockable
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.device import FENCING_DEVICE, UNFENCED
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import NodeId, ResourceId
-from hashelld.model.resource import Group
 from hashelld.policy.graph import Transition
 from hashelld.policy.settings import settings_of
 from hashelld.policy.simulated_node import Notebook
@@ -127,13 +127,7 @@ class _Nodes:
         """shutdown-lock: reserve a resource for the node that shuts down, except clones and fencing devices."""
         before = self._before.get(node)
         resource = action.resource
-        if before is None or not before.is_leaving or resource is None:
-            return
-        is_device = action.agent is not None and action.agent.standard == "stonith"
-        parent = self._view.cib.parent_of(resource)
-        if not is_device and (
-            parent is None or (isinstance(parent, Group) and not self._view.cib.parent_of(parent.id))
-        ):
+        if before is not None and before.is_leaving and resource and is_lockable(self._view.cib, resource):
             self._books[node].lock(resource)
 
     def _book(self, node: NodeId) -> Notebook:

@@ -6,7 +6,7 @@ import msgspec
 
 from hashelld.model.action import Action
 from hashelld.model.history import ActionResult, NodeStatus
-from hashelld.model.ids import NO_INCARNATION, NO_VERSION, Epoch, Incarnation, NodeId, Number, Version
+from hashelld.model.ids import NO_INCARNATION, NO_VERSION, Epoch, Incarnation, NodeId, Number, ResourceId, Version
 from hashelld.model.incident import Incident
 from hashelld.wire.attributes import AttributeAnswer, ReadAttribute, WriteAttribute
 from hashelld.wire.client import Answer, Request
@@ -116,6 +116,26 @@ class Appended(msgspec.Struct, frozen=True, array_like=True, tag="appended"):
     """If `matches` is False: the `previous` version of the DC's entries, which is missing in this log."""
 
 
+class LeftRunning(msgspec.Struct, frozen=True, kw_only=True):
+    """This incarnation of a node was allowed to end in maintenance, with this status."""
+
+    incarnation: Incarnation
+    serial: Number
+    """The entry of the log at which the node is known to have been in that maintenance."""
+    status: NodeStatus
+
+
+class Absence(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
+    """What a node has left behind when its daemon ended (core.absences)."""
+
+    node: NodeId
+    stamp: tuple[int, int] = (0, 0)
+    """The number of the epoch in which it was written, and a count: the higher stamp is the newer record."""
+    locks: dict[ResourceId, int] = {}
+    """The resources that wait for the node (shutdown-lock), and since when (wall-clock milliseconds)."""
+    left: LeftRunning | None = None
+
+
 class JoinRequest(msgspec.Struct, frozen=True, array_like=True, tag="join?"):
     """The DC asks a node to promise its epoch and to report its state.
 
@@ -140,6 +160,8 @@ class Join(msgspec.Struct, frozen=True, array_like=True, tag="join"):
     """Repeated from the request: no more orders up to this number will begin."""
     begun: tuple[Number, ...] = ()
     """The orders of this epoch that had begun. Their results will follow."""
+    absences: tuple[Absence, ...] = ()
+    """What earlier DCs have told this node. A DC whose daemon has just started does not know it."""
 
 
 class Order(msgspec.Struct, frozen=True, array_like=True, tag="order"):
@@ -183,6 +205,7 @@ class Picture(msgspec.Struct, frozen=True, array_like=True, tag="picture"):
     """Digest of all incidents that the DC knows. Empty from a DC that does not record them."""
     memory: bytes = b""
     """What the next DC needs to continue the record of incidents (core.dc.recorder). Empty from an older DC."""
+    absences: tuple[Absence, ...] = ()
 
 
 class LeaveRequest(msgspec.Struct, frozen=True, array_like=True, tag="leave"):
@@ -193,7 +216,7 @@ class LeaveGranted(msgspec.Struct, frozen=True, array_like=True, tag="left"):
     """The node may end: either its departure is acknowledged in the log, or it is in maintenance."""
 
     is_running: bool = False
-    """In maintenance the node's resources keep running. The others treat it as lost and leave its resources alone."""
+    """In maintenance the node's resources keep running. The others leave them alone, and do not fence it."""
 
 
 class Handover(msgspec.Struct, frozen=True, array_like=True, tag="handover"):

@@ -4,28 +4,21 @@ from __future__ import annotations
 
 import pytest
 
-from hashell.run import run_line
-from hashell.session import Session
 from hashelld.cib.edit import Put
 from hashelld.core.settings import Watchdog
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import LOST
 from hashelld.wire import work
 from hashelld.wire.client import SetAttribute
-from tests.sim.checks.witness import SimClient
 from tests.sim.configuration import primitive
 from tests.sim.modes import Mode
 from tests.sim.scenarios.record_steps import home
-from tests.sim.scenarios.steps import confirmations, leave, other, pair, settled, shots, status_of
+from tests.sim.scenarios.steps import confirmations, leave, other, pair, say, settled, shots, status_of
 from tests.sim.world import SimWorld
 
 
 DELAY = {"takeover_delay_ms": 9_000}
 SLACK_MS = 400
-
-
-def say(world: SimWorld, line: str) -> None:
-    run_line(Session(SimClient(world, NodeId(world.dc()))), line)
 
 
 def waits(world: SimWorld, viewer: str) -> list[tuple[str, str]]:

@@ -16,7 +16,9 @@ from hashell.intent import Event
 from hashell.outcomes import Message, Outcome
 from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
+from hashelld.cib.maintenance import why_kept
 from hashelld.cib.resources import resource_names_of
+from hashelld.model.ids import NodeId
 from hashelld.model.wording import counted, listed
 
 
@@ -144,8 +146,7 @@ def _refuse_kept(session: Session, nodes: tuple[str, ...]) -> None:
     for node in nodes:
         running = left_running(view, node)
         if running:
-            told = f"{node} cannot leave: {running} runs there and is not managed"
-            raise Refused(f"{told}. Stop it first, or keep everything running with: maintenance on")
+            raise Refused(f"{node} cannot leave: {why_kept(view.cib, NodeId(node), running)}.")
 
 
 def _about_loss(session: Session, nodes: tuple[str, ...], *, is_all: bool) -> str:

@@ -14,7 +14,7 @@ import msgspec
 from hashelld.cib.document import Cib
 from hashelld.core.consensus.force_start import Forced
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
-from hashelld.core.consensus.two_node import Confirmed
+from hashelld.core.consensus.two_node import MAINTENANCE, Confirmed
 from hashelld.core.state import NodeState
 from hashelld.model.node import Node as ConfiguredNode
 from hashelld.wire.log import DISK, ElectorateChange, Founding
@@ -45,4 +45,5 @@ def first_entries(
         return None, ()
     votes = {state.node: state.electorate.votes[state.node]}
     electorate = msgspec.structs.replace(state.electorate, votes=votes)
-    return ElectorateChange(electorate, f"{alone.peer} is off ({alone.by})"), (alone,)
+    reason = "has ended in maintenance" if alone.by == MAINTENANCE else f"is off ({alone.by})"
+    return ElectorateChange(electorate, f"{alone.peer} {reason}"), (alone,)

@@ -6,7 +6,8 @@ The quorum of a pair is both nodes. In a *claim*, the confirmation that the peer
 - Only a node that is in sync may claim. One that has just started may lack what its peer acknowledged alone.
 - Only devices that end the peer's daemon count, whether the claim calls them or a DC did. A peer that is merely cut off
   from its storage would claim, too.
-- No device is needed if the peer left cleanly or has an empty store, or if an administrator confirms that it is off.
+- No device is needed if the peer left cleanly, ended in its own maintenance or has an empty store, or if an
+  administrator confirms that it is off.
 - A confirmation holds for one incarnation of the peer. A later one may be running resources again.
 - With ping nodes, a node acts against a silent peer only while they answer: it may be the one that is cut off.
 - Resources keep running during a claim, unless the ping nodes are lost, too. Every failover would otherwise begin with
@@ -36,6 +37,8 @@ from hashelld.wire import work
 
 
 RETRY_MS: Final = 5_000
+MAINTENANCE: Final = "maintenance"
+"""`Confirmed.by` of a peer whose daemon has ended in maintenance. It cannot claim, but it is not off."""
 _SILENT: Final = "claim-ping"
 
 
@@ -106,7 +109,12 @@ class TwoNodeClaim:
         state, peer = self._state, self.peer
         if peer is None or self.confirmed is not None or not self.is_wanted():
             return False
-        return not self._is_off(peer) and not state.is_blank(peer)
+        return not self._is_off(peer) and not state.is_blank(peer) and not self._has_ended(peer)
+
+    def _has_ended(self, peer: NodeId) -> bool:
+        """Has the peer's daemon ended in the maintenance of its node? Its resources stay there."""
+        left = self._state.absences.left_running(peer)
+        return left is not None and left.incarnation == self._state.incarnation_of(peer)
 
     def _is_off(self, peer: NodeId) -> bool:
         """Does the log say that the peer is off? Not by devices that only cut off its access, as a DC may use them."""
@@ -146,6 +154,8 @@ class TwoNodeClaim:
             self._confirm(peer, incarnation, "left")
         elif state.is_blank(peer):
             self._confirm(peer, incarnation, "empty store")
+        elif self._has_ended(peer):
+            self._confirm(peer, incarnation, MAINTENANCE)
         elif not self._is_qualified(now, peer) or now < self._heard_by_ms:
             return
         elif not properties(state.log.cib).has_fencing:

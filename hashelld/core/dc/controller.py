@@ -18,6 +18,7 @@ from typing import Final
 
 import msgspec
 
+from hashelld.cib.maintenance import may_leave_running
 from hashelld.cib.properties import properties
 from hashelld.core.dc.fencing import DcFencing
 from hashelld.core.dc.moves import Moves
@@ -450,13 +451,19 @@ class Controller:
         state = self._state
         assert action.node is not None
         running = action.meta.get(LEFT_RUNNING, "")
-        if action.node == state.node and (not running or properties(state.log.cib).is_in_maintenance):
+        may_end = not running or may_leave_running(state.log.cib, action.node, has_watchdog=self.nodes.has_watchdog)
+        if action.node == state.node and may_end:
             self.may_exit, self.may_leave_running = True, bool(running)
             self.finished(self.transition_number, index, is_ok=True)
             return
         if running:
             self.nodes.leave_running(action.node, running)
-        if running or not self._voters.let_go(action.node, wall_ms):
+            if may_end:
+                self.finished(self.transition_number, index, is_ok=True)
+            elif self._execution is not None:
+                self._execution.give_up(index)  # It waits for a change, and each change brings a new plan.
+            return
+        if not self._voters.let_go(action.node, wall_ms):
             self._plan_after_ms = now + state.settings.again_ms
             self.finished(self.transition_number, index, is_ok=False)
             return

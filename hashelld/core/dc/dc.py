@@ -16,7 +16,7 @@ import msgspec
 from hashelld.cib.view import NodeView
 from hashelld.core.clients.connections import Origin
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
-from hashelld.core.consensus.two_node import Confirmed
+from hashelld.core.consensus.two_node import MAINTENANCE, Confirmed
 from hashelld.core.dc.commits import Commits
 from hashelld.core.dc.controller import Controller
 from hashelld.core.dc.moves import Moves
@@ -36,7 +36,7 @@ from hashelld.model.history import ActionResult
 from hashelld.model.ids import NO_VERSION, Millis, NodeId, Version
 from hashelld.wire.client import Answer
 from hashelld.wire.log import ElectorateChange, Entry, Founding
-from hashelld.wire.peer import Join, LeaveGranted, Picture, Status
+from hashelld.wire.peer import Absence, Join, LeaveGranted, Picture, Status
 
 
 PICTURE_INTERVAL_MS: Final = 50
@@ -67,7 +67,7 @@ class Dc:
         """The newest stored and the newest acknowledged version at the last round of replication."""
         self._told_ms: Millis = now - PICTURE_INTERVAL_MS
         self._picture_ms: Millis = -PICTURE_REFRESH_MS
-        self._picture: tuple[bytes, bytes, bytes] | None = None
+        self._picture: tuple[bytes, bytes, bytes, tuple[Absence, ...]] | None = None
         self._is_owed = False
         """`tell` was called too soon after the last time: there may be news that the members have not been sent."""
 
@@ -83,7 +83,7 @@ class Dc:
         self.nodes.statuses[self._state.node] = self._lrm.status()
         self.nodes.replication.begin(wall_ms, founding=founding, alone=alone)
         for absent in confirmed:
-            if absent.by != LEFT:  # Otherwise the log says already that the node is off.
+            if absent.by not in (LEFT, MAINTENANCE):  # The log says already that it is off, or it is not off.
                 self.nodes.confirm(absent.peer, absent.incarnation, absent.by, wall_ms)
 
     # -- events
@@ -125,7 +125,10 @@ class Dc:
         if peer not in state.members and peer not in state.electorate.votes:
             state.send(peer, LeaveGranted())
             return
-        if not self.nodes.is_joined(peer) or peer in self.nodes.leaving:
+        if not self.nodes.is_joined(peer):
+            return
+        if peer in self.nodes.leaving:
+            self.nodes.grant_again(peer)
             return
         if state.is_arbiter(peer):
             self.nodes.let_arbiter_go(peer, now + state.wall_offset_ms)
@@ -206,12 +209,13 @@ class Dc:
         self.views = view.nodes
         self.summary = msgspec.msgpack.encode(self.controller.summary(now))
         nodes, memory = msgspec.msgpack.encode(view.nodes), self.recorder.memory()
-        picture = (nodes, self.summary, memory)
+        absences = state.absences.all()
+        picture = (nodes, self.summary, memory, absences)
         incident_log = self.recorder.incident_log
         if picture == self._picture and not incident_log.has_news and now - self._picture_ms < PICTURE_REFRESH_MS:
             return
         self._picture_ms, self._picture = now, picture
-        message = Picture(nodes, self.summary, incident_log.take_news(), state.incidents.digest, memory)
+        message = Picture(nodes, self.summary, incident_log.take_news(), state.incidents.digest, memory, absences)
         for peer in self.nodes.configured:
             if self.nodes.is_joined(peer):
                 state.send(peer, message)

@@ -17,6 +17,7 @@ from enum import Enum
 
 import msgspec
 
+from hashelld.cib.maintenance import is_in_maintenance, may_leave_running, why_kept
 from hashelld.cib.properties import properties
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.core.consensus.arbiter import rank
@@ -24,6 +25,7 @@ from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.consensus.replication import DcReplication
 from hashelld.core.dc.arrivals import Arrivals
 from hashelld.core.dc.fabric import FabricPaths
+from hashelld.core.dc.locks import with_locks
 from hashelld.core.dc.orders import Orders
 from hashelld.core.dc.rejoin import Rejoins
 from hashelld.core.fencing.agents import FenceAgents
@@ -45,7 +47,7 @@ from hashelld.wire.log import (
     PathState,
     Return,
 )
-from hashelld.wire.peer import Join, JoinRequest, LeaveGranted
+from hashelld.wire.peer import Join, JoinRequest, LeaveGranted, LeftRunning
 
 
 RECHECK_FACTOR = 3
@@ -95,6 +97,8 @@ class ClusterNodes:
         """
         self.kept: dict[NodeId, str] = {}
         """The nodes that cannot leave, with the reason."""
+        self._granted: set[NodeId] = set()
+        """The leaving nodes that were told to end in maintenance."""
         self._joined: dict[NodeId, str] = {}
         """The token of the incarnation in which each node joined.
 
@@ -171,6 +175,7 @@ class ClusterNodes:
         incarnation = self._state.membership.incarnation(node)
         self._joined[node] = incarnation.token
         self.statuses[node] = message.status
+        self._state.absences.merge(message.absences)
         self.fence_requests.discard(node)
         self.survivors.pop(node, None)
         self.fabric_paths.settled(node)
@@ -183,6 +188,7 @@ class ClusterNodes:
     def _end_leave(self, node: NodeId) -> None:
         self.leaving.pop(node, None)
         self.kept.pop(node, None)
+        self._granted.discard(node)
 
     def on_not_joined(self, node: NodeId) -> None:
         """The node's join does not count any more: it is asked again, and has to report anew."""
@@ -262,9 +268,12 @@ class ClusterNodes:
     # -- lost nodes
 
     def is_lost(self, now: Millis, node: NodeId) -> bool:
-        """Is this member lost, or was it not heard within `initdead`? A node that was never added is never lost."""
+        """Is this member lost, or was it not heard within `initdead`? A node that was never added is never lost.
+
+        Nor is one whose daemon has ended in the maintenance of that node, for as long as the maintenance lasts.
+        """
         state = self._state
-        if node == state.node or node not in state.members:
+        if node == state.node or node not in state.members or state.absences.left_running(node) is not None:
             return False
         presence = state.membership.presence(node)
         if presence is Presence.NEVER:
@@ -429,16 +438,32 @@ class ClusterNodes:
         """A node wants to leave, but runs something that is not managed. It may do so in maintenance only.
 
         No departure is ordered, because that says that nothing runs on the node: what it left running would be started
-        elsewhere, too, when the maintenance ends. Outside maintenance, a node that ends without a departure is fenced,
-        so it has to wait.
+        elsewhere, too. Outside maintenance, a node that ends without a departure is fenced, so it has to wait.
         """
-        if properties(self._state.log.cib).is_in_maintenance:
-            self.kept.pop(node, None)
-            self._state.send(node, LeaveGranted(is_running=True))
-        else:
-            self.kept[node] = (
-                f"{CANNOT_LEAVE}: {running} runs there and is not managed; stop it, or set maintenance-mode"
-            )
+        state = self._state
+        if not may_leave_running(state.log.cib, node, has_watchdog=self.has_watchdog):
+            self._granted.discard(node)
+            self.kept[node] = f"{CANNOT_LEAVE}: {why_kept(state.log.cib, node, running)}"
+            return
+        if is_in_maintenance(state.log.cib, node) and not self.has_watchdog:
+            status, serial = self.statuses[node], state.log.acknowledged.serial
+            left = LeftRunning(incarnation=state.membership.incarnation(node), serial=serial, status=status)
+            state.absences.write(state.epoch.number, node, locks={}, left=left)
+        self.kept.pop(node, None)
+        self._granted.add(node)
+        self.grant_again(node)
+
+    def grant_again(self, node: NodeId) -> None:
+        """A node asks to leave once more: the permission to end in maintenance may have been lost."""
+        state = self._state
+        is_allowed = properties(state.log.cib).is_in_maintenance or state.absences.left_running(node) is not None
+        if node in self._granted and is_allowed:
+            state.send(node, LeaveGranted(is_running=True))
+
+    @property
+    def has_watchdog(self) -> bool:
+        """Does a lost node count as fenced by its watchdog?"""
+        return counts_on_watchdogs(self._state.log.cib, self._state.settings, self._state.electorate)
 
     # -- the view
 
@@ -447,6 +472,7 @@ class ClusterNodes:
         state = self._state
         self._planned_for = frozenset(state.members)
         views = [self._node_view(now, node, own, is_leaving=is_leaving) for node in self.places]
+        views = with_locks(state, views, wall_ms)
         nodes = tuple(map(self.fabric_paths.shown, self.arrivals.shown(views, state.log.cib)))
         return ClusterView(
             cib=state.log.cib,
@@ -455,7 +481,7 @@ class ClusterNodes:
             may_start=self.replication.has_barrier and not any(n.pending for n in nodes),
             now_ms=wall_ms,
             dc=state.node,
-            has_watchdog=counts_on_watchdogs(state.log.cib, state.settings, state.electorate),
+            has_watchdog=self.has_watchdog,
             can_unfence=True,
             fabric=self._agents.fabric,
         )
@@ -474,6 +500,9 @@ class ClusterNodes:
         if self.is_joined(node) and not self.rejoins.is_due(node):
             leaving = node in self.leaving
             return NodeView(node=node, online=True, is_leaving=leaving, fence_requested=wanted_off, status=status)
+        left = state.absences.left_running(node)
+        if left is not None and not state.membership.is_heard(node):
+            return NodeView(node=node, fence_requested=wanted_off, status=left.status)
         if self.is_lost(now, node) and properties(state.log.cib).has_fencing:
             return NodeView(node=node, unclean=True, fence_requested=wanted_off, status=status)
         # Not joined yet, back but still off by the log, or lost without fencing: nothing starts meanwhile.

@@ -310,7 +310,7 @@ class Recorder:
         state = self._state
         lasting = [incident for incident in self.incident_log.lasting(LOST) if incident.node == node]
         if state.membership.presence(node) is Presence.LOST:
-            if not lasting and not self._has_left(node):
+            if not lasting and not self._has_left(node) and state.absences.left_running(node) is None:
                 self._causes.on_lost()
                 token = state.membership.incarnation(node).token
                 at_ms = self._heard_ms(node, wall_ms)

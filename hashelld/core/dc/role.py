@@ -197,6 +197,7 @@ class DcRole:
             if self.dc is not None:
                 self.dc.on_acknowledged(now, entry)
         if entries:
+            state.absences.follow_log()
             state.compact()
 
     def work(self, now: Millis) -> None:

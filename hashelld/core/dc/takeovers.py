@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from hashelld.cib.maintenance import is_in_maintenance
 from hashelld.cib.properties import properties
 from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.dc.survivors import Survivors
@@ -9,8 +10,6 @@ from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.membership.presence import Presence
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Millis, NodeId
-from hashelld.model.option import parse_boolean
-from hashelld.model.resource import value_of
 from hashelld.wire.work import CONFIRMATION, QUORUM_DISK, RESTART_GRACE, TAKEOVER_DELAY, Takeover
 
 
@@ -30,8 +29,7 @@ def is_replaceable(state: NodeState, node: NodeId) -> bool:
         return False
     if state.off_nodes.is_off(node) or properties(state.log.cib).is_in_maintenance:
         return False
-    configured = state.log.cib.node(node)
-    return configured is None or not parse_boolean(value_of(configured.attributes, "maintenance") or "")
+    return not is_in_maintenance(state.log.cib, node)
 
 
 def takeovers_of(

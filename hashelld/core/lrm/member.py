@@ -115,7 +115,7 @@ class Member:
 
     def _join(self) -> Join:
         lrm = self._lrm
-        return Join(lrm.status(), self._void, lrm.begun(self._state.epoch))
+        return Join(lrm.status(), self._void, lrm.begun(self._state.epoch), self._state.absences.all())
 
     def on_own_office(self, epoch: Epoch) -> None:
         """This node is DC: it joins itself."""

@@ -8,6 +8,7 @@ from hashelld.agents.shims.requests import Get, Set
 from hashelld.cib.properties import properties
 from hashelld.core.clients.acl import primitives_of
 from hashelld.core.clients.connections import Origin
+from hashelld.core.dc.locks import release
 from hashelld.core.effects import CutOff, TellLog
 from hashelld.core.events import ClientAsked
 from hashelld.core.requests.agent_commands import AgentCommands
@@ -240,8 +241,9 @@ class Requests:
         if request.resource is not None and state.log.cib.find(request.resource) is None:
             return Refused("unknown-resource", f"no resource '{request.resource}' in this configuration")
         joined = [n for n in dc.nodes.places if n == state.node or dc.nodes.is_joined(n)]
+        released = self._release(now, dc, author, request)
         if request.node is not None and request.node not in joined:
-            return Refused("unknown-node", f"node '{request.node}' is not online")
+            return released or Refused("unknown-node", f"node '{request.node}' is not online")
         nodes = tuple(joined) if request.node is None else (request.node,)
         meant = (None,) if request.resource is None else primitives_of(state.log.cib, request.resource)
         for resource in meant:
@@ -249,6 +251,18 @@ class Requests:
         what = request.resource or "all resources"
         self._record(now, dc, author, f"cleaned up {what} on {', '.join(nodes)}")
         return Done(f"cleaned up {what} on {', '.join(nodes)}")
+
+    def _release(self, now: Millis, dc: Dc, author: Author, request: Cleanup) -> Done | None:
+        """A cleanup that names a node ends its shutdown locks. None if there were none."""
+        state = self._machines.state
+        meant = None if request.resource is None else primitives_of(state.log.cib, request.resource)
+        released = [] if request.node is None else release(state, request.node, meant)
+        if not released:
+            return None
+        dc.nodes.replan("a shutdown lock was released")
+        text = f"released the shutdown lock of {', '.join(released)} on {request.node}"
+        self._record(now, dc, author, text)
+        return Done(text)
 
     def _fence(self, now: Millis, dc: Dc, author: Author, request: FenceNode) -> Answer:
         state = self._machines.state

@@ -251,6 +251,8 @@ def _link(machines: Machines, now: Millis, peer: NodeId) -> LinkStatus:
     presence = membership.presence(peer).value
     if machines.state.off_nodes.is_off(peer) and membership.presence(peer) is not Presence.ALIVE:
         presence = "left" if _left(machines, peer) else "off"
+    elif machines.state.absences.left_running(peer) is not None and not membership.is_heard(peer):
+        presence = "left"
     wall_offset_ms = membership.wall_offset_ms(peer)
     return LinkStatus(
         node=peer,

@@ -76,7 +76,7 @@ def _told_unknown(machines: Machines, nodes: tuple[NodeView, ...], summary: Summ
             yield Unknown(node=view.node, since_ms=since_ms, has_history=True, resources=begun)
         elif view.unclean or view.pending or machines.state.off_nodes.is_assumed_off(view.node):
             yield Unknown(node=view.node, since_ms=since_ms)
-        elif is_fresh:
+        elif is_fresh or view.status.operations:  # The latter has ended in maintenance.
             yield Unknown(node=view.node, since_ms=since_ms, has_history=True)
 
 

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from hashelld.cib.maintenance import may_leave_running
 from hashelld.cib.properties import properties
 from hashelld.core.dc.handover import successor
 from hashelld.core.dc.nodes import CANNOT_LEAVE
 from hashelld.core.dc.summary import last_summary
 from hashelld.core.effects import Exit
+from hashelld.core.fencing.watchdog import counts_on_watchdogs
 from hashelld.core.lrm.member import Goodbye
 
 
@@ -104,8 +106,9 @@ class Leave:
 
     def _has_to_stop(self, now: Millis) -> bool:
         """Is anything left to stop? In maintenance, only an operation that is under way has to end."""
-        stop_all = self._machines.stop_all
-        if properties(self._machines.state.log.cib).is_in_maintenance:
+        state, stop_all = self._machines.state, self._machines.stop_all
+        has_watchdog = counts_on_watchdogs(state.log.cib, state.settings, state.electorate)
+        if may_leave_running(state.log.cib, state.node, has_watchdog=has_watchdog):
             return stop_all.is_owing(only_demote=False)
         return stop_all.is_needed() or stop_all.is_unsure(now)
 

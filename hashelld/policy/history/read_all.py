@@ -42,6 +42,7 @@ def _read_reachable(notes: Observation) -> bool:
     situation = notes.situation
     settings = situation.settings
     reads_offline = settings.has_fencing or settings.locks_on_shutdown
+    is_own = not situation.view.feature_set
     has_read = False
     for node in notes.nodes:
         if notes.is_read[node.index]:
@@ -49,7 +50,7 @@ def _read_reachable(notes: Observation) -> bool:
         if node.is_remote:
             if not is_reachable(situation, node):
                 continue
-        elif not (reads_offline or node.is_online or node.is_pending):
+        elif not (reads_offline or node.is_online or node.is_pending or (is_own and node.is_maintenance)):
             continue
         _read_node(notes, node)
         has_read = True

@@ -98,14 +98,14 @@ def test_waiting_for_the_cluster() -> None:
         shell.run("cluster wait 0s")
 
 
-@pytest.mark.parametrize("before", ["resource unmanage web", "node maintenance node1"])
-def test_a_node_with_an_active_unmanaged_resource_is_not_stopped(before: str) -> None:
+@pytest.mark.parametrize("maintenance", ["maintenance on", "node maintenance node1"])
+def test_a_node_with_an_active_unmanaged_resource_is_stopped_only_in_maintenance(maintenance: str) -> None:
     shell = Shell(answers=True)
-    shell.run(before)
+    shell.run("resource unmanage web")
     with pytest.raises(Refused, match=r"node1 cannot leave: .*web.* runs there and is not managed"):
         shell.run("cluster stop node1")
     assert shell.programs.ran == []
-    shell.run("maintenance on")
+    shell.run(maintenance)
     shell.run("cluster stop node1")
     assert shell.programs.ran != []
 

@@ -34,6 +34,7 @@ from typing import TYPE_CHECKING, Final
 
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
+from hashelld.cib.maintenance import is_in_maintenance
 from hashelld.cib.properties import properties
 from hashelld.core.effects import Persist
 from hashelld.core.fencing.watchdog import WATCHDOG
@@ -335,6 +336,7 @@ class Promises:
         electorate = host.disk.content.electorate
         is_pair = electorate is None or electorate.two_node  # A node of a pair freezes while it claims.
         is_stopping = properties(self.cib).no_quorum_policy == "stop" and not self._managed_ms
+        is_stopping = is_stopping and not is_in_maintenance(self._world.daemon(host.name).node.state.log.cib, host.name)
         return is_stopping and not is_pair and not host.agents.has_failed_stop and self._is_able(host)
 
     @staticmethod

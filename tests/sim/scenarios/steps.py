@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+from hashell.run import run_line
+from hashell.session import Session
 from hashelld.core.events import Terminate
 from hashelld.core.settings import Watchdog
-from hashelld.model.ids import Millis
+from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.client import CibIs, Committed, FenceNode, GetCib, GetStatus, StatusIs
 from hashelld.wire.log import Confirmation
 from tests.sim.checks.convergence import calm, converge
-from tests.sim.checks.witness import runs_on
+from tests.sim.checks.witness import SimClient, runs_on
 from tests.sim.configuration import mark
 from tests.sim.faults.settings import NO_FAULTS, Faults
 from tests.sim.machines.clients import Asked
@@ -58,6 +60,11 @@ def finish(world: SimWorld, *, within_ms: Millis = END_MS, tidy: bool = True) ->
     """Heal everything, wait until the cluster has converged, and return the document that all nodes show."""
     calm(world)
     return converge(world, within_ms, tidy=tidy)
+
+
+def say(world: SimWorld, line: str) -> None:
+    """Run a line of the shell on the DC."""
+    run_line(Session(SimClient(world, NodeId(world.dc()))), line)
 
 
 def other(world: SimWorld, *names: str) -> str:

@@ -7,7 +7,7 @@ from typing import Final
 import pytest
 
 from hashelld.core.events import Terminate
-from hashelld.model.ids import Millis, NodeId
+from hashelld.model.ids import Millis
 from hashelld.wire.client import ChangeQuorum, Cleanup
 from tests.sim.configuration import properties, wanted, with_attribute, with_target_role
 from tests.sim.modes import Mode
@@ -258,12 +258,12 @@ def test_two_node_can_be_switched_off_with_policy_ignore() -> None:
 
 
 @TIMERS
-def test_a_node_in_maintenance_that_cannot_leave_logs_why(timers: dict[str, Millis]) -> None:
+def test_a_node_that_cannot_leave_logs_why(timers: dict[str, Millis]) -> None:
     """An unmanaged service runs there: if the node left, it would be fenced."""
     world = settled(3, timers=timers)
     member = other(world, world.dc())
     assert any(world.active_on(name) == [member] for name in wanted(world.known_cib))
-    world.committed(member, with_attribute(world.known_cib, NodeId(member), "maintenance", "true"))
+    world.committed(member, properties(stonith_enabled="true", is_managed_default="false"))
     world.daemon(member).take(Terminate())
     world.run(3_000)
     assert world.host(member).daemon is not None
