@@ -19,7 +19,7 @@ _RANK: Final = {word: at for at, word in enumerate(SEVERITY)}
 
 def on_fail_of(situation: Situation, item: Item, operation: str, interval_ms: int) -> str:
     """The on-fail action for an operation of an item: one of SEVERITY."""
-    op = item.ops.get((operation, interval_ms))
+    op = situation.operation(item, operation, interval_ms)
     word = _written(item, operation, op)  # That of a disabled monitor holds for the failures on record.
     if word == "fence" and not situation.settings.has_fencing:
         word = "stop"
@@ -37,10 +37,9 @@ def on_fail_of(situation: Situation, item: Item, operation: str, interval_ms: in
     return "restart"
 
 
-def _written(item: Item, operation: str, op: Op | None) -> str:
+def _written(item: Item, operation: str, op: Op) -> str:
     """The configured on-fail if it is allowed for the operation, else an empty text."""
-    word = "" if op is None else op.on_fail
-    word = _SYNONYMS.get(word, word)
+    word = _SYNONYMS.get(op.on_fail, op.on_fail)
     if word not in _RANK:
         word = ""
     if operation == "stop" and word in {"standby", "demote"}:
@@ -48,7 +47,7 @@ def _written(item: Item, operation: str, op: Op | None) -> str:
     if operation == "demote" and not word:
         return _like_monitor(item)
     if word == "demote":
-        is_of_promoted = operation == "monitor" and op is not None and op.interval_ms and op.role in _PROMOTED
+        is_of_promoted = operation == "monitor" and op.interval_ms and op.role in _PROMOTED
         return word if operation == "promote" or is_of_promoted else ""
     return word
 

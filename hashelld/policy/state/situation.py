@@ -8,11 +8,14 @@ from hashelld.cib.properties import ClusterProperties
 from hashelld.cib.view import ClusterView
 from hashelld.model.constraint import ResourceSet
 from hashelld.model.ids import NodeId
+from hashelld.model.resource import Agent
 from hashelld.model.score import Score
 from hashelld.policy.attributes import Attributes
 from hashelld.policy.rules import Facts
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
+from hashelld.policy.state.operation import Op
+from hashelld.policy.state.operations import implicit_operation
 from hashelld.policy.state.stages import Kind, Needs
 
 
@@ -24,6 +27,7 @@ class Situation:
     """The working data of one plan. All phases read and change its items and nodes."""
 
     __slots__ = (
+        "_implicit",
         "attributes",
         "by_base",
         "by_id",
@@ -67,6 +71,7 @@ class Situation:
         """Is any fencing device configured?"""
         self.wake_ms: int | None = None
         """When to plan again even if nothing changes; None means never."""
+        self._implicit: dict[tuple[Agent | None, str, int], Op] = {}
 
     @property
     def now_ms(self) -> int:
@@ -78,6 +83,16 @@ class Situation:
         assert item.index == len(self.items)
         self.items.append(item)
         self.by_id.setdefault(item.id, item)
+
+    def operation(self, item: Item, name: str, interval_ms: int = 0) -> Op:
+        """An operation of a primitive. One that is not written in the configuration has the `op_defaults`."""
+        found = item.ops.get((name, interval_ms))
+        if found is not None:
+            return found
+        key = item.agent, name, interval_ms
+        if key not in self._implicit:
+            self._implicit[key] = implicit_operation(self.attributes, *key, {})
+        return self._implicit[key]
 
     def primitives(self) -> Iterator[Item]:
         """All primitives, including the instances of clones, in the order of their parents."""

@@ -8,7 +8,6 @@ from hashelld.policy.digests import all_digest
 from hashelld.policy.ordering.remote import host_for
 from hashelld.policy.ordering.steps import PSEUDO, Step
 from hashelld.policy.reasons.actions import Reasons
-from hashelld.policy.settings import DEFAULT_TIMEOUT_MS
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.operation import Op
 from hashelld.policy.state.parameters import covered_now, own_digest, own_operation_digest, parameters
@@ -19,14 +18,13 @@ from hashelld.policy.state.stages import Kind
 class Writer:
     """Writes actions; parts that many have in common are made once."""
 
-    __slots__ = ("_digests", "_meta", "_reasons", "_situation", "_standard")
+    __slots__ = ("_digests", "_meta", "_reasons", "_situation")
 
     def __init__(self, situation: Situation, reasons: Reasons) -> None:
         self._situation = situation
         self._reasons = reasons
         self._meta: dict[int, dict[str, str]] = {}
         self._digests: dict[tuple[int, str, int | None], str] = {}
-        self._standard: dict[str, Op] = {}
 
     def action(self, step: Step, after: tuple[int, ...]) -> Action:
         """The step as an action that waits for the actions at these places."""
@@ -50,7 +48,7 @@ class Writer:
                 reason=reason,
                 after=after,
             )
-        op = step.op or self._standard_op(step.task)
+        op = step.op or situation.operation(item, step.task)
         given = parameters(situation, item, step.node)
         return Action(
             kind=kind,
@@ -70,12 +68,6 @@ class Writer:
             reason=reason,
             after=after,
         )
-
-    def _standard_op(self, task: str) -> Op:
-        found = self._standard.get(task)
-        if found is None:
-            found = self._standard[task] = Op(task, 0, timeout_ms=DEFAULT_TIMEOUT_MS)
-        return found
 
     def _digest(self, step: Step, item: Item, op: Op) -> str:
         """What the history will say about the parameters; in Pacemaker's history, it is written as Pacemaker does."""
