@@ -122,6 +122,15 @@ class Instance(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     activity: str = ""
     """Starting, Stopping, Promoting, Demoting or Migrating, while an agent does that on the nodes in `busy_on`."""
     busy_on: tuple[NodeId, ...] = ()
+    ignored_failures: tuple[str, ...] = ()
+    """The failures that last, and are not in `failures` because of on-fail=ignore."""
+    is_failure_ignored: bool = False
+    """It has had such a failure since its last cleanup."""
+
+    @property
+    def has_failed(self) -> bool:
+        """Is there anything to clean up?"""
+        return bool(self.failures or self.fail_counts or self.is_failure_ignored)
 
 
 class NodeLine(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):

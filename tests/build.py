@@ -259,15 +259,16 @@ class Builder:
         )  # fmt: skip
         count = parse_score(options.get("count", "1")) or 0
         if count:
-            self._failures([resource, operation, name], {**options, "count": str(count)})
+            self._failures([resource, operation, name], {**options, "count": str(count)}, interval_ms)
 
-    def _failures(self, words: list[str], options: dict[str, str]) -> None:
+    def _failures(self, words: list[str], options: dict[str, str], interval_ms: int = 0) -> None:
         """`failures web monitor on n1 count=3 ago=10s`: sets only the fail count."""
         resource, operation, name = words
         self.nodes[name].failures.append(
             FailureCount(
                 resource=ResourceId(resource),
                 operation=operation,
+                interval_ms=interval_ms,
                 count=parse_score(options["count"]) or 0,
                 last_ms=self._ago(options),
             )

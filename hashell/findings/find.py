@@ -28,6 +28,7 @@ _SOURCES: Final[tuple[Source, ...]] = (
     fencing.devices,
     resources.doubles,
     resources.failures,
+    resources.ignored_failures,
     resources.not_running,
     resources.idle_bundles,
     resources.unpromoted,

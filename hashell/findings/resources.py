@@ -12,7 +12,7 @@ from hashell.planning.failback import BAN, PREFER
 from hashell.views.times import WITHOUT_YEAR, local_time, since
 from hashelld.cib.resources import kept_unpromoted, promoted_max_of, stopped_by
 from hashelld.model.ids import without_number
-from hashelld.model.incident import DOUBLE, FAILURE, OUTAGE, Incident
+from hashelld.model.incident import DOUBLE, FAILURE, IGNORED, OUTAGE, Incident
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Bundle, Resource, value_of
 from hashelld.model.wording import by_count, listed, times
@@ -73,8 +73,11 @@ def _most(facts: Facts, one: Instance) -> int:
 def failures(facts: Facts) -> Iterator[Finding]:
     """Failed operations that nothing has repaired: the same failure on several nodes is one finding."""
     alike: dict[tuple[object, ...], list[Incident]] = {}
+    ignored = {(one.resource, text) for one in facts.instances for text in one.ignored_failures}
     for one in facts.status.incidents:
-        if one.kind == FAILURE and not one.is_over and facts.states.get(one.node) not in _AWAY:
+        if one.kind != FAILURE or one.is_over or one.outcome == IGNORED or facts.states.get(one.node) in _AWAY:
+            continue
+        if (without_number(one.resource), cause_of(one)) not in ignored:  # An older DC does not say so.
             alike.setdefault((one.resource, one.operation, one.status, one.rc, one.reason), []).append(one)
     shown = set()
     for found in alike.values():
@@ -90,6 +93,15 @@ def failures(facts: Facts) -> Iterator[Finding]:
 
 def _failed(name: str, text: str) -> Finding:
     return Finding(WARNING, "failure", "FAILED", f"{name}: {text}", name, command=f"resource cleanup {name}")
+
+
+def ignored_failures(facts: Facts) -> Iterator[Finding]:
+    """Failures that last, and that the cluster does nothing about."""
+    for one in facts.instances:
+        for failure in one.ignored_failures:
+            name = one.resource
+            text = f"{name}: {failure}; the cluster ignores this (on-fail=ignore)"
+            yield Finding(WARNING, "ignored", "IGNORED", text, name, command=f"resource cleanup {name}")
 
 
 def not_running(facts: Facts) -> Iterator[Finding]:

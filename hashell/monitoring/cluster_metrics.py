@@ -96,7 +96,7 @@ def _instance(one: Instance, blocked: tuple[str, ...]) -> Iterator[Sample]:
         "orphaned": one.is_removed,
         "blocked": any(text.startswith(f"{one.resource}: ") for text in blocked),
         "failed": bool(one.failures),
-        "failure_ignored": False,
+        "failure_ignored": one.is_failure_ignored,
     }
     for node in one.nodes or one.may_run_on or ("",):
         for state, is_so in flags.items():

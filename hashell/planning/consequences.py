@@ -137,6 +137,7 @@ def _cleaned(cib: Cib, status: NodeStatus, resource: str | None) -> NodeStatus:
         status,
         failures=tuple(one for one in status.failures if not is_meant(one.resource)),
         operations=tuple(one for one in status.operations if not (one.is_failed and is_meant(one.resource))),
+        past_failures=tuple(one for one in status.past_failures if not is_meant(one.resource)),
     )
 
 

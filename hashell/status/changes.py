@@ -140,9 +140,9 @@ def _resources(old: Places, new: Places, after: StatusReport) -> Iterator[Event]
 
 def _troubles(before: StatusReport, after: StatusReport) -> Iterator[Event]:
     """Failures and fencings of a cluster that keeps no record of them."""
-    known = {failure for one in before.instances for failure in one.failures}
+    known = {failure for one in before.instances for failure in (*one.failures, *one.ignored_failures)}
     for one in after.instances:
-        for failure in one.failures:
+        for failure in (*one.failures, *one.ignored_failures):
             if failure not in known:
                 yield _event(FAILURE, one.resource, f"{one.resource}: {failure}", is_bad=True)
     yield from (fenced(one) for one in after.status.fenced if one not in before.status.fenced)

@@ -296,6 +296,8 @@ def _instance(cib: Cib, name: str, states: list[InstanceState], role: Role) -> I
         busy_on=tuple(s.node for s in states if activity and s.busy == busy and s.node is not None),
         is_to_stop=is_configured and stopped_by(cib, name) is not None,
         is_removed=not is_configured,
+        ignored_failures=tuple(dict.fromkeys(text for state in states for text in state.ignored)),
+        is_failure_ignored=any(state.is_failure_ignored for state in states),
     )
 
 

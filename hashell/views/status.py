@@ -153,7 +153,8 @@ def instance_cells(instance: Instance, theme: Theme) -> list[Cell]:
     bad_or_idle = Style.BAD if instance.failures else Style.DIM if is_known else Style.WARN
     style = Style.GOOD if is_up else bad_or_idle
     note = "" if role == instance.activity else instance.note
-    remarks = ("" if instance.is_managed else "unmanaged", doubt_of(instance), note)
+    ignored = "failure ignored" if instance.is_failure_ignored else ""
+    remarks = ("" if instance.is_managed else "unmanaged", ignored, doubt_of(instance), note)
     notes = [remark for remark in remarks if remark]
     cells = [
         Cell(theme.mark("on" if is_up else "bad" if instance.failures else "off"), style),

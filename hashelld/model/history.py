@@ -160,3 +160,5 @@ class NodeStatus(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """The container in which a resource in the history was run."""
     utilization: dict[str, str] = {}
     """Transient capacities of the node; they override configured ones with the same names."""
+    past_failures: tuple[ActionResult, ...] = ()
+    """The last failure of each resource, if a newer result has replaced it in `operations` and it is not cleared."""

@@ -42,6 +42,8 @@ STOPPED: Final = "stopped"
 """Somebody stopped the resource, or removed it from the configuration."""
 REMOVED: Final = "removed"
 """The lost node was removed from the cluster."""
+IGNORED: Final = "ignored"
+"""The operation has on-fail=ignore."""
 DONE: Final = "done"
 FAILED: Final = "failed"
 

@@ -9,6 +9,8 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import Final
 
+from msgspec.structs import replace
+
 from hashelld.cib.view import ClusterView
 from hashelld.model.constraint import Location
 from hashelld.model.history import (
@@ -19,8 +21,9 @@ from hashelld.model.history import (
     Role,
 )
 from hashelld.model.ids import NodeId, ResourceId
+from hashelld.policy.history.on_fail import on_fail_of
 from hashelld.policy.history.read_all import observe
-from hashelld.policy.history.report import InstanceState, named_items
+from hashelld.policy.history.report import InstanceState, named_items, shared_state, state_on
 from hashelld.policy.state.expand import expand
 from hashelld.policy.state.items import Item, is_discovered
 from hashelld.policy.state.situation import Situation
@@ -66,26 +69,22 @@ class _Judge:
     def states(self, name: ResourceId, items: list[Item]) -> list[InstanceState]:
         """Where one resource is running, where it may be running, or once that it is stopped."""
         first, node_id = items[0], self._situation.node_id
-        failures = tuple(failed.text(node_id(at)) for item in items for at, failed in item.failures.items())
+        shared = shared_state(self._situation, name, items)
         found: list[InstanceState] = []
         active = [(item, at) for item in items for at in item.active]
         reported = {node_id(at) for _, at in active}
         for item, at in active:
-            role, busy = self._role(item, at), item.pending if item.pending_node == at else ""
+            role = self._role(item, at)
             if role is not Role.STOPPED:
-                shown, is_sure = role or Role.STARTED, role is not None
-                state = InstanceState(
-                    name, node_id(at), shown, failures, item.is_managed, item.is_removed, busy, is_sure
-                )
-                found.append(state)
+                state = state_on(self._situation, shared, item, at, role or Role.STARTED)
+                found.append(state if role is not None else replace(state, is_sure=False))
         if first.clone is not None or not any(state.is_sure for state in found):
             found += [
-                InstanceState(name, node, Role.STARTED, failures, first.is_managed, first.is_removed, is_sure=False)
+                replace(shared, node=node, role=Role.STARTED, is_sure=False)
                 for node in self._members
                 if node not in reported and self._may_run(first, items, node)
             ]
-        busy = next((item.pending for item in items if item.pending), "")
-        return found or [InstanceState(name, None, Role.STOPPED, failures, first.is_managed, first.is_removed, busy)]
+        return found or [replace(shared, busy=next((item.pending for item in items if item.pending), ""))]
 
     def _role(self, item: Item, at: int) -> Role | None:
         """Its state on a node where it counts as active; None: it may have ended, or not have begun."""
@@ -93,7 +92,7 @@ class _Judge:
             return None
         newest = _newest(item.results.get(at, []))
         role = item.stages[at].role
-        if newest is None:
+        if newest is None or self._is_ignored(item, newest):
             return role
         if newest.status is OpStatus.PENDING:
             return Role.STARTED if newest.operation in _TURNING else None
@@ -102,6 +101,9 @@ class _Judge:
         if newest.operation == "monitor":
             return role if newest.rc in _FOUND else Role.STOPPED if newest.finds_stopped else None
         return role if newest.rc == OCF_OK and newest.operation != "migrate_to" else None
+
+    def _is_ignored(self, item: Item, result: ActionResult) -> bool:
+        return result.is_failed and on_fail_of(self._situation, item, result.operation, result.interval_ms) == "ignore"
 
     def _may_run(self, first: Item, items: list[Item], node: NodeId) -> bool:
         """May it be running on a node whose history does not say so? Yes, if it was never probed there."""

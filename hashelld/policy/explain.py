@@ -276,8 +276,8 @@ class _Explainer:
             found.append(Contribution(self._why_not(item, decider, node), -INFINITY))
         tally = decider.tallies.get(node.index)
         note = ""
-        if tally is not None and tally.count and not tally.is_expired and total > -INFINITY:
-            note = threshold_text(decider, tally.count)
+        if tally is not None and tally.heeded and not tally.is_expired and total > -INFINITY:
+            note = threshold_text(decider, tally.heeded)
         contributions = tuple(self._named(part) for part in found if part.score)
         return NodeScore(node.id, total, contributions, note, self._unnumbered(self._why_elsewhere(decider, node)))
 

@@ -52,6 +52,7 @@ class Notebook:
         "_locks",
         "_now_ms",
         "_numbered",
+        "_past_failures",
     )
 
     def __init__(self, status: NodeStatus, now_ms: int, *, is_own: bool = True) -> None:
@@ -65,6 +66,7 @@ class Notebook:
             history.setdefault((result.operation, result.interval_ms), []).append(result)
         self._numbered = _by_base(self._histories)
         self._counts = list(status.failures)
+        self._past_failures = status.past_failures
         self._attributes = status.attributes
         self._agents: dict[ResourceId, Agent] = dict(status.agents)
         self._locks = dict(status.locks)
@@ -82,6 +84,7 @@ class Notebook:
             attributes=self._attributes,
             agents=self._agents,
             locks=self._locks,
+            past_failures=self._past_failures,
         )
 
     def run(self, action: Action, rc: int | None = None) -> bool:
@@ -178,6 +181,7 @@ class Notebook:
         numbered = _by_base(count.resource for count in self._counts)
         names = {action.resource, *numbered.get(str(action.resource), ())}
         self._counts = [count for count in self._counts if count.resource not in names]
+        self._past_failures = tuple(one for one in self._past_failures if one.resource not in names)
 
     def forget(self, action: Action) -> None:
         """Delete everything that the node has recorded of a resource."""

@@ -78,7 +78,8 @@ def failed_on(situation: Situation, nodes: set[int]) -> Iterator[tuple[Item, int
     """Every failed operation that is recorded on these nodes, with its resource and node."""
     for item in situation.primitives():
         for at, results in item.results.items():
-            yield from ((item, at, one) for one in results if at in nodes and one.is_failed)
+            known = (item.past_failures[at], *results) if at in item.past_failures else results
+            yield from ((item, at, one) for one in known if at in nodes and one.is_failed)
 
 
 def words_for(result: ActionResult) -> str:

@@ -162,7 +162,7 @@ def _title(item: Item, *, counts_idle: bool) -> str:
 
 def _flags(item: Item) -> str:
     words = [*(["disabled"] if item.target is Stage.STOPPED else []), *([] if item.is_managed else ["unmanaged"])]
-    return _in_brackets(words)
+    return _in_brackets([*words, "failure ignored"] if item.is_failure_ignored else words)
 
 
 def _in_brackets(words: list[str]) -> str:

@@ -94,7 +94,7 @@ def changes_for(item: Item | None, report: StatusReport) -> tuple[Change, ...]:
         return (_ONLINE if is_in_standby else _STANDBY, _TO_NODE, _ALL_HOME)
     parts = [one for one in report.instances if item.name in (one.resource, one.group)]
     needed = (
-        (_CLEANUP, any(one.failures or one.fail_counts for one in parts)),
+        (_CLEANUP, any(one.has_failed for one in parts)),
         (_START, any(one.is_to_stop for one in parts)),
         (_HOME, any(one.label == "AWAY" and one.is_about((item.name,)) for one in report.findings)),
         (_CLEAR, any(left.resource == item.name for left in report.leftovers)),

@@ -86,6 +86,7 @@ def _remarks(instances: tuple[Instance, ...]) -> Html | None:
         "" if first.is_managed else "unmanaged",
         first.note,
         "failed" if any(one.failures for one in instances) else "",
+        "failure ignored" if first.is_failure_ignored else "",
     ]
     text = ", ".join(word for word in words if word)
     return tag("small", text, class_=style_of(first).value if is_idle else "warn") if text else None

@@ -77,7 +77,7 @@ def _deeds(
         return None
     name = resource.id
     is_stopped = (value_of(resource.meta, "target-role") or "").lower() == "stopped"
-    has_failed = any(one.failures or one.fail_counts for one in instances)
+    has_failed = any(one.has_failed for one in instances)
     is_managed = all(one.is_managed for one in instances)
     return buttons(
         viewer,

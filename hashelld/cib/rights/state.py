@@ -53,6 +53,7 @@ def _seen(view: NodeView, rights: Rights) -> NodeView | None:
         locks={name: at for name, at in status.locks.items() if name in resources},
         containers={name: one for name, one in status.containers.items() if {name, one} <= resources},
         utilization=status.utilization if is_own else {},
+        past_failures=tuple(one for one in status.past_failures if reader.operation(one)),
     )
     if is_own:
         return replace(view, status=seen)

@@ -47,10 +47,10 @@ class Ordered:
         )
 
     def is_expected(self, result: ActionResult) -> bool:
-        """Did the action end as planned? A probe did if it found what the plan assumed."""
+        """Did the action end as planned, or is its failure ignored? A probe has to find what the plan assumed."""
         if is_finding(result):
             return result.rc == self.action.expected_rc
-        return not result.is_failed
+        return not result.is_failed or (self.action.on_fail == "ignore" and not under_first_look([self.action]))
 
 
 class Orders:

@@ -22,7 +22,7 @@ from hashelld.core.dc.incident_log import IncidentLog
 from hashelld.core.dc.orders import Orders
 from hashelld.core.dc.outages import Outages
 from hashelld.core.dc.results import Bookmark, Known, Results
-from hashelld.core.dc.services import Change, Nature, Service, change_by, nature_of
+from hashelld.core.dc.services import Change, Ignoring, Nature, Service, change_by, nature_of
 from hashelld.core.fencing.history import Ended, History
 from hashelld.core.log import BY_ADMIN, LEFT, TAKEOVER_DELAY
 from hashelld.core.membership.presence import Presence
@@ -37,6 +37,7 @@ from hashelld.model.incident import (
     FAILURE,
     FENCED,
     FENCING,
+    IGNORED,
     LOST,
     MOVED,
     RECOVERED,
@@ -77,6 +78,7 @@ class Recorder:
         self.incident_log = IncidentLog(state)
         self._outages = Outages(self.incident_log)
         self._results = Results(state)
+        self._ignoring = Ignoring()
         self._causes = Causes()
         self._wall_offset_ms = state.wall_offset_ms
         self._joined: dict[NodeId, frozenset[str]] = {}
@@ -207,14 +209,16 @@ class Recorder:
                 self._settle_all(name, nature, node, result, at_ms)
             if known is Known.WHOLLY:
                 continue
-            if result.is_failed:
+            if result.is_failed and self._ignoring.covers(self._state.log.cib, result):
+                self._on_ignored(name, nature, node, result, at_ms)
+            elif result.is_failed:
                 self._on_failure(name, nature, node, result, at_ms)
             else:
                 self._on_success(name, nature, node, result, at_ms, is_past=known is Known.ELSEWHERE)
         log.is_replaying = is_replaying
         self._outages.compare()
 
-    def _on_failure(self, name: str, nature: Nature, node: NodeId, result: ActionResult, at_ms: int) -> None:
+    def _write_failure(self, node: NodeId, result: ActionResult, at_ms: int, *, is_ignored: bool = False) -> None:
         noticed = Incident(
             id=f"failure.{node}.{result.resource}.{result.operation}.{result.ended_ms}",
             kind=FAILURE,
@@ -227,12 +231,22 @@ class Recorder:
             rc=result.rc,
             expected_rc=result.expected_rc,
             reason=result.reason,
+            outcome=IGNORED if is_ignored else "",
+            ended_ms=at_ms if is_ignored and not result.interval_ms else 0,
         )
         same = next((incident for incident in self.incident_log.lasting(FAILURE) if _is_again(noticed, incident)), None)
         if same is None:
             self.incident_log.write(noticed)
         elif same.id != noticed.id:
             self.incident_log.write(replace(same, times=same.times + 1))
+
+    def _on_ignored(self, name: str, nature: Nature, node: NodeId, result: ActionResult, at_ms: int) -> None:
+        """The failure is recorded, but the operation counts as done: no outage begins."""
+        self._write_failure(node, result, at_ms, is_ignored=True)
+        self._on_success(name, nature, node, replace(result, rc=result.expected_rc), at_ms, is_past=False)
+
+    def _on_failure(self, name: str, nature: Nature, node: NodeId, result: ActionResult, at_ms: int) -> None:
+        self._write_failure(node, result, at_ms)
         if not self.incident_log.is_replaying:
             self._causes.on_failed(self._state.log.cib, name)
         good_ms = self._state.own_wall_ms(node, result.good_ms or result.started_ms - result.interval_ms)

@@ -15,11 +15,13 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.document import RSC_DEFAULTS, Cib, Properties
-from hashelld.cib.resources import is_device, is_promotable, parents_of, promoted_max_of
+from hashelld.cib.resources import effective_agent, is_device, is_promotable, parents_of, promoted_max_of
 from hashelld.model.history import OCF_ERR_INSTALLED, OCF_NOT_RUNNING, OCF_RUNNING_PROMOTED, ActionResult, OpStatus
-from hashelld.model.ids import NodeId, ResourceId
+from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import AttributeSet, Bundle, Clone, Primitive, value_of
+from hashelld.policy.attributes import Attributes
+from hashelld.policy.state.operations import implicit_operation, read_operations
 
 
 _OFF_ROLES: Final = frozenset({"stopped"})
@@ -99,6 +101,24 @@ def nature_of(cib: Cib, name: str) -> Nature:
         is_wanted=roles.isdisjoint(_UNPROMOTED_ROLES if has_roles else _OFF_ROLES),
         is_device=is_device(cib, primitive),
     )
+
+
+class Ignoring:
+    """Tells which failures the configuration says to ignore."""
+
+    def __init__(self) -> None:
+        self._read: tuple[Cib, Attributes] | None = None
+
+    def covers(self, cib: Cib, result: ActionResult) -> bool:
+        """Has the operation with this result on-fail=ignore?"""
+        primitive = cib.find(without_number(result.resource))
+        if not isinstance(primitive, Primitive):
+            return False
+        if self._read is None or self._read[0] is not cib:
+            self._read = cib, Attributes(cib, result.ended_ms)
+        attributes, agent, key = self._read[1], effective_agent(cib, primitive), (result.operation, result.interval_ms)
+        written = read_operations(attributes, primitive, agent, None).get(key)
+        return (written or implicit_operation(attributes, agent, *key, {})).on_fail == "ignore"
 
 
 def migratable(cib: Cib) -> set[ResourceId]:

@@ -33,7 +33,7 @@ _PROMOTED: Final = frozenset({OCF_RUNNING_PROMOTED, OCF_FAILED_PROMOTED})
 class OperationHistory:
     """The status of this node. Every change raises the serial."""
 
-    __slots__ = ("_agents", "_attributes", "_failures", "_node", "_operations", "_status", "promoted",
+    __slots__ = ("_agents", "_attributes", "_failures", "_last_failed", "_node", "_operations", "_status", "promoted",
                  "running", "serial")  # fmt: skip
 
     def __init__(self, node: NodeId) -> None:
@@ -41,6 +41,7 @@ class OperationHistory:
         self._operations: dict[Operation, ActionResult] = {}
         self._failures: dict[Operation, FailureCount] = {}
         self._attributes: dict[str, str] = {}
+        self._last_failed: dict[ResourceId, ActionResult] = {}
         self._agents: dict[ResourceId, Agent] = {}
         self._status: NodeStatus | None = None
         self.serial = 0
@@ -59,8 +60,13 @@ class OperationHistory:
                 failures=tuple(self._failures.values()),
                 attributes=dict(self._attributes),
                 agents=dict(self._agents),
+                past_failures=tuple(one for one in self._last_failed.values() if self._is_replaced(one)),
             )
         return self._status
+
+    def _is_replaced(self, result: ActionResult) -> bool:
+        newest = self.newest((result.resource, result.operation, result.interval_ms))
+        return newest is None or newest.call != result.call
 
     def newest(self, operation: Operation) -> ActionResult | None:
         """The newest result of an operation."""
@@ -150,6 +156,8 @@ class OperationHistory:
         operation = (result.resource, result.operation, result.interval_ms)
         self._operations.pop(operation, None)
         self._operations[operation] = result
+        if result.is_failed:
+            self._last_failed[result.resource] = result
         self._changed()
 
     def drop(self, operation: Operation) -> None:
@@ -165,7 +173,7 @@ class OperationHistory:
             del self._failures[operation]
         for operation in failed:
             del self._operations[operation]
-        if counted or failed:
+        if self._last_failed.pop(resource, None) is not None or counted or failed:
             self._changed()
 
     def as_started(self, action: Action) -> Action:
@@ -184,7 +192,7 @@ class OperationHistory:
         for operation in counted:
             del self._failures[operation]
         is_nameless = resource not in self.running and self._agents.pop(resource, None) is not None
-        if results or counted or is_nameless:
+        if self._last_failed.pop(resource, None) is not None or results or counted or is_nameless:
             self._changed()
 
     def remove(self, resource: ResourceId) -> None:
@@ -194,13 +202,12 @@ class OperationHistory:
 
     def resources(self) -> frozenset[ResourceId]:
         """All resources of which something is remembered."""
-        return frozenset(op[0] for op in (*self._operations, *self._failures))
+        return frozenset(op[0] for op in (*self._operations, *self._failures)).union(self._last_failed)
 
     def has_failed(self, resource: ResourceId) -> bool:
         """Does this resource have a failure, counted or shown?"""
-        return any(op[0] == resource for op in self._failures) or any(
-            op[0] == resource and result.is_failed for op, result in self._operations.items()
-        )
+        shown = (op for op, result in self._operations.items() if result.is_failed)
+        return resource in self._last_failed or any(op[0] == resource for op in (*self._failures, *shown))
 
     def attribute(self, name: str) -> str | None:
         """The value of a transient attribute; None if it is not set."""

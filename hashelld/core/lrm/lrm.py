@@ -409,6 +409,8 @@ class Lrm:
     def _note(self, event: str, action: Action, fields: dict[str, object]) -> None:
         operation = "probe" if action.operation == "monitor" and not action.interval_ms else action.operation
         about = {"action": action.label, **fields, "resource": action.resource, "operation": operation}
+        if event == "agent.failed" and action.on_fail == "ignore":
+            about["on_fail"] = action.on_fail
         self._out.append(Note(event, about, MESSAGES[event][0]))
 
     def _flush(self) -> list[LrmOutput]:

@@ -157,10 +157,11 @@ class Changes:
         return is_different
 
     def _is_changed(self, item: Item, op: Op, node: int, result: ActionResult) -> bool:
+        is_cleared = self._maker.is_own and node in item.tallies  # That begins the monitor anew, too.
+        if result.is_failed and (op.name, op.interval_ms) in item.reschedules.get(node, ()) and not is_cleared:
+            return True
         if self._maker.is_own:
             return bool(result.digest) and result.digest != own_operation_digest(self._situation, item, op, node)
-        if result.is_failed and (op.name, op.interval_ms) in item.reschedules.get(node, ()):
-            return True
         found = self._covered(item, op, node)
         return result.digest != all_digest(found) and not self._is_only_secret(item, found, node, result)
 

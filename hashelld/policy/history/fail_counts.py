@@ -15,6 +15,7 @@ from hashelld.model.history import (
 from hashelld.model.score import add
 from hashelld.policy.digests import all_digest
 from hashelld.policy.history.observation import Observation
+from hashelld.policy.history.on_fail import on_fail_of
 from hashelld.policy.state.findings import Tally
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.operation import Op
@@ -35,17 +36,20 @@ def count_failures(notes: Observation, item: Item, at: int) -> Tally | None:
     counts = notes.counts[at].get(name)
     if not counts:
         return None
+    is_own = not notes.situation.view.feature_set
     if item.failure_timeout_ms and is_to_block(item, item.results.get(at, ())):
         item.failure_timeout_ms = 0
-    total = 0
+    total = ignored = 0
     for count in counts:
         total = add(total, count.count)
+        if is_own and on_fail_of(notes.situation, item, count.operation, count.interval_ms) == "ignore":
+            ignored = add(ignored, count.count)
     last_ms = max(count.last_ms for count in counts)
     span_ms = item.failure_timeout_ms
     is_expired = bool(span_ms and total > 0 and last_ms) and notes.situation.now_ms > last_ms + span_ms
     if total > 0 and span_ms and last_ms and not is_expired:
         notes.situation.wake_at(last_ms + span_ms + 1000)
-    item.tallies[at] = tally = Tally(total, last_ms, is_expired)
+    item.tallies[at] = tally = Tally(total, last_ms, is_expired, ignored=ignored)
     return tally
 
 

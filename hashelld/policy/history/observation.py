@@ -17,7 +17,7 @@ class Observation:
     """The data of one observation. Histories are found by node index, then by the resource's name in the history."""
 
     __slots__ = ("_builder", "_replaced", "condemned_containers", "counts", "histories", "is_read", "located",
-                 "nodes", "pending", "situation")  # fmt: skip
+                 "nodes", "past_failures", "pending", "situation")  # fmt: skip
 
     def __init__(self, situation: Situation) -> None:
         self.situation = situation
@@ -25,6 +25,12 @@ class Observation:
         """Oldest first, pending last."""
         self.counts: list[dict[str, list[FailureCount]]] = [_counts(node) for node in situation.nodes]
         """Failure counts by node index and resource name, with and without the instance number."""
+        self.past_failures = {
+            (node.index, one.resource): one
+            for node in situation.nodes
+            if node.view is not None
+            for one in node.view.status.past_failures
+        }
         order = {name: at for at, name in enumerate(situation.view.reported)}
         reporting = (node for node in situation.nodes if node.view is not None and (not order or node.id in order))
         self.nodes = sorted(reporting, key=lambda node: order.get(node.id, 0))

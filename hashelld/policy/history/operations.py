@@ -19,7 +19,7 @@ from hashelld.model.history import (
 )
 from hashelld.policy.history.fail_counts import heed_parameters, is_expired
 from hashelld.policy.history.migrations import Migrating
-from hashelld.policy.history.observation import Observation, ban, block
+from hashelld.policy.history.observation import Observation, ban, block, call_order
 from hashelld.policy.history.on_fail import can_fence, is_graver, on_fail_of
 from hashelld.policy.state.findings import Failure, failure_text
 from hashelld.policy.state.items import Item
@@ -30,6 +30,9 @@ from hashelld.policy.state.stages import Stage
 IGNORED: Final = "ignore"
 _DEGRADED: Final = {190: OCF_OK, 191: OCF_RUNNING_PROMOTED}
 _HARD: Final = frozenset({OCF_ERR_ARGS, OCF_ERR_UNIMPLEMENTED, 4, OCF_ERR_INSTALLED})
+_BANNING: Final = _HARD - {OCF_ERR_UNIMPLEMENTED} | {OCF_ERR_CONFIGURED}
+"""With these return codes, a recurring monitor bans the resource."""
+_BEGINNING: Final = frozenset({"start", "migrate_from"})
 _SILENT: Final = frozenset({"notify", "meta-data"})
 _LASTING: Final = frozenset({"stop", "ban", "standby", "fence"})
 """on-fail actions that stay in force after a later success."""
@@ -59,7 +62,7 @@ class Reading:
 
     def read(self, results: list[ActionResult]) -> None:
         """Read all results in order."""
-        for result in results:
+        for result in self._with_past_failure(results):
             if result.status is OpStatus.CANCELLED or result.operation in _SILENT:
                 continue
             if result.status is OpStatus.PENDING:
@@ -72,6 +75,24 @@ class Reading:
     def rise(self) -> None:
         """The resource is active, but its role is not known."""
         self.stage = Stage.UNPROMOTED if self.item.is_promotable else Stage.STARTED
+
+    def _with_past_failure(self, results: list[ActionResult]) -> list[ActionResult]:
+        """The results, with a failure of a monitor that its next success has replaced, but does not undo.
+
+        Otherwise on-fail=standby, for example, would hold only if the stop came before the next run of the monitor.
+        """
+        item, at = self.item, self.node.index
+        past = item.past_failures.get(at)
+        if past is None or is_expired(self.notes, item, at, past):
+            return results
+        on_fail = on_fail_of(self.notes.situation, item, past.operation, past.interval_ms)
+        if on_fail == IGNORED:
+            item.is_failure_ignored = True
+            return results
+        is_lasting = on_fail in _LASTING or (past.status is OpStatus.COMPLETE and past.rc in _BANNING)
+        is_restarted = any(one.operation in _BEGINNING and one.call > past.call for one in results)
+        is_heeded = past.interval_ms and is_lasting and not is_restarted
+        return sorted([*results, past], key=call_order) if is_heeded else results
 
     def _take_pending(self, result: ActionResult) -> None:
         item, at = self.item, self.node.index
@@ -218,6 +239,7 @@ class Reading:
         """Treat an ignored failure as a success."""
         self._succeed(result, _DEGRADED.get(_expected(result), _expected(result)))
         self.item.is_failure_ignored = True
+        self.item.is_threshold_lifted = bool(self.notes.situation.view.feature_set)
         if self.failure is None:
             self.failure = _failure(result, on_fail)
         if on_fail != IGNORED and not is_graver(self.on_fail, on_fail):

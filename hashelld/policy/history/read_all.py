@@ -89,6 +89,8 @@ def _read_item(notes: Observation, item: Item, node: Node, results: list[ActionR
     agent = agents.get(results[0].resource) if agents else None
     if agent is not None:
         item.last_agents[at] = agent
+    if notes.past_failures and (past := notes.past_failures.get((at, results[0].resource))) is not None:
+        item.past_failures[at] = past
     if is_idle and item.migrating_from is None:
         note_known(item, at)
         return

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from typing import Final
 
 import msgspec
+from msgspec.structs import replace
 
 from hashelld.cib.view import ClusterView
 from hashelld.model.history import (
@@ -26,7 +27,16 @@ from hashelld.policy.state.items import Item
 from hashelld.policy.state.situation import Situation
 
 
-__all__ = ["InstanceState", "active", "failure_text", "instances", "instances_of", "named_items"]
+__all__ = [
+    "InstanceState",
+    "active",
+    "failure_text",
+    "instances",
+    "instances_of",
+    "named_items",
+    "shared_state",
+    "state_on",
+]
 
 _FOUND: Final = {
     OCF_OK: Role.STARTED,
@@ -62,6 +72,10 @@ class InstanceState(msgspec.Struct, frozen=True):
     """The operation that is under way."""
     is_sure: bool = True
     """False: it may be running there, but this is not certain."""
+    ignored: tuple[str, ...] = ()
+    """The failures that are not in `failures`, because of on-fail=ignore."""
+    is_failure_ignored: bool = False
+    """Such a failure is on record, even if it is over."""
 
 
 def active(status: NodeStatus) -> dict[ResourceId, Role]:
@@ -111,18 +125,31 @@ def named_items(situation: Situation) -> Iterator[tuple[ResourceId, list[Item]]]
     yield from by_name.items()
 
 
+def shared_state(situation: Situation, name: ResourceId, items: list[Item]) -> InstanceState:
+    """What all instances with one name share: the state of a stopped resource, with their failures."""
+    first = items[0]
+    failed = [(one, one.text(situation.node_id(at))) for item in items for at, one in item.failures.items()]
+    return InstanceState(
+        name,
+        None,
+        Role.STOPPED,
+        tuple(text for one, text in failed if not one.is_ignored),
+        first.is_managed,
+        first.is_removed,
+        ignored=tuple(text for one, text in failed if one.is_ignored),
+        is_failure_ignored=any(item.is_failure_ignored for item in items),
+    )
+
+
+def state_on(situation: Situation, shared: InstanceState, item: Item, at: int, role: Role) -> InstanceState:
+    """The state of an instance on a node where it counts as active."""
+    busy = item.pending if item.pending_node == at else ""
+    node = situation.node_id(at)
+    return replace(shared, node=node, role=role, is_managed=item.is_managed, is_removed=item.is_removed, busy=busy)
+
+
 def _states(situation: Situation, name: ResourceId, items: list[Item]) -> list[InstanceState]:
     """The states of all instances with one name; a single Stopped entry if none is active."""
-    failures = tuple(failed.text(situation.node_id(at)) for item in items for at, failed in item.failures.items())
-    found: list[InstanceState] = []
-    for item in items:
-        for at in item.active:
-            busy = item.pending if item.pending_node == at else ""
-            role = item.stages[at].role
-            state = InstanceState(name, situation.node_id(at), role, failures, item.is_managed, item.is_removed, busy)
-            found.append(state)
-    if not found:
-        first = items[0]
-        busy = next((item.pending for item in items if item.pending), "")
-        found.append(InstanceState(name, None, Role.STOPPED, failures, first.is_managed, first.is_removed, busy))
-    return found
+    shared = shared_state(situation, name, items)
+    found = [state_on(situation, shared, item, at, item.stages[at].role) for item in items for at in item.active]
+    return found or [replace(shared, busy=next((item.pending for item in items if item.pending), ""))]

@@ -308,16 +308,16 @@ def _apply_bans(situation: Situation, item: Item) -> None:
         return
     for at, tally in item.tallies.items():
         if is_threshold_reached(item, at):
-            source = threshold_text(item, tally.count, situation.nodes[at].id)
+            source = threshold_text(item, tally.heeded, situation.nodes[at].id)
             ban(situation, _banned(item), source, at)
 
 
 def is_threshold_reached(item: Item, node: int) -> bool:
     """Has it reached migration-threshold on the node?"""
     tally = item.tallies.get(node)
-    if tally is None or tally.is_expired or tally.why_cleared or not item.threshold or item.is_failure_ignored:
+    if tally is None or tally.is_expired or tally.why_cleared or not item.threshold or item.is_threshold_lifted:
         return False
-    return tally.count > 0 and tally.count >= item.threshold
+    return tally.heeded >= item.threshold
 
 
 def _banned(item: Item) -> Item:

@@ -16,6 +16,7 @@ from hashelld.model.history import (
     OpStatus,
 )
 from hashelld.model.ids import NodeId
+from hashelld.model.score import INFINITY
 
 
 _RC_WORDS = {
@@ -59,6 +60,11 @@ class Failure(msgspec.Struct, frozen=True):
     reason: str = ""
     expected_rc: int = 0
 
+    @property
+    def is_ignored(self) -> bool:
+        """Does the cluster act as if the operation had succeeded?"""
+        return self.on_fail == "ignore"
+
     def text(self, node: NodeId) -> str:
         """`monitor failed on node1: not running`, `start timed out on node1`."""
         return failure_text(self, node)
@@ -72,6 +78,13 @@ class Tally(msgspec.Struct, frozen=True):
     is_expired: bool
     why_cleared: str = ""
     """Why the count must be cleared now; empty if it must not."""
+    ignored: int = 0
+    """The part of the count that comes from operations with on-fail=ignore."""
+
+    @property
+    def heeded(self) -> int:
+        """The count that is compared with migration-threshold."""
+        return self.count if self.ignored < INFINITY <= self.count else self.count - self.ignored
 
 
 def answer_text(rc: int) -> str:

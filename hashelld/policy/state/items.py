@@ -88,6 +88,8 @@ class Item:
     """An instance beyond clone-max that was found in the status."""
     is_failed: bool = False
     is_failure_ignored: bool = False
+    is_threshold_lifted: bool = False
+    """After an ignored failure, Pacemaker disregards migration-threshold. hashelld disregards only that failure."""
     is_blocked: bool = False
     block_reason: str = ""
     stays_stopped: str = ""
@@ -159,6 +161,8 @@ class Item:
     """Nodes that have a history of it."""
     failures: dict[int, Failure]
     """The most severe failure, by node."""
+    past_failures: dict[int, ActionResult]
+    """With hashelld: its last failure, by node, if a newer result has replaced it in `results`."""
     tallies: dict[int, Tally]
     recurring: dict[int, dict[tuple[str, int], ActionResult]]
     """Recurring operations under way, by node."""
@@ -215,6 +219,7 @@ class Item:
         self.known = set()
         self.present = {}
         self.failures = {}
+        self.past_failures = {}
         self.tallies = {}
         self.recurring = {}
         self.results = {}

@@ -119,6 +119,10 @@ def used_up() -> Scene:
     return Scene().run("resource meta alpha set migration-threshold 1").crash()
 
 
+def ignored_failure() -> Scene:
+    return Scene().configure(f"primitive cache {DUMMY} op monitor interval=1s on-fail=ignore").crash("cache")
+
+
 def _start_fails_here() -> Scene:
     scene = Scene()
     return scene.breaks("alpha", "start", scene.home()).crash()
@@ -256,6 +260,7 @@ SITUATIONS: dict[str, Situation] = {
     "a takeover waits": Situation(waiting_takeover, 2, "LOST,UNKNOWN"),
     "there is no quorum": Situation(_without_quorum, 2, "QUORUM"),
     "a resource has used up a node": Situation(used_up, 1, "LIMIT"),
+    "a failure is ignored": Situation(ignored_failure, 1, "IGNORED"),
     "a start failed on one node": Situation(_start_fails_here, 1, "LIMIT"),
     "a start fails everywhere": Situation(lambda: Scene().breaks("alpha", "start").crash(), 2, "DOWN,FAILED"),
     "the last member of a group fails": Situation(

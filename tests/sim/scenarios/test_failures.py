@@ -1,0 +1,130 @@
+"""What a failure counts, and what follows from it, while the monitor goes on running."""
+
+from __future__ import annotations
+
+import pytest
+
+from hashell.outcomes import Listing, StatusReport
+from hashelld.model.incident import FAILURE, IGNORED, OUTAGE
+from tests.shell.findings.situations import DUMMY, Scene, ignored_failure
+from tests.sim.checks.witness import runs_on
+from tests.sim.machines.agents import Running
+from tests.sim.scenarios.record_steps import told_by_all
+from tests.sim.scenarios.steps import starts, status_of
+
+
+def database(options: str = "", meta: str = "") -> Scene:
+    """`db` prefers n1 and is monitored each second; `app` needs it, and takes six seconds to stop."""
+    return (
+        Scene()
+        .slows("app", "stop", 6_000)
+        .configure(f"""
+        primitive db {DUMMY} op monitor interval=1s {options} meta migration-threshold=2 {meta}
+        primitive app {DUMMY}
+        group service-of-db db app
+        location home service-of-db 100: n1
+    """)
+    )
+
+
+def fail_count(scene: Scene, resource: str = "db") -> int:
+    views = status_of(scene.world, scene.viewer).nodes
+    return sum(one.count for view in views for one in view.status.failures if one.resource == resource)
+
+
+def fails_once(scene: Scene) -> Scene:
+    """One or two runs of the monitor fail, and the next ones succeed."""
+    scene.breaks("db", "monitor", "n1").wait(1_100).world.host("n1").agents.broken.clear()
+    return scene.wait(15_000)
+
+
+def report(scene: Scene) -> StatusReport:
+    shown = scene.ask("status")
+    assert isinstance(shown, StatusReport)
+    return shown
+
+
+def plans(scene: Scene) -> int:
+    dc = scene.world.daemon(scene.world.dc()).node.role.dc
+    assert dc is not None
+    return dc.controller.transition_number
+
+
+@pytest.mark.option("meta migration-threshold")
+def test_one_crash_is_one_failure_however_long_the_recovery_waits() -> None:
+    scene = database().crash("db", 15_000)
+    assert (scene.home("db"), fail_count(scene)) == ("n1", 1)
+    assert [one.times for one in told_by_all(scene.world, FAILURE, "db")] == [1]
+    assert scene.crash("db", 15_000).home("db") != "n1"
+
+
+@pytest.mark.parametrize("options", ["on-fail=block", "on-fail=ignore", "on-fail=restart"])
+def test_a_failure_that_nothing_repairs_counts_once_and_leaves_the_dc_in_peace(options: str) -> None:
+    scene = database(options)
+    if options == "on-fail=restart":
+        scene.run("resource unmanage db")
+    before = plans(scene.breaks("db", "monitor").wait())
+    assert (plans(scene.wait(20_000)), fail_count(scene), scene.home("db")) == (before, 1, "n1")
+
+
+@pytest.mark.parametrize("options", ["on-fail=standby", "on-fail=stop"])
+def test_a_lasting_consequence_holds_although_the_monitor_succeeds_before_the_stop(options: str) -> None:
+    scene = fails_once(database(options))
+    assert "n1" not in runs_on(scene.world, "db")
+    assert runs_on(scene.run("resource cleanup", 15_000).world, "db") == ["n1"]
+
+
+def test_a_failure_that_was_repaired_does_not_fence_when_on_fail_is_changed() -> None:
+    scene = database().crash("db", 15_000)
+    scene.configure(f"primitive db {DUMMY} op monitor interval=1s on-fail=fence")
+    assert (scene.home("db"), scene.world.checkers.fencings) == ("n1", [])
+
+
+@pytest.mark.parametrize("is_counted", [True, False])
+def test_an_expired_failure_that_lasts_is_repaired(is_counted: bool) -> None:
+    scene = database(meta="failure-timeout=10s").run("resource unmanage db").crash("db", 2_000)
+    if not is_counted:
+        scene.ask("resource failcount db delete n1 monitor")
+    assert scene.wait(25_000).run("resource manage db", 15_000).home("db") == "n1"
+
+
+@pytest.mark.option("op on-fail=ignore")
+def test_ignored_failures_do_not_count_against_the_threshold_but_others_do() -> None:
+    scene = database("on-fail=ignore")
+    since_ms = scene.world.timeline.now
+    for _ in range(3):
+        fails_once(scene)
+    assert (starts(scene.world, "db", since_ms), fail_count(scene)) == ([], 3)
+    assert [one.is_failure_ignored for one in report(scene).instances if one.resource == "db"] == [True]
+    assert "IGNORED" not in {one.label for one in report(scene).findings}
+    scene.breaks("db", "monitor", "n1").wait().breaks("db", "start", "n1")
+    assert scene.run("resource stop db").run("resource start db").home("db") != "n1"
+
+
+def test_a_resource_with_an_ignored_failure_is_shown_as_started() -> None:
+    scene = ignored_failure()
+    (cache,) = (one for one in report(scene).instances if one.resource == "cache")
+    assert (cache.role, len(cache.nodes), cache.failures, len(cache.ignored_failures)) == ("Started", 1, (), 1)
+    assert [one.label for one in report(scene).findings] == ["IGNORED"]
+    assert [(one.outcome, one.times) for one in told_by_all(scene.world, FAILURE)] == [(IGNORED, 1)]
+    assert told_by_all(scene.world, OUTAGE) == []
+    metrics = scene.ask("metrics")
+    assert isinstance(metrics, Listing)
+    flags = [line for line in metrics.text.splitlines() if 'resource="cache"' in line and line.endswith(" 1")]
+    assert any('status="failure_ignored"' in line for line in flags)
+    assert not any('status="failed"' in line for line in flags)
+
+
+@pytest.mark.parametrize("text", ["op start on-fail=ignore", "\nop_defaults on-fail=ignore"])
+def test_an_ignored_start_counts_as_done(text: str) -> None:
+    scene = Scene().breaks("db", "start").configure(f"primitive db {DUMMY} {text}")
+    assert (len(starts(scene.world, "db", 0)), fail_count(scene)) == (1, 0)
+    assert [one.role for one in report(scene).instances if one.resource == "db"] == ["Started"]
+    assert [one.is_over for one in told_by_all(scene.world, FAILURE)] == [True]
+
+
+def test_the_default_timeout_holds_for_operations_that_are_not_written() -> None:
+    scene = Scene().slows("db", "start", 30_000).slows("db", "monitor", 30_000)
+    scene.configure(f"primitive db {DUMMY}\nop_defaults timeout=40s", 70_000)
+    assert scene.world.host(scene.home("db")).agents.running["db"] is Running.YES
+    assert told_by_all(scene.world, FAILURE) == []
