@@ -62,6 +62,8 @@ class ClusterView(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True)
     has_quorum: bool = True
     may_start: bool = True
     """False while the DC may not order starts and promotions yet. Everything else is planned."""
+    notifying: tuple[tuple[ResourceId, str], ...] = ()
+    """Clones and tasks, such as `start`, of which an earlier plan has not finished to notify the instances."""
     now_ms: int = 0
     """Wall-clock milliseconds, used for failure-timeout and rules."""
     dc: NodeId | None = None

@@ -1,7 +1,6 @@
 """Carries out a transition: which actions may begin, which are under way, and when it is complete.
 
-Rule: an action begins when everything that it waits for is done. After a failure or an abort, only notifications of
-what was done still begin, because nothing else would send them.
+Rule: an action begins when everything that it waits for is done. After a failure, nothing more begins.
 """
 
 from __future__ import annotations
@@ -113,7 +112,8 @@ class TransitionRun:
         if ok:
             self._complete(index)
         else:
-            self.abort()
+            self._is_aborted = True
+            self._free, self._limited = [], []
 
     def give_up(self, index: int) -> None:
         """An action has failed: leave out what waits for it, and go on with the rest."""
@@ -136,14 +136,6 @@ class TransitionRun:
             self._load_of[action.node] -= 1
         return True
 
-    def abort(self) -> None:
-        """Dispatch only notifications of what is done; wait for what is under way."""
-        self._is_aborted = True
-        self._free = [index for index in self._free if self._is_owed(index)]
-        self._limited = [index for index in self._limited if self._is_owed(index)]
-        heapq.heapify(self._free)
-        heapq.heapify(self._limited)
-
     @property
     def has_effects(self) -> bool:
         """Does it do more than notify, and let nodes go that leave resources running?"""
@@ -151,18 +143,6 @@ class TransitionRun:
             action.kind is not ActionKind.PSEUDO and action.operation != "notify" and LEFT_RUNNING not in action.meta
             for action in self._transition.actions
         )
-
-    @property
-    def has_notifications(self) -> bool:
-        """Does it notify agents, or did it?"""
-        return any(action.operation == "notify" for action in self._transition.actions)
-
-    def _is_owed(self, index: int) -> bool:
-        """Is it carried out even after an abort: an event, or the notification of something that happened?"""
-        action = self._transition.actions[index]
-        if action.operation == "notify":
-            return action.meta.get("notify_type") == "post"
-        return action.kind is ActionKind.PSEUDO
 
     @property
     def in_flight(self) -> frozenset[int]:
@@ -179,10 +159,10 @@ class TransitionRun:
         """Is nothing under way, and can nothing more begin?"""
         if self._in_flight:
             return False
-        return self.remaining == 0 or (self._is_aborted and not (self._free or self._limited))
+        return self.remaining == 0 or self._is_aborted
 
     def _queue(self, index: int) -> None:
-        if self._is_aborted and not self._is_owed(index):
+        if self._is_aborted:
             return
         is_limited = self._transition.actions[index].kind not in _UNLIMITED
         heapq.heappush(self._limited if is_limited else self._free, index)

@@ -132,13 +132,6 @@ def test_after_a_failure_no_action_starts_and_those_in_flight_finish():
     assert run.remaining == 3
 
 
-def test_no_action_starts_after_an_abort():
-    run = execution(step(), step())
-    run.abort()
-    assert indexes(run) == []
-    assert run.is_finished
-
-
 def test_the_limit_of_resource_actions_in_flight():
     run = execution(step(), step(), step(), step(kind=ActionKind.FENCE), at_once=2)
     assert indexes(run) == [0, 1, 3]
@@ -194,31 +187,6 @@ def notify(kind: str, *after: int) -> Action:
     )
 
 
-def test_an_action_that_ends_after_an_abort_is_followed_by_its_notifications():
-    run = execution(step(), step(0, kind=ActionKind.PSEUDO), notify("post", 1), step(0), notify("pre"), at_once=1)
-    assert run.has_notifications
-    assert indexes(run) == [0]
-    run.abort()
-    assert not run.is_finished
-    assert indexes(run) == []
-    run.on_done(0, True)
-    assert indexes(run) == [2], "neither the next action nor the notification before it"
-    run.on_done(2, True)
-    assert run.is_finished
-    assert is_aborted(run)
-
-
-def test_a_failed_action_is_not_followed_by_notifications():
-    run = execution(step(), notify("post", 0), step(), notify("post", 2))
-    assert indexes(run) == [0, 2]
-    run.on_done(0, False)
-    run.on_done(2, True)
-    assert indexes(run) == [3]
-    run.on_done(3, True)
-    assert run.is_finished
-
-
 def test_a_transition_of_notifications_alone_has_no_effects():
     assert not execution(notify("pre"), step(0, kind=ActionKind.PSEUDO)).has_effects
     assert execution(notify("pre"), step(0)).has_effects
-    assert not execution(step()).has_notifications

@@ -2,8 +2,8 @@
 
 - No plan is made before this DC's barrier is acknowledged, or while a confirmation that a node is off or cut off waits
   for its acknowledgement.
-- When the input of a plan changes or one of its actions fails, its transition is abandoned. Of its remaining actions,
-  only the notifications of what was done are still ordered.
+- When the input of a plan changes or one of its actions fails, its transition is abandoned. Only the notifications
+  of what was begun are still ordered (`notifications`). The effects of its own orders change nothing (`surprises`).
 - Orders outlive their transition. The next plan sees them as pending, and does not order them a second time
   (hashelld-safety(7), A new plan keeps the promises of actions under way).
 - An order never times out here. It stays open until the node answers, joins again without having begun it, restarts, or
@@ -23,9 +23,11 @@ from hashelld.cib.properties import properties
 from hashelld.core.dc.fencing import DcFencing
 from hashelld.core.dc.moves import Moves
 from hashelld.core.dc.nodes import ClusterNodes
+from hashelld.core.dc.notifications import Notifications
 from hashelld.core.dc.orders import Ordered, unsettled
 from hashelld.core.dc.replanning import ReplacedPlans
 from hashelld.core.dc.summary import Phase, Summary
+from hashelld.core.dc.surprises import Surprises
 from hashelld.core.dc.takeovers import takeovers_of
 from hashelld.core.dc.voters import Voters
 from hashelld.core.effects import Effect
@@ -50,6 +52,8 @@ from hashelld.wire.work import Takeover
 
 _SWITCH: Final = -2
 """The transition number and the index of an order of `DcFencing`: no planned action waits for its result."""
+_OWED: Final = -3
+"""The same for a notification that an abandoned transition owes."""
 _LRM_KINDS: Final = frozenset({ActionKind.RESOURCE, ActionKind.CANCEL, ActionKind.CLEAR_FAILURES, ActionKind.FORGET})
 
 
@@ -82,9 +86,8 @@ class Controller:
         """The newest plan was abandoned before it was carried out."""
         self._has_news = False
         """An order of an earlier transition ended since the newest plan was made: plan again when this one is done."""
-        self._given_up: dict[int, TransitionRun] = {}
-        """Abandoned transitions, by number, that still have to notify agents of what they did."""
         self.orders = cluster_nodes.orders
+        self._notifications = Notifications(self.orders, self._is_there, state.off_nodes.is_off)
         self._entries: dict[int, tuple[int, int]] = {}
         """Serial of an ordered entry -> (transition number, index) of the action that waits for it."""
         self._planned_ms: Millis | None = None
@@ -113,6 +116,9 @@ class Controller:
             return Phase.JOINING
         waiting = self.orders or self._fencer.in_progress() or self.nodes.needs_plan
         return Phase.WAITING if waiting or any(one.due_ms for one in self._takeovers(now)) else Phase.IDLE
+
+    def _is_there(self, node: NodeId) -> bool:
+        return node == self._state.node or self.nodes.is_joined(node)
 
     def _takeovers(self, now: Millis) -> tuple[Takeover, ...]:
         return takeovers_of(now, self._state, self.nodes, self._fencer, self.dc_fencing.survivors)
@@ -170,6 +176,8 @@ class Controller:
         if order.action.kind is ActionKind.RESOURCE and is_recorded:
             # The node's status may come later. Without the result, a plan would see neither the order nor its effect.
             self.nodes.merge_result(peer, result)
+        elif order.action.kind is ActionKind.CANCEL:
+            self.nodes.drop_result(peer, result)
         is_ok = order.is_expected(result)
         if is_ok and peer != self._state.node:  # This node's own resource manager logs its moves itself.
             self._state.emit(*move_notes(order.action, is_done=True))
@@ -184,11 +192,26 @@ class Controller:
 
     def on_status(self, peer: NodeId, status: NodeStatus) -> None:
         """A node reported its status. Results of open orders are expected; other results lead to a new plan."""
-        expected = self.orders.expected_on(peer)
-        for result in self.nodes.on_status(peer, status):
-            is_ours = (result.resource, result.operation, result.interval_ms) in expected
-            if not is_ours and not (self._execution is None and result.status is OpStatus.PENDING):
-                self.nodes.replan(f"{peer} reported an unexpected result")
+        before = self.nodes.statuses.get(peer)
+        if self.nodes.takes_status(peer, status):
+            self._judge_status(peer, before, status)
+
+    def _judge_status(self, node: NodeId, before: NodeStatus | None, status: NodeStatus) -> None:
+        """Plan again if a node's status has changed in a way that this DC has not ordered."""
+        replan = self.nodes.replan
+        if before is None:
+            replan(f"{node} reported its status")
+            return
+        surprises = Surprises(before, status, (order.action for order in self.orders if order.action.node == node))
+        if surprises.has_failures():
+            replan(f"fail counts changed on {node}")
+        if names := surprises.attributes():
+            replan(f"the attribute {names[0]} changed on {node}")
+        if surprises.has_lost_results():
+            replan(f"{node} removed operations from its history", is_routine=True)
+        is_watching = self._execution is not None or node == self._state.node
+        if any(is_watching or result.status is not OpStatus.PENDING for result in surprises.results()):
+            replan(f"{node} reported an unexpected result")
 
     def on_own(self, now: Millis, outcomes: list[Effect | OrderDone | StatusChanged]) -> None:
         """Take what the local resource manager of this DC's own node returned."""
@@ -207,14 +230,7 @@ class Controller:
         node = self._state.node
         before, status = self.nodes.statuses.get(node), self._lrm.status()
         self.nodes.statuses[node] = status
-        self.nodes.replan_for_status(node, before, status)
-        if before is None:
-            return
-        expected = self.orders.expected_on(node)
-        known = set(before.operations)
-        for result in status.operations:
-            if result not in known and (result.resource, result.operation, result.interval_ms) not in expected:
-                self.nodes.replan(f"{node} reported an unexpected result")
+        self._judge_status(node, before, status)
 
     def on_acknowledged(self, entry: Entry) -> None:
         """An entry is acknowledged: close the orders of a node that is off, and end the action that waited for it."""
@@ -239,6 +255,7 @@ class Controller:
         They may have been carried out. That is safe, because the node has to join again, and reports what runs there.
         """
         self._settle_orders(node)
+        self._notifications.on_interrupted()
         self.dc_fencing.on_restarted(node)
         self._fencer.cancel(node, self._state.incarnation_of(node))
 
@@ -292,6 +309,7 @@ class Controller:
         """
         if any(call > message.void for call in self.orders.calls_on(node)):
             return False  # It answers an earlier request. A node that has not joined is asked again.
+        self._notifications.on_interrupted()
         for order in self.orders.drop(node, begun=message.begun):
             self.finished(order.transition, order.index, is_ok=False)
         return True
@@ -306,9 +324,6 @@ class Controller:
 
         `is_news` is false if the action leaves nothing in its node's history, so that its success needs no new plan.
         """
-        given_up = self._given_up.get(transition)
-        if given_up is not None:
-            given_up.on_done(index, is_ok)
         if self._execution is None or transition != self.transition_number:
             # A success does not abort the transition under way: `_has_news` brings a new plan at its end.
             self._has_news = self._has_news or is_news
@@ -332,6 +347,7 @@ class Controller:
             self._wake_wall_ms = None
             self.nodes.replan("a time that the last plan depends on has come")
         self.dc_fencing.on_time(now, wall_ms)  # Before planning: it may change the input of the plan.
+        self._notify_late(now, wall_ms)
         if self.nodes.needs_plan and self._execution is not None:
             self._give_up("its input changed")
         if self.is_planning_due(now):
@@ -347,8 +363,10 @@ class Controller:
         self.plan_reasons = self.nodes.take_replan_reasons()
         self._has_news, self._is_abandoned, self._planned_ms = False, False, now
         view = self.nodes.view(now, wall_ms, self._lrm.status(), is_leaving=is_leaving)
-        view = msgspec.structs.replace(view, nodes=tuple(map(self.orders.shown, view.nodes)))
-        transition = self._planner.plan(view)
+        self._notifications.close()  # Again: a node may have been fenced since the last transition ended.
+        notifying = self._notifications.unfinished()
+        view = msgspec.structs.replace(view, nodes=tuple(map(self.orders.shown, view.nodes)), notifying=notifying)
+        transition = self._notifications.adopt(self._planner.plan(view), view.cib, notifying)
         self._transition = transition
         self.transition_number += 1
         self._wake_wall_ms = transition.wake_ms
@@ -367,9 +385,7 @@ class Controller:
 
     def _give_up(self, reason: str) -> None:
         """Order nothing more of this transition. Actions under way stay pending until they are answered."""
-        if self._execution is not None and self._execution.has_notifications:
-            self._execution.abort()
-            self._given_up[self.transition_number] = self._execution
+        self._notifications.close()
         self._execution, self._is_abandoned = None, True
         self._state.note("plan.aborted", number=self.transition_number, reason=reason)
 
@@ -393,16 +409,16 @@ class Controller:
 
     def _notify_late(self, now: Millis, wall_ms: int) -> None:
         """Order the notifications that abandoned transitions owe: no later plan would send them."""
-        for number, execution in list(self._given_up.items()):
-            for index, action in execution.ready():
-                self.order(now, wall_ms, number, index, action)
-            if execution.is_finished:
-                self._given_up.pop(number, None)
+        for action in self._notifications.take_due():
+            self.order(now, wall_ms, _OWED, _OWED, action)
+        if self._notifications.take_release():
+            self.nodes.replan("the notifications of an earlier plan ended", is_routine=True)
 
     def _begin(self, now: Millis, wall_ms: int, index: int, action: Action) -> None:
         if not self._is_ours_to_do(action):
             self._state.note("action.refused", action=action.label)  # What depends on it waits for another plan.
         elif action.kind in _LRM_KINDS:
+            self._notifications.on_ordered(action)
             self.order(now, wall_ms, self.transition_number, index, action)
         elif action.kind is ActionKind.FENCE:
             self.dc_fencing.begin(now, wall_ms, index, action)
@@ -422,9 +438,6 @@ class Controller:
         assert action.node is not None
         for order in self.orders:
             if order.is_same(action):  # An earlier transition ordered it: take that order over, or it would run twice.
-                given_up = self._given_up.get(order.transition)
-                if given_up is not None:
-                    given_up.on_done(order.index, ok=False)  # What depends on it belongs to this transition now.
                 order.index, order.transition = index, transition
                 return
         node, action = action.node, self._moves.marked(action)

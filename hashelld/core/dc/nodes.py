@@ -195,29 +195,13 @@ class ClusterNodes:
         if self._joined.pop(node, None) is not None:
             self.replan(f"{node} has to join again")
 
-    def on_status(self, node: NodeId, status: NodeStatus) -> tuple[ActionResult, ...]:
-        """Take the status of a joined node, unless a newer one is known; returns the results that are new."""
+    def takes_status(self, node: NodeId, status: NodeStatus) -> bool:
+        """Take the status of a joined node, unless a newer one is known."""
         before = self.statuses.get(node)
         if not self.is_joined(node) or (before is not None and status.serial < before.serial):
-            return ()
+            return False
         self.statuses[node] = status
-        known = set(before.operations) if before is not None else set()
-        self.replan_for_status(node, before, status)
-        return tuple(result for result in status.operations if result not in known)
-
-    def replan_for_status(self, node: NodeId, before: NodeStatus | None, status: NodeStatus) -> None:
-        """Plan again if a node's status differs in more than new results, which the controller judges."""
-        if before is None:
-            self.replan(f"{node} reported its status")
-            return
-        if before.failures != status.failures:
-            self.replan(f"fail counts changed on {node}")
-        if before.attributes != status.attributes:
-            names = before.attributes.keys() | status.attributes.keys()
-            name = min(name for name in names if before.attributes.get(name) != status.attributes.get(name))
-            self.replan(f"the attribute {name} changed on {node}")
-        if len(before.operations) > len(status.operations):
-            self.replan(f"{node} removed operations from its history", is_routine=True)
+        return True
 
     def merge_result(self, node: NodeId, result: ActionResult) -> None:
         """Add the result of an order to the node's status, because the status that contains it may come later.
@@ -228,11 +212,13 @@ class ClusterNodes:
         status = self.statuses.get(node)
         if status is None or any(r.resource == result.resource and r.call > result.call for r in status.operations):
             return
-        operation = (result.operation, result.interval_ms)
-        kept = [
-            r for r in status.operations if r.resource != result.resource or (r.operation, r.interval_ms) != operation
-        ]
-        self.statuses[node] = msgspec.structs.replace(status, operations=(*kept, result))
+        self.statuses[node] = msgspec.structs.replace(status, operations=(*_others(status, result), result))
+
+    def drop_result(self, node: NodeId, cancelled: ActionResult) -> None:
+        """Remove a monitor that the node has cancelled from its status, because its new status may come later."""
+        status = self.statuses.get(node)
+        if status is not None:
+            self.statuses[node] = msgspec.structs.replace(status, operations=_others(status, cancelled))
 
     def ask_joins(self, now: Millis, void: int) -> None:
         """Ask connected nodes that have not joined, and repeat this. They must not begin orders up to `void`."""
@@ -507,6 +493,12 @@ class ClusterNodes:
             return NodeView(node=node, unclean=True, fence_requested=wanted_off, status=status)
         # Not joined yet, back but still off by the log, or lost without fencing: nothing starts meanwhile.
         return NodeView(node=node, pending=True, fence_requested=wanted_off, status=status)
+
+
+def _others(status: NodeStatus, result: ActionResult) -> tuple[ActionResult, ...]:
+    """The results of all other operations than this one."""
+    operation = (result.resource, result.operation, result.interval_ms)
+    return tuple(r for r in status.operations if (r.resource, r.operation, r.interval_ms) != operation)
 
 
 def _replan_reason(change: Change) -> str:

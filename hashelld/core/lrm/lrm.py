@@ -52,7 +52,7 @@ from hashelld.model.history import OCF_OK, ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import Epoch, Millis, ResourceId, without_number
 
 
-_CHANGING: Final = ENDING | {"start", "promote", "migrate_from"}
+CHANGING: Final = ENDING | {"start", "promote", "migrate_from"}
 """Before these operations, all monitors end, also those that a cleanup has hidden from the DC: the role changes."""
 _LOOKING: Final = UNRECORDED | {"monitor"}
 """Operations that do not make a resource active."""
@@ -239,7 +239,7 @@ class Lrm:
                 return
             self._queue(resource).jobs.append(Job(action, key, now, recurring))
         else:
-            if action.operation in _CHANGING:
+            if action.operation in CHANGING:
                 self._interrupt(now, wall_ms, resource)
             self._queue(resource).jobs.append(Job(action, key, now + action.start_delay_ms))
         self._pump(now, wall_ms, resource)
@@ -256,7 +256,7 @@ class Lrm:
             del self._queues[resource]
 
     def _begin(self, now: Millis, wall_ms: int, queue: Queue, job: Job) -> None:
-        if job.action.operation in _CHANGING:
+        if job.action.operation in CHANGING:
             self._end_all_recurring(now, wall_ms, resource_of(job.action))
         elif job.action.operation == "monitor" and job.recurring is None:  # A probe ends what a cleanup has hidden.
             for operation in [op for op in self._recurring if op[0] == job.action.resource]:
@@ -279,7 +279,7 @@ class Lrm:
             return
         queue.run = self._next_run()
         self._runs[queue.run] = run
-        if action.operation in _CHANGING:
+        if action.operation in CHANGING:
             self._history.put(result_of(run.began, 0, OpStatus.PENDING, OCF_OK))
         self._out += move_notes(action, is_done=False)
         self._note("agent.begun", action, {})

@@ -10,7 +10,7 @@ from __future__ import annotations
 from typing import Final
 
 from hashelld.model.action import ActionKind
-from hashelld.policy.ordering.steps import OPTIONAL, PSEUDO, RUNNABLE, Edge, Graph, Step
+from hashelld.policy.ordering.steps import BUSY, OPTIONAL, PSEUDO, RUNNABLE, SHOWN, Edge, Graph, Step
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
 from hashelld.policy.state.situation import Situation
@@ -45,6 +45,9 @@ def add_notifications(situation: Situation, graph: Graph) -> None:
             if first in rounds and then in rounds:
                 graph.link(rounds[first].event("confirmed-post"), rounds[then].event("pre"), Edge.SEQUENCE)
         _add_after_fencing(situation, graph, clone)
+    for name, task in situation.view.notifying:
+        if name in situation.by_id:
+            _await_round(graph, situation.by_id[name], task)
 
 
 def complete_notifications(situation: Situation, graph: Graph) -> None:
@@ -52,6 +55,17 @@ def complete_notifications(situation: Situation, graph: Graph) -> None:
     for clone in situation.items:
         if _notifies(clone):
             _Teller(situation, graph, clone).run()
+
+
+def _await_round(graph: Graph, clone: Item, task: str) -> None:
+    """An earlier plan still notifies the instances: nothing happens to them, and what waits for that task waits on."""
+    if _notifies(clone) and task in _tasks(clone):
+        _Round(graph, clone, task).event("confirmed-post").flags |= BUSY | SHOWN
+    for item in clone.primitives():
+        for name in {*_TASKS, *(name for name, interval_ms in item.ops if interval_ms)}:
+            for step in graph.find(item, name):
+                if step.kind is not ActionKind.CANCEL and not step.is_probe:
+                    step.flags |= BUSY
 
 
 def _notifies(item: Item) -> bool:

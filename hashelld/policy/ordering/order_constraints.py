@@ -99,7 +99,9 @@ def _add_simple(orderer: Orderer, constraint: Order, first: Item, then: Item) ->
     kind = _kind(constraint.kind)
     is_symmetric = _is_symmetric(kind, constraint.symmetrical)
     edge = _edge(kind, first_task, is_symmetric=is_symmetric)
-    needed = _instances_needed(first, constraint)
+    # Instances that are stopped or demoted already have no such step, and could never be enough.
+    is_counted = first_task not in _DOWN or bool(orderer.situation.view.feature_set)
+    needed = _instances_needed(first, constraint) if is_counted else 0
     if needed > 0:
         event = _some_of(orderer, f"clone-one-or-more:{constraint.id}", needed)
         for instance in first.children:

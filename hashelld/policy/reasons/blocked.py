@@ -105,7 +105,8 @@ class Obstacles:
                         node = self._situation.node_id(at)
                         what = "a probe" if result.operation == "monitor" else f"its {result.operation}"
                         return f"{what} is under way on {node}"
-        return ""
+        is_notified = any(name == item.top.id for name, _task in self._situation.view.notifying)
+        return "its instances are being notified" if is_notified else ""
 
     def _without_item(self, cause: Step) -> str:
         """What a fencing or a departure that comes first is about, or a choice of several."""

@@ -37,7 +37,9 @@ def emit(situation: Situation, graph: Graph, reasons: Reasons | None = None) -> 
         _drop_announcements(kept)
     add_restart_waits(situation, graph, kept)
     before = _predecessors(situation, kept)
-    if hold_back(kept, before):
+    closing = [step for step in kept.values() if step.task == "notify" and step.meta["notify_type"] == "post"]
+    while hold_back(kept, before):
+        _hold_rounds(kept, closing)
         _drop_announcements(kept)
         before = _predecessors(situation, kept)
     _contract_events(kept, before)
@@ -124,6 +126,14 @@ def _drop_announcements(kept: dict[int, Step]) -> None:
     for step in notices:
         if (_clone_of(step), step.meta.get("notify_operation")) not in coming:
             del kept[step.index]
+
+
+def _hold_rounds(kept: dict[int, Step], closing: list[Step]) -> None:
+    """If the notifications after a task are held back, so is the task on all instances: nobody would be told of it."""
+    held = {(_clone_of(step), step.meta["notify_operation"]) for step in closing if step.index not in kept}
+    for step in kept.values() if held else ():
+        if (_clone_of(step), step.task) in held and step.node is not None:
+            step.flags |= BUSY
 
 
 def _clone_of(step: Step) -> int | None:

@@ -27,6 +27,7 @@ from hashelld.policy.ordering.steps import (
 from hashelld.policy.state.items import ColocationPair, Item
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind, Stage
+from hashelld.policy.transition.asymmetric import has_to_end, is_over, waits
 from hashelld.policy.transition.collectives import PLAIN, CollectiveEvent, summed
 from hashelld.policy.transition.effects import is_blocking, migrate, require_then, restart
 from hashelld.policy.transition.places import node_of, same_node
@@ -218,7 +219,7 @@ class _Propagation:
 
     def _apply_plain(self, first: Step, then: Step, raw: int, edge: int) -> None:
         first_before, then_before = first.flags, then.flags
-        if edge & Edge.ASYMMETRIC and not first.flags & RUNNABLE and _waits(then):
+        if edge & Edge.ASYMMETRIC and not first.flags & RUNNABLE and waits(then) and self._binds(first, then):
             then.require(first)
             then.block(first)
         if not raw & OPTIONAL:
@@ -237,6 +238,11 @@ class _Propagation:
             self._changed(first, first_before)
         if then.flags != then_before:
             self._changed(then, then_before)
+
+    def _binds(self, first: Step, then: Step) -> bool:
+        """Does an asymmetric ordering hold `then` back, since `first` is not possible? In Pacemaker it always does."""
+        situation = self._situation
+        return bool(situation.view.feature_set) or not (is_over(first) or has_to_end(situation, then))
 
     def _unmigrate(self, first: Step, then: Step, raw: int) -> None:
         if raw & MIGRATABLE and not then.flags & (OPTIONAL | MIGRATABLE):
@@ -323,21 +329,6 @@ class _Propagation:
 
 def _is_promoted(item: Item | None) -> bool:
     return item is not None and item.stage is Stage.PROMOTED
-
-
-def _waits(then: Step) -> bool:
-    """Does an asymmetric ordering apply to the step, given the current state of its resource?"""
-    item = then.item
-    if item is None:
-        return False
-    if not then.flags & OPTIONAL:
-        return True
-    stage = item.highest_stage()
-    if then.task == "stop":
-        return stage > Stage.STOPPED
-    if then.task == "start" and stage >= Stage.STARTED:
-        return item.active_nodes() != [then.node]
-    return True
 
 
 def _ties_of(item: Item) -> list[ColocationPair]:
