@@ -290,7 +290,9 @@ class Builder:
     def _pending(self, words: list[str], options: dict[str, str]) -> None:
         """`pending web start on n1`: the operation has not ended yet."""
         resource, operation, name = words
-        self._note(name, resource, operation, status=OpStatus.PENDING.value, **_ends(operation, name, options))
+        interval_ms = parse_duration(options.get("interval", "0")) or 0
+        ends = _ends(operation, name, options)
+        self._note(name, resource, operation, interval_ms, status=OpStatus.PENDING.value, **ends)
 
     def _unknown(self, words: list[str], _options: dict[str, str]) -> None:
         """`unknown web on n1`: not probed yet."""

@@ -292,6 +292,7 @@ class Node:
         self.role.work(now)
         machines.member.on_time(now)
         self.requests.pass_on()
+        self.requests.answer_held(now)
         self.leaving.react(now)
         self.leaving.go_on(now)
         self.self_fencing.on_time(now)

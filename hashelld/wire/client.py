@@ -120,6 +120,8 @@ class AgentAsk(msgspec.Struct, frozen=True, omit_defaults=True, tag="agent"):
     words: tuple[str, ...]
     resource: str = ""
     """The agent's resource instance."""
+    document: str = ""
+    """The content of the file that the variable CIB_file names, for `crm_mon`."""
 
 
 class GetLog(msgspec.Struct, frozen=True, omit_defaults=True, tag="get-log"):

@@ -35,7 +35,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("io",),
         ("config",),
         ("core",),
-        ("takeover",),
+        ("takeover", "answers"),
         ("agents", "policy"),
         ("wire",),
         ("cib",),
@@ -69,6 +69,7 @@ LIBRARY = (
     "hashelld.policy",
     "hashelld.agents",
     "hashelld.takeover",
+    "hashelld.answers",
     "hashelld.config",
 )
 """The parts of the daemon that the shell may use."""
@@ -91,6 +92,7 @@ PURE = (
     "hashelld.policy",
     "hashelld.agents",
     "hashelld.takeover",
+    "hashelld.answers",
     "hashelld.core",
 )
 """Packages without IO: time, randomness and messages are arguments."""

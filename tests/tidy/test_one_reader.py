@@ -29,7 +29,7 @@ OTHER_USES = {
     },
     "hashelld.model.obsolete": {row.name for row in CLUSTER_PROPERTIES if row.deprecated} | {"cluster-infrastructure"},
     # An attribute in XML has the same name.
-    "hashell.compat.pacemaker.crm_mon_xml": {
+    "hashelld.answers.crm_mon_xml": {
         "stonith-enabled",
         "symmetric-cluster",
         "no-quorum-policy",

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from pathlib import Path
 
-from hashell.compat.pacemaker.cluster import LastChange
 from hashell.compat.pacemaker.documents import parsed
 from hashell.compat.run import ERROR, INVALID, NOT_CONNECTED, ToolFailed
 from hashell.files import NotWritten, write_file
+from hashelld.answers.times import LastChange
 from hashelld.cib.view import ClusterView
 from hashelld.cib.xml.status import read_view
 from hashelld.cib.xml.tree import Element, XmlRefused, read_tree, text_of

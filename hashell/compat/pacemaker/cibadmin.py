@@ -7,29 +7,21 @@ from pathlib import Path
 from typing import Final
 
 from hashell.compat.pacemaker.cluster import Cluster
-from hashell.compat.pacemaker.xml_changes import create, delete, modify, patch, remove, replace, section, selected
-from hashell.compat.run import ERROR, INVALID, NOT_FOUND, USAGE, Answer, ToolFailed
-from hashelld.agents.shims.options import Known, Options
-from hashelld.cib.xml.tree import Element, XmlRefused, read_tree, text_of
+from hashell.compat.pacemaker.xml_changes import create, delete, modify, patch, remove, replace
+from hashell.compat.run import ERROR, INVALID, USAGE, Answer, ToolFailed
+from hashelld.agents.shims.options import Options
+from hashelld.answers.cibadmin import CIBADMIN, query, selected
+from hashelld.cib.xml.tree import Element, XmlRefused, read_tree
 
 
-OPTIONS: Final = Known(
-    flags={"Q": "query", "query": "query", "C": "create", "create": "create", "M": "modify", "modify": "modify"}
-    | {"R": "replace", "replace": "replace", "D": "delete", "delete": "delete", "P": "patch", "patch": "patch"}
-    | {"d": "delete-all", "delete-all": "delete-all", "c": "may-create", "allow-create": "may-create"}
-    | {"p": "pipe", "xml-pipe": "pipe", "n": "no-children", "no-children": "no-children", "e": "path"}
-    | {"node-path": "path", "l": "local", "local": "local", "s": "sync", "sync-call": "sync", "f": "force"}
-    | {"force": "force", "V": "verbose", "verbose": "verbose"},
-    valued={"X": "text", "xml-text": "text", "x": "file", "xml-file": "file", "o": "scope", "scope": "scope"}
-    | {"A": "xpath", "xpath": "xpath", "t": "timeout", "timeout": "timeout", "N": "node", "node": "node"}
-    | {"U": "user", "user": "user"},
-)
+OPTIONS: Final = CIBADMIN
 
 
 def answer(cluster: Cluster, options: Options) -> Answer:
     """Answer a query, or make a change."""
     if "query" in options:
-        return _query(cluster.document(), options)
+        found = query(cluster.document(), options)
+        return Answer(found.out, found.err, found.code)
     if "delete" in options or "delete-all" in options:
         cluster.change(lambda root: _delete(root, options))
         return Answer()
@@ -39,28 +31,6 @@ def answer(cluster: Cluster, options: Options) -> Answer:
     given = _given(options)
     cluster.change(lambda root: _change(root, name, given, options))
     return Answer()
-
-
-def _query(root: Element, options: Options) -> Answer:
-    xpath, scope = options.value("xpath"), options.value("scope") or ""
-    if xpath is None:
-        return Answer(text_of(_shown(section(root, scope), options)))
-    chains = selected(root, xpath)
-    if not chains:
-        raise ToolFailed(NOT_FOUND, "Call failed: No such device or address")
-    if "path" in options:
-        return Answer("".join(f"{_path(chain)}\n" for chain in chains))
-    found = [_shown(chain[-1], options) for chain in chains]
-    return Answer(text_of(found[0] if len(found) == 1 else Element("xpath-query", {}, children=found)))
-
-
-def _shown(element: Element, options: Options) -> Element:
-    return Element(element.tag, element.attributes) if "no-children" in options else element
-
-
-def _path(chain: tuple[Element, ...]) -> str:
-    steps = (f"{found.tag}[@id='{name}']" if (name := found.get("id")) else found.tag for found in chain)
-    return "".join(f"/{step}" for step in steps)
 
 
 def _given(options: Options) -> Element:

@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Final, Protocol, TypeVar
-
-import msgspec
 
 from hashell.compat.run import ERROR, NOT_CONNECTED, ToolFailed
 from hashell.errors import HashellError, TimedOut, Unreachable
 from hashell.session import Session
+from hashelld.answers.times import LastChange, last_change
 from hashelld.cib.view import ClusterView
 from hashelld.wire.client import Answer, GetHistory, HistoryIs, Request, StatusIs
 
@@ -22,15 +20,6 @@ if TYPE_CHECKING:
 _T = TypeVar("_T")
 _ENTRIES: Final = 100
 """Among so many entries of the log, the last change is looked for."""
-
-
-class LastChange(msgspec.Struct, frozen=True):
-    """The last change of the configuration; empty if it is not known."""
-
-    time: str = ""
-    user: str = ""
-    client: str = ""
-    origin: str = ""
 
 
 class Cluster(Protocol):
@@ -85,10 +74,7 @@ class LiveCluster:
         except ToolFailed:
             return LastChange()
         entries = answer.entries if isinstance(answer, HistoryIs) else ()
-        for entry in reversed(entries):
-            if entry.author is not None:
-                return LastChange(moment(entry.at_ms), entry.author.user, "hashell", entry.author.node or "")
-        return LastChange()
+        return last_change((entry.at_ms, entry.author) for entry in reversed(entries))
 
     def ask(self, request: Request) -> Answer:
         """Send another request to the daemon."""
@@ -123,11 +109,6 @@ class LiveCluster:
         edits = edits_of(self.view(), self._session.applied().version.serial, change)
         self._session.command_line = "cibadmin"
         _answered(lambda: self._session.commit(edits))
-
-
-def moment(ms: int) -> str:
-    """A local time as Pacemaker prints it: `Fri Jan 15 08:00:00 2027`."""
-    return datetime.fromtimestamp(ms / 1000, UTC).astimezone().strftime("%a %b %e %H:%M:%S %Y")
 
 
 def _answered(ask: Callable[[], _T]) -> _T:

@@ -9,36 +9,15 @@ from html import escape
 from pathlib import Path
 from typing import Final
 
-from hashell.compat.pacemaker.cluster import Cluster, LastChange
-from hashell.compat.pacemaker.crm_mon_text import Display, as_text
-from hashell.compat.pacemaker.crm_mon_xml import as_xml
+from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.run import ERROR, NOT_CONNECTED, USAGE, Answer, ToolFailed
-from hashelld.agents.shims.options import Known, Options
-from hashelld.agents.shims.parse import RELEASE
-from hashelld.cib.xml.tree import Element, text_of
+from hashelld.agents.shims.options import Options, read_options
+from hashelld.answers.crm_mon import MON, form_of, rendered
 from hashelld.model.duration import parse_duration
 from hashelld.policy.active import observed
-from hashelld.policy.state.situation import Situation
 
 
-OPTIONS: Final = Known(
-    flags={"1": "once", "one-shot": "once", "X": "xml", "as-xml": "xml", "r": "inactive", "inactive": "inactive"}
-    | {"n": "by-node", "group-by-node": "by-node", "f": "failcounts", "failcounts": "failcounts"}
-    | {"A": "attributes", "show-node-attributes": "attributes", "D": "hide-headers", "hide-headers": "hide-headers"}
-    | {"d": "daemonize", "daemonize": "daemonize", "N": "plain", "disable-ncurses": "plain", "o": "operations"}
-    | {"operations": "operations", "t": "timing", "timing-details": "timing", "c": "tickets", "tickets": "tickets"}
-    | {"R": "detail", "show-detail": "detail", "b": "brief", "brief": "brief", "Q": "quiet", "quiet": "quiet"}
-    | {"V": "verbose", "verbose": "verbose", "s": "simple", "simple-status": "simple"},
-    valued={"output-as": "format", "output-to": "output", "h": "html", "as-html": "html", "i": "interval"}
-    | {"interval": "interval", "p": "pid", "pid-file": "pid", "I": "include", "include": "include", "U": "exclude"}
-    | {"exclude": "exclude", "node": "node", "resource": "resource"},
-    maybe={"m": "fencing", "fence-history": "fencing", "L": "bans", "neg-locations": "bans"},
-)
-_ALL: Final = frozenset({"summary", "nodes", "resources", "attributes", "operations", "failcounts", "failures", "bans"})
-_USUAL: Final = frozenset({"summary", "nodes", "resources", "failures"})
-_ALSO_KNOWN: Final = frozenset({"dc", "stack", "times", "counts", "options", "tickets", "fencing",
-                                "fencing-failed", "fencing-pending", "fencing-succeeded", "maint-mode"})  # fmt: skip
-"""Sections that Pacemaker has, and for which nothing is printed."""
+OPTIONS: Final = MON
 INTERVAL_MS: Final = 5_000
 
 
@@ -71,76 +50,12 @@ def _write(path: Path, text: str) -> None:
 
 def xml_of(cluster: Cluster) -> str:
     """What `crm_mon --as-xml` prints."""
-    situation = observed(cluster.view())
-    children = as_xml(situation, _ALL, None, cluster.last_change())
-    return text_of(Element("crm_mon", {"version": RELEASE}, children=children))
+    return _rendered(cluster, read_options(("--as-xml",), OPTIONS))
 
 
 def _rendered(cluster: Cluster, options: Options) -> str:
-    situation = observed(cluster.view())
-    if "simple" in options:
-        return _simple(situation)
-    form = "xml" if "xml" in options else "html" if "html" in options else options.value("format") or "text"
-    node = options.value("node")
-    nodes = None if node is None else frozenset(situation.tags.get(node, (node,)))
-    if form == "xml":
-        children = as_xml(situation, _sections(_ALL, options), nodes, cluster.last_change())
-        if "xml" in options:
-            return text_of(Element("crm_mon", {"version": RELEASE}, children=children))
-        status = Element("status", {"code": "0", "message": "OK"})
-        attributes = {"api-version": "2.25", "request": "crm_mon"}
-        return text_of(Element("pacemaker-result", attributes, children=[*children, status]))
-    sections = _sections(_USUAL, options)
-    display = Display(
-        sections=sections,
-        nodes=nodes,
-        shows_stopped="inactive" in options,
-        is_by_node="by-node" in options,
-        has_times="timing" in options,
-        change=cluster.last_change() if "summary" in sections else LastChange(),
-    )
-    text = as_text(situation, display)
-    return _page(text, options) if form == "html" else text
-
-
-def _sections(usual: frozenset[str], options: Options) -> frozenset[str]:
-    """The usual sections and those that the options add, without those that they remove."""
-    found = set(usual) | {name for name in ("attributes", "failcounts", "operations") if name in options}
-    if "timing" in options:
-        found.add("operations")
-    if "hide-headers" in options:
-        found.discard("summary")
-    for word in (options.value("include") or "").split(","):
-        match word:
-            case "none":
-                found.clear()
-            case "all":
-                found |= _ALL
-            case "" | "default":
-                pass
-            case _:
-                found.add(_known(word))
-    for word in (options.value("exclude") or "").split(","):
-        if word == "all":
-            found.clear()
-        elif word:
-            found.discard(_known(word))
-    return frozenset(found)
-
-
-def _known(section: str) -> str:
-    if section not in _ALL | _ALSO_KNOWN:
-        raise ToolFailed(USAGE, f"unknown section '{section}': use {', '.join(sorted(_ALL))}")
-    return section
-
-
-def _simple(situation: Situation) -> str:
-    """One line, as monitoring systems want it."""
-    lost = [node.id for node in situation.nodes if not node.is_online]
-    if lost:
-        return f"CLUSTER WARN: offline node: {', '.join(lost)}\n"
-    count = sum(1 for _ in situation.primitives())
-    return f"CLUSTER OK: {len(situation.nodes)} nodes online, {count} resource instances configured\n"
+    text = rendered(observed(cluster.view()), options, cluster.last_change)
+    return _page(text, options) if form_of(options) == "html" else text
 
 
 def _page(text: str, options: Options) -> str:

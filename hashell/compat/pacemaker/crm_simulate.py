@@ -5,10 +5,10 @@ from __future__ import annotations
 from typing import Final
 
 from hashell.compat.pacemaker.cluster import Cluster
-from hashell.compat.pacemaker.crm_mon_text import Display, as_text
 from hashell.compat.run import Answer
 from hashell.planning.changes import changes_of, steps_of
 from hashelld.agents.shims.options import Known, Options
+from hashelld.answers.crm_mon_text import Display, as_text
 from hashelld.model.score import INFINITY
 from hashelld.policy.plan import Plan
 

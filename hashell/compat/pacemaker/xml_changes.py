@@ -3,48 +3,15 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from typing import Final
 
 from hashell.compat.run import EXISTS, NOT_FOUND, OLD, USAGE, ToolFailed
-from hashelld.cib.rights.xpath import XPathRefused, parse_xpath, selects
+from hashelld.answers.cibadmin import chains_of, section
 from hashelld.cib.xml.tree import Element, text_of
 
 
 _STEP: Final = re.compile(r"/([\w.-]+)(?:\[@id='([^']*)'\])?")
-
-
-def selected(root: Element, xpath: str) -> list[tuple[Element, ...]]:
-    """The elements that an XPath selects, each with those around it, the root first."""
-    try:
-        paths = parse_xpath(xpath)
-    except XPathRefused as refusal:
-        raise ToolFailed(USAGE, f"XPath {xpath}: {refusal}") from None
-    return [chain for chain in _chains((root,)) if selects(paths, chain)]
-
-
-def _chains(chain: tuple[Element, ...]) -> Iterator[tuple[Element, ...]]:
-    yield chain
-    for child in chain[-1].children:
-        yield from _chains((*chain, child))
-
-
-def section(root: Element, name: str) -> Element:
-    """A section of the configuration, `configuration`, `status` or `cib`; a missing section is added."""
-    if name in ("cib", "all", ""):
-        return root
-    if name == "status":
-        return _child(root, name)
-    whole = _child(root, "configuration")
-    return whole if name == "configuration" else _child(whole, name)
-
-
-def _child(parent: Element, tag: str) -> Element:
-    found = parent.child(tag)
-    if found is None:
-        found = Element(tag, {})
-        _append(parent, found)
-    return found
 
 
 def _append(parent: Element, *children: Element) -> None:
@@ -54,7 +21,7 @@ def _append(parent: Element, *children: Element) -> None:
 def _found(root: Element, wanted: Element) -> tuple[Element, ...] | None:
     """The element with the same tag and id; without an id, that with the same tag."""
     name = wanted.get("id")
-    return next((c for c in _chains((root,)) if c[-1].tag == wanted.tag and c[-1].get("id") == name), None)
+    return next((c for c in chains_of((root,)) if c[-1].tag == wanted.tag and c[-1].get("id") == name), None)
 
 
 def create(root: Element, scope: str, wanted: Element) -> None:
@@ -96,7 +63,7 @@ def replace(root: Element, wanted: Element) -> None:
 
 def delete(root: Element, wanted: Element) -> None:
     """Delete the first element with this tag and these attributes. That there is none is not an error."""
-    for chain in _chains((root,)):
+    for chain in chains_of((root,)):
         known = chain[-1]
         if known.tag == wanted.tag and wanted.attributes.items() <= known.attributes.items() and len(chain) > 1:
             remove(chain)

@@ -6,9 +6,9 @@ from collections.abc import Callable, Mapping
 
 import msgspec
 
-from hashell.compat.pacemaker.cluster import LastChange
 from hashell.compat.pcs.refusal import PcsRefused
 from hashell.grammar.scope import AgentSource
+from hashelld.answers.times import LastChange
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
 from hashelld.cib.view import ClusterView

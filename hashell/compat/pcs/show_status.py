@@ -5,11 +5,11 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from hashell.compat.pacemaker.crm_mon_text import Display, as_text
 from hashell.compat.pcs.job import Job, Shown, is_device
 from hashell.compat.pcs.levels import lines as level_lines
 from hashell.compat.pcs.refusal import PcsRefused
 from hashell.settings import HASHELLD
+from hashelld.answers.crm_mon_text import Display, as_text
 from hashelld.policy.active import observed
 from hashelld.policy.state.situation import Situation
 

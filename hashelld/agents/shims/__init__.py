@@ -19,6 +19,8 @@ SHOWN: Final = (
     *("crm_standby", "crm_failcount"),
 )
 """Commands that the shell answers (`hashell.compat.pacemaker`)."""
+QUERIED: Final = ("crm_mon", "cibadmin")
+"""Those of them that agents call in monitors. They go to the daemon first, which answers the usual queries itself."""
 SAID: Final = ("ha_logger", "pacemakerd")
 """Commands that need no answer."""
 NAMES: Final = (*ASKED, *SHOWN, *SAID)

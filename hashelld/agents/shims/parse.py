@@ -218,7 +218,8 @@ def _node(options: Options, _resource: str) -> ToolRequest:
     raise OptionsRefused("Must specify a command")
 
 
-def _of_resource(options: Options, resource: str) -> ToolRequest:
+def resource_request(options: Options, resource: str) -> ToolRequest:
+    """What the options of `crm_resource` ask for."""
     if any(option in options for option in _SHOWN):
         return ForShell()
     resource = options.value("resource") or resource
@@ -245,5 +246,5 @@ _READERS: Final[dict[str, tuple[Known, Callable[[Options, str], ToolRequest]]]] 
     "crm_master": (_MASTER, _master),
     "attrd_updater": (_UPDATER, _updater),
     "crm_node": (_NODE, _node),
-    "crm_resource": (RESOURCE, _of_resource),
+    "crm_resource": (RESOURCE, resource_request),
 }

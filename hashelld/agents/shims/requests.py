@@ -115,7 +115,7 @@ class FixedAnswer(msgspec.Struct, frozen=True):
 
 
 class ForShell(msgspec.Struct, frozen=True):
-    """A question about the whole cluster. The shell answers it (`hashell.compat.pacemaker`): the daemon stays free."""
+    """A command about the whole cluster. The shell carries it out, unless it is a query that the daemon can answer."""
 
 
 ToolRequest = Get | Set | Tell | Ban | FixedAnswer | ForShell

@@ -35,7 +35,7 @@ _STATUSES: Final = {
     OpStatus.NOT_CONNECTED: "8",
     OpStatus.INVALID: "9",
 }
-_NO_RESULT_YET: Final = "193"
+_NO_RESULT_YET: Final = 193
 _MEMBER: Final = {"in_ccm": "true", "crmd": "online", "join": "member", "expected": "member"}
 _JOINING: Final = {"in_ccm": "true", "crmd": "online", "join": "down", "expected": "down"}
 _LOST: Final = {"in_ccm": "false", "crmd": "offline", "join": "down", "expected": "member"}
@@ -61,6 +61,11 @@ def written_view(view: ClusterView, serial: int = 1) -> Element:
     status = [*states, *([Element("tickets", {}, children=tickets)] if tickets else [])]
     whole = configuration(_with_nodes(view.cib, numbers))
     return Element("cib", filled(attributes), children=[whole, Element("status", {}, children=status)])
+
+
+def written_rc(result: ActionResult) -> int:
+    """The exit code of an operation, or Pacemaker's code for one that is under way."""
+    return _NO_RESULT_YET if result.status is OpStatus.PENDING else result.rc
 
 
 def _with_nodes(cib: Cib, numbers: dict[NodeId, str]) -> Cib:
@@ -148,9 +153,7 @@ def _resource(status: NodeStatus, name: ResourceId, results: list[ActionResult])
 def _operation(node: NodeId, result: ActionResult) -> Element:
     """An `<lrm_rsc_op>`. The transition's number and uuid are not known any more."""
     key = f"{result.resource}_{result.operation}_{result.interval_ms}"
-    status, rc = _STATUSES[result.status], str(result.rc)
-    if result.status is OpStatus.PENDING:
-        rc = _NO_RESULT_YET
+    status, rc = _STATUSES[result.status], str(written_rc(result))
     transition = f"0:0:{result.expected_rc}:00000000-0000-0000-0000-000000000000"
     attributes = {
         ID: key,

@@ -45,6 +45,11 @@ def history(state: NodeState, limit: int) -> tuple[HistoryEntry, ...]:
     return tuple(told)
 
 
+def author_of(change: Change) -> Author | None:
+    """Who asked for a change; None for what the cluster does by itself."""
+    return change.author if isinstance(change, Commit | ElectorateChange | Operation) else None
+
+
 def _words(change: Change) -> str:
     """An entry as a sentence, where its text is not one."""
     match change:
@@ -78,18 +83,16 @@ def _path_text(change: PathChange) -> str:
 
 def _history_entry(entry: Entry) -> HistoryEntry:
     change = entry.change
-    author: Author | None = None
     edits: tuple[Edit, ...] = ()
     text = ""
     match change:
         case Commit():
-            author, edits = change.author, change.edits
+            edits = change.edits
             named = [e.object.id if isinstance(e, Put) else f"-{e.id}" for e in change.edits]
             text = change.author.command or "changed " + " ".join(named)
         case Founding():
             text = "cluster founded by " + " ".join(sorted(change.electorate.votes))
         case ElectorateChange():
-            author = change.author
             text = f"electorate {' '.join(sorted(change.electorate.votes))}: {change.reason}"
         case Departure():
             text = f"{change.node} left cleanly"
@@ -100,8 +103,8 @@ def _history_entry(entry: Entry) -> HistoryEntry:
         case PathChange():
             text = _path_text(change)
         case Operation():
-            author, text = change.author, change.text
+            text = change.text
         case Barrier():
             text = f"{entry.version.epoch.node} became DC"
-    kind = type(change).__name__.lower()
+    kind, author = type(change).__name__.lower(), author_of(change)
     return HistoryEntry(version=entry.version, at_ms=entry.at_ms, kind=kind, text=text, author=author, edits=edits)

@@ -139,6 +139,7 @@ class Controller:
             under_way=self.orders.under_way(offset_ms),
             takeovers=self._takeovers(now),
             replanning=self._replaced.report(now, offset_ms),
+            newest_order=self.orders.newest,
         )
 
     def is_planning_due(self, now: Millis) -> bool:

@@ -54,6 +54,8 @@ class Summary(msgspec.Struct, frozen=True):
     """The open orders for operations of resources. Times, here and below, are by the DC's wall clock."""
     takeovers: tuple[Takeover, ...] = ()
     replanning: Replanning | None = None
+    newest_order: int | None = None
+    """The number of the newest order: the state of the nodes contains all that led to it. None from an older DC."""
 
 
 NO_SUMMARY: Final = Summary("", NO_VERSION, (), 0, (), ())

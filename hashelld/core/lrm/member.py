@@ -46,6 +46,8 @@ class Member:
         """The epoch that this node joined; its DC is the node of the epoch."""
         self.joined_ms: Millis = 0
         """When this node last joined a DC."""
+        self.newest_order: tuple[OrderKey, Millis] = (OrderKey(NO_EPOCH, 0), 0)
+        """The newest order that has come, and when."""
         self._wants_join: NodeId | None = None
         self._void = 0
         """Orders of this epoch up to this number are not begun any more."""
@@ -143,6 +145,8 @@ class Member:
             return
         if call <= self._void and call not in self._lrm.begun(epoch):
             return
+        if epoch != self.newest_order[0].epoch or call > self.newest_order[0].call:
+            self.newest_order = (OrderKey(epoch, call), now)
         wall_ms = now + self._state.wall_offset_ms
         if is_cleanup(action):
             self.on_outcomes(now, self.clean_up(action, OrderKey(epoch, call)))

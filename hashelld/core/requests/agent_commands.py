@@ -21,12 +21,13 @@ from hashelld.agents.shims.requests import (
     Slot,
     Tell,
 )
+from hashelld.answers.resource_values import configured_resource
 from hashelld.cib.document import DEFAULT_SETS, OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Properties
 from hashelld.cib.edit import Edit, Put
 from hashelld.cib.numbers import node_numbers
 from hashelld.cib.properties import properties, with_property
 from hashelld.model.constraint import Location
-from hashelld.model.ids import ConstraintId, NodeId, ResourceId, without_number
+from hashelld.model.ids import ConstraintId, NodeId, ResourceId
 from hashelld.model.node import Node as ConfiguredNode
 from hashelld.model.resource import AttributeSet, Bundle, Clone, Group, Primitive, value_of, with_value
 from hashelld.wire.client import AgentAsk, AgentTold, MakeCommit
@@ -96,10 +97,7 @@ class AgentCommands:
         if not found and wish.default is not None:
             found = {self._own: wish.default}
         if not found:
-            text = f"Error performing operation: {NO_SUCH}"
-            if slot.place in _RESOURCE_FIELDS:
-                text = f"Attribute '{slot.name}' not found for '{slot.owner}'"
-            return AgentTold(NOT_FOUND, err=f"{program}: {text}\n")
+            return AgentTold(NOT_FOUND, err=f"{program}: Error performing operation: {NO_SUCH}\n")
         return AgentTold(out="".join(wish.line(owner, value) for owner, value in found.items()))
 
     def _values(self, slot: Slot) -> dict[str, str]:
@@ -110,7 +108,7 @@ class AgentCommands:
             node = self._cib.node(NodeId(slot.owner) or self._own)
             value = None if node is None else value_of(_sets(node, _NODE_FIELDS[slot.place]) or (), slot.name)
         else:
-            found = _resource(self._cib, slot.owner)
+            found = configured_resource(self._cib, slot.owner)
             value = None if found is None else value_of(_sets(found, _RESOURCE_FIELDS[slot.place]) or (), slot.name)
         return {} if value is None else {slot.owner or self._own: value}
 
@@ -168,7 +166,7 @@ class AgentCommands:
         if slot.place in _NODE_FIELDS:
             field, owner = _NODE_FIELDS[slot.place], self._cib.node(NodeId(slot.owner) or self._own)
         else:
-            field, owner = _RESOURCE_FIELDS[slot.place], _resource(self._cib, slot.owner)
+            field, owner = _RESOURCE_FIELDS[slot.place], configured_resource(self._cib, slot.owner)
         sets = None if owner is None else _sets(owner, field)
         if owner is None or sets is None:
             return None
@@ -183,7 +181,7 @@ class AgentCommands:
         return Put(with_property(known, slot.name, value))
 
     def _ban(self, ask: AgentAsk, resource: str, node: str) -> AgentTold | MakeCommit:
-        found = _resource(self._cib, resource)
+        found = configured_resource(self._cib, resource)
         if found is None:
             return AgentTold(NOT_FOUND, err=f"crm_resource: Resource '{resource}' not found\n")
         name = found.id
@@ -211,12 +209,6 @@ def _sets(owner: _Owner, field: str) -> _Sets | None:
     """The attribute sets in a field of an object; None if it has no such field."""
     found: _Sets | None = getattr(owner, field, None)
     return found
-
-
-def _resource(cib: Cib, name: str) -> Primitive | Group | Clone | Bundle | None:
-    """A configured resource by its id, or by the id of one of its instances."""
-    found = cib.find(name) or cib.find(without_number(name))
-    return found if isinstance(found, Primitive | Group | Clone | Bundle) else None
 
 
 def _cluster_map(cluster: str, numbers: dict[NodeId, str], beginning: str) -> list[str]:

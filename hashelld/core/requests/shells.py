@@ -12,6 +12,7 @@ from hashelld.core.dc.locks import release
 from hashelld.core.effects import CutOff, TellLog
 from hashelld.core.events import ClientAsked
 from hashelld.core.requests.agent_commands import AgentCommands
+from hashelld.core.requests.queries import Queries
 from hashelld.core.requests.status import status_of
 from hashelld.core.requests.transient import TransientCommands, done
 from hashelld.model.ids import Millis, NodeId
@@ -66,6 +67,7 @@ class Requests:
         self._machines = machines
         self._agents = AgentCommands(machines)
         self._transient = TransientCommands(machines)
+        self._queries = Queries(machines)
         self._own_end: Author | None = None
         """Who asked this node, as DC, to have itself fenced."""
 
@@ -76,14 +78,25 @@ class Requests:
         if refused is not None:
             machines.state.reply(event.client, event.ticket, refused)
             return
+        if self._queries.is_restricted(event):
+            machines.state.reply(event.client, event.ticket, AgentTold(is_for_shell=True))
+            return
         refused = machines.clients.refusal(event.client, event.author, event.request)
         if refused is not None:
             machines.clients.reply(event.client, event.ticket, refused)
-            return
-        if isinstance(event.request, GetLog):
+        elif isinstance(event.request, GetLog):
             machines.state.emit(TellLog(event.client, event.ticket, event.request.limit))
-            return
-        meant = self._agents.resolve(event.request) if isinstance(event.request, AgentAsk) else event.request
+        elif not self._queries.holds(now, event):
+            self._carry_out(now, event)
+
+    def answer_held(self, now: Millis) -> None:
+        """Answer the queries that have waited for the DC's report."""
+        for event in self._queries.released(now):
+            self._carry_out(now, event)
+
+    def _carry_out(self, now: Millis, event: ClientAsked) -> None:
+        ask = event.request
+        meant = self._queries.answer(now, ask) or self._agents.resolve(ask) if isinstance(ask, AgentAsk) else ask
         request = self._transient.begin(now, event, meant) if isinstance(meant, Get | Set) else meant
         if request is not None:
             self._pass(now, event, request)

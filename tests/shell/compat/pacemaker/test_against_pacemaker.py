@@ -14,7 +14,7 @@ from hashell.compat.run import Answer
 from hashelld.cib.xml.status import read_view
 from hashelld.cib.xml.tree import text_of
 from hashelld.cib.xml.write_status import written_view
-from tests.shell.compat.pacemaker.scene import MIXED, shown, view_of
+from tests.shell.compat.pacemaker.scene import BUSY, INHERITING, MIXED, VALUES, shown, view_of
 
 
 pytestmark = pytest.mark.needs("crm_simulate")
@@ -42,7 +42,7 @@ failed c start on n2 rc=5 count=1000000
 """
 
 
-@pytest.fixture(params=[MIXED, CALM, FAILED], ids=["mixed", "calm", "failed"])
+@pytest.fixture(params=[MIXED, CALM, FAILED, BUSY], ids=["mixed", "calm", "failed", "busy"])
 def file(request: pytest.FixtureRequest, tmp_path: Path) -> Path:
     path = tmp_path / "cib.xml"
     path.write_text(text_of(written_view(view_of(request.param), 7)))
@@ -74,7 +74,7 @@ def test_crm_mon_prints_the_same(file: Path, options: str):
 def test_crm_mon_writes_the_same_xml(file: Path, options: str):
     found, wanted = (ET.fromstring(tool(file, "crm_mon", *options.split()).out) for tool in (ours, theirs))
     assert found.tag == wanted.tag
-    for path in ("nodes//*", "resources//*", "node_history//*", "failures//*", "summary/*"):
+    for path in ("nodes//*", "resources//*", "node_attributes//*", "node_history//*", "failures//*", "summary/*"):
         assert [shape(one) for one in found.iterfind(path)] == [shape(one) for one in wanted.iterfind(path)]
     bans = [
         sorted(one.get("node", "") + one.get("resource", "") for one in root.iter("ban")) for root in (found, wanted)
@@ -84,19 +84,44 @@ def test_crm_mon_writes_the_same_xml(file: Path, options: str):
 
 def shape(element: ET.Element) -> tuple[str, dict[str, str]]:
     """The tag and the attributes that agents read."""
-    left_out = {"health", "feature_set", "target_role", "description", "locked_to", "standby_onfail"}
+    left_out = {"health", "feature_set", "description", "locked_to", "standby_onfail"}
     left_out |= {"version", "mixed_version", "stonith-timeout-ms", "priority-fencing-delay-ms"}
+    left_out |= {"target_role"} if element.tag == "clone" else set()
     left_out |= {"type"} if element.tag == "stack" else {"time"} if element.tag == "last_update" else set()
     return element.tag, {name: value for name, value in element.attrib.items() if name not in left_out}
 
 
-@pytest.mark.parametrize("words", ["-W -r db", "-W -r vip", "-W -r b", "-l", "-L", "-W -r nobody"])
+@pytest.mark.parametrize(
+    "words",
+    [
+        "-W -r old",
+        "-W -r vip",
+        "-W -r b",
+        "-W -r up",
+        "-QW -r db",
+        "-QW -r b",
+        "-W -r g",
+        "-W -r cgs",
+        "-W -r c1",
+        "-l",
+        "-L",
+        "-W -r nobody",
+    ],
+)
 def test_crm_resource_answers_the_same(file: Path, words: str):
     found, wanted = ours(file, "crm_resource", *words.split()), theirs(file, "crm_resource", *words.split())
     assert (sorted(found.out.splitlines()), found.code) == (
         sorted(wanted.out.splitlines()),
         wanted.code,
     )
+
+
+@pytest.mark.parametrize("words", VALUES)
+def test_crm_resource_finds_the_same_values(tmp_path: Path, words: str):
+    path = tmp_path / "cib.xml"
+    path.write_text(text_of(written_view(view_of(INHERITING), 7)))
+    found, wanted = (tool(path, "crm_resource", *words.split()) for tool in (ours, theirs))
+    assert found.out == wanted.out
 
 
 @pytest.mark.parametrize(

@@ -11,13 +11,17 @@ from hashell.compat.pacemaker.run import run
 from hashell.compat.run import Answer
 from hashelld.cib.xml.tree import text_of
 from hashelld.cib.xml.write_status import written_view
-from tests.shell.compat.pacemaker.scene import MIXED, view_of
+from tests.shell.compat.pacemaker.scene import BUSY, INHERITING, MIXED, VALUES, view_of
 
 
 @pytest.fixture
 def file(tmp_path: Path) -> Path:
-    path = tmp_path / "cib.xml"
-    path.write_text(text_of(written_view(view_of(MIXED), 7)))
+    return written(tmp_path, MIXED)
+
+
+def written(folder: Path, scene: str) -> Path:
+    path = folder / "cib.xml"
+    path.write_text(text_of(written_view(view_of(scene), 7)))
     return path
 
 
@@ -60,6 +64,29 @@ def test_the_status_as_xml(file: Path) -> None:
     root = ET.fromstring(answer(file, "crm_mon --output-as=xml").out)
     assert [node.get("name") for node in root.findall("nodes/node[@online='true']")] == ["n1", "n2"]
     assert [node.get("name") for node in root.findall(".//resource[@role='Promoted']/node")] == ["n1"]
+
+
+@pytest.mark.parametrize(("words", "value"), VALUES.items())
+def test_a_query_finds_the_value_that_holds(tmp_path: Path, words: str, value: str | None) -> None:
+    found = answer(written(tmp_path, INHERITING), f"crm_resource {words}")
+    assert (found.out, found.code) == (("", 105) if value is None else (f"{value}\n", 0))
+
+
+def test_a_role_that_is_only_ordered_is_not_shown_as_reached(tmp_path: Path) -> None:
+    busy = written(tmp_path, BUSY)
+    root = ET.fromstring(answer(busy, "crm_mon --output-as=xml").out)
+    assert {(one.get("id"), one.get("role")) for one in root.iterfind(".//resource[@active='true']")} == {
+        *[("up", "Starting"), ("down", "Stopping"), ("vm", "Migrating"), ("watched", "Started")],
+        *[("db", "Promoting"), ("db", "Unpromoted"), ("old", "Demoting"), ("w", "Started"), ("w", "Starting")],
+    }
+    assert "Promoted" not in answer(busy, "crm_mon -1").out
+    assert answer(busy, "crm_resource -W -r db").out == "resource db is running on: n1\nresource db is running on: n2\n"
+
+
+def test_permanent_attributes_are_shown_unless_a_transient_one_hides_them(tmp_path: Path) -> None:
+    root = ET.fromstring(answer(written(tmp_path, BUSY), "crm_mon --output-as=xml").out)
+    shown = {one.get("name"): one.get("value") for one in root.iterfind("node_attributes/node[@name='n1']/*")}
+    assert shown == {"db-data-status": "LATEST", "master-db": "10", "rack": "2"}
 
 
 def test_what_the_cluster_would_do(file: Path) -> None:

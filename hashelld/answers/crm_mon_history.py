@@ -8,8 +8,9 @@ from typing import Final
 
 import msgspec
 
-from hashell.compat.pacemaker.cluster import moment
+from hashelld.answers.times import moment
 from hashelld.cib.xml.tree import Element
+from hashelld.cib.xml.write_status import written_rc
 from hashelld.model.duration import format_duration
 from hashelld.model.history import OCF_NOT_RUNNING, ActionResult, OpStatus
 from hashelld.model.score import INFINITY
@@ -71,7 +72,7 @@ def _name(item: Item) -> str:
 
 def _is_shown(result: ActionResult) -> bool:
     is_probe = result.operation == "monitor" and not result.interval_ms
-    return result.status is not OpStatus.PENDING and not (is_probe and result.rc == OCF_NOT_RUNNING)
+    return not (is_probe and written_rc(result) == OCF_NOT_RUNNING)
 
 
 def failed_on(situation: Situation, nodes: set[int]) -> Iterator[tuple[Item, int, ActionResult]]:
@@ -84,7 +85,8 @@ def failed_on(situation: Situation, nodes: set[int]) -> Iterator[tuple[Item, int
 
 def words_for(result: ActionResult) -> str:
     """Pacemaker's words for an exit code."""
-    return _WORDS[result.rc] if 0 <= result.rc < len(_WORDS) else "unknown"
+    rc = written_rc(result)
+    return _WORDS[rc] if 0 <= rc < len(_WORDS) else "unknown"
 
 
 def failure_line(situation: Situation, item: Item, at: int, failed: ActionResult) -> str:
@@ -122,12 +124,13 @@ def count_text(record: Record) -> str:
 def _operation_text(result: ActionResult, *, has_times: bool) -> str:
     shown = ("interval", "last-rc-change", "exec-time", "queue-time") if has_times else ("interval",)
     facts = [f'{name}="{value}"' for name, value in _facts(result).items() if name in shown]
-    facts += [f"rc={result.rc} ({words_for(result)})"] if has_times else []
+    facts += [f"rc={written_rc(result)} ({words_for(result)})"] if has_times else []
     return f"({result.call}) {result.operation}{': ' if facts else ''}{' '.join(facts)}"
 
 
 def _facts(result: ActionResult) -> dict[str, str]:
-    facts = {"call": str(result.call), "task": result.operation, "rc": str(result.rc), "rc_text": words_for(result)}
+    facts = {"call": str(result.call), "task": result.operation}
+    facts |= {"rc": str(written_rc(result)), "rc_text": words_for(result)}
     if result.interval_ms:
         facts["interval"] = f"{result.interval_ms}ms"
     facts["last-rc-change"] = moment(result.ended_ms or result.started_ms)

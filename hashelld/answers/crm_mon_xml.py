@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from hashell.compat.pacemaker.cluster import LastChange, moment
-from hashell.compat.pacemaker.crm_mon_history import failures_element, history_element
 from hashelld.agents.shims.parse import RELEASE
+from hashelld.answers.crm_mon_history import failures_element, history_element
+from hashelld.answers.roles import is_monitoring, shown_role
+from hashelld.answers.times import LastChange, moment
 from hashelld.cib.numbers import node_numbers
 from hashelld.cib.xml.tree import Element
 from hashelld.model.ids import NodeId
@@ -21,25 +22,27 @@ from hashelld.policy.state.stages import Kind, Stage
 
 DC_VERSION: Final = f"{RELEASE}-hashell"
 _LOCATION: Final = "location "
-_STATES: Final = frozenset({"standby", "maintenance", "shutdown", "terminate"})
+_HIDDEN: Final = ("fail-count", "last-failure", "shutdown", "terminate", "standby", "#")
+"""Attributes whose names begin like this are not listed."""
 
 
 def as_xml(
-    situation: Situation, sections: frozenset[str], nodes: frozenset[str] | None, change: LastChange
+    situation: Situation, sections: frozenset[str], nodes: frozenset[str] | None, change: LastChange, updated: str
 ) -> list[Element]:
-    """The sections below the root element. `nodes` limits them to some nodes."""
+    """The sections below the root element. `nodes` limits them to some nodes; `updated` is as in `Display`."""
     numbers = node_numbers(situation.cib, *(node.id for node in situation.nodes))
     shown = [node for node in situation.nodes if nodes is None or node.id in nodes]
     found = []
     if "summary" in sections:
-        found.append(_summary(situation, numbers, change))
+        found.append(_summary(situation, numbers, change, updated))
     if "nodes" in sections:
         found.append(Element("nodes", {}, children=[_node(situation, node, numbers) for node in shown]))
     if "resources" in sections:
         resources = [_resource(situation, item, numbers) for item in situation.top]
         found.append(Element("resources", {}, children=resources))
     if "attributes" in sections:
-        found.append(Element("node_attributes", {}, children=[_attributes(node) for node in shown]))
+        attributes = [_attributes(node) for node in shown]
+        found.append(Element("node_attributes", {}, children=[one for one in attributes if one.children]))
     if "operations" in sections:
         found.append(history_element(situation, shown))
     if "failures" in sections:
@@ -66,7 +69,7 @@ def disabled_and_blocked(situation: Situation) -> tuple[int, int]:
     return sum(one.target is Stage.STOPPED for one in primitives), sum(one.is_blocked for one in primitives)
 
 
-def _summary(situation: Situation, numbers: dict[NodeId, str], change: LastChange) -> Element:
+def _summary(situation: Situation, numbers: dict[NodeId, str], change: LastChange, updated: str) -> Element:
     view, settings = situation.view, situation.settings
     dc: dict[str, object] = {"present": view.dc is not None}
     if view.dc is not None:
@@ -87,7 +90,7 @@ def _summary(situation: Situation, numbers: dict[NodeId, str], change: LastChang
         {},
         _element("stack", {"type": "hashelld"}),
         _element("current_dc", dc),
-        _element("last_update", {"time": moment(view.now_ms)}),
+        _element("last_update", {"time": updated or moment(view.now_ms)}),
         _element("last_change", dict(changed)),
         _element("nodes_configured", {"number": len(situation.nodes)}),
         _element("resources_configured", {"number": count, "disabled": disabled, "blocked": blocked}),
@@ -137,7 +140,8 @@ def _primitive(situation: Situation, item: Item, numbers: dict[NodeId, str]) -> 
     attributes: dict[str, object] = {
         "id": item.base_id if item.is_anonymous else item.id,
         "resource_agent": format_agent(item.agent),
-        "role": item.stage.role.value,
+        "role": shown_role(item),
+        **({"target_role": item.meta["target-role"]} if "target-role" in item.meta else {}),
         "active": bool(item.active),
         "orphaned": item.is_removed,
         "blocked": item.is_blocked,
@@ -146,17 +150,17 @@ def _primitive(situation: Situation, item: Item, numbers: dict[NodeId, str]) -> 
         "failure_ignored": item.is_failure_ignored,
         "nodes_running_on": len(item.active),
     }
-    if item.pending:
-        attributes["pending"] = item.pending
-    nodes = [situation.node_id(at) for at in item.active]
-    inner = [_element("node", {"name": node, "id": numbers[node], "cached": True}) for node in nodes]
+    if is_monitoring(item):
+        attributes["pending"] = "Monitoring"
+    nodes = [situation.nodes[at] for at in item.active]
+    inner = [_element("node", {"name": node.id, "id": numbers[node.id], "cached": node.is_online}) for node in nodes]
     return _element("resource", attributes, *inner)
 
 
 def shown_attributes(node: Node) -> dict[str, str]:
-    """The transient attributes, without those that the node's state already shows."""
-    values = {} if node.view is None else node.view.status.attributes
-    return {name: value for name, value in sorted(values.items()) if name not in _STATES}
+    """The permanent and the transient attributes of a node that is online, without those that the cluster sets."""
+    values = node.attributes if node.is_online else {}
+    return {name: value for name, value in sorted(values.items()) if not name.startswith(_HIDDEN)}
 
 
 def _attributes(node: Node) -> Element:

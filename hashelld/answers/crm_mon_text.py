@@ -6,9 +6,11 @@ from collections.abc import Iterable, Iterator
 
 import msgspec
 
-from hashell.compat.pacemaker.cluster import LastChange, moment
-from hashell.compat.pacemaker.crm_mon_history import count_text, failed_on, failure_line, operation_lines, records_on
-from hashell.compat.pacemaker.crm_mon_xml import DC_VERSION, disabled_and_blocked, format_agent, shown_attributes
+from hashelld.answers.crm_mon_history import count_text, failed_on, failure_line, operation_lines, records_on
+from hashelld.answers.crm_mon_xml import DC_VERSION, disabled_and_blocked, format_agent, shown_attributes
+from hashelld.answers.roles import failed_role, is_monitoring, shown_role
+from hashelld.answers.times import LastChange, moment
+from hashelld.model.ids import NodeId
 from hashelld.model.wording import counted
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
@@ -30,6 +32,8 @@ class Display(msgspec.Struct, frozen=True, kw_only=True):
     names_nodes: bool = True
     """Does each resource say where it runs?"""
     change: LastChange = LastChange()
+    updated: str = ""
+    """The time of the last update; if empty, that of the situation."""
 
 
 def as_text(situation: Situation, display: Display) -> str:
@@ -37,7 +41,7 @@ def as_text(situation: Situation, display: Display) -> str:
     shown = [node for node in situation.nodes if display.nodes is None or node.id in display.nodes]
     places = {node.index for node in shown}
     parts = {
-        "summary": ("Cluster Summary:", _summary(situation, display.change)),
+        "summary": ("Cluster Summary:", _summary(situation, display)),
         "nodes": ("Node List:", _node_lines(situation, shown, is_by_node=display.is_by_node)),
         "resources": (_title_of_resources(display), _resources(situation, places, display)),
         "attributes": ("Node Attributes:", _attributes(shown)),
@@ -59,15 +63,15 @@ def _title_of_resources(display: Display) -> str:
     return "Full List of Resources:" if display.shows_stopped else "Active Resources:"
 
 
-def _summary(situation: Situation, change: LastChange) -> Iterator[str]:
-    view = situation.view
+def _summary(situation: Situation, display: Display) -> Iterator[str]:
+    view, change = situation.view, display.change
     yield "* Stack: hashelld"
     if view.dc is None:
         yield "* Current DC: NONE"
     else:
         quorum = f"partition {'with' if view.has_quorum else 'WITHOUT'} quorum"
         yield f"* Current DC: {view.dc} (version {DC_VERSION}) - {quorum}"
-    yield f"* Last updated: {moment(view.now_ms)}"
+    yield f"* Last updated: {display.updated or moment(view.now_ms)}"
     author = f" by {change.user} via {change.client} on {change.origin}" if change.user else ""
     yield f"* Last change:  {change.time}{author}"
     yield _counted(len(situation.nodes), "node")
@@ -171,18 +175,30 @@ def _in_brackets(words: list[str]) -> str:
 
 def _primitive(situation: Situation, item: Item, *, names_nodes: bool) -> str:
     """`vip (ocf:heartbeat:IPaddr2): Started node1`, with tabs as Pacemaker writes them."""
-    role = item.stage.role.value
-    if item.is_failed:
-        role = "FAILED" if item.stage is not Stage.PROMOTED else f"FAILED {role}"
+    role = failed_role(item) if item.is_failed else shown_role(item)
     nodes = [situation.node_id(at) for at in item.active] if names_nodes else []
     where = f" {nodes[0]}" if len(nodes) == 1 else f" {_listed(nodes)}" if nodes else ""
     name = item.base_id if item.is_anonymous else item.id
-    blocked = " (blocked)" if item.is_blocked else ""
-    return f"{name}\t({format_agent(item.agent)}):\t {role}{where}{_flags(item)}{blocked}"
+    state = f"{'ORPHANED ' if item.is_removed else ''}{role}{where}{_in_brackets(_notes(situation, item, nodes))}"
+    return f"{name}\t({format_agent(item.agent)}):\t {state}"
+
+
+def _notes(situation: Situation, item: Item, shown_nodes: list[NodeId]) -> list[str]:
+    """What stands in brackets behind a primitive."""
+    node = situation.nodes[item.active[0]] if len(shown_nodes) == 1 else None
+    notes = {
+        "UNCLEAN": node is not None and node.is_unclean and not node.is_online,
+        "Monitoring": is_monitoring(item),
+        "disabled": item.target is Stage.STOPPED,
+        "blocked": item.is_blocked,
+        "unmanaged": not item.is_managed and not item.is_blocked,
+        "failure ignored": item.is_failure_ignored,
+    }
+    return [word for word, is_so in notes.items() if is_so]
 
 
 def _instances(situation: Situation, clone: Item, nodes: set[int], display: Display) -> Iterator[str]:
-    """The instances of an anonymous clone: those in trouble by themselves, the others as lists of nodes."""
+    """The instances of an anonymous clone: busy and failed ones by themselves, the others as lists of nodes."""
     lists: dict[str, list[str]] = {"Promoted": [], "Unpromoted": [], "Started": []}
     busy: set[int] = set()
     for child in clone.children:
@@ -190,7 +206,7 @@ def _instances(situation: Situation, clone: Item, nodes: set[int], display: Disp
         places = {at for part in parts for at in part.active}
         busy |= places
         is_whole = all(part.active == parts[0].active for part in parts)
-        is_odd = len(places) > 1 or not is_whole or any(part.is_failed or not part.is_managed for part in parts)
+        is_odd = len(places) > 1 or not is_whole or any(_is_odd(situation, part) for part in parts)
         if is_odd and places & nodes:
             yield from _item_lines(situation, child, nodes, display)
         elif places & nodes:
@@ -202,6 +218,12 @@ def _instances(situation: Situation, clone: Item, nodes: set[int], display: Disp
     stopped = [situation.node_id(at) for at in sorted(nodes - busy)] if display.shows_stopped else []
     if stopped and len(busy) < clone.instance_max:
         yield f"* Stopped{' (disabled)' if clone.target is Stage.STOPPED else ''}: {_listed(stopped)}"
+
+
+def _is_odd(situation: Situation, part: Item) -> bool:
+    """Would it be untrue to list this part of an instance under its role?"""
+    is_lost = any(situation.nodes[at].is_unclean and not situation.nodes[at].is_online for at in part.active)
+    return part.is_failed or not part.is_managed or is_lost or bool(part.pending) or is_monitoring(part)
 
 
 def _attributes(nodes: list[Node]) -> Iterator[str]:
