@@ -277,15 +277,16 @@ def _ask_user(question: str) -> bool:
 
 
 def _one_shot(session: Session, words: list[str], back_end: BackEnd) -> int:
-    from hashell.grammar.registry import LEVELS
+    from hashell.grammar.bind import level_named
     from hashell.grammar.words import join
     from hashell.run import run_line
 
-    if len(words) == 1 and words[0] in LEVELS:
+    level = level_named(words)
+    if level is not None:
         if session.options.dry_run:
-            raise Usage(f"--dry-run needs a command, and {words[0]} is a level")
-        session.enter(words[0])
-        return _prompt_or_script(session, back_end, commits=words[0] == "configure")
+            raise Usage(f"--dry-run needs a command, and {level} is a level")
+        session.enter(level)
+        return _prompt_or_script(session, back_end, commits=level == "configure")
     ran = run_line(session, join(words))
     _show(ran)
     return ran.exit_code

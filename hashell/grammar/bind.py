@@ -11,7 +11,7 @@ from hashell.grammar.kinds import BadWord
 from hashell.grammar.mistake import BadLine, Mistake, did_you_mean
 from hashell.grammar.registry import EVERYWHERE, LEVELS, Command, Parameter, commands_of, exact_command
 from hashell.grammar.scope import Scope
-from hashell.grammar.words import Word, split
+from hashell.grammar.words import Word, join, split
 from hashelld.model.duration import parse_duration
 
 
@@ -67,6 +67,18 @@ def resolve(line: str, words: list[Word], level: str) -> Target:
         return target
     inner = _step(line, words[1], target.level, is_below=True)
     return msgspec.structs.replace(inner, used=2)
+
+
+def level_named(texts: list[str]) -> str | None:
+    """The level that the words of a command line name, by any of its spellings; None if they are more than that."""
+    if len(texts) != 1 + (texts[0] in PROGRAMS):
+        return None
+    line = join(texts)
+    try:
+        target = resolve(line, split(line), "")
+    except BadLine:
+        return None
+    return target.level if target.command is None else None
 
 
 def _step(line: str, word: Word, level: str, *, is_below: bool = False) -> Target:
