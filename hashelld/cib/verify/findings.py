@@ -64,8 +64,9 @@ class Findings:
         return f"node:{name}" in self.objects or name in self._remote_nodes
 
     def has(self, name: str) -> bool:
-        """Is there an object with this name, of any kind?"""
-        return any(key in self.objects for key in candidate_keys(name))
+        """Is there an object with this name, of any kind? In Pacemaker's XML, the id of a node is its number."""
+        is_found = any(key in self.objects for key in candidate_keys(name))
+        return is_found or any(node.number == name for node in self.cib.nodes)
 
     def error(self, item: Object | None, code: str, message: str, word: str = "", hint: str = "") -> None:
         """Add an error, which prevents a commit. `word` is the word to point at in the object's statement."""

@@ -286,3 +286,20 @@ def test_a_script_takes_semicolons_and_files_but_starts_no_program(run, tmp_path
     for line in ("!touch {}", "status; !touch {}", "status | tee {}"):
         assert run(script=line.format(tmp_path / "made"))[0] == 1
     assert not (tmp_path / "made").exists()
+
+
+@pytest.mark.parametrize("words", [["conf"], ["Configure"], ["crm", "conf"]])
+def test_a_level_reads_standard_input_however_it_is_spelled(tmp_path, words):
+    path = tmp_path / "x.crm"
+    done = in_a_process("--cib", str(path), *words, input="node n1\n")
+    assert (done.returncode, path.read_text()) == (0, "node n1\n")
+
+
+def test_tags_and_rights_in_xml_name_a_node_by_its_number(tmp_path):
+    path = tmp_path / "x.xml"
+    text = """<cib validate-with="pacemaker-3.0"><configuration><crm_config/><nodes><node id="n12" uname="fir"/></nodes>
+    <resources/><constraints/><tags><tag id="cellar"><obj_ref id="{0}"/></tag></tags><acls><acl_role id="r">
+    <acl_permission id="p" kind="read" reference="{0}"/></acl_role></acls></configuration><status/></cib>"""
+    for name, code in (("n12", 0), ("n13", 1)):
+        path.write_text(text.format(name))
+        assert in_a_process("--cib", str(path), "configure", "verify").returncode == code
