@@ -171,12 +171,7 @@ def test_an_operation_under_way_has_its_beginning_and_its_timeout(cluster: Pacem
 
 def test_history_names_who_changed_what(cluster: PacemakerCluster):
     cluster.run(HERE, "crm_attribute", "-n", "batch-limit", "-v", "7").ok()
-    wait_until(
-        lambda: "crm_attribute" in json.dumps(cluster.json(HERE, "events")),
-        LIMIT_S,
-        "the change is in the history",
-        0.2,
-    )
+    assert "crm_attribute" in json.dumps(cluster.json(HERE, "events"))
     cluster.shell(HERE, "resource", "meta", "web", "set", "priority", "5").ok()
     log = cluster.shell(HERE, "history", "log", "web")
     assert "root" in log.ok().out

@@ -10,10 +10,13 @@ from hashell.client.pacemaker.corosync import read_votes
 from hashell.client.pacemaker.fencing_history import events_in
 from hashell.client.pacemaker.history import Archive
 from hashell.client.pacemaker.setup import setup_of
+from hashell.client.pacemaker.snapshot import Snapshot, version_of
 from hashell.client.port import Ended
 from hashell.errors import Refused
 from hashelld.cib.edit import Put
 from hashelld.cib.view import NodeView
+from hashelld.cib.xml.read import read_configuration
+from hashelld.cib.xml.tree import read_tree
 from hashelld.model.history import ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.policy.pending import pending_operations
@@ -90,17 +93,23 @@ def test_without_xml_there_is_no_fencing_history(out: str):
     assert events_in(Ended(code=1, out=out)) == ((), ())
 
 
-def test_earlier_configurations_tell_who_changed_what(tmp_path: Path):
+def snapshot_of(text: str) -> Snapshot:
+    root = read_tree(text)
+    return Snapshot(root, read_configuration(root, is_strict=True), version_of(root))
+
+
+def test_earlier_configurations_tell_who_changed_what_even_before_the_newest_is_written(tmp_path: Path):
     web, both = DUMMY.format(name="web"), DUMMY.format(name="web") + DUMMY.format(name="db")
     (tmp_path / "cib-1.raw").write_text(CIB.format(epoch=1, user="root", resources=""))
     (tmp_path / "cib-2.raw").write_text(CIB.format(epoch=2, user="anna", resources=web))
     (tmp_path / "cib-3.raw").write_text("<cib")
-    (tmp_path / "cib.xml").write_text(CIB.format(epoch=4, user="eve", resources=both))
-    found = Archive(tmp_path).entries(10).entries
+    (tmp_path / "cib.xml").write_text(CIB.format(epoch=2, user="anna", resources=web))
+    unwritten = snapshot_of(CIB.format(epoch=4, user="eve", resources=both))
+    found = Archive(tmp_path).entries(10, unwritten).entries
     assert [entry.version.serial for entry in found] == [1, 2, 4]
     assert [entry.author.user for entry in found if entry.author] == ["root", "anna", "eve"]
     assert [edit.object.id for edit in found[-1].edits if isinstance(edit, Put)] == ["db"]
-    assert [entry.version.serial for entry in Archive(tmp_path).entries(1).entries] == [4]
+    assert [entry.version.serial for entry in Archive(tmp_path).entries(1, unwritten).entries] == [4]
 
 
 def test_a_pending_operation_is_under_way_with_the_timeout_of_the_configuration():
@@ -116,7 +125,7 @@ def test_a_pending_operation_is_under_way_with_the_timeout_of_the_configuration(
 
 def test_a_missing_history_is_refused(tmp_path: Path):
     with pytest.raises(Refused, match="No such file"):
-        Archive(tmp_path / "none").entries(10)
+        Archive(tmp_path / "none").entries(10, snapshot_of(CIB.format(epoch=1, user="root", resources="")))
 
 
 def test_timers_links_and_the_quorum_device_of_corosync():

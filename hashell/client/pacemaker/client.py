@@ -130,7 +130,7 @@ class PacemakerClient:
             from hashell.client.pacemaker.history import Archive
 
             self._archive = Archive()
-        return self._archive.entries(limit)
+        return self._archive.entries(limit, self._reader.read())
 
     def _order(self, request: wire.Request, timeout_ms: int) -> wire.Answer:
         """Orders to the cluster. What was read before them is out of date."""

@@ -10,7 +10,7 @@ from typing import Final
 
 import msgspec
 
-from hashell.client.pacemaker.snapshot import author_of, version_of
+from hashell.client.pacemaker.snapshot import Snapshot, author_of, version_of
 from hashell.errors import Refused
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
@@ -49,9 +49,11 @@ class Archive:
         self._folder = folder
         self._read: dict[tuple[str, int], Copy | None] = {}
 
-    def entries(self, limit: int) -> wire.HistoryIs:
-        """The newest commits, the newest last."""
-        copies = self._copies(limit + 1)
+    def entries(self, limit: int, present: Snapshot) -> wire.HistoryIs:
+        """The newest commits, the newest last. Pacemaker writes its copy only after it has announced a change."""
+        copies = [copy for copy in self._copies(limit + 1) if copy.version < present.version]
+        copies.append(Copy(present.version, present.cib, _written_ms(present.root), author_of(present.root)))
+        del copies[: -limit - 1]
         if len(copies) > limit:
             return wire.HistoryIs(tuple(_entry(*pair) for pair in pairwise(copies)))
         oldest = [_entry(None, copy) for copy in copies[:1]]
