@@ -6,8 +6,6 @@ name.
 
 from __future__ import annotations
 
-from functools import cmp_to_key
-
 from hashelld.cib.properties import NoQuorum
 from hashelld.model.score import INFINITY, Score
 from hashelld.policy.placing.apply_colocation import apply_tie
@@ -16,7 +14,7 @@ from hashelld.policy.placing.clones import assign_clone
 from hashelld.policy.placing.colocation_scores import Colocations
 from hashelld.policy.placing.location_scores import ban
 from hashelld.policy.placing.placement import Placement
-from hashelld.policy.placing.utilization import ban_where_too_small, compare_capacity, sort_by_scores
+from hashelld.policy.placing.utilization import ban_where_too_small, emptiest, sort_by_scores
 from hashelld.policy.state.items import ColocationPair, Item
 from hashelld.policy.state.node import Node
 from hashelld.policy.state.situation import Situation
@@ -254,12 +252,7 @@ class Placer(Placement):
         if strategy == "minimal":
             return min(nodes, key=lambda node: states[node].id)
         if strategy == "balanced":
-
-            def compare(left: int, right: int) -> int:
-                return compare_capacity(states[left], states[right])
-
-            nodes = sorted(nodes, key=lambda node: (states[node].load, node != present, states[node].id))
-            return min(nodes, key=cmp_to_key(compare))
+            nodes = emptiest(states, nodes)
         return min(nodes, key=lambda node: (states[node].load, node != present, states[node].id))
 
 

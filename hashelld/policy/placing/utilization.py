@@ -38,6 +38,15 @@ def compare_capacity(left: Node, right: Node) -> int:
     return result
 
 
+def emptiest(states: list[Node], nodes: list[int]) -> list[int]:
+    """Those of the nodes that no other one leads in free capacity; all of them if each is led by another.
+
+    With several attributes, capacities have no order: a node can tie with two others of which one leads the other.
+    """
+    unbeaten = [at for at in nodes if all(compare_capacity(states[at], states[other]) <= 0 for other in nodes)]
+    return unbeaten or nodes
+
+
 def ban_where_too_small(situation: Situation, item: Item) -> int | None:
     """Ban an item from nodes with too little capacity for it and the resources that must run with it.
 

@@ -209,7 +209,8 @@ def _counts(situation: Situation, first: Step, then: Step, edge: int) -> bool:
     if edge & Edge.SAME_NODE and not same_node(first, then):
         return False
     if edge == Edge.REQUIRED_SAME_NODE:
-        return not first.flags & OPTIONAL and same_node(first, then)
+        # The start of a group has no node here: it waits for all of them, as in Pacemaker.
+        return not first.flags & OPTIONAL and (first.node is None or then.node in (None, first.node))
     if edge == Edge.SAME_NODE_OR_TARGET:
         if then.task == "migrate_to" and then.item is not None:
             return then.item.home == first.node
