@@ -2,7 +2,7 @@
 
 _hashell_top=$'resource\nnode\nconfigure\ncluster\ncib\nmaintenance\nhistory\nra\nscript\ntools\noptions\nacknowledge\ncheck\ndemo\nevents\nfailback\nhelp\nmetrics\nmon\npcs\nreport\nsimulate\nstatus\nverify\nversion\nweb'
 declare -gA _hashell_levels=(
-    ["resource"]=$'ban\ncleanup\nclear\nconstraints\ndemote\nfailback\nfailcount\nlocate\nmaintenance\nmanage\nmeta\nmove\noperations\nparam\npromote\nrestart\nscores\nsecret\nstart\nstatus\nstop\ntrace\ntree\nunmanage\nuntrace\nutilization\nwhy\nhelp'
+    ["resource"]=$'ban\ncleanup\nclear\nconstraints\ndemote\nfailback\nfailcount\nlocate\nmaintenance\nmanage\nmeta\nmove\noperations\nparam\npromote\nrefresh\nrestart\nscores\nsecret\nstart\nstatus\nstop\ntrace\ntree\nunmanage\nuntrace\nutilization\nwhy\nhelp'
     ["node"]=$'attribute\nclearstate\ndelete\nfence\nfence-history\nmaintenance\nonline\npower\nready\nserver\nshow\nstandby\nstatus-attr\nutilization\nhelp'
     ["configure"]=$'acl_group\nacl_target\nalert\napply\nbundle\nclone\ncolocation\ncommit\ndefault-timeouts\ndelete\ndiff\nedit\nerase\nfencing_topology\nfilter\nget-property\ngraph\ngroup\nload\nlocation\nmerge\nmodgroup\nmonitor\nms\nnode\nop_defaults\norder\npreview\nprimitive\npromotable\nproperty\nredo\nrefresh\nrename\nresume\nrevert\nrole\nrollback\nrsc_defaults\nrsc_template\nrsc_ticket\nrsctest\nsave\nset\nshow\ntag\nundo\nungroup\nunset\nupdate\nupgrade\nvalidate-all\nverify\nxml\nhelp'
     ["cluster"]=$'add\ncopy\ncrash-test\ndiff\ndisable\nenable\nexport\nhealth\nimport\ninit\njoin\nlinks\nqdisk\nquorum\nreadiness\nremove\nrestart\nrun\nstart\nstatus\nstop\nticket\ntoken\nwait_for_startup\nhelp'

@@ -136,6 +136,8 @@ def _places(placement: Placement) -> dict[str, list[str]]:
 def deed_of(request: wire.Request) -> str:
     """What a request does, to follow "would"."""
     match request:
+        case wire.Cleanup(resource=resource, node=node, is_refresh=True):
+            return f"probe {resource or 'all resources'} on {node or 'all nodes'} again, and clear the failures"
         case wire.Cleanup(resource=resource, node=node):
             return f"clear the failures of {resource or 'all resources'} on {node or 'all nodes'}, and probe again"
         case wire.FenceNode(node=node, confirm=confirm):

@@ -26,7 +26,6 @@ _DIFFERENCES: Final = (
     ("`resource move`", "On a cluster, hashell's own command does it: it waits until the resource has arrived."),
     ("`resource create … master`, `resource master`", "Creates a promotable clone, as the old master/slave resources."),
     ("`--force`", "Lets pass what pcs and agents object to. What no cluster could carry out is still refused."),
-    ("`resource refresh`", "The same as `resource cleanup`."),
     ("Two fencing levels of one node with the same number", "Refused: name all devices of a level in one line."),
 )
 

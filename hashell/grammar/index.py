@@ -64,6 +64,8 @@ resource param hashell.commands.resource.parameters
   Set, delete or show a parameter of a resource. The resource restarts when a parameter changes.
 resource promote hashell.commands.resource.start_stop
   Allow a promotable clone to have promoted instances.
+resource refresh hashell.commands.resource.failures
+  Probe where resources run, and clear their failures.
 resource restart hashell.commands.resource.start_stop
   Stop a resource, wait until it is stopped, and start it again.
 resource scores hashell.commands.resource.show

@@ -61,6 +61,8 @@ class Cleanup(msgspec.Struct, frozen=True, tag="cleanup"):
 
     resource: ResourceId | None = None
     node: NodeId | None = None
+    is_refresh: bool = False
+    """Without a resource: also those that have not failed. An older daemon drops this; see `Done.is_refreshed`."""
 
 
 class FenceNode(msgspec.Struct, frozen=True, tag="fence"):
@@ -372,6 +374,8 @@ class Done(msgspec.Struct, frozen=True, omit_defaults=True, tag="done"):
     """The request was carried out or has begun; `text` says what is done."""
 
     text: str = ""
+    is_refreshed: bool = False
+    """A `Cleanup` was carried out as the refresh that it asked for."""
 
 
 class Refused(msgspec.Struct, frozen=True, omit_defaults=True, tag="refused"):

@@ -56,7 +56,14 @@ class Harmless:
         """Let these events happen at random, or all that can; then the cluster has to converge."""
         world, random = self._world, self._random
         joins = () if self._idle is None else (self.leave_and_join,)
-        events = events or (self.commit_nothing, self.clean_up, self.restart_one, self.restart_all, *joins)
+        events = events or (
+            self.commit_nothing,
+            self.clean_up,
+            self.refresh,
+            self.restart_one,
+            self.restart_all,
+            *joins,
+        )
         for _ in range(EVENTS):
             for host in world.hosts.values():
                 host.agents.slow_ms[random.choice(self._parts), "monitor"] = random.choice(PROBES_MS)
@@ -76,6 +83,11 @@ class Harmless:
         if (node := self._world.some_running()) is not None:
             only = self._random.choice((None, *self._world.names))
             self._world.ask(node, Cleanup(resource=ResourceId(self._random.choice(self._parts)), node=only))
+
+    def refresh(self) -> None:
+        """All resources are probed again on one node, or on all."""
+        if (node := self._world.some_running()) is not None:
+            self._world.ask(node, Cleanup(node=self._random.choice((None, *self._world.names)), is_refresh=True))
 
     def restart_one(self) -> None:
         """A daemon is killed, and its supervisor restarts it."""

@@ -18,8 +18,8 @@ LOOK_S: Final = 0.03
 
 
 def clean_up(request: wire.Cleanup) -> wire.Answer:
-    """Forget failures, and probe where there were some."""
-    command = ["crm_resource", "--cleanup"]
+    """Forget failures, and probe where there were some; in a refresh, everywhere."""
+    command = ["crm_resource", "--refresh" if request.is_refresh else "--cleanup"]
     command += ["--resource", request.resource] if request.resource else []
     command += ["--node", request.node] if request.node else []
     ended = cli.run(command)
@@ -28,7 +28,7 @@ def clean_up(request: wire.Cleanup) -> wire.Answer:
         return wire.Refused("invalid", f"Pacemaker does not know {what}.")
     if ended.code != cli.OK:
         return wire.Refused("invalid", f"The failures were not cleared: {cli.reason(ended)}")
-    return wire.Done()
+    return wire.Done(is_refreshed=request.is_refresh)
 
 
 def set_attribute(request: wire.SetAttribute, reader: Reader) -> wire.Answer:

@@ -1,12 +1,13 @@
-"""`resource cleanup` and `resource failcount`: failures of resources."""
+"""`resource cleanup`, `refresh` and `failcount`: failures of resources."""
 
 from __future__ import annotations
 
 from typing import Annotated
 
+from hashell.client.refresh import refresh
 from hashell.configuration.objects import resource_of, settle
 from hashell.errors import Incomplete, Refused, Usage
-from hashell.grammar.kinds import Kind, NodeRef, ResourceRef, Wait, choice
+from hashell.grammar.kinds import Kind, NodeRef, ResourceRef, Wait, choice, node_candidates, resource_candidates
 from hashell.grammar.offers import Offers
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
@@ -18,7 +19,7 @@ from hashelld.cib.resources import members_of, template_of
 from hashelld.model.duration import parse_duration
 from hashelld.model.history import fail_count_name
 from hashelld.model.ids import NodeId, ResourceId, without_number
-from hashelld.model.resource import Primitive
+from hashelld.model.resource import Primitive, Resource
 from hashelld.model.score import INFINITY, format_score, parse_score
 from hashelld.model.wording import times
 from hashelld.wire.client import Cleanup, Done, SetAttribute
@@ -89,7 +90,6 @@ CountWord = Annotated[
 @command(
     "resource",
     "cleanup",
-    aliases=("refresh", "reprobe"),
     examples=("resource cleanup", "resource cleanup web node1"),
     remote=True,
 )
@@ -98,13 +98,48 @@ def resource_cleanup(
 ) -> Outcome:
     """Clear the failures of resources, and probe where they run.
 
-    Without names, clear all failures on all nodes.
+    Without names, clear all failures on all nodes, and probe the resources that had some.
     """
     done = session.expect(Cleanup(resource, node), Done)
     if wait or session.options.wait:
         settle(session)
     where = f" on {node}" if node else ""
     return Message(text=done.text or f"Cleared the failures of {resource or 'all resources'}{where}.")
+
+
+def _resources_and_nodes(scope: Scope, before: tuple[str, ...]) -> Offers:
+    return (*resource_candidates(scope, before), *node_candidates(scope, before))
+
+
+ResourceOrNode = Annotated[
+    str,
+    Kind(name="resource", help="a resource's id, or a node's name", offer=_resources_and_nodes, is_known_only=True),
+]
+
+
+@command(
+    "resource",
+    "refresh",
+    aliases=("reprobe",),
+    examples=("resource refresh", "resource refresh node1", "resource refresh web node1"),
+    remote=True,
+)
+def resource_refresh(
+    session: Session, resource: ResourceOrNode | None = None, node: NodeRef | None = None, *, wait: Wait = False
+) -> Outcome:
+    """Probe where resources run, and clear their failures.
+
+    Without a resource, probe all, whether they have failed or not: this finds what was started by hand. With only a
+    node, probe all on that node. What runs as it should is not interrupted.
+    """
+    meant = None if resource is None else ResourceId(resource)
+    if resource is not None and node is None and not isinstance(session.applied().cib.find(resource), Resource):
+        meant, node = None, NodeId(resource)
+    refresh(session.ask, lambda: session.applied().cib, meant, node)
+    if wait or session.options.wait:
+        settle(session)
+    verb = "Probed" if session.has_waited else "Probing"
+    return Message(text=f"{verb} {meant or 'all resources'} on {node or 'all nodes'} again.")
 
 
 @command(

@@ -84,6 +84,10 @@ def _cleanup(words: Words) -> Words:
     return ["resource", "cleanup", *_without(words, "force")]
 
 
+def _refresh(words: Words) -> Words:
+    return ["resource", "refresh", *_without(words, "force")]
+
+
 def _maintenance(words: Words) -> Words:
     switch = {"true": "on", "false": "off"}
     return ["resource", "maintenance", *(switch.get(word, word) for word in words)]
@@ -98,8 +102,8 @@ _CHANGES: Final[dict[tuple[str, str], Callable[[Words], Words]]] = {
     ("resource", "migrate"): _moved("move"),
     ("resource", "ban"): _moved("ban"),
     ("resource", "cleanup"): _cleanup,
-    ("resource", "refresh"): _cleanup,
-    ("resource", "reprobe"): _cleanup,
+    ("resource", "refresh"): _refresh,
+    ("resource", "reprobe"): _refresh,
     ("resource", "maintenance"): _maintenance,
     ("node", "standby"): _standby,
     ("configure", "commit"): _commit,

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 
+from hashell.client.refresh import refresh
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.run import EXISTS, NOT_FOUND, USAGE, Answer, ToolFailed
 from hashelld.agents.shims.options import Options
@@ -24,8 +25,12 @@ def answer(cluster: Cluster, options: Options) -> Answer:
     """Carry out a command, or answer a query that the daemon leaves to the shell."""
     # What is said to have failed is looked at again, and recovered if that is true.
     if "cleanup" in options or "refresh" in options or "fail" in options:
-        resource, node = options.value("resource"), options.value("node")
-        cluster.ask(Cleanup(None if not resource else ResourceId(resource), None if not node else NodeId(node)))
+        resource = ResourceId(options.value("resource") or "") or None
+        node = NodeId(options.value("node") or "") or None
+        if "refresh" in options:
+            refresh(cluster.ask, lambda: cluster.view().cib, resource, node)
+        else:
+            cluster.ask(Cleanup(resource, node))
         return Answer()
     if "wait" in options:
         cluster.settle()

@@ -16,13 +16,11 @@ def _at_most(job: Job, count: int, least: int = 0) -> tuple[str, ...]:
 
 
 def _resource_and_node(job: Job) -> tuple[str, str]:
-    """`[RESOURCE] [node=NODE]`; the node alone is refused, because all resources are meant then."""
+    """`[RESOURCE] [node=NODE]`."""
     names = [word for word in job.words if "=" not in word]
     node = next((word.partition("=")[2] for word in job.words if word.startswith("node=")), "")
     if len(names) > 1:
         raise PcsUsage
-    if node and not names:
-        raise PcsRefused(f"name the resource, too: {job.words[0]} alone is not supported")
     return (names[0] if names else ""), node
 
 
@@ -34,7 +32,15 @@ def restart(job: Job) -> Reply:
 
 def cleanup(job: Job) -> Reply:
     """`resource cleanup [ID] [node=NODE]`."""
-    return own("resource", "cleanup", *_resource_and_node(job))
+    resource, node = _resource_and_node(job)
+    if node and not resource:
+        raise PcsRefused(f"name the resource, too: {job.words[0]} alone is not supported")
+    return own("resource", "cleanup", resource, node)
+
+
+def refresh(job: Job) -> Reply:
+    """`resource refresh [ID] [node=NODE]`."""
+    return own("resource", "refresh", *_resource_and_node(job))
 
 
 def failcount(job: Job) -> Reply:

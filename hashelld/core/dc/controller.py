@@ -34,7 +34,7 @@ from hashelld.core.effects import Effect
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.lrm.agent_log import move_notes
 from hashelld.core.lrm.lrm import Lrm
-from hashelld.core.lrm.member import CLEANUP
+from hashelld.core.lrm.member import CLEANUP, REFRESH, asks_refresh
 from hashelld.core.lrm.queues import OrderDone, OrderKey, StatusChanged
 from hashelld.core.lrm.results import UNRECORDED, is_finding
 from hashelld.core.state import NodeState
@@ -171,6 +171,8 @@ class Controller:
         order = self.orders.answered(peer, call)
         if order is None:
             return
+        if asks_refresh(order.action) and result.operation != REFRESH:
+            self._refresh_singly(order.sent_ms, peer)
         if self.orders.is_news(order, self.transition_number):
             self.nodes.replan("the last probe ended", is_routine=True)
         is_recorded = order.action.operation not in UNRECORDED
@@ -496,17 +498,26 @@ class Controller:
             if self.nodes.is_joined(node):
                 self._state.send(node, Order(call, order.action))
 
-    def clean_up(self, now: Millis, resource: ResourceId | None, nodes: tuple[NodeId, ...]) -> None:
-        """Have these nodes forget failures and history, so that resources are probed again."""
-        action = Action(kind=ActionKind.CLEAR_FAILURES, operation=CLEANUP, resource=resource)
+    def clean_up(
+        self, now: Millis, resource: ResourceId | None, nodes: tuple[NodeId, ...], *, is_refresh: bool = False
+    ) -> None:
+        """Have these nodes forget failures and history, so that resources are probed again; see `Lrm.cleanup`."""
+        meta = {REFRESH: "true"} if is_refresh else {}
+        action = Action(kind=ActionKind.CLEAR_FAILURES, operation=CLEANUP, resource=resource, meta=meta)
         for node in nodes:
             if node == self._state.node:
-                self.on_own(now, [*self._lrm.cleanup(resource)])
+                self.on_own(now, [*self._lrm.cleanup(resource, is_refresh=is_refresh)])
                 continue
             addressed = msgspec.structs.replace(action, node=node)
             call = self.orders.add(Ordered(-1, 0, addressed, self._state.incarnation_of(node), now))
             self._state.send(node, Order(call, addressed))
         self.nodes.replan("a cleanup was requested")
+
+    def _refresh_singly(self, now: Millis, node: NodeId) -> None:
+        """An older daemon has taken a refresh for a cleanup of what failed. It knows cleanups by name."""
+        status = self.nodes.statuses.get(node) or NodeStatus(node=node)
+        for resource in dict.fromkeys(result.resource for result in status.operations):
+            self.clean_up(now, resource, (node,))
 
 
 def _failure_reason(action: Action) -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Set as AbstractSet
 from typing import Final, TypeAlias
 
 import msgspec
@@ -183,31 +184,32 @@ class OperationHistory:
             return action
         return msgspec.structs.replace(action, agent=started.agent, parameters=started.parameters)
 
-    def forget(self, resource: ResourceId) -> None:
-        """Forget the results and failures of a resource."""
-        results = [op for op in self._operations if op[0] == resource]
-        counted = [op for op in self._failures if op[0] == resource]
+    def forget(self, resources: AbstractSet[ResourceId]) -> None:
+        """Forget the results and failures of these resources."""
+        results = [op for op in self._operations if op[0] in resources]
+        counted = [op for op in self._failures if op[0] in resources]
+        past = [self._last_failed.pop(name) for name in resources if name in self._last_failed]
         for operation in results:
             del self._operations[operation]
         for operation in counted:
             del self._failures[operation]
-        is_nameless = resource not in self.running and self._agents.pop(resource, None) is not None
-        if self._last_failed.pop(resource, None) is not None or results or counted or is_nameless:
+        nameless = [self._agents.pop(name) for name in resources if name in self._agents and name not in self.running]
+        if results or counted or past or nameless:
             self._changed()
 
     def remove(self, resource: ResourceId) -> None:
         """Forget a resource that is no longer configured, and that it was running."""
         self._is_gone(resource)
-        self.forget(resource)
+        self.forget({resource})
 
     def resources(self) -> frozenset[ResourceId]:
         """All resources of which something is remembered."""
         return frozenset(op[0] for op in (*self._operations, *self._failures)).union(self._last_failed)
 
-    def has_failed(self, resource: ResourceId) -> bool:
-        """Does this resource have a failure, counted or shown?"""
+    def failed(self) -> frozenset[ResourceId]:
+        """The resources that have a failure, counted or shown."""
         shown = (op for op, result in self._operations.items() if result.is_failed)
-        return resource in self._last_failed or any(op[0] == resource for op in (*self._failures, *shown))
+        return frozenset(op[0] for op in (*self._failures, *shown)).union(self._last_failed)
 
     def attribute(self, name: str) -> str | None:
         """The value of a transient attribute; None if it is not set."""

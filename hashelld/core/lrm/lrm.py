@@ -160,15 +160,17 @@ class Lrm:
             if recurring.key is not None and recurring.due is not None:
                 self._drop(recurring.key, recurring)
 
-    def cleanup(self, resource: ResourceId | None) -> list[LrmOutput]:
+    def cleanup(self, resource: ResourceId | None, *, is_refresh: bool = False) -> list[LrmOutput]:
         """Forget failures and history of a resource (of all its instances), so that it is probed again.
 
-        None: of every resource that failed. It stays known what is running, and recurring monitors continue.
+        None: of every resource that failed, or in a refresh of all. It stays known what is running, and recurring
+        monitors continue.
         """
-        for known in sorted(self._history.resources()):
-            is_meant = self._history.has_failed(known) if resource is None else without_number(known) == resource
-            if is_meant or known == resource:
-                self._history.forget(known)
+        if resource is not None:
+            meant = {known for known in self._history.resources() if resource in (known, without_number(known))}
+        else:
+            meant = set(self._history.resources() if is_refresh else self._history.failed())
+        self._history.forget(meant)
         return self._flush()
 
     def set_attribute(

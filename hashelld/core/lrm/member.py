@@ -22,6 +22,8 @@ NOT_JOINED = "not joined"
 """With this reason for a refusal, a node asks its DC to let it join again."""
 CLEANUP = "cleanup"
 """The operation of a CLEAR_FAILURES action by which the administrator clears failures and history."""
+REFRESH = "refresh"
+"""In the `meta` of such an action: all resources are meant. A daemon that knows this answers with it as operation."""
 
 _ALL = ResourceId("")
 
@@ -155,9 +157,10 @@ class Member:
 
     def clean_up(self, action: Action, key: OrderKey) -> list[Effect | OrderDone | StatusChanged]:
         """Forget failures and history of a resource (or of all), so that it is probed again."""
-        outcomes: list[Effect | OrderDone | StatusChanged] = [*self._lrm.cleanup(action.resource)]
+        is_refresh = asks_refresh(action)
+        outcomes = self._lrm.cleanup(action.resource, is_refresh=is_refresh)
         resource = action.resource if action.resource is not None else _ALL
-        outcomes.append(OrderDone(key, ActionResult(resource=resource, operation=CLEANUP)))
+        outcomes.append(OrderDone(key, ActionResult(resource=resource, operation=REFRESH if is_refresh else CLEANUP)))
         return outcomes
 
     def on_outcomes(self, now: Millis, outcomes: list[Effect | OrderDone | StatusChanged]) -> None:
@@ -240,3 +243,8 @@ class Member:
 def is_cleanup(action: Action) -> bool:
     """Is this the administrator's cleanup?"""
     return action.kind is ActionKind.CLEAR_FAILURES and action.operation == CLEANUP
+
+
+def asks_refresh(action: Action) -> bool:
+    """Is this the cleanup of all resources, failed or not?"""
+    return is_cleanup(action) and REFRESH in action.meta

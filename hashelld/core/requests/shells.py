@@ -260,10 +260,11 @@ class Requests:
         nodes = tuple(joined) if request.node is None else (request.node,)
         meant = (None,) if request.resource is None else primitives_of(state.log.cib, request.resource)
         for resource in meant:
-            dc.controller.clean_up(now, resource, nodes)
-        what = request.resource or "all resources"
-        self._record(now, dc, author, f"cleaned up {what} on {', '.join(nodes)}")
-        return Done(f"cleaned up {what} on {', '.join(nodes)}")
+            dc.controller.clean_up(now, resource, nodes, is_refresh=request.is_refresh and resource is None)
+        verb = "refreshed" if request.is_refresh else "cleaned up"
+        text = f"{verb} {request.resource or 'all resources'} on {', '.join(nodes)}"
+        self._record(now, dc, author, text)
+        return Done(text, is_refreshed=request.is_refresh)
 
     def _release(self, now: Millis, dc: Dc, author: Author, request: Cleanup) -> Done | None:
         """A cleanup that names a node ends its shutdown locks. None if there were none."""

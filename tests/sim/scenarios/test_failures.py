@@ -10,6 +10,7 @@ from tests.shell.findings.situations import DUMMY, Scene, ignored_failure
 from tests.sim.checks.witness import runs_on
 from tests.sim.machines.agents import Running
 from tests.sim.scenarios.record_steps import told_by_all
+from tests.sim.scenarios.role_steps import add_database, promoted_on
 from tests.sim.scenarios.steps import starts, status_of
 
 
@@ -128,3 +129,26 @@ def test_the_default_timeout_holds_for_operations_that_are_not_written() -> None
     scene.configure(f"primitive db {DUMMY}\nop_defaults timeout=40s", 70_000)
     assert scene.world.host(scene.home("db")).agents.running["db"] is Running.YES
     assert told_by_all(scene.world, FAILURE) == []
+
+
+@pytest.mark.parametrize(
+    ("line", "is_found"),
+    [("refresh", True), ("reprobe", True), ("refresh n2", True), ("refresh db", True), ("refresh n3", False),
+     ("cleanup", False)],
+)  # fmt: skip
+def test_a_refresh_finds_what_was_started_by_hand(line: str, is_found: bool) -> None:
+    scene = database()
+    scene.world.checkers.excused.add(scene.world.host("n2").name)
+    scene.world.host("n2").agents.running["db"] = Running.YES
+    assert runs_on(scene.run(f"resource {line}", 15_000).world, "db") == (["n1"] if is_found else ["n1", "n2"])
+
+
+def test_a_refresh_interrupts_nothing() -> None:
+    scene = Scene()
+    add_database(scene.world, notify=True, agent="Stateful")
+    since_ms, promoted = scene.wait().world.timeline.now, promoted_on(scene.world)
+    scene.slows("db", "monitor", 900).run("resource refresh")
+    assert [one for one in scene.world.checkers.starts if one[0] >= since_ms] == []
+    assert promoted_on(scene.world) == promoted != []
+    for view in status_of(scene.world, scene.viewer).nodes:
+        assert {one.operation for one in view.status.operations} == {"monitor"}

@@ -23,6 +23,8 @@ OWN = "hashell's own command: "
         ("resource move web node2", "resource move web node2"),
         ("resource move-with-constraint web node2", "resource move web node2 --keep"),
         ("resource cleanup web node=node1", "resource cleanup web node1"),
+        ("resource refresh", "resource refresh"),
+        ("resource refresh node=node1", "resource refresh node1"),
         ("resource restart web", "resource restart web"),
         ("node standby node2", "node standby node2"),
         ("stonith fence node3", "node fence node3 --yes"),
