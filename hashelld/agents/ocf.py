@@ -81,6 +81,7 @@ def _environment(action: Action, node: NodeId, around: Surroundings) -> dict[str
         "OCF_RESOURCE_TYPE": action.agent.type,
         "OCF_RESOURCE_PROVIDER": action.agent.provider,
         "OCF_EXIT_REASON_PREFIX": _REASON_PREFIX,
+        "OCF_OUTPUT_FORMAT": "text",
         "OCF_CHECK_LEVEL": action.parameters.get("OCF_CHECK_LEVEL", action.meta.get("OCF_CHECK_LEVEL", "0")),
         "OCF_RESKEY_crm_feature_set": FEATURE_SET,
         **{f"OCF_RESKEY_CRM_meta_{name.replace('-', '_')}": value for name, value in meta.items()},

@@ -43,6 +43,7 @@ def test_the_environment_is_ocf_1_1():
         "OCF_RESKEY_CRM_meta_clone_max": "2",
         "OCF_RESKEY_CRM_meta_notify_type": "pre",
         "OCF_CHECK_LEVEL": "0",
+        "OCF_OUTPUT_FORMAT": "text",
         "HA_RSCTMP": "/run/test",
         "EXTRA": "1",
     }.items() <= environment.items()

@@ -23,6 +23,7 @@ from hashelld.cib.resources import clone_of
 from hashelld.core.dc.orders import Orders
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.ids import NodeId, ResourceId, without_number
+from hashelld.policy.actions.notifications import notify_meta
 from hashelld.policy.graph import Placed, Transition
 
 
@@ -89,7 +90,7 @@ class _Rounds:
             is_missing = (action.resource, action.node) in missing
             is_after = action.meta["notify_type"] == "post"
             if (is_after and not (is_missing and task == "start")) or (is_missing and task == "stop"):
-                after = {"notify_type": "post", "notify_key_type": "post", **self._lists_without(task, missing)}
+                after = notify_meta("post", task) | self._lists_without(task, missing)
                 yield replace(action, meta=action.meta | after, after=())
 
     def _lists_without(self, task: str, missing: set[tuple[ResourceId | None, NodeId | None]]) -> dict[str, str]:

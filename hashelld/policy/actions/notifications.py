@@ -68,6 +68,12 @@ def _await_round(graph: Graph, clone: Item, task: str) -> None:
                     step.flags |= BUSY
 
 
+def notify_meta(kind: str, task: str) -> dict[str, str]:
+    """What tells an agent which notification it gets: `pre` or `post`, and of which task."""
+    key = task if kind == "pre" else _DONE[task]
+    return {"notify_type": kind, "notify_operation": task, "notify_key_type": kind, "notify_key_operation": key}
+
+
 def _notifies(item: Item) -> bool:
     return item.kind is Kind.CLONE and item.notifies
 
@@ -151,7 +157,7 @@ def _operation(
     if found is None:
         found = graph.add(ActionKind.RESOURCE, item, node, "notify", OPTIONAL | RUNNABLE)
         found.op = item.ops.get(("notify", 0))
-        found.meta.update(notify_type=kind, notify_operation=task, notify_key_type=kind, notify_key_operation=task)
+        found.meta.update(notify_meta(kind, task))
     if not after.flags & OPTIONAL:
         found.flags &= ~OPTIONAL
     graph.link(after, found, Edge.SEQUENCE)

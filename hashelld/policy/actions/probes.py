@@ -16,6 +16,7 @@ from hashelld.policy.ordering.steps import BUSY, RUNNABLE, Edge, Step
 from hashelld.policy.state.items import Item, is_discovered
 from hashelld.policy.state.node import Node
 from hashelld.policy.state.operation import Op
+from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind, Stage
 
 
@@ -119,7 +120,7 @@ class Prober:
         if item.is_removed or (item.container is not None and not item.is_remote_connection):
             return
         known, is_free = item.known, not (item.discovery or item.is_exclusive or top.is_exclusive)
-        op = _probe_op(item)
+        op = _probe_op(self._maker.situation, item)
         add, probes = self._graph.add, []
         for node in nodes:
             at = node.index
@@ -155,10 +156,14 @@ class Prober:
 
     def _link(self, top: Item, item: Item, probes: list[Step]) -> None:
         after = top if top.kind is Kind.CLONE else item
-        starts, reloads = self._waiting(after, "start"), self._graph.find(item, "reload-agent")
+        starts, later = self._waiting(after, "start"), self._graph.find(item, "reload-agent")
         if self._is_own and after.kind is Kind.CLONE and after.is_promotable:
             # A daemon that ended may have left a promoted instance on a node that was not fenced.
             starts = [*starts, *self._waiting(after, "promote")]
+        if self._is_own and after.kind is Kind.CLONE and after.notifies:
+            # An instance that was not probed seems to be stopped. Its start is announced when that is certain.
+            tasks = ("start", "promote") if after.is_promotable else ("start",)
+            later = [*later, *(self._graph.event(after, f"pre_notify_{task}") for task in tasks)]
         is_active: bool | None = None
         link = self._graph.link
         for probe in probes:
@@ -168,8 +173,8 @@ class Prober:
                 edge = edge if is_active else _BLOCKS
             for start in starts:
                 link(probe, start, edge)
-            for reload in reloads:
-                link(probe, reload, Edge.SEQUENCE)
+            for step in later:
+                link(probe, step, Edge.SEQUENCE)
 
     def _waiting(self, item: Item, task: str) -> list[Step]:
         return self._graph.find(item, task) if item.kind is Kind.PRIMITIVE else [self._graph.event(item, task)]
@@ -202,8 +207,8 @@ def _will_stop(guest: Item, node: Node) -> bool:
     return guest.stage > Stage.STOPPED and guest.home is not None and guest.home not in guest.active
 
 
-def _probe_op(item: Item) -> Op | None:
-    """The options of a probe: its own, or the timeout of the most frequent monitor."""
+def _probe_op(situation: Situation, item: Item) -> Op | None:
+    """The options of a probe: its own, or the defaults with the timeout of the most frequent monitor."""
     found = item.ops.get(("monitor", 0))
     if found is not None:
         return found
@@ -211,4 +216,4 @@ def _probe_op(item: Item) -> Op | None:
     if not monitors:
         return None
     nearest = min(monitors, key=lambda op: op.interval_ms)
-    return Op("monitor", 0, timeout_ms=nearest.timeout_ms)
+    return Op("monitor", 0, timeout_ms=nearest.timeout_ms, meta=situation.operation(item, "monitor").meta)

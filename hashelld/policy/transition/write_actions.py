@@ -85,7 +85,8 @@ class Writer:
         return found
 
     def _meta_of(self, step: Step, item: Item, op: Op, node: NodeId | None) -> dict[str, str]:
-        meta = {"name": step.task, "interval": str(step.interval_ms), "timeout": str(op.timeout_ms)}
+        meta = {name.replace("-", "_"): value for name, value in op.meta.items()}
+        meta.update(name=step.task, interval=str(step.interval_ms), timeout=str(op.timeout_ms))
         if node is not None:
             meta["on_node"] = node
         if step.task == "start" and not self._situation.settings.start_failure_is_fatal:
