@@ -24,7 +24,7 @@ VIRTUAL: Final = (*SIMULATED, "tests/properties/")
 """These tests only compute."""
 WITH_TIME_LIMITS: Final = ("tests/sim/test_waiting.py",)
 """Except these: the shell counts the time of `--wait` in real seconds."""
-LONGEST: Final = ("tests/install/", "tests/pacemaker/")
+LONGEST: Final = ("tests/install/", "tests/pacemaker/", "tests/compare/")
 """The slow tests that start first, so that the run does not end with one worker busy and the other idle."""
 
 

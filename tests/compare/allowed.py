@@ -1,0 +1,95 @@
+"""The differences that hashelld has on purpose. Each is a row of the table in hashelld-agents(7)."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from tests.compare.judge import ABSENT, Difference
+
+
+ALWAYS_SET = {"CRM_meta_name", "CRM_meta_interval", "CRM_meta_op_target_rc", "CRM_meta_interleave"}
+ALWAYS_SET |= {"CRM_meta_start_failure_is_fatal", "OCF_CHECK_LEVEL", "OCF_RESKEY_OCF_CHECK_LEVEL"}
+
+
+def _is_always_set(found: Difference) -> bool:
+    return found.kind == "variable" and found.subject in ALWAYS_SET and found.theirs == ABSENT
+
+
+def _is_node_id(found: Difference) -> bool:
+    return found.subject == "CRM_meta_on_node_uuid" and found.ours == f"node{found.theirs}"
+
+
+def _is_feature_set(found: Difference) -> bool:
+    return found.subject.endswith("feature_set") and found.ours == "3.16.2"
+
+
+def _lacks_void_notifications(found: Difference) -> bool:
+    return found.kind == "calls" and _agree(_words(found.ours), _words(found.theirs))
+
+
+def _agree(ours: list[str], theirs: list[str]) -> bool:
+    """Are the calls the same, if Pacemaker's lose some notifications of actions that then did not happen?"""
+    left = list(ours)
+    for at in reversed(range(len(theirs))):
+        if left[-1:] == [theirs[at]]:
+            left.pop()
+        elif not _is_void(theirs[at], theirs[at + 1 :]):
+            return False
+    return not left
+
+
+def _is_void(call: str, later: list[str]) -> bool:
+    when, _, action = call.partition("=")[0].partition("-")
+    following = next((word for word in later if word.partition("=")[0].rpartition("-")[2] == action), call)
+    return when == "pre" and following.startswith("pre-")
+
+
+def _has_one_more_probe(found: Difference) -> bool:
+    first, *others = _words(found.ours) or [""]
+    return found.kind == "calls" and first.partition("=")[0] == "probe" and _agree(others, _words(found.theirs))
+
+
+def _is_probe_after_crash(found: Difference) -> bool:
+    return _has_one_more_probe(found) and found.step == f"crash {found.subject.split()[1]}"
+
+
+def _is_probe_after_cleanup(found: Difference) -> bool:
+    return _has_one_more_probe(found) and found.step.startswith("hashell resource cleanup ")
+
+
+def _plans_to_promote_again(found: Difference) -> bool:
+    node = found.ours.rpartition("@")[2]
+    has_failed = any(call.startswith("promote of ") and call.endswith(f" on {node}") for call in found.failed)
+    return found.subject.startswith("CRM_meta_notify_promote_") and has_failed
+
+
+def _is_unset_parameter(found: Difference) -> bool:
+    return "--get-parameter" in found.subject and (found.ours, found.theirs) == ("exit 105", "exit 0")
+
+
+def _is_reason(found: Difference) -> bool:
+    is_timeout = found.ours.startswith("timed out") and "did not complete" in found.theirs
+    return found.subject.endswith(" exitreason") and (is_timeout or not found.theirs)
+
+
+def _words(calls: str) -> list[str]:
+    return [] if calls == ABSENT else calls.split()
+
+
+ALLOWED: dict[str, Callable[[Difference], bool]] = {
+    "More variables": _is_always_set,
+    "Node ID": _is_node_id,
+    "Feature set": _is_feature_set,
+    "Fewer notifications": _lacks_void_notifications,
+    "Lists of a whole recovery": lambda found: found.kind == "old list",
+    "Failed promotion": _plans_to_promote_again,
+    "Cleanup": _is_probe_after_cleanup,
+    "Unset parameter": _is_unset_parameter,
+    "Reason of a failure": _is_reason,
+    "Killed daemon": _is_probe_after_crash,
+}
+"""By the first cell of its row: how to know the difference."""
+
+
+def is_allowed(difference: Difference) -> bool:
+    return any(matches(difference) for matches in ALLOWED.values())
