@@ -35,6 +35,13 @@ WRITTEN_BY_CLUSTER: Final = frozenset(
     {"cluster-infrastructure", "cluster-name", "dc-version", "have-watchdog", "last-lrm-refresh"}
 )
 """The properties that Pacemaker sets itself."""
+READ_WITHOUT_RULES: Final = frozenset(
+    {
+        *(FENCING, MAINTENANCE, NO_QUORUM_POLICY, WATCHDOG_TIMEOUT, ACLS, "transition-delay", "fence-reaction"),
+        *("stonith-action", "stonith-timeout", "stonith-max-attempts", "concurrent-fencing", "priority-fencing-delay"),
+    }
+)
+"""The properties that daemons read through `properties`, where no rule is evaluated."""
 _DIGITS_MAX: Final = 18
 
 
@@ -103,7 +110,9 @@ class ClusterProperties(msgspec.Struct, frozen=True, kw_only=True):
     """How long a node may be a member without joining; 0 means any time."""
     batch_limit: int
     node_action_limit: int
-    """Both limits are 0 if none is set."""
+    migration_limit: int
+    """The three limits are 0 if none is set."""
+    transition_delay_ms: int
     locks_on_shutdown: bool
     lock_limit_ms: int
     recheck_ms: int
@@ -200,6 +209,8 @@ def read_properties(written: Mapping[str, str]) -> ClusterProperties:
         pending_timeout_ms=_span_ms(values, "node-pending-timeout"),
         batch_limit=_count(values, "batch-limit"),
         node_action_limit=_count(values, "node-action-limit"),
+        migration_limit=_count(values, "migration-limit"),
+        transition_delay_ms=_span_ms(values, "transition-delay"),
         locks_on_shutdown=_flag(values, "shutdown-lock"),
         lock_limit_ms=_span_ms(values, "shutdown-lock-limit"),
         recheck_ms=_span_ms(values, RECHECK),
@@ -251,7 +262,7 @@ def _score(values: Values, name: str) -> Score:
 def _count(values: Values, name: str) -> int:
     """A number of things; the default if it is negative or too long to be one."""
     word = _word(values, name).removeprefix("+")
-    return int(word if word.isdecimal() and len(word) <= _DIGITS_MAX else _word(Values({}), name))
+    return max(0, int(word if word.isdecimal() and len(word) <= _DIGITS_MAX else _word(Values({}), name)))
 
 
 def _span_ms(values: Values, name: str) -> int:

@@ -6,17 +6,15 @@ Rule: an action begins when everything that it waits for is done. After a failur
 from __future__ import annotations
 
 import heapq
-from collections import Counter
 from collections.abc import Iterable
 from typing import Final
 
+from hashelld.core.load import Limits, Load, is_limited
 from hashelld.model.action import LEFT_RUNNING, Action, ActionKind
 from hashelld.model.ids import NodeId
 from hashelld.policy.graph import Transition
 
 
-_UNLIMITED: Final = frozenset({ActionKind.FENCE, ActionKind.SHUTDOWN, ActionKind.PSEUDO})
-"""They put no load on a node, and need not wait for others."""
 ENDING: Final = frozenset({"stop", "demote", "migrate_to"})
 """Operations after which less is running."""
 
@@ -33,25 +31,19 @@ class TransitionRun:
         "_done",
         "_free",
         "_in_flight",
-        "_in_flight_max",
         "_is_aborted",
         "_limited",
-        "_load",
-        "_load_of",
-        "_on_node_max",
+        "_limits",
         "_restarts",
         "_transition",
         "_unlock",
     )
 
-    def __init__(self, transition: Transition, in_flight_max: int, on_node_max: int = 0) -> None:
-        """At most so many resource actions are under way at once, in the cluster and on each node (0: no limit)."""
-        assert in_flight_max > 0
+    def __init__(self, transition: Transition, limits: Limits) -> None:
+        assert limits.in_cluster > 0
         actions = transition.actions
         self._transition = transition
-        self._in_flight_max = in_flight_max
-        self._on_node_max = on_node_max or in_flight_max
-        self._load_of: Counter[NodeId | None] = Counter()
+        self._limits = limits
         self._blockers = [len(set(action.after)) for action in actions]
         self._unlock: list[list[int]] = [[] for _ in actions]
         for index, action in enumerate(actions):
@@ -62,7 +54,6 @@ class TransitionRun:
         self._limited: list[int] = []
         self._in_flight: set[int] = set()
         self._restarts = _prompt_restarts(actions, self._unlock)
-        self._load = 0
         self._done = 0
         self._is_aborted = False
         roots = [index for index, blockers in enumerate(self._blockers) if blockers == 0]
@@ -71,7 +62,10 @@ class TransitionRun:
             self._queue(index)
 
     def ready(
-        self, unsettled: frozenset[NodeId] = frozenset(), looked_at: frozenset[NodeId] = frozenset()
+        self,
+        unsettled: frozenset[NodeId] = frozenset(),
+        looked_at: frozenset[NodeId] = frozenset(),
+        others: Iterable[Action] = (),
     ) -> list[tuple[int, Action]]:
         """The actions to dispatch now; they are under way until `on_done`. Pseudo actions complete here.
 
@@ -79,6 +73,8 @@ class TransitionRun:
         earlier one: `looked_at`): what a probe finds may have to stop first. Until all probes are done, nothing is
         stopped on other nodes either, unless it can start there again meanwhile: a resource that was not probed yet
         seems to be stopped, and its node seems to have room, so the reason for the stop may be a mistake.
+
+        `others` are under way for earlier transitions, and count against the limits.
         """
         begun: list[int] = []
         while self._free:
@@ -90,16 +86,16 @@ class TransitionRun:
         waiting: list[int] = []
         actions = self._transition.actions
         looked_at |= under_first_look(actions[index] for index in (*self._in_flight, *self._limited))
-        while self._limited and self._load < self._in_flight_max:
+        load = Load(self._limits, (*others, *(actions[index] for index in self._in_flight)) if self._limited else ())
+        while self._limited and not load.is_full:
             index = heapq.heappop(self._limited)
             node = actions[index].node
             is_open = node in unsettled or node in looked_at or (bool(looked_at) and index not in self._restarts)
-            if (is_open and actions[index].operation in ENDING) or self._load_of[node] >= self._on_node_max:
+            if (is_open and actions[index].operation in ENDING) or not load.fits(actions[index]):
                 waiting.append(index)
                 continue
             begun.append(index)
-            self._load += 1
-            self._load_of[node] += 1
+            load.add(actions[index])
         if waiting:
             self._limited = sorted((*waiting, *self._limited))
         self._in_flight.update(begun)
@@ -130,10 +126,6 @@ class TransitionRun:
         if index not in self._in_flight:
             return False
         self._in_flight.discard(index)
-        action = self._transition.actions[index]
-        if action.kind not in _UNLIMITED:
-            self._load -= 1
-            self._load_of[action.node] -= 1
         return True
 
     @property
@@ -164,8 +156,7 @@ class TransitionRun:
     def _queue(self, index: int) -> None:
         if self._is_aborted:
             return
-        is_limited = self._transition.actions[index].kind not in _UNLIMITED
-        heapq.heappush(self._limited if is_limited else self._free, index)
+        heapq.heappush(self._limited if is_limited(self._transition.actions[index]) else self._free, index)
 
     def _complete(self, index: int) -> None:
         self._done += 1

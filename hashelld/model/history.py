@@ -86,6 +86,8 @@ class ActionResult(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     migrate_target: NodeId | None = None
     good_ms: int = 0
     """If a recurring monitor failed: when it succeeded last (wall-clock milliseconds)."""
+    is_final: bool = False
+    """It is a stop after which the resource stays stopped (multiple-active=stop_only)."""
     version: str = ""
     """The crm_feature_set of the transition to which the operation belonged."""
     transition: str = ""

@@ -37,6 +37,15 @@ def read_moment(text: str) -> Seconds | None:
     return None if time is None else (day - _EPOCH) * _DAY_S + time
 
 
+def read_origin(text: str, now: Seconds) -> Seconds | None:
+    """Like `read_moment`, but a time without a date (`02:00`, `T02:00:00`) is read as that time of today."""
+    moment = read_moment(text)
+    if moment is not None:
+        return moment
+    time = _time(text.strip().removeprefix("T"))
+    return None if time is None else now - now % _DAY_S + time
+
+
 def _split(text: str) -> tuple[str, str]:
     end = next((at for at, char in enumerate(text) if char in "Tt" or char.isspace()), len(text))
     return text[:end], text[end + 1 :].strip()

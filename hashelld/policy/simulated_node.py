@@ -7,7 +7,7 @@ from typing import Final
 
 import msgspec
 
-from hashelld.model.action import Action
+from hashelld.model.action import FINAL_STOP, Action
 from hashelld.model.history import (
     OCF_ERR_INSTALLED,
     OCF_FAILED_PROMOTED,
@@ -237,6 +237,7 @@ def _result(action: Action, rc: int | None, now_ms: int) -> ActionResult:
         started_ms=now_ms,
         ended_ms=now_ms,
         digest=action.digest,
+        is_final=FINAL_STOP in action.meta,
         migrate_source=None if source is None else NodeId(source),
         migrate_target=None if target is None else NodeId(target),
     )

@@ -5,6 +5,7 @@ from __future__ import annotations
 import msgspec
 import pytest
 
+from hashelld.core.load import Limits
 from hashelld.core.transition import TransitionRun, under_first_look
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.ids import NodeId, ResourceId
@@ -16,7 +17,7 @@ def step(*after: int, kind: ActionKind = ActionKind.RESOURCE) -> Action:
 
 
 def execution(*actions: Action, at_once: int = 30) -> TransitionRun:
-    return TransitionRun(Transition(actions=actions), at_once)
+    return TransitionRun(Transition(actions=actions), Limits(at_once))
 
 
 def indexes(run: TransitionRun) -> list[int]:
@@ -94,7 +95,7 @@ def test_a_restart_does_not_begin_during_a_probe_if_it_could_not_end(operation: 
 
 def test_the_limit_of_actions_on_a_node():
     there = msgspec.structs.replace(step(), node=NodeId("m"))
-    run = TransitionRun(Transition(actions=(step(), step(), step(), there, step())), 3, 1)
+    run = TransitionRun(Transition(actions=(step(), step(), step(), there, step())), Limits(3, 1))
     assert indexes(run) == [0, 3]
     assert indexes(run) == []
     run.on_done(3, True)

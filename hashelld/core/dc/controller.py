@@ -19,12 +19,12 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.maintenance import may_leave_running
-from hashelld.cib.properties import properties
 from hashelld.core.dc.fencing import DcFencing
 from hashelld.core.dc.moves import Moves
 from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.dc.notifications import Notifications
 from hashelld.core.dc.orders import Ordered, unsettled
+from hashelld.core.dc.pace import Pace
 from hashelld.core.dc.replanning import ReplacedPlans
 from hashelld.core.dc.summary import Phase, Summary
 from hashelld.core.dc.surprises import Surprises
@@ -94,6 +94,7 @@ class Controller:
         """When the newest plan was made."""
         self._plan_after_ms: Millis = 0
         """No new plan before this time, whatever changes."""
+        self._pace = Pace(state, cluster_nodes)
         self._wake_wall_ms: int | None = None
         """When the newest plan becomes outdated by time alone, for example by a rule or a failure-timeout."""
         self.dc_fencing = DcFencing(self, state, cluster_nodes, fencer)
@@ -144,7 +145,7 @@ class Controller:
 
     def is_planning_due(self, now: Millis) -> bool:
         """Did something change, and is enough known to plan?"""
-        return self._has_to_plan and now >= self._plan_after_ms
+        return self._has_to_plan and now >= max(self._plan_after_ms, self._pace.plan_after_ms)
 
     @property
     def _has_to_plan(self) -> bool:
@@ -159,7 +160,7 @@ class Controller:
         """When something is due because time has passed."""
         moments = [order.sent_ms + self._state.settings.again_ms for _, order in self.orders.sent(self._state.node)]
         if self._has_to_plan:
-            moments.append(max(self._plan_after_ms, now))
+            moments.append(max(self._plan_after_ms, self._pace.plan_after_ms, now))
         if self._wake_wall_ms is not None:
             moments.append(self._wake_wall_ms - self._state.wall_offset_ms)
         return min(moments, default=None)
@@ -353,6 +354,7 @@ class Controller:
         self._notify_late(now, wall_ms)
         if self.nodes.needs_plan and self._execution is not None:
             self._give_up("its input changed")
+        self._pace.on_time(now)
         if self.is_planning_due(now):
             self._plan(now, wall_ms, is_leaving=is_leaving)
         self._walk(now, wall_ms)
@@ -364,6 +366,7 @@ class Controller:
         if self.nodes.disturbances and (self._is_abandoned or self.orders):
             self._replaced.on_replaced(now, self.nodes.disturbances, (order.action.label for order in self.orders))
         self.plan_reasons = self.nodes.take_replan_reasons()
+        self._pace.on_planned()
         self._has_news, self._is_abandoned, self._planned_ms = False, False, now
         view = self.nodes.view(now, wall_ms, self._lrm.status(), is_leaving=is_leaving)
         self._notifications.close()  # Again: a node may have been fenced since the last transition ended.
@@ -374,9 +377,7 @@ class Controller:
         self.transition_number += 1
         self._wake_wall_ms = transition.wake_ms
         if transition.actions:
-            limits = properties(view.cib)
-            batch_max = limits.batch_limit or self._state.settings.plan_batch_max
-            self._execution = TransitionRun(transition, batch_max, limits.node_action_limit)
+            self._execution = TransitionRun(transition, self._pace.limits(view))
             self._state.note(
                 "plan.made",
                 number=self.transition_number,
@@ -396,7 +397,7 @@ class Controller:
         """Begin the actions that are ready, and those that become ready because others end at once."""
         while (execution := self._execution) is not None:
             ending = unsettled(self.orders, self.transition_number, self._transition)
-            ready = execution.ready(ending, self.orders.looked_at)
+            ready = execution.ready(ending, self.orders.looked_at, self._pace.left_over(self.transition_number))
             for index, action in ready:
                 if self._execution is not execution:
                     return  # An action before this one failed at once, which ended the transition.

@@ -25,6 +25,7 @@ from typing import TYPE_CHECKING, Final, Protocol
 from msgspec.structs import replace
 
 from hashelld.agents.fence import PLUG
+from hashelld.cib.properties import properties
 from hashelld.core.dc.handover import successor as next_dc
 from hashelld.core.dc.handover import successors
 from hashelld.core.dc.nodes import Wait
@@ -149,6 +150,8 @@ class DcFencing:
         self.reasons: dict[NodeId, str] = {}
         """Why nodes were last fenced."""
         self.survivors = Survivors(state, fencer.history)
+        self._is_queuing = False
+        """A planned fencing waits for that of another node to end."""
 
     # -- against a node
 
@@ -167,8 +170,14 @@ class DcFencing:
             pass  # A device has reported success already. This action ends when `Survivors` has judged that.
         elif self.survivors.has_given_up(action.node):
             self._nodes.fence_requests.discard(action.node)  # This action waits until the cluster changes.
+        elif device is None and self._has_to_queue(action.node):
+            self._is_queuing = True
         elif self._may_touch(now, index, action.node):
             self._fence(now, wall_ms, action, action.node, device)
+
+    def _has_to_queue(self, node: NodeId) -> bool:
+        """concurrent-fencing=false: a plan orders its own fencings, but that of an earlier plan may still go on."""
+        return not properties(self._state.log.cib).is_fencing_concurrent and self._fencer.is_fencing_another(node)
 
     def _rest(self, now: Millis, index: int) -> None:
         """The action cannot be carried out now: let it fail, and plan again after a keepalive."""
@@ -247,6 +256,9 @@ class DcFencing:
 
     def on_fenced(self, now: Millis, wall_ms: int, result: FencingDone) -> None:
         """A request to fence a node, or to cut off its access, has ended."""
+        if self._is_queuing:
+            self._is_queuing = False
+            self._nodes.replan(f"fencing of {result.target} ended", is_routine=True)
         done = self.survivors.judge(now, result)
         if done is not None:
             self._conclude(now, wall_ms, done)

@@ -227,6 +227,10 @@ class Fencer:
         due_ms = min((moment for moment in delays if moment is not None), default=None)
         return (FENCING if due_ms is None else FENCING_DELAY), due_ms
 
+    def is_fencing_another(self, target: NodeId) -> bool:
+        """Are devices at work to switch off another node than this one?"""
+        return any(request.target != target and request.path is None for request in self._requests.values())
+
     def is_called(self, target: NodeId) -> bool:
         """Was a device called for this node, and is its result still missing?"""
         is_ending = self._watchdog_fencing is not None and self._watchdog_fencing.is_told(target)

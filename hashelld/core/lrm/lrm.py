@@ -18,6 +18,7 @@ from hashelld.core.log_events import MESSAGES
 from hashelld.core.lrm.agent_log import move_notes, said
 from hashelld.core.lrm.attributes import Attributes
 from hashelld.core.lrm.devices import StartedDevices
+from hashelld.core.lrm.first_run import AWAITED_MAX_MS, first_delay_ms
 from hashelld.core.lrm.history import Operation, OperationHistory
 from hashelld.core.lrm.queues import (
     Job,
@@ -236,8 +237,8 @@ class Lrm:
             self._end_recurring(now, wall_ms, operation)
             recurring = Recurring(action, None, key, last=None if replaced is None else replaced.last)
             self._recurring[operation] = recurring
-            if action.start_delay_ms > 0:
-                self._wake_at(now + action.start_delay_ms, resource, recurring)
+            if delay_ms := first_delay_ms(action, wall_ms):
+                self._postpone(now, wall_ms, recurring, delay_ms)
                 return
             self._queue(resource).jobs.append(Job(action, key, now, recurring))
         else:
@@ -331,6 +332,17 @@ class Lrm:
         self._out.append(OrderDone(key, result))
 
     # Recurring monitors.
+
+    def _postpone(self, now: Millis, wall_ms: int, recurring: Recurring, delay_ms: Millis) -> None:
+        """Let the first run wait. If that takes long, the history says meanwhile that the monitor is set up."""
+        action, key = recurring.action, recurring.key
+        self._wake_at(now + delay_ms, resource_of(action), recurring)
+        if delay_ms > AWAITED_MAX_MS and key is not None:
+            self._calls += 1
+            result = result_of(Began(action, self._calls, wall_ms), wall_ms, OpStatus.COMPLETE, action.expected_rc)
+            self._history.put(result)
+            recurring.key = None
+            self._answer(key, result)
 
     def _schedule_next(self, now: Millis, run: Run) -> None:
         recurring = run.job.recurring

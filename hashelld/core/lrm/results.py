@@ -11,7 +11,7 @@ from hashelld.agents.kinds import Exists, Read, Surroundings
 from hashelld.agents.ocf import agent_path, last_words, reloadable
 from hashelld.cib.digest import restart_digest
 from hashelld.core.events import AgentEnded
-from hashelld.model.action import Action
+from hashelld.model.action import FINAL_STOP, Action
 from hashelld.model.duration import format_duration
 from hashelld.model.history import (
     LAST_WORDS,
@@ -99,6 +99,7 @@ def local_result(action: Action, wall_ms: int) -> ActionResult:
         interval_ms=action.interval_ms,
         started_ms=wall_ms,
         ended_ms=wall_ms,
+        is_final=FINAL_STOP in action.meta,
         migrate_source=None if source is None else NodeId(source),
         migrate_target=None if target is None else NodeId(target),
     )

@@ -12,6 +12,7 @@ from typing import Final
 import msgspec
 
 from hashelld.core.effects import Effect
+from hashelld.core.load import Limits
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.own_probes import OwnProbes
 from hashelld.core.lrm.queues import OrderDone, OrderKey, StatusChanged, resource_of
@@ -96,7 +97,7 @@ class StopAll:
         unknown = self._probes.under_way().union(resource_of(probe) for probe in self._to_probe)
         self._awaited.update(unknown)
         transition = independent_of(self._down(unknown, only_demote=only_demote), unknown)
-        self._execution = TransitionRun(transition, self._state.settings.plan_batch_max)
+        self._execution = TransitionRun(transition, Limits(self._state.settings.plan_batch_max))
         self._walk(now)
         self._probe(now)
 

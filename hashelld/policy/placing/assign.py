@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from hashelld.cib.properties import NoQuorum
 from hashelld.model.score import INFINITY, Score
+from hashelld.policy.history.stop_only import was_stopped_for_good
 from hashelld.policy.placing.apply_colocation import apply_tie
 from hashelld.policy.placing.bundles import assign_bundle
 from hashelld.policy.placing.clones import assign_clone
@@ -53,9 +54,20 @@ def _limit(situation: Situation, item: Item) -> None:
         item.why_stopped = "not configured any more"
         if situation.settings.stops_removed:
             item.table.ban()
-    if item.multiple_active == "stop_only" and len(_counted(situation, item)) > 1:
+    if item.multiple_active == "stop_only":
+        _stop_only(situation, item)
+
+
+def _stop_only(situation: Situation, item: Item) -> None:
+    if len(_counted(situation, item)) > 1:
         item.why_stopped = "active on several nodes, and multiple-active is stop_only"
-        item.table.ban()
+    elif was_stopped_for_good(item):
+        advice = f"run resource cleanup {item.base_id}"
+        item.why_stopped = f"was active on several nodes, and multiple-active is stop_only; {advice}"
+    else:
+        return
+    item.is_stopped_for_good = True
+    item.table.ban()
 
 
 def _counted(situation: Situation, item: Item) -> list[int]:

@@ -92,6 +92,8 @@ class Item:
     """After an ignored failure, Pacemaker disregards migration-threshold. hashelld disregards only that failure."""
     is_blocked: bool = False
     block_reason: str = ""
+    is_stopped_for_good: bool = False
+    """It is or was active on several nodes, and multiple-active is stop_only."""
     stays_stopped: str = ""
     """Why a failure keeps it stopped (on-fail=stop); its target is then Stopped."""
     stage: Stage = Stage.STOPPED

@@ -35,3 +35,8 @@ class Op:
         """The operation's own parameters."""
         self.meta = meta or {}
         """All options of the operation, including defaults."""
+
+    @property
+    def origin(self) -> str:
+        """The interval-origin of a recurring operation, as written; empty if it has none."""
+        return self.meta.get("interval-origin", "") if self.interval_ms else ""

@@ -65,4 +65,5 @@ def own_restart_digest(situation: Situation, item: Item, node: int, result: Acti
 def own_operation_digest(situation: Situation, item: Item, op: Op, node: int) -> str:
     """The same of a recurring operation."""
     own = own_digest(situation, item, node)
-    return digest((own, op.name, op.interval_ms, op.timeout_ms, op.start_delay_ms, op.params))
+    origin = (op.origin,) if op.origin else ()  # Without one, the digest is that of earlier releases.
+    return digest((own, op.name, op.interval_ms, op.timeout_ms, op.start_delay_ms, op.params, *origin))

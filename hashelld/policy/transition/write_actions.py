@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hashelld.model.action import Action, ActionKind
+from hashelld.model.action import FINAL_STOP, INTERVAL_ORIGIN, Action, ActionKind
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.policy.digests import all_digest
 from hashelld.policy.ordering.remote import host_for
@@ -91,12 +91,9 @@ class Writer:
             meta["on_node"] = node
         if step.task == "start" and not self._situation.settings.start_failure_is_fatal:
             meta["start-failure-is-fatal"] = "false"
-        if op.role:
-            meta["role"] = op.role.capitalize()
-        if op.on_fail:
-            meta["on_fail"] = op.on_fail
-        if op.start_delay_ms:
-            meta["start_delay"] = str(op.start_delay_ms)
+        if step.task == "stop" and item.is_stopped_for_good and not self._situation.view.feature_set:
+            meta[FINAL_STOP] = "true"
+        _add_options(meta, op)
         if step.expected_rc:
             meta["op_target_rc"] = str(step.expected_rc)
         if item.parent is not None:
@@ -111,6 +108,17 @@ class Writer:
         if found is None:
             found = self._meta[item.index] = _clone_meta(item)
         return found
+
+
+def _add_options(meta: dict[str, str], op: Op) -> None:
+    if op.role:
+        meta["role"] = op.role.capitalize()
+    if op.on_fail:
+        meta["on_fail"] = op.on_fail
+    if op.start_delay_ms:
+        meta["start_delay"] = str(op.start_delay_ms)
+    if op.origin:
+        meta[INTERVAL_ORIGIN] = op.origin
 
 
 def _clone_meta(item: Item) -> dict[str, str]:

@@ -18,6 +18,7 @@ from hashelld.core.dc.arrivals import Arrivals
 from hashelld.core.dc.orders import Ordered, Orders, unsettled
 from hashelld.core.effects import KillAgent, RunAgent
 from hashelld.core.events import AgentEnded
+from hashelld.core.load import Limits
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.queues import LrmOutput, OrderDone, OrderKey, StatusChanged
 from hashelld.core.settings import Settings
@@ -152,7 +153,7 @@ class DryRun:
             if self._execution is None or (self._execution.is_finished and self._execution.has_effects):
                 self._plans += 1
                 self._transition = plan(self.view())
-                self._execution = TransitionRun(self._transition, RESULTS_MAX)
+                self._execution = TransitionRun(self._transition, Limits(RESULTS_MAX))
                 self.log.append(f"- plan {self._plans}")
             ending = unsettled(self._orders, self._plans, self._transition)
             ready = self._execution.ready(ending, self._orders.looked_at)

@@ -1,0 +1,60 @@
+"""How fast the DC acts: when it plans after a change (`transition-delay`), and how much it orders at once."""
+
+from __future__ import annotations
+
+from hashelld.cib.properties import properties
+from hashelld.cib.view import ClusterView
+from hashelld.core.dc.nodes import ClusterNodes
+from hashelld.core.load import Limits
+from hashelld.core.state import NodeState
+from hashelld.model.action import Action
+from hashelld.model.ids import Millis
+from hashelld.policy.settings import settings_of
+
+
+class Pace:
+    """The pace of one DC."""
+
+    def __init__(self, state: NodeState, nodes: ClusterNodes) -> None:
+        self._state = state
+        self._nodes = nodes
+        self._changed_ms: Millis | None = None
+        """When the first change came that no plan has seen.
+
+        The delay counts from this one. If each further change began it anew, a monitor that fails more often than that
+        would put off every recovery and every fencing for ever.
+        """
+        self._has_planned = False
+        """The first plan does not wait: the election has taken time already."""
+
+    def on_time(self, now: Millis) -> None:
+        """Notice changes. The DC's own progress is none, so the plan that follows a finished one does not wait."""
+        if self._has_planned and self._changed_ms is None and self._nodes.disturbances:
+            self._changed_ms = now
+
+    def on_planned(self) -> None:
+        """A plan has seen all changes."""
+        self._changed_ms, self._has_planned = None, True
+
+    @property
+    def plan_after_ms(self) -> Millis:
+        """No plan is made before this time. A commit that shortens the delay has its effect at once."""
+        delay_ms = properties(self._state.log.cib).transition_delay_ms
+        return self._changed_ms + delay_ms if delay_ms and self._changed_ms is not None else 0
+
+    def limits(self, view: ClusterView) -> Limits:
+        """The limits for the plan that is made from this view."""
+        given = settings_of(view)
+        in_cluster = given.batch_limit or self._state.settings.plan_batch_max
+        return Limits(in_cluster, given.node_action_limit, given.migration_limit)
+
+    def left_over(self, transition: int) -> list[Action]:
+        """The open orders of other transitions than the one with this number.
+
+        Those of a lost node do not count: they stay open until it is fenced, and must not hold up the other nodes.
+        """
+        actions = (order.action for order in self._nodes.orders if order.transition != transition)
+        own, is_joined = self._state.node, self._nodes.is_joined
+        return [
+            action for action in actions if action.node is not None and (action.node == own or is_joined(action.node))
+        ]
