@@ -11,6 +11,7 @@ from hashell.configuration.secret_references import findings
 from hashell.errors import NEXT_ERROR, Refused, Unreachable
 from hashell.grammar.secrecy import secrets_of
 from hashell.session import Session
+from hashell.settings import HASHELLD
 from hashelld.cib.document import OP_DEFAULTS, Cib, Properties
 from hashelld.cib.edit import Edit, EditRefused
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity, errors, render
@@ -18,6 +19,7 @@ from hashelld.cib.lang.lower import Resolver, default_agent, locate
 from hashelld.cib.lang.tree import Statement
 from hashelld.cib.resources import is_device
 from hashelld.cib.verify.configuration import verify
+from hashelld.cib.verify.ignored import ignored_settings
 from hashelld.model.resource import Agent, Clone, Primitive, Template
 
 
@@ -81,8 +83,8 @@ def _first_line(diagnostics: Sequence[Diagnostic], origin: Origin) -> int:
 
 def check_change(session: Session, before: Cib, after: Cib) -> Checked:
     """Check `after`: only what is new since `before` counts. Another program may have written an error before."""
-    known = {(found.code, found.message) for found in (*verify(before), *_fencing_findings(session, before))}
-    found = [*verify(after), *_fencing_findings(session, after)]
+    known = {(found.code, found.message) for found in (*verify(before), *_cluster_findings(session, before))}
+    found = [*verify(after), *_cluster_findings(session, after)]
     old = {o.id: o for o in before.objects}
     changed = {o.id for o in after.objects if old.get(o.id) != o}
     agents = _agent_findings(session, after, _concerned(after, changed), _clones(after) & changed)
@@ -106,7 +108,7 @@ def check_commit(session: Session, before: Cib, after: Cib) -> tuple[str, ...]:
 
 def check_all(session: Session, cib: Cib) -> Checked:
     """Check a whole configuration: all errors, objections and warnings."""
-    found = [*verify(cib), *_fencing_findings(session, cib)]
+    found = [*verify(cib), *_cluster_findings(session, cib)]
     all_: set[str] = {p.id for p in cib.resources if isinstance(p, Primitive | Template)}
     agents = _agent_findings(session, cib, all_, _clones(cib))
     both = (*found, *agents, *_secret_findings(session, cib))
@@ -115,6 +117,12 @@ def check_all(session: Session, cib: Cib) -> Checked:
         objections=[d for d in both if d.is_objection],
         warnings=[d for d in both if d.is_warning],
     )
+
+
+def _cluster_findings(session: Session, cib: Cib) -> list[Diagnostic]:
+    """What depends on the cluster that runs the configuration. A CIB file does not say which software that will be."""
+    ignored = ignored_settings(cib) if session.client.software == HASHELLD else []
+    return [*ignored, *_fencing_findings(session, cib)]
 
 
 def _fencing_findings(session: Session, cib: Cib) -> list[Diagnostic]:

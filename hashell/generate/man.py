@@ -154,7 +154,11 @@ the default.
 Of several sets, `cib-bootstrap-options` wins, then the set with the highest score, then the last one. Rules in a set
 are evaluated only when the DC plans. Everything else, such as a node that has lost its peer or quorum, takes a value
 from the sets without rules; if only a set with rules has it, that value counts at all times. So do not put
-`maintenance-mode`, `no-quorum-policy` or the properties for fencing into a set with rules.
+`maintenance-mode`, `no-quorum-policy`, `transition-delay` or the properties for fencing into a set with rules.
+
+Some options of Pacemaker are accepted and kept, but hashelld does not carry them out. The tables on this page say
+which. On a cluster of hashelld, `configure verify` and the commit warn when one of them is not at its default. They do
+not warn for a CIB file, which may be meant for Pacemaker.
 """
 _OLD: Final = """
 What current versions of Pacemaker refuse is changed when you load or type it, and you are told: properties such as
@@ -300,15 +304,14 @@ def configure_page() -> str:
 
 def _attributes(options: tuple[Option, ...]) -> str:
     rows = (
-        (code(one.name), sentence(one.help) + _other_names(one), _values(one), code(one.default or ""))
-        for one in options
-        if not one.deprecated
+        (code(one.name), _meaning(one), _values(one), code(one.default or "")) for one in options if not one.deprecated
     )
     return table(("Name", "Meaning", "Value", "Default"), rows)
 
 
-def _other_names(option: Option) -> str:
-    return f" Also called {' or '.join(map(code, option.aliases))}." if option.aliases else ""
+def _meaning(option: Option) -> str:
+    other_names = f"Also called {' or '.join(map(code, option.aliases))}." if option.aliases else ""
+    return " ".join(filter(None, (sentence(option.help), other_names, option.notice)))
 
 
 def _values(option: Option) -> str:

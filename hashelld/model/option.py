@@ -22,6 +22,16 @@ class OptionKind(Enum):
     TEXT = "text"
 
 
+class Ignored(msgspec.Struct, frozen=True):
+    """Says that hashelld does not carry out an option. Both texts are clauses, without a capital or a full stop."""
+
+    why: str
+    instead: str = ""
+    """What to do instead; empty if nothing is needed."""
+    values: tuple[str, ...] = ()
+    """The values concerned; empty: all but the default."""
+
+
 class Option(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     """An option. `default` is the value that applies if the option is not set, as a user would write it, or None."""
 
@@ -35,6 +45,37 @@ class Option(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     """Other spellings of the name that are accepted."""
     deprecated: str = ""
     """If the option is deprecated: what to use instead."""
+    ignored: Ignored | None = None
+    """Set if hashelld does not carry it out. Every other option has a test of its effect (tests/sim/options/)."""
+
+    def is_ignored(self, value: str) -> bool:
+        """Does this value ask for something that hashelld does not do? The default asks for nothing."""
+        meaning = self._meaning(value)
+        if self.ignored is None or meaning in (None, self._meaning(self.default or "")):
+            return False
+        return not self.ignored.values or meaning in map(self._meaning, self.ignored.values)
+
+    @property
+    def notice(self) -> str:
+        """A sentence that says what hashelld does not carry out, and what to do instead; empty if it does all."""
+        if self.ignored is None:
+            return ""
+        what = f"the value {' or '.join(self.ignored.values)}" if self.ignored.values else "this"
+        instead = f"; {self.ignored.instead}" if self.ignored.instead else ""
+        return f"hashelld does not carry out {what}: {self.ignored.why}{instead}."
+
+    def _meaning(self, value: str) -> object:
+        """Equal for all spellings of a value; None if it is not valid."""
+        word = value.strip().lower()
+        if not word or word == "#default" or self.objection(word) is not None:
+            return None
+        match self.kind:
+            case OptionKind.BOOLEAN:
+                return parse_boolean(word)
+            case OptionKind.DURATION:
+                return parse_duration(word)
+            case _:
+                return word
 
     def objection(self, value: str) -> str | None:
         """What is wrong with a value, as the end of a sentence ("expects true or false"); None if it is valid."""

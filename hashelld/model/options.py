@@ -7,7 +7,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from hashelld.model.option import Option, OptionKind
+from msgspec.structs import replace
+
+from hashelld.model.option import Ignored, Option, OptionKind
 
 
 def _boolean(name: str, default: str | None, help_: str, deprecated: str = "") -> Option:
@@ -34,6 +36,14 @@ def _text(name: str, default: str | None, help_: str, deprecated: str = "") -> O
     return Option(name=name, kind=OptionKind.TEXT, default=default, help=help_, deprecated=deprecated)
 
 
+def _ignored(option: Option, why: str, instead: str = "", *values: str) -> Option:
+    return replace(option, ignored=Ignored(why, instead, values))
+
+
+_OWN_TIMERS: Final = "its timers are in hashelld.toml"
+_NO_INPUTS: Final = "it keeps no planning inputs"
+_NO_GUESTS: Final = "it runs nothing on remote and guest nodes, or in bundles"
+
 CLUSTER_PROPERTIES: Final[tuple[Option, ...]] = (
     Option(
         name="stonith-enabled",
@@ -48,7 +58,8 @@ CLUSTER_PROPERTIES: Final[tuple[Option, ...]] = (
         default="stop",
         values=("stop", "freeze", "ignore", "demote", "fence", "suicide"),
         help="What nodes without quorum do with their resources. With fence or suicide, a node resets itself if "
-        "hashelld.toml has a [watchdog] section, and otherwise stops its resources.",
+        "hashelld.toml has a [watchdog] section, and otherwise stops its resources. With ignore, hashelld keeps "
+        "resources running, but starts none.",
         aliases=("no_quorum_policy",),
     ),
     _boolean("maintenance-mode", "false", "Do not start, stop or monitor any resource in the cluster."),
@@ -80,7 +91,8 @@ CLUSTER_PROPERTIES: Final[tuple[Option, ...]] = (
         name="stonith-max-attempts",
         kind=OptionKind.INTEGER,
         default="10",
-        help="How many times fencing a node may fail before the cluster stops retrying immediately.",
+        help="How many times fencing a node may fail before the cluster stops retrying immediately. hashelld counts "
+        "the times that a node survives it, and keeps trying a device that reports an error.",
         aliases=("fencing-max-attempts",),
     ),
     Option(
@@ -92,30 +104,53 @@ CLUSTER_PROPERTIES: Final[tuple[Option, ...]] = (
         "never; -1 means twice the watchdog's own timeout, which is the minimum. Requires [watchdog] in hashelld.toml.",
         aliases=("fencing-watchdog-timeout",),
     ),
-    _boolean("startup-fencing", "true", "Fence nodes that have not been seen since the cluster started."),
+    _ignored(
+        _boolean("startup-fencing", "true", "Fence nodes that have not been seen since the cluster started."),
+        "nothing starts before every node has joined or is known to be off",
+        "for a node that is off, run node fence NODE --confirm",
+    ),
     _boolean("concurrent-fencing", "true", "Fence several nodes at the same time."),
     _duration(
         "priority-fencing-delay",
         "0",
         "How long to delay fencing of the node with the higher priority, so that it wins a fencing race.",
     ),
-    _enum("fence-reaction", "stop", "stop panic", "How a node reacts when it learns that it was fenced."),
-    _duration(
-        "node-pending-timeout", "0", "Fence a node that is online but has not joined within this time; 0 means never."
+    _enum(
+        "fence-reaction",
+        "stop",
+        "stop panic",
+        "How a node reacts when it learns that it was fenced. With panic, it resets itself if hashelld.toml has a "
+        "[watchdog] section, and otherwise leaves the cluster.",
+    ),
+    _ignored(
+        _duration(
+            "node-pending-timeout",
+            "0",
+            "Fence a node that is online but has not joined within this time; 0 means never.",
+        ),
+        "a node that does not answer counts as lost after four deadtime, and is fenced then",
+        "set deadtime in hashelld.toml",
     ),
     _boolean("start-failure-is-fatal", "true", "Ban a resource from a node as soon as it fails to start there once."),
-    _boolean("enable-startup-probes", "true", "When a node joins, check which resources already run there."),
-    _duration("cluster-delay", "60s", "Maximum time for a message to another node and its answer."),
+    _ignored(
+        _boolean("enable-startup-probes", "true", "When a node joins, check which resources already run there."),
+        "it always probes, so that nothing runs twice",
+        "to leave out a node, use a location with resource-discovery=never",
+    ),
+    _ignored(
+        _duration("cluster-delay", "60s", "Maximum time for a message to another node and its answer."),
+        "an order stays open until its node answers or is lost",
+        "set deadtime in hashelld.toml",
+    ),
     _integer("batch-limit", "0", "How many actions may run at the same time in the cluster; 0 means 30."),
     _integer(
-        "migration-limit", "-1", "How many live migrations may run at the same time on a node; -1 means no limit."
+        "migration-limit", "-1", "How many live migrations may run at once from and to a node; -1 means no limit."
     ),
     _integer("node-action-limit", "0", "How many actions may run at the same time on a node; 0 means no limit."),
-    Option(
-        name="load-threshold",
-        kind=OptionKind.TEXT,
-        default="80%",
-        help="Used only by Pacemaker; hashelld uses batch-limit and node-action-limit instead.",
+    _ignored(
+        _text("load-threshold", "80%", "Order fewer actions on a node whose load is higher than this."),
+        "it does not measure the load",
+        "use batch-limit or node-action-limit",
     ),
     _enum(
         "placement-strategy",
@@ -133,7 +168,12 @@ CLUSTER_PROPERTIES: Final[tuple[Option, ...]] = (
     _score("node-health-green", "0", "Score of a green health attribute."),
     _score("node-health-yellow", "0", "Score of a yellow health attribute."),
     _score("node-health-red", "-inf", "Score of a red health attribute."),
-    _duration("cluster-recheck-interval", "15min", "How often the cluster checks its state when no event triggers it."),
+    _ignored(
+        _duration(
+            "cluster-recheck-interval", "15min", "How often the cluster checks its state when no event triggers it."
+        ),
+        "it plans at the moment when a rule or a failure-timeout is due",
+    ),
     Option(
         name="stop-orphan-resources",
         kind=OptionKind.BOOLEAN,
@@ -150,21 +190,49 @@ CLUSTER_PROPERTIES: Final[tuple[Option, ...]] = (
     ),
     _boolean("shutdown-lock", "false", "Reserve the resources of a node that was shut down cleanly until it returns."),
     _duration("shutdown-lock-limit", "0", "Release shutdown locks after this time; 0 means never."),
-    _duration("shutdown-escalation", "20min", "How long to wait for a clean shutdown before giving up."),
-    _duration("dc-deadtime", "20s", "How long to wait for other nodes during startup."),
-    _duration("election-timeout", "2min", "Maximum time for an election."),
-    _duration("join-finalization-timeout", "30min", "Maximum time for a node to finish joining."),
-    _duration("join-integration-timeout", "3min", "Maximum time for a node to answer a request to join."),
-    _duration("transition-delay", "0", "Wait this long before planning, so that several events are handled together."),
+    _ignored(
+        _duration("shutdown-escalation", "20min", "How long to wait for a clean shutdown before giving up."),
+        "a daemon ends only when its resources have stopped",
+        "set TimeoutStopSec of hashelld.service",
+    ),
+    _ignored(
+        _duration("dc-deadtime", "20s", "How long to wait for other nodes during startup."),
+        _OWN_TIMERS,
+        "set initdead there",
+    ),
+    _ignored(_duration("election-timeout", "2min", "Maximum time for an election."), _OWN_TIMERS, "set deadtime there"),
+    _ignored(
+        _duration("join-finalization-timeout", "30min", "Maximum time for a node to finish joining."),
+        _OWN_TIMERS,
+        "set deadtime there",
+    ),
+    _ignored(
+        _duration("join-integration-timeout", "3min", "Maximum time for a node to answer a request to join."),
+        _OWN_TIMERS,
+        "set deadtime there",
+    ),
+    _duration(
+        "transition-delay",
+        "0",
+        "Plan this long after an event, so that several events are handled together. This also delays fencing.",
+    ),
     _boolean("enable-acl", "false", "Enforce access control lists (ACLs)."),
     _text("cluster-name", None, "Name of the cluster. Rules can refer to it."),
-    _text("cluster-infrastructure", None, "Messaging layer of the cluster (set by the cluster)."),
-    _text("dc-version", None, "Version of the daemon on the designated controller (set by the cluster)."),
-    _boolean("have-watchdog", "false", "Whether watchdog fencing is in use (set by the cluster)."),
+    _text("cluster-infrastructure", None, "Messaging layer of the cluster (set by Pacemaker)."),
+    _text("dc-version", None, "Version of the daemon on the designated controller (set by Pacemaker)."),
+    _boolean("have-watchdog", "false", "Whether watchdog fencing is in use (set by Pacemaker)."),
     _integer("last-lrm-refresh", None, "When resources were last refreshed manually, in seconds since 1970."),
-    _integer("pe-error-series-max", "-1", "How many planning inputs that led to errors are kept; -1 means all."),
-    _integer("pe-warn-series-max", "5000", "How many planning inputs that led to warnings are kept; -1 means all."),
-    _integer("pe-input-series-max", "4000", "How many other planning inputs are kept; -1 means all."),
+    _ignored(
+        _integer("pe-error-series-max", "-1", "How many planning inputs that led to errors are kept; -1 means all."),
+        _NO_INPUTS,
+    ),
+    _ignored(
+        _integer("pe-warn-series-max", "5000", "How many planning inputs that led to warnings are kept; -1 means all."),
+        _NO_INPUTS,
+    ),
+    _ignored(
+        _integer("pe-input-series-max", "4000", "How many other planning inputs are kept; -1 means all."), _NO_INPUTS
+    ),
     _boolean("remove-after-stop", "false", "Forget a resource after stopping it.", deprecated="leave it at false"),
     Option(
         name="default-resource-stickiness",
@@ -221,9 +289,16 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
         "multiple-active",
         "stop_start",
         "stop_start block stop_only stop_unexpected",
-        "What to do if the resource is found active on several nodes.",
+        "What to do if the resource is found active on several nodes. After stop_only, a cleanup starts it again.",
     ),
-    _enum("requires", "fencing", "nothing quorum fencing unfencing", "What is required before the resource may start."),
+    _ignored(
+        _enum(
+            "requires", "fencing", "nothing quorum fencing unfencing", "What is required before the resource may start."
+        ),
+        "a node without quorum starts nothing, and no-quorum-policy=stop stops this resource, too",
+        "use requires=quorum, which does not wait for fencing either",
+        "nothing",
+    ),
     _text(
         "fencing-device",
         None,
@@ -262,20 +337,36 @@ META_ATTRIBUTES: Final[tuple[Option, ...]] = (
     ),
     _boolean("collocated", "true", "Keep the members of a group on one node.", deprecated="use constraints instead"),
     _text("container", None, "The resource inside which this one runs."),
-    _text(
-        "container-attribute-target",
-        None,
-        "Which node attributes a resource in a container uses: its own, or with host those of the host.",
+    _ignored(
+        _text(
+            "container-attribute-target",
+            None,
+            "Which node attributes a resource in a container uses: its own, or with host those of the host.",
+        ),
+        _NO_GUESTS,
     ),
-    _text("remote-node", None, "Name of the remote node to which this resource connects."),
-    _integer("remote-port", "3121", "Port of the daemon on the remote node."),
-    _text("remote-addr", None, "Address of the remote node (default: its name)."),
-    _duration("remote-connect-timeout", "60s", "How long to wait for a connection to the remote node."),
-    _boolean("remote-allow-migrate", "true", "Whether the remote connection may move to another node."),
+    _ignored(_text("remote-node", None, "Name of the remote node to which this resource connects."), _NO_GUESTS),
+    _ignored(_integer("remote-port", "3121", "Port of the daemon on the remote node."), _NO_GUESTS),
+    _ignored(_text("remote-addr", None, "Address of the remote node (default: its name)."), _NO_GUESTS),
+    _ignored(
+        _duration("remote-connect-timeout", "60s", "How long to wait for a connection to the remote node."), _NO_GUESTS
+    ),
+    _ignored(
+        _boolean("remote-allow-migrate", "true", "Whether the remote connection may move to another node."), _NO_GUESTS
+    ),
     _text("description", None, "Free text."),
-    _text("isolation", None, "Unused.", "it no longer has any effect"),
-    _text(
-        "restart-type", "ignore", "Whether dependent resources restart together with this one.", "use order constraints"
+    _ignored(
+        _text("isolation", None, "Unused.", "it no longer has any effect"), "it starts no containers for resources"
+    ),
+    _ignored(
+        _text(
+            "restart-type",
+            "ignore",
+            "Whether dependent resources restart together with this one.",
+            "use order constraints",
+        ),
+        "only constraints decide what restarts together",
+        "use an order with kind Mandatory",
     ),
 )
 
@@ -296,11 +387,25 @@ OPERATION_ATTRIBUTES: Final[tuple[Option, ...]] = (
     ),
     _boolean("enabled", "true", "Whether the operation runs at all."),
     _duration("start-delay", "0", "Wait this long before the first run."),
-    _text("interval-origin", None, "Time from which the intervals are counted."),
-    _boolean("record-pending", "true", "Show the operation while it runs."),
-    _text("description", None, "Free text."),
     _text(
-        "requires", None, "What is required before the operation may run.", "set the meta attribute requires instead"
+        "interval-origin",
+        None,
+        "Run a monitor at this time and whole intervals from it: 02:00, or 2030-01-31T02:00:00+01:00 (default: UTC).",
+    ),
+    _ignored(
+        _boolean("record-pending", "true", "Show the operation while it runs."),
+        "it always shows operations while they run",
+    ),
+    _text("description", None, "Free text."),
+    _ignored(
+        _text(
+            "requires",
+            None,
+            "What is required before the operation may run.",
+            "set the meta attribute requires instead",
+        ),
+        "only a resource can require something",
+        "set the meta attribute requires",
     ),
 )
 

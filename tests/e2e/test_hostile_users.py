@@ -82,6 +82,7 @@ def asked(cluster: LoopbackCluster, where: str) -> dict[str, list[str]]:
     return found
 
 
+@pytest.mark.option("enable-acl")
 def test_a_member_of_the_group_can_only_do_what_the_role_allows(cluster: LoopbackCluster) -> None:
     found = asked(cluster, "in")
     assert not [line for lines in found.values() for line in lines if SECRET in line]

@@ -10,7 +10,8 @@ from hashell.grammar.kinds import Rest
 from hashell.grammar.registry import command, commands_of
 from hashell.outcomes import Message, Outcome, Table
 from hashell.session import Session
-from hashelld.cib.document import OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Properties
+from hashell.settings import HASHELLD
+from hashelld.cib.document import OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Properties
 from hashelld.cib.properties import properties
 from hashelld.model.ids import NodeId
 from hashelld.model.option import Option
@@ -310,7 +311,7 @@ def configure_monitor(session: Session, statement: Rest) -> Outcome:
 )
 def configure_property(session: Session, statement: Rest = "") -> Outcome:
     """Set cluster properties, or remove them with a hyphen before the name; without any, list them all."""
-    return _add(session, PROPERTY, statement) if statement else _options(session.cib(), PROPERTY, CLUSTER_PROPERTIES)
+    return _add(session, PROPERTY, statement) if statement else _options(session, PROPERTY, CLUSTER_PROPERTIES)
 
 
 @command(
@@ -321,19 +322,13 @@ def configure_property(session: Session, statement: Rest = "") -> Outcome:
 )
 def configure_rsc_defaults(session: Session, statement: Rest = "") -> Outcome:
     """Set defaults of meta attributes, or remove them (-NAME); without any, list them all with their values."""
-    return (
-        _add(session, RSC_DEFAULTS, statement) if statement else _options(session.cib(), RSC_DEFAULTS, META_ATTRIBUTES)
-    )
+    return _add(session, RSC_DEFAULTS, statement) if statement else _options(session, RSC_DEFAULTS, META_ATTRIBUTES)
 
 
 @command(CONFIGURE, "op_defaults", examples=("configure op_defaults timeout=60s", "configure op_defaults"), remote=True)
 def configure_op_defaults(session: Session, statement: Rest = "") -> Outcome:
     """Set defaults of operations, or remove them (-NAME); without any, list them all with their values."""
-    return (
-        _add(session, OP_DEFAULTS, statement)
-        if statement
-        else _options(session.cib(), OP_DEFAULTS, OPERATION_ATTRIBUTES)
-    )
+    return _add(session, OP_DEFAULTS, statement) if statement else _options(session, OP_DEFAULTS, OPERATION_ATTRIBUTES)
 
 
 def _add(session: Session, keyword: str, rest: str) -> Outcome:
@@ -343,14 +338,16 @@ def _add(session: Session, keyword: str, rest: str) -> Outcome:
     return add(session, keyword, rest)
 
 
-def _options(cib: Cib, kind: str, known: tuple[Option, ...]) -> Outcome:
+def _options(session: Session, kind: str, known: tuple[Option, ...]) -> Outcome:
     """Every option of a kind with the value that holds; set ones first."""
+    cib, is_hashelld = session.cib(), session.client.software == HASHELLD
     sets = [o.set for o in cib.objects if isinstance(o, Properties) and o.kind == kind]
     given = {pair.name: pair.value or "" for pair in pairs_of(tuple(reversed(sets)))}
     if kind == PROPERTY:
         given = {name: properties(cib).values.given(name) or value for name, value in given.items()}
-    described = {name: option for option in known for name in (option.name, *option.aliases)}
+    texts = {o.name: f"{o.help} {o.notice}".strip() if is_hashelld else o.help for o in known}
+    described = {name: texts[option.name] for option in known for name in (option.name, *option.aliases)}
     unset = [o for o in known if given.keys().isdisjoint((o.name, *o.aliases)) and not o.deprecated]
-    rows = [(name, value, "set", described[name].help if name in described else "") for name, value in given.items()]
-    rows += [(o.name, o.default or "", "default", o.help) for o in unset]
+    rows = [(name, value, "set", described.get(name, "")) for name, value in given.items()]
+    rows += [(o.name, o.default or "", "default", texts[o.name]) for o in unset]
     return Table(columns=("name", "value", "from", "what"), rows=tuple(rows))

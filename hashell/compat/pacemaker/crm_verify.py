@@ -13,6 +13,7 @@ from hashelld.agents.shims.options import Known, Options
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import Diagnostic
 from hashelld.cib.verify.configuration import verify
+from hashelld.cib.verify.ignored import ignored_settings
 from hashelld.cib.xml.document import read_whole
 from hashelld.cib.xml.tree import XmlRefused, read_tree
 
@@ -31,8 +32,14 @@ def answer(cluster: Cluster, options: Options) -> Answer:
         found = verify(_given(cluster, options))
     except XmlRefused as refusal:
         return _invalid(f"error: {refusal.text}\n" if "verbose" in options else "")
+    if "live" in options and "verbose" in options and _is_hashelld(cluster):
+        found += ignored_settings(cluster.view().cib)
     listed = "".join(map(_line, found)) if "verbose" in options else ""
     return _invalid(listed) if any(one.is_error for one in found) else Answer(err=listed)
+
+
+def _is_hashelld(cluster: Cluster) -> bool:
+    return cluster.status() is not None and not cluster.view().feature_set
 
 
 def _given(cluster: Cluster, options: Options) -> Cib:

@@ -18,6 +18,7 @@ from hashell.outcomes import Message, Outcome
 from hashell.session import Session
 from hashell.settings import HASHELLD
 from hashelld.cib.document import Cib
+from hashelld.cib.verify.ignored import ignored_settings
 
 
 def move_cluster(session: Session, to: str, *, own: str | None, is_trial: bool) -> Outcome:
@@ -33,10 +34,13 @@ def move_cluster(session: Session, to: str, *, own: str | None, is_trial: bool) 
         records.forget()
         raise Refused(f"{new.title} already runs this cluster, and manages its resources.")
     # A cluster that acts by itself has no use for what an earlier attempt remembered.
-    record = None if acts(nodes.configuration(old)) else turned(begun, to)
+    cib = nodes.configuration(old)
+    record = None if acts(cib) else turned(begun, to)
     record = record or Record(to=to, own=here, members=members)
+    ignored = ignored_settings(cib) if cib is not None and to == HASHELLD else []
+    notices = (*target.notices, *(found.message for found in ignored))
     if is_trial:
-        return _plan(old, new, nodes, record, target.notices)
+        return _plan(old, new, nodes, record, notices)
     if os.geteuid() != 0:
         raise Refused("Only root can move a cluster: it stops and starts services on all nodes.")
     session.confirm(
@@ -54,7 +58,7 @@ def move_cluster(session: Session, to: str, *, own: str | None, is_trial: bool) 
         raise Refused(f"{refused}\n{advice}") from None
     data: dict[str, object] = {"to": to, "nodes": list(nodes.workers), "places": record.places}
     text = f"\n{new.title} runs the cluster on {', '.join(nodes.workers)}. Look at it: hashell status"
-    return Message(text=text, data=data, warnings=target.notices)
+    return Message(text=text, data=data, warnings=notices)
 
 
 def acts(cib: Cib | None) -> bool:

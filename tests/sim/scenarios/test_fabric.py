@@ -117,6 +117,7 @@ def test_resources_keep_running_while_access_is_confirmed(seed: int) -> None:
 
 
 @pytest.mark.parametrize("seed", [1, 2, 3, 4])
+@pytest.mark.option("meta fencing-device")
 def test_a_lost_node_is_cut_off_and_not_fenced(seed: int) -> None:
     """Its resources start elsewhere; it rejoins without a reboot, and gets its access back."""
     world = settled(3, seed=seed)

@@ -1,0 +1,63 @@
+"""The shell says which options hashelld does not carry out: on hashelld only, and without refusing anything."""
+
+from __future__ import annotations
+
+import pytest
+
+from hashelld.cib.verify.ignored import ignored_settings
+from tests.build import configuration
+from tests.shell.conftest import Run
+from tests.shell.memory import Shell
+
+
+TOLD = "hashelld does not carry out startup-fencing=false"
+
+
+def test_the_commit_and_verify_warn_on_hashelld() -> None:
+    shell = Shell()
+    (warning,) = shell.run("configure property startup-fencing=false").warnings
+    assert TOLD in warning
+    assert "node fence NODE --confirm" in warning
+    assert shell.run("configure property batch-limit=5").warnings == ()
+    assert any(TOLD in warning for warning in shell.run("configure verify").warnings)
+    listed = {row[0]: row[3] for row in shell.run("configure property").rows}
+    assert "hashelld does not carry out this" in listed["startup-fencing"]
+    assert "hashelld" not in listed["batch-limit"]
+
+
+def test_a_file_may_be_meant_for_pacemaker(run: Run) -> None:
+    for words in (("property", "startup-fencing=false"), ("verify",), ("property",)):
+        code, *printed = run("configure", *words)
+        assert (code, "does not carry out" in "".join(printed)) == (0, False)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "property startup-fencing=yes cluster-recheck-interval=900 dc-deadtime=20000ms",
+        "property have-watchdog=true dc-version=2.1.5 cluster-infrastructure=corosync last-lrm-refresh=1",
+        "property startup-fencing=perhaps",
+        "property night: rule date spec hours=0-5 batch-limit=2 stop-all-resources=true",
+        "primitive power stonith:fence_ipmilan meta requires=nothing",
+        "primitive web Dummy params remote-node=other meta requires=quorum op monitor interval=1h interval-origin=2:30",
+    ],
+)
+def test_settings_that_ask_for_nothing_else_are_not_mentioned(text: str) -> None:
+    assert ignored_settings(configuration(text)) == []
+
+
+@pytest.mark.parametrize(
+    ("text", "told"),
+    [
+        ("op_defaults record-pending=false", "record-pending=false: it always shows"),
+        ("rsc_defaults requires=Nothing", "requires=Nothing: a node without quorum"),
+        ("primitive web Dummy\ngroup all web meta requires=nothing", "all: hashelld does not carry out requires"),
+        ("primitive web Dummy op monitor interval=1h interval-origin=noon", "interval-origin=noon: this is not a time"),
+        ("property night: rule date spec hours=0-5 maintenance-mode=true", "heed the rule for maintenance-mode"),
+        ("property night: rule date spec hours=0-5 fencing-enabled=false", "heed the rule for fencing-enabled"),
+    ],
+)
+def test_each_place_of_a_setting_is_looked_at(text: str, told: str) -> None:
+    (found,) = ignored_settings(configuration(text))
+    assert found.is_warning
+    assert told in found.message
