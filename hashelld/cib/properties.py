@@ -128,6 +128,7 @@ class ClusterProperties(msgspec.Struct, frozen=True, kw_only=True):
     failure_timeout: str | None
     migration_threshold: str | None
     is_managed_by_default: bool
+    action_timeout_ms: int
 
 
 def properties(cib: Cib) -> ClusterProperties:
@@ -223,6 +224,7 @@ def read_properties(written: Mapping[str, str]) -> ClusterProperties:
         stickiness=values.given("default-resource-stickiness"),
         failure_timeout=values.given("default-resource-failure-timeout"),
         migration_threshold=values.given("default-migration-threshold"),
+        action_timeout_ms=_span_ms(values, "default-action-timeout"),
         is_managed_by_default=_flag(values, "is-managed-default"),
     )
 

@@ -38,35 +38,45 @@ def is_limited(action: Action) -> bool:
 class Load:
     """The actions under way, counted in the cluster and on each node."""
 
-    __slots__ = ("_keys", "_limits", "_migrations", "_on_node")
+    __slots__ = ("_count", "_earlier", "_limits", "_migrations", "_on_node")
 
-    def __init__(self, limits: Limits, under_way: Iterable[Action]) -> None:
+    def __init__(self, limits: Limits, own: Iterable[Action], earlier: Iterable[Action]) -> None:
+        """`own` are under way for the present plan, `earlier` for those before it."""
         self._limits = limits
-        self._keys: set[_Key] = set()
+        self._count = 0
         self._on_node: Counter[str | None] = Counter()
         self._migrations: Counter[str | None] = Counter()
-        for action in filter(is_limited, under_way):
+        self._earlier: set[_Key] = set()
+        for action in filter(is_limited, own):
             self.add(action)
+        for action in filter(is_limited, earlier):
+            self.add(action)
+            self._earlier.add(_key(action))
 
     @property
-    def is_full(self) -> bool:
-        """Is there no room on any node?"""
-        return len(self._keys) >= self._limits.in_cluster
+    def is_closed(self) -> bool:
+        """Is it certain that no action fits?"""
+        return self._count >= self._limits.in_cluster and not self._earlier
 
     def fits(self, action: Action) -> bool:
-        """Have its nodes room for the action? They have if an earlier plan has ordered it: it does not run twice."""
+        """Is there room for the action? There is if an earlier plan has ordered it, too: it does not run twice."""
         limits = self._limits
-        if limits.on_node and self._on_node[action.node] >= limits.on_node:
-            return _key(action) in self._keys
-        return not limits.migrations or all(self._migrations[node] < limits.migrations for node in _ends(action))
+        is_full = (
+            self._count >= limits.in_cluster
+            or 0 < limits.on_node <= self._on_node[action.node]
+            or any(0 < limits.migrations <= self._migrations[node] for node in _ends(action))
+        )
+        return not is_full or self._is_earlier(action)
 
     def add(self, action: Action) -> None:
-        """Count an action, once."""
-        key = _key(action)
-        if key not in self._keys:
-            self._keys.add(key)
+        """Count an action."""
+        if not self._is_earlier(action):
+            self._count += 1
             self._on_node[action.node] += 1
             self._migrations.update(_ends(action))
+
+    def _is_earlier(self, action: Action) -> bool:
+        return bool(self._earlier) and _key(action) in self._earlier
 
 
 def _key(action: Action) -> _Key:

@@ -65,7 +65,7 @@ class TransitionRun:
         self,
         unsettled: frozenset[NodeId] = frozenset(),
         looked_at: frozenset[NodeId] = frozenset(),
-        others: Iterable[Action] = (),
+        earlier: Iterable[Action] = (),
     ) -> list[tuple[int, Action]]:
         """The actions to dispatch now; they are under way until `on_done`. Pseudo actions complete here.
 
@@ -74,7 +74,7 @@ class TransitionRun:
         stopped on other nodes either, unless it can start there again meanwhile: a resource that was not probed yet
         seems to be stopped, and its node seems to have room, so the reason for the stop may be a mistake.
 
-        `others` are under way for earlier transitions, and count against the limits.
+        The actions in `earlier` are under way for transitions before this one, and count against the limits.
         """
         begun: list[int] = []
         while self._free:
@@ -86,8 +86,8 @@ class TransitionRun:
         waiting: list[int] = []
         actions = self._transition.actions
         looked_at |= under_first_look(actions[index] for index in (*self._in_flight, *self._limited))
-        load = Load(self._limits, (*others, *(actions[index] for index in self._in_flight)) if self._limited else ())
-        while self._limited and not load.is_full:
+        load = Load(self._limits, (actions[index] for index in self._in_flight), earlier)
+        while self._limited and not load.is_closed:
             index = heapq.heappop(self._limited)
             node = actions[index].node
             is_open = node in unsettled or node in looked_at or (bool(looked_at) and index not in self._restarts)

@@ -385,7 +385,9 @@ OPERATION_ATTRIBUTES: Final[tuple[Option, ...]] = (
         "Started Stopped Promoted Unpromoted Master Slave",
         "Run the operation only while the resource has this role.",
     ),
-    _boolean("enabled", "true", "Whether the operation runs at all."),
+    _boolean(
+        "enabled", "true", "Whether a monitor runs at all. Other operations run with the defaults if it is false."
+    ),
     _duration("start-delay", "0", "Wait this long before the first run."),
     _text(
         "interval-origin",

@@ -21,14 +21,16 @@ def read_operations(
 ) -> dict[tuple[str, int], Op]:
     """All operations of a primitive by name and interval; the first counts if there are several.
 
+    An operation that does not recur is left out if it is not enabled: it runs when it is needed, with the defaults.
+
     `device_params` are the parameters of a fencing device (None for other resources). Its pcmk_monitor_timeout also
     applies to starts and probes.
     """
     found: dict[tuple[str, int], Op] = {}
     for operation in attributes.operations(source):
         key = (operation.name, operation.interval_ms)
-        if key not in found:
-            found[key] = _read(attributes, operation, agent)
+        if key not in found and ((op := _read(attributes, operation, agent)).is_enabled or op.interval_ms):
+            found[key] = op
     override = None if device_params is None else device_params.get(_DEVICE_TIMEOUT)
     if override is not None:
         for key in _FROM_DEVICE:
@@ -40,7 +42,7 @@ def read_operations(
 
 def _read(attributes: Attributes, operation: Operation, agent: Agent | None) -> Op:
     facts = Facts(attributes.now_ms, agent=agent, operation=operation.name, interval_ms=operation.interval_ms)
-    options = dict(attributes.defaults(OP_DEFAULTS, facts))
+    options = _defaults(attributes, facts)
     if operation.meta:
         options.update(attributes.resolve(operation.meta, facts, kind=META_SUFFIX))
     for pair in operation.options:
@@ -57,7 +59,11 @@ def implicit_operation(
 ) -> Op:
     """An operation that is not in the configuration, with these options and the defaults."""
     facts = Facts(attributes.now_ms, agent=agent, operation=name, interval_ms=interval_ms)
-    return make_operation(name, interval_ms, {**attributes.defaults(OP_DEFAULTS, facts), **options})
+    return make_operation(name, interval_ms, {**_defaults(attributes, facts), **options})
+
+
+def _defaults(attributes: Attributes, facts: Facts) -> dict[str, str]:
+    return {"timeout": f"{attributes.action_timeout_ms}ms", **attributes.defaults(OP_DEFAULTS, facts)}
 
 
 def make_operation(name: str, interval_ms: int, options: dict[str, str]) -> Op:

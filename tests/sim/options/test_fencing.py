@@ -4,12 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from hashelld.core.settings import Watchdog
 from hashelld.wire.client import FenceNode
-from tests.sim.options.trial import DATABASE, FENCED_MS, Trial, outcomes, web
-
-
-WATCHDOG = Watchdog(timeout_ms=2_000, stop_budget_ms=5_000)
+from tests.sim.options.trial import DATABASE, FENCED_MS, WATCHDOG, Trial, outcomes, web
 
 
 def lose(trial: Trial, *nodes: str, rest_ms: int = FENCED_MS) -> None:

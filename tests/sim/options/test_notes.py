@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hashelld.cib.lang.format import format_cib
-from tests.sim.options.trial import FENCED_MS, WATCHED, Trial, web
+from tests.sim.options.trial import FENCED_MS, WATCHDOG, WATCHED, Trial, web
 from tests.sim.scenarios.steps import shown_by
 
 
@@ -24,7 +24,7 @@ def test_notes_reach_every_node_and_interrupt_nothing() -> None:
 
 @pytest.mark.option("have-watchdog")
 def test_what_pacemaker_wrote_about_watchdogs_does_not_count_as_fencing() -> None:
-    trial = Trial(f"property have-watchdog=true stonith-watchdog-timeout=2s\n{web()}")
+    trial = Trial(f"property have-watchdog=true\n{web()}", watchdog=WATCHDOG)
     trial.delete("fencing")
     trial.world.host("n2").power_cut()
     trial.world.run(2 * FENCED_MS)

@@ -50,7 +50,7 @@ def test_defaults_apply_to_operations_that_are_not_written(defaults: str) -> Non
 
 
 def test_defaults_with_a_rule_apply_to_their_operation_only() -> None:
-    trial = Trial("op_defaults stops: rule op name=stop timeout=77s\n" + web())
+    trial = Trial("op_defaults stops: rule op stop timeout=77s\n" + web())
     trial.configure("node n2 attributes standby=on")
     assert {(c.operation, c.timeout_ms) for c in trial.called("start", "stop")} == {("start", 20_000), ("stop", 77_000)}
 

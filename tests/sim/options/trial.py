@@ -22,6 +22,7 @@ from tests.sim.world import SimWorld
 REST_MS: Final = 4_000
 """Enough for a few actions in a row, and for a monitor of `WATCHED` to find a failure."""
 FENCED_MS: Final = 8_000
+WATCHDOG: Final = Watchdog(timeout_ms=2_000, stop_budget_ms=5_000)
 WATCHED: Final = "op monitor interval=1s"
 DATABASE: Final = (
     "primitive db ocf:heartbeat:Stateful op monitor interval=2s role=Unpromoted op monitor interval=1s role=Promoted"
