@@ -60,9 +60,9 @@ class Option(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         """A sentence that says what hashelld does not carry out, and what to do instead; empty if it does all."""
         if self.ignored is None:
             return ""
-        what = f"the value {' or '.join(self.ignored.values)}" if self.ignored.values else "this"
+        what = f"out the value {' or '.join(self.ignored.values)}" if self.ignored.values else "this out"
         instead = f"; {self.ignored.instead}" if self.ignored.instead else ""
-        return f"hashelld does not carry out {what}: {self.ignored.why}{instead}."
+        return f"hashelld does not carry {what}: {self.ignored.why}{instead}."
 
     def _meaning(self, value: str) -> object:
         """Equal for all spellings of a value; None if it is not valid."""

@@ -128,8 +128,7 @@ CLUSTER_PROPERTIES: Final[tuple[Option, ...]] = (
             "0",
             "Fence a node that is online but has not joined within this time; 0 means never.",
         ),
-        "a node that does not answer counts as lost after four deadtime, and is fenced then",
-        "set deadtime in hashelld.toml",
+        "it fences a node that does not answer, by deadtime in hashelld.toml, and waits for one that does",
     ),
     _boolean("start-failure-is-fatal", "true", "Ban a resource from a node as soon as it fails to start there once."),
     _ignored(

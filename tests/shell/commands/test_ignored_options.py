@@ -21,14 +21,14 @@ def test_the_commit_and_verify_warn_on_hashelld() -> None:
     assert shell.run("configure property batch-limit=5").warnings == ()
     assert any(TOLD in warning for warning in shell.run("configure verify").warnings)
     listed = {row[0]: row[3] for row in shell.run("configure property").rows}
-    assert "hashelld does not carry out this" in listed["startup-fencing"]
+    assert "hashelld does not carry this out" in listed["startup-fencing"]
     assert "hashelld" not in listed["batch-limit"]
 
 
 def test_a_file_may_be_meant_for_pacemaker(run: Run) -> None:
     for words in (("property", "startup-fencing=false"), ("verify",), ("property",)):
         code, *printed = run("configure", *words)
-        assert (code, "does not carry out" in "".join(printed)) == (0, False)
+        assert (code, "does not carry" in "".join(printed)) == (0, False)
 
 
 @pytest.mark.parametrize(
