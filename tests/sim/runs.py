@@ -15,6 +15,7 @@ from hashelld.model.ids import Millis
 from hashelld.wire.client import Committed
 from tests.sim import replans
 from tests.sim.checks.convergence import calm, converge
+from tests.sim.checks.fail_counts import FailCounts
 from tests.sim.checks.violation import Violation
 from tests.sim.configuration import configuration
 from tests.sim.faults.guards import Guard, without
@@ -142,6 +143,7 @@ def _play(
     has_reforms: bool = False,
     is_hostile: bool = False,
 ) -> None:
+    FailCounts(world)
     world.boot()
     configure(world)
     if is_hostile:

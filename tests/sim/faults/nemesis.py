@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from hashelld.core.events import Terminate
 from tests.sim.faults.calamities import Calamities
@@ -17,6 +17,8 @@ if TYPE_CHECKING:
     from hashelld.model.ids import Millis, NodeId
     from tests.sim.machines.host import Host
     from tests.sim.world import SimWorld
+
+_MONITORED: Final = ("alpha", "beta", "gamma", "disk", "service")
 
 
 class Nemesis:
@@ -52,6 +54,8 @@ class Nemesis:
             self._deeds += self._disk_deeds(world.qdisk)
         if world.faults.has_slow_ways:
             self._deeds += ((20, self._slow_way),)
+        if world.faults.has_sick_agents:
+            self._deeds += ((25, self._sicken), (25, self._uninstall))
         if world.faults.has_calamities:
             self._deeds += Calamities(world).deeds
         self._plan()
@@ -211,6 +215,26 @@ class Nemesis:
             instance = self._random.choice(active)
             self._world.timeline.record(host.name, f"resource dies {instance}")
             del host.agents.running[instance]
+
+    def _sicken(self) -> None:
+        """A monitor keeps failing, and stops are slow, so that it runs again before the recovery."""
+        host, timeline = self._host(), self._world.timeline
+        agents, instance = host.agents, self._random.choice(_MONITORED)
+        timeline.record(host.name, f"monitor keeps failing {instance}")
+        agents.broken.add((instance, "monitor"))
+        agents.slow_ms["*", "stop"] = timeline.between(300, 8_000)
+
+        def mend() -> None:
+            agents.broken.discard((instance, "monitor"))
+            agents.slow_ms.pop(("*", "stop"), None)
+
+        timeline.after(self._span_ms() + 10_000, mend)
+
+    def _uninstall(self) -> None:
+        host, instance = self._host(), self._random.choice(_MONITORED)
+        self._world.timeline.record(host.name, f"not installed {instance}")
+        host.agents.missing.add(instance)
+        self._world.timeline.after(self._span_ms() + 10_000, lambda: host.agents.missing.discard(instance))
 
     def _jump_wall(self) -> None:
         self._host().jump_wall(self._random.choice((-7_200_000, -30_000, 30_000, 3_600_000)))

@@ -31,6 +31,8 @@ class Faults(msgspec.Struct, frozen=True, kw_only=True):
     """The nemesis also chooses combined disturbances."""
     has_slow_ways: bool = False
     """Sometimes all messages from one node to another take seconds."""
+    has_sick_agents: bool = False
+    """Sometimes a monitor keeps failing, or a resource is not installed on a machine."""
     disturbed_every_ms: Millis | None = None
     """Mean time between two disturbances of the nemesis; None: there are none."""
 
@@ -39,7 +41,10 @@ NO_FAULTS = Faults()
 
 
 def random_faults(draw: float) -> Faults:
-    """The faults of a seeded run: mostly mild; rough (draw below 0.3), combined (0.6 to 0.9) or slow (from 0.9)."""
+    """The faults of a seeded run: mostly mild; rough (draw below 0.3), combined (0.6 to 0.9) or slow (from 0.9).
+
+    Half of the mild runs (0.45 to 0.6) have sick agents.
+    """
     rough, has_calamities, has_slow_ways = draw < 0.3, 0.6 <= draw < 0.9, draw >= 0.9
     return Faults(
         loss=0.05 if rough else 0.005,
@@ -55,5 +60,6 @@ def random_faults(draw: float) -> Faults:
         fence_fails=0.2 if rough else 0.05,
         has_calamities=has_calamities,
         has_slow_ways=has_slow_ways,
+        has_sick_agents=0.45 <= draw < 0.6,
         disturbed_every_ms=3_000 if rough or has_calamities or has_slow_ways else 6_000,
     )

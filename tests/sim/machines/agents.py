@@ -11,6 +11,7 @@ from hashelld.core.effects import RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.model.history import (
     OCF_ERR_GENERIC,
+    OCF_ERR_INSTALLED,
     OCF_ERR_UNIMPLEMENTED,
     OCF_NOT_RUNNING,
     OCF_OK,
@@ -122,6 +123,10 @@ class Agents:
         """(instance, operation) that always fails; `*` stands for every instance."""
         self.slow_ms: dict[tuple[str, str], Millis] = {}
         """How long an (instance, operation) takes, or in fencing a (target, action)."""
+        self.missing: set[str] = set()
+        """Instances whose program is not installed: while they are stopped, every operation answers so."""
+        self.words: dict[tuple[str, str], str] = {}
+        """What an (instance, operation) writes to its standard error."""
         self.has_failed_stop = False
         self.notified: list[dict[str, str]] = []
         """The environment of every notification."""
@@ -204,7 +209,7 @@ class Agents:
     def _finish(self, process: Process) -> None:
         if process.is_over:
             return
-        rc = self._rc(process)
+        rc = self._rc_if_missing(process) or self._rc(process)
         if process.operation not in _HARMLESS:
             self.died.discard(process.instance)
         if process.agent == "Stateful":
@@ -220,6 +225,14 @@ class Agents:
             self._surroundings.scores(self._machine, process.instance, "-v 10")
         elif rc == OCF_OK and (is_probe or process.operation in ("start", "demote")):
             self._surroundings.scores(self._machine, process.instance, "-v 5")
+
+    def _rc_if_missing(self, process: Process) -> int | None:
+        """An instance that runs has its program. Otherwise a probe would say that it is stopped, and be wrong."""
+        is_stopped = self.running.get(process.instance, Running.NO) is Running.NO
+        if process.instance not in self.missing or not is_stopped or process.operation in _HARMLESS:
+            return None
+        self.has_failed_stop |= process.operation == "stop"
+        return OCF_ERR_INSTALLED
 
     def _rc(self, process: Process) -> int:
         operation, instance = process.operation, process.instance
@@ -282,7 +295,10 @@ class Agents:
         self._surroundings.ended(self._machine, process, rc)
         if process.report is not None:
             stdout = _metadata(process) if process.operation == "metadata" and rc == OCF_OK else ""
-            process.report(AgentEnded(run=process.effect.run, rc=rc, duration_ms=duration, stdout=stdout))
+            stderr = self.words.get((process.instance, process.operation), "")
+            process.report(
+                AgentEnded(run=process.effect.run, rc=rc, duration_ms=duration, stdout=stdout, stderr=stderr)
+            )
 
     def _is_broken(self, instance: str, operation: str) -> bool:
         return (instance, operation) in self.broken or ("*", operation) in self.broken

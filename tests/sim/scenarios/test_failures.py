@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
+from random import Random
+
 import pytest
 
 from hashell.outcomes import Listing, StatusReport
 from hashelld.model.incident import FAILURE, IGNORED, OUTAGE
 from tests.shell.findings.situations import DUMMY, Scene, ignored_failure
+from tests.sim.checks.fail_counts import FailCounts
 from tests.sim.checks.witness import runs_on
 from tests.sim.machines.agents import Running
 from tests.sim.scenarios.record_steps import told_by_all
 from tests.sim.scenarios.role_steps import add_database, promoted_on
-from tests.sim.scenarios.steps import starts, status_of
+from tests.sim.scenarios.steps import shots, starts, status_of
 
 
 def database(options: str = "", meta: str = "") -> Scene:
@@ -57,6 +60,34 @@ def test_one_crash_is_one_failure_however_long_the_recovery_waits() -> None:
     assert (scene.home("db"), fail_count(scene)) == ("n1", 1)
     assert [one.times for one in told_by_all(scene.world, FAILURE, "db")] == [1]
     assert scene.crash("db", 15_000).home("db") != "n1"
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_the_fail_count_is_the_number_of_crashes(seed: int) -> None:
+    scene, random = database().run("resource meta db set migration-threshold 100"), Random(seed)
+    watch, crashes = FailCounts(scene.world), random.randint(2, 5)
+    for _ in range(crashes):
+        scene.slows("app", "stop", random.randint(50, 9_000)).crash("db", 12_000 + random.randint(0, 1_000))
+    assert fail_count(scene) == watch.failures.total() == crashes
+
+
+def test_a_node_on_which_a_resource_is_not_installed_is_only_avoided() -> None:
+    scene = Scene()
+    scene.world.host("n1").agents.missing.add("db")
+    scene.configure(f"primitive db {DUMMY} op monitor interval=1s\nlocation home db 100: n1")
+    assert scene.home("db") != "n1"
+    assert (fail_count(scene), scene.world.checkers.fencings, told_by_all(scene.world, FAILURE)) == (0, [], [])
+    scene.world.host("n1").agents.missing.clear()
+    assert scene.run("resource cleanup").home("db") == "n1"
+
+
+@pytest.mark.parametrize("stonith", [True, False])
+def test_a_stop_that_answers_not_installed_has_failed(stonith: bool) -> None:
+    scene = Scene(stonith=stonith).configure(f"primitive db {DUMMY} meta target-role=Stopped\nlocation l db 100: n1")
+    scene.world.host("n1").agents.missing.add("db")
+    scene.run("resource start db", 30_000)
+    assert {target for _, target in shots(scene.world)} == ({"n1"} if stonith else set())
+    assert len(runs_on(scene.world, "db")) == int(stonith)
 
 
 @pytest.mark.parametrize("options", ["on-fail=block", "on-fail=ignore", "on-fail=restart"])
