@@ -45,6 +45,7 @@ LINES: Final[dict[str, tuple[str, ...]]] = {
     "resource ban": ("resource ban web",),
     "resource clear": ("resource clear web",),
     "resource cleanup": ("resource cleanup",),
+    "resource refresh": ("resource refresh",),
     "resource secret": ("resource secret web stash port --yes",),
     "resource failcount": ("resource failcount web show",),
     "resource meta": ("resource meta web set priority 5",),

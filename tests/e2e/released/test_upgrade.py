@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from hashelld.model.incident import Incident
-from hashelld.wire.client import Acknowledge, Done, GetHistory, HistoryIs
+from hashelld.wire.client import Acknowledge, Done, GetHistory, GetStatus, HistoryIs, StatusIs
 from tests.e2e.harness import PATIENT, ROOT, Daemon, LoopbackCluster, run_program
 from tests.e2e.released.releases import LIMIT_S, RELEASES, Mixed, Visitor, fields_in
 from tests.e2e.waiting import wait_until
@@ -228,3 +228,27 @@ def is_at_work(process: Path, daemon: Daemon) -> bool:
         is_ours = any(variable.startswith(f"HA_RSCTMP={daemon.folder}/state".encode()) for variable in variables)
         return is_ours and b"OCF_RESKEY_op_sleep=600" in variables
     return False
+
+
+def test_a_refresh_probes_everything_whichever_daemons_are_older(mixed: Mixed) -> None:
+    dc = mixed.dc()
+    text = "configure\nproperty stonith-enabled=false\nprimitive one ocf:hashell:Dummy\ncommit\n"
+    mixed.old_shell(dc, "-f", "-", text=text)
+
+    def probes() -> dict[str, int]:
+        views = mixed.ask(dc, GetStatus(), StatusIs).nodes
+        return {view.node: one.call for view in views for one in view.status.operations if one.operation == "monitor"}
+
+    def refresh() -> None:
+        mixed.await_rest()
+        before = wait_until(lambda: len(found := probes()) == 3 and found, LIMIT_S, "all nodes have probed")
+        mixed.shell(dc, "resource", "refresh")
+        wait_until(lambda: all(probes().get(name, 0) > call for name, call in before.items()), LIMIT_S, "new probes")
+        mixed.shell(dc, "resource", "why", "one")
+
+    refresh()
+    mixed.replace(dc, ROOT)
+    if mixed.dc() != dc:
+        refresh()
+        mixed.replace(mixed.dc(), ROOT)
+    refresh()
