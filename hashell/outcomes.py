@@ -17,7 +17,8 @@ if TYPE_CHECKING:
     from hashelld.model.incident import Incident
     from hashelld.policy.explanation import Explanation
     from hashelld.policy.graph import Blocked, Transition
-    from hashelld.wire.client import StatusIs
+    from hashelld.wire.said import Said
+from hashelld.wire.client import StatusIs
 
 
 class Message(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="said"):
@@ -296,6 +297,8 @@ class Why(msgspec.Struct, frozen=True, tag="why"):
     """Why a resource runs where it does."""
 
     explanation: Explanation
+    said: tuple[Said, ...] = ()
+    """What its agents said last on each node."""
 
 
 class Branch(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):

@@ -15,6 +15,7 @@ LABELS: Final = {
     "FAILED": "an operation of a resource failed",
     "DOWN": "a service that should run does not, or has no promoted instance",
     "STARTING": "a service is being started, moved or promoted",
+    "WAITING": "a promotable clone was just started, and its agent has not set a promotion score yet",
     "UNSTABLE": "the plan is replaced again and again before it is carried out",
     "BLOCKED": "the cluster cannot carry out an action",
     "SILENT": "a host answers, but its daemon does not",

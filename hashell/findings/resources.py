@@ -9,6 +9,7 @@ from hashell.findings.facts import Facts, some
 from hashell.findings.past import counts_of, is_planned, service_of
 from hashell.outcomes import CRITICAL, UNKNOWN, WARNING, CheckState, Finding, Instance
 from hashell.planning.failback import BAN, PREFER
+from hashell.planning.promotions import is_score_awaited
 from hashell.views.times import WITHOUT_YEAR, local_time, since
 from hashelld.cib.resources import kept_unpromoted, promoted_max_of, stopped_by
 from hashelld.model.ids import without_number
@@ -222,6 +223,10 @@ def unpromoted(facts: Facts) -> Iterator[Finding]:
         is_meant = first not in outages and name not in outages and _is_calm(facts, parts)
         if goal and is_meant and _is_working(facts):
             yield _about(name, running, WARNING, "starting", "STARTING", f"{name} is being promoted on {listed(goal)}")
+            continue
+        if is_meant and not goal and is_score_awaited(facts.status, facts.cib, name):
+            text = f"{name} has no promoted instance: it is waiting for its agent to set a promotion score"
+            yield _about(name, running, WARNING, "starting", "WAITING", text)
             continue
         why = facts.blocked.get(first) or facts.prospects.why_unpromoted(first)
         text = f"{name} has no promoted instance{f': {why}' if why else ''}{_last_words(facts, running, why)}"

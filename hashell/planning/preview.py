@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from hashell.intent import Event
-from hashell.outcomes import Outcome, Planned, Why
+from hashell.outcomes import Planned, Why
 from hashell.planning.changes import Placement, changes_of, steps_of, untouched
 from hashell.session import Session
 from hashelld.cib.maintenance import may_leave_running
@@ -92,7 +92,7 @@ def left_running(view: ClusterView, node: str) -> str:
     return next((action.meta.get(LEFT_RUNNING, "") for action in leaving), "")
 
 
-def explain_placement(session: Session, resource: ResourceId, node: NodeId | None) -> Outcome:
+def explain_placement(session: Session, resource: ResourceId, node: NodeId | None) -> Why:
     """Explain why a resource runs where it does; with `node`, only what concerns that node."""
     found = explain(as_without_dc(session.view()), resource)
     return Why(found if node is None else _at(found, node))

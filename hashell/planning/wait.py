@@ -10,12 +10,14 @@ from msgspec.structs import replace
 from hashell.errors import TimedOut
 from hashell.planning.activity import ended, under_way
 from hashell.planning.failures import fresh_failures
+from hashell.planning.promotions import clone_with_roles, is_score_awaited
 from hashell.retry import EventClock, NotYet, wait_until
 from hashell.session import Session
 from hashell.views.steps import fitting
 from hashelld.cib.properties import properties
 from hashelld.cib.view import TicketState
 from hashelld.model.action import ActionKind
+from hashelld.model.constraint import Location
 from hashelld.model.duration import format_duration
 from hashelld.model.history import read_fail_count_name
 from hashelld.model.ids import Version
@@ -57,7 +59,7 @@ def settle(
         timed = _with_times(session)
         before = before or status
         seen_ms = {step.text: seen_ms.get(step.text, status.wall_ms) for step in under_way(timed)}
-        awaited = _awaited(session)
+        awaited = (*_awaited(session), *_scores_awaited(session))
         session.progress.steps(_headline(status, awaited), (*ended(before, status), *under_way(timed, seen_ms)))
         if not (_is_idle(status, version) and not awaited and shows_change(status)):
             busy_at = now
@@ -118,7 +120,7 @@ def _unfinished(session: Session, seen_ms: Mapping[str, int]) -> str:
     """What kept the cluster busy at the last look."""
     status = session.status()
     unclean = (f"{view.node} is not fenced yet" for view in status.nodes if view.unclean)
-    failures, awaited = fresh_failures(session), _awaited(session)
+    failures, awaited = fresh_failures(session), (*_awaited(session), *_scores_awaited(session))
     steps = (step.told for step in fitting(under_way(_with_times(session), seen_ms), NAMED_MAX))
     doing = (*failures, *steps, *awaited, *unclean, *status.blocked, *status.fencing)
     return ", ".join(doing) or f"its phase is {status.phase}"
@@ -136,6 +138,17 @@ def _awaited(session: Session) -> tuple[str, ...]:
     if not names or session.view().feature_set:
         return ()
     return () if properties(session.applied().cib).is_in_maintenance else (f"the DC waits for {', '.join(names)}",)
+
+
+def _scores_awaited(session: Session) -> tuple[str, ...]:
+    """The cluster is idle until an agent sets a promotion score. That is waited for if the command names its clone."""
+    if not session.touched:
+        return ()
+    cib = session.applied().cib
+    located = (found.resource for name in session.touched if isinstance(found := cib.find(name), Location))
+    clones = {clone_with_roles(cib, name) for name in (*session.touched, *located) if name}
+    awaited = (name for name in sorted(filter(None, clones)) if is_score_awaited(session.status(), cib, name))
+    return tuple(f"the agent of {name} has not set a promotion score yet" for name in awaited)
 
 
 def _left(session: Session) -> bool:

@@ -13,6 +13,7 @@ from hashell.outcomes import UNKNOWN, Instance
 from hashell.planning.failures import failures_of
 from hashell.session import Session
 from hashell.status.overview import active_nodes, instances, node_lines
+from hashell.status.roles import unmet_roles
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import members_of
 from hashelld.model.ids import NodeId, without_number
@@ -22,9 +23,12 @@ from hashelld.policy.history.report import failure_text
 from hashelld.wire.client import StatusIs
 
 
-def complain(session: Session) -> None:
-    """Raise `Failed` if the change of the current command did not work. Without a change, do nothing."""
-    if found := troubles(session):
+def complain(session: Session, *unmet: str) -> None:
+    """Raise `Failed` if the change of the current command did not work. Without a change, do nothing.
+
+    `unmet` is what the command has noticed itself. It is told if nothing more exact is known.
+    """
+    if found := troubles(session) or unmet:
         raise Failed("\n".join(("The change was made, but:", *found)))
 
 
@@ -51,6 +55,8 @@ def troubles(session: Session) -> tuple[str, ...]:
             found += _trouble(_as_asked(cib, one), reason, is_doubted=is_doubted, is_fresh=bool(fresh))
         if staying := tuple(node for node in one.nodes if node in emptied or (one.resource, node) in left):
             found.append(f"{one.resource} is still running on {listed(staying)}: {reason}")
+    if session.has_waited:
+        found += unmet_roles(session)
     return tuple(dict.fromkeys(found))
 
 

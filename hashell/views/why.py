@@ -7,8 +7,10 @@ from collections.abc import Iterable
 from hashell.outcomes import Why
 from hashell.views.layout import Cell, columns, one_line, paragraph
 from hashell.views.theme import Style, Theme
+from hashell.views.times import WITHOUT_YEAR, local_time
 from hashelld.model.score import INFINITY, format_score
 from hashelld.policy.explanation import Explanation, NodeScore, PartExplained
+from hashelld.wire.said import Said
 
 
 def render_why(why: Why, theme: Theme) -> list[str]:
@@ -23,7 +25,18 @@ def render_why(why: Why, theme: Theme) -> list[str]:
     if found.promotion:
         rows = _promotions(found, theme)
         lines += ["", theme.paint("For the promoted role", Style.HEADING), *columns(theme, rows)]
+    if why.said:
+        lines += ["", theme.paint("What the agents said last", Style.HEADING)]
+    for said in why.said:
+        lines.append(f"  {theme.paint(one_line(heading_of(said)), Style.DIM)}")
+        lines += [row for line in said.lines for row in paragraph(theme, one_line(line), indent="    ")]
     return lines
+
+
+def heading_of(said: Said) -> str:
+    """`monitor of db on node1, Dec 26 12:31:07`."""
+    operation = "probe" if said.operation == "monitor" and not said.interval_ms else said.operation
+    return f"{operation} of {said.resource} on {said.node}, {local_time(said.ended_ms, WITHOUT_YEAR)}"
 
 
 def _part(part: PartExplained, theme: Theme) -> list[Cell]:

@@ -29,7 +29,7 @@ OCF_DEGRADED: Final = 190
 OCF_DEGRADED_PROMOTED: Final = 191
 _DEGRADED: Final = {OCF_DEGRADED: OCF_OK, OCF_DEGRADED_PROMOTED: OCF_RUNNING_PROMOTED}
 _RC_MAX: Final = 255
-_REASON_PREFIX: Final = "ocf-exit-reason:"
+REASON_PREFIX: Final = "ocf-exit-reason:"
 _RELOADS: Final = re.compile(r"<action\s[^>]*name=[\"']reload(?:-agent)?[\"']")
 _PARAMETER: Final = re.compile(r"<parameter\s[^>]*>")
 _IS_RELOADABLE: Final = re.compile(r"\sreloadable=[\"'](?:1|true|yes)[\"']")
@@ -80,7 +80,7 @@ def _environment(action: Action, node: NodeId, around: Surroundings) -> dict[str
         "OCF_RESOURCE_INSTANCE": action.resource or "",
         "OCF_RESOURCE_TYPE": action.agent.type,
         "OCF_RESOURCE_PROVIDER": action.agent.provider,
-        "OCF_EXIT_REASON_PREFIX": _REASON_PREFIX,
+        "OCF_EXIT_REASON_PREFIX": REASON_PREFIX,
         "OCF_OUTPUT_FORMAT": "text",
         "OCF_CHECK_LEVEL": action.parameters.get("OCF_CHECK_LEVEL", action.meta.get("OCF_CHECK_LEVEL", "0")),
         "OCF_RESKEY_crm_feature_set": FEATURE_SET,
@@ -103,9 +103,9 @@ def interpret(action: Action, rc: int, stdout: str, stderr: str) -> tuple[int, s
 
 def last_words(stdout: str, stderr: str) -> str:
     """The agent's `ocf-exit-reason` or, if there is none, the last line of its output."""
-    given = [line for line in stderr.splitlines() if line.startswith(_REASON_PREFIX)]
+    given = [line for line in stderr.splitlines() if line.startswith(REASON_PREFIX)]
     if given:
-        return tail(given[-1].removeprefix(_REASON_PREFIX))
+        return tail(given[-1].removeprefix(REASON_PREFIX))
     return tail(stderr) or tail(stdout)
 
 

@@ -11,7 +11,7 @@ from hashelld.core.events import MessageHeard
 from hashelld.core.lrm.member import NOT_JOINED
 from hashelld.model.ids import Epoch, Millis, NodeId
 from hashelld.wire.attributes import AttributeAnswer, ReadAttribute, WriteAttribute
-from hashelld.wire.client import SetAttribute
+from hashelld.wire.client import GetLog, SetAttribute
 from hashelld.wire.peer import (
     Append,
     Appended,
@@ -86,7 +86,7 @@ class Messages:
                 self._machines.attributes.on_message(now, peer, body)
             case Join() | JoinRequest() if self._machines.attributes.holds_for(peer):
                 pass  # The DC asks again. By then the peer has the attributes that were set while it was away.
-            case Forward(request=SetAttribute()):
+            case Forward(request=SetAttribute() | GetLog()):
                 self._requests.on_forwarded_here(now, peer, body.ticket, body.author, body.request)
             case _:
                 if self._role.dc is not None:

@@ -12,6 +12,7 @@ from hashelld.model.incident import Incident
 from hashelld.wire.access_tokens import TokenAnswer, TokenRequest
 from hashelld.wire.drops import Dropped
 from hashelld.wire.log import Author
+from hashelld.wire.said import Said
 from hashelld.wire.setup import Setup
 from hashelld.wire.unknown import Unknown
 from hashelld.wire.work import Replanning, Takeover, UnderWay
@@ -130,6 +131,10 @@ class GetLog(msgspec.Struct, frozen=True, omit_defaults=True, tag="get-log"):
     """Get the newest lines of this daemon's own log. Answer: `LogIs`."""
 
     limit: int = 1_000
+    resource: ResourceId | None = None
+    """Instead of the log: what the agents of this resource said last. An older daemon answers with its log."""
+    node: NodeId | None = None
+    """The node on which they said it; by default this one."""
 
 
 class Isolate(msgspec.Struct, frozen=True, tag="isolate"):
@@ -364,10 +369,11 @@ class HistoryIs(msgspec.Struct, frozen=True, omit_defaults=True, tag="history"):
     incidents: tuple[Incident, ...] | None = None
 
 
-class LogIs(msgspec.Struct, frozen=True, tag="log"):
+class LogIs(msgspec.Struct, frozen=True, omit_defaults=True, tag="log"):
     """Lines of the daemon's log, the newest last."""
 
     lines: tuple[str, ...]
+    said: tuple[Said, ...] = ()
 
 
 class Done(msgspec.Struct, frozen=True, omit_defaults=True, tag="done"):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hashell.configuration.objects import node_of, resource_of
 from hashell.grammar.kinds import NodeRef, ResourceRef
 from hashell.grammar.registry import command
-from hashell.outcomes import Outcome, Table
+from hashell.outcomes import Instance, Outcome, Table, Why
 from hashell.session import Session
 from hashell.status.overview import instances
 from hashell.status.results import answer_told, interval_of, interval_told
@@ -26,11 +26,15 @@ def resource_status(session: Session, *resources: ResourceRef) -> Outcome:
     """
     wanted = {name for given in resources for name in (given, *members_of(session.cib(), given))}
     rows = tuple(
-        (i.resource, i.role, " ".join(i.nodes), i.group, i.agent, "; ".join((*i.failures, i.note)).strip("; "))
+        (i.resource, i.role, " ".join(i.nodes), i.group, i.agent, _remarks(i))
         for i in instances(session)
         if not wanted or i.resource in wanted
     )
     return Table(columns=("resource", "role", "nodes", "in", "agent", "remarks"), rows=rows)
+
+
+def _remarks(one: Instance) -> str:
+    return "; ".join(filter(None, (*one.failures, *(f"{text} (ignored)" for text in one.ignored_failures), one.note)))
 
 
 @command("resource", "locate", examples=("resource locate web",))
@@ -47,11 +51,15 @@ def resource_locate(session: Session, *resources: ResourceRef) -> Outcome:
 
 @command("resource", "why", examples=("resource why web", "resource why web node2"))
 def resource_why(session: Session, resource: ResourceRef, node: NodeRef | None = None) -> Outcome:
-    """Explain why a resource runs where it does, or why not on a node, with all scores."""
+    """Explain why a resource runs where it does, or why not on a node, with all scores.
+
+    It also shows what the agents logged in their latest operations on each node, and the reasons that they gave.
+    """
     from hashell.planning.preview import explain_placement
+    from hashell.status.agent_words import agent_words
 
     resource_of(session.cib(), resource)
-    return explain_placement(session, resource, node)
+    return Why(explain_placement(session, resource, node).explanation, agent_words(session, resource, node))
 
 
 @command("resource", "constraints", examples=("resource constraints web",))

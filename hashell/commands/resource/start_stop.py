@@ -10,10 +10,11 @@ from hashell.grammar.kinds import OnOff, ResourceRef, Wait
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.session import Session
-from hashell.status.overview import instances, whereabouts
+from hashell.status.overview import active_nodes, instances, whereabouts
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put, apply
 from hashelld.cib.resources import containers_of, is_promotable, members_of
+from hashelld.model.history import Role
 from hashelld.model.ids import ResourceId
 from hashelld.model.resource import value_of
 from hashelld.model.wording import by_count, listed, stated
@@ -52,7 +53,10 @@ def resource_stop(session: Session, resource: ResourceRef, *more: ResourceRef, w
 
 @command("resource", "promote", examples=("resource promote db-clone",), remote=True)
 def resource_promote(session: Session, resource: ResourceRef, *, wait: Wait = False) -> Outcome:
-    """Allow a promotable clone to have promoted instances."""
+    """Allow a promotable clone to have promoted instances.
+
+    Its agent decides which can be promoted. With --wait, the command fails if none is.
+    """
     _check_promotable(session, resource)
     return _set_role(session, (resource,), "Promoted", "is to be promoted", wait=wait)
 
@@ -147,7 +151,13 @@ def _as_it_is(session: Session, said: Message, names: tuple[str, ...], role: str
     by_state: dict[str, list[str]] = {}
     for name in names:
         by_state.setdefault(_state(session, name, role), []).append(name)
-    return replace(said, text=" ".join(stated(same, f"{state}.") for state, same in by_state.items()) + advice)
+    text = " ".join(stated(same, f"{state}.") for state, same in by_state.items()) + advice
+    is_promoted = bool(active_nodes(session, names[0], Role.PROMOTED))
+    if role in ("Promoted", "Unpromoted") and is_promoted != (role == "Promoted"):
+        from hashell.status.failed_actions import complain
+
+        complain(session, f"{text} See: resource why {names[0]}")
+    return replace(said, text=text)
 
 
 def _state(session: Session, name: str, role: str) -> str:

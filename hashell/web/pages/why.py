@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from hashell.configuration.objects import resource_of
-from hashell.outcomes import Why
 from hashell.planning.preview import explain_placement
 from hashell.session import Session
+from hashell.status.agent_words import agent_words
 from hashell.views.theme import Style
+from hashell.views.why import heading_of
 from hashell.web.pages.markup import Html, Inside, joined, path, tag
 from hashell.web.pages.parts import Query, grid, node_link, object_link, resource_link, section, state, view_of
 from hashell.web.values import Page, Viewer
@@ -16,6 +17,7 @@ from hashelld.cib.document import Cib
 from hashelld.model.ids import ResourceId
 from hashelld.model.score import INFINITY, format_score
 from hashelld.policy.explanation import Contribution, Explanation, NodeScore
+from hashelld.wire.said import Said
 
 
 def why_page(session: Session, _viewer: Viewer, _query: Query, name: str) -> Page:
@@ -30,15 +32,14 @@ def why_page(session: Session, _viewer: Viewer, _query: Query, name: str) -> Pag
         "parts": _parts(found),
         "scores": section("Scores", _scores(found, found.scores, set(found.planned_on), cib)),
         "promotion": _promotion(found, cib),
+        "said": _said(agent_words(session, ResourceId(name))),
     }
     return Page(title=f"Why {name}", pieces={key: str(piece) for key, piece in pieces.items()})
 
 
 def explanation_of(session: Session, name: str) -> Explanation:
     """What `resource why` answers with."""
-    why = explain_placement(session, ResourceId(name), None)
-    assert isinstance(why, Why)
-    return why.explanation
+    return explain_placement(session, ResourceId(name), None).explanation
 
 
 def sentence(explanation: Explanation) -> str:
@@ -62,6 +63,13 @@ def _promotion(explanation: Explanation, cib: Cib) -> Html:
         return joined()
     promoted = {str(part.node) for part in explanation.parts if part.role == "Promoted"}
     return section("For the promoted role", _scores(explanation, explanation.promotion, promoted, cib))
+
+
+def _said(words: tuple[Said, ...]) -> Html:
+    if not words:
+        return joined()
+    rows = ((heading_of(one), tag("ul", [tag("li", line) for line in one.lines], class_="plain")) for one in words)
+    return section("What the agents said last", grid(("operation", "words"), rows, label="What the agents said last"))
 
 
 def _scores(explanation: Explanation, scores: Iterable[NodeScore], chosen: set[str], cib: Cib) -> Html:

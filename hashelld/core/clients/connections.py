@@ -164,7 +164,7 @@ class Clients:
         return CibIs(log.acknowledged, digest(log.cib), log.cib)
 
     def forward(self, client: bytes, ticket: int, dc: NodeId, author: Author, request: Request) -> int:
-        """Ask the DC, or the node that an attribute belongs to; returns the ticket of the forwarded request."""
+        """Ask the DC, or the node that a request is about; returns the ticket of the forwarded request."""
         self._ticket += 1
         message = Forward(self._ticket, author, request)
         self._forwarded[self._ticket] = _Forwarded(client, ticket, dc, message)

@@ -2,18 +2,25 @@
 
 from __future__ import annotations
 
+from collections.abc import Container
 from typing import Final
 
 from hashelld.agents.kinds import tail
+from hashelld.agents.ocf import REASON_PREFIX
 from hashelld.agents.shims import LOG_PREFIX
 from hashelld.core.effects import Level, Note
 from hashelld.core.events import AgentEnded
-from hashelld.core.lrm.queues import Run
+from hashelld.core.lrm.queues import Run, resource_of
 from hashelld.model.action import Action
+from hashelld.model.ids import NodeId, ResourceId, without_number
+from hashelld.wire.said import Said
 
 
 LINES_MAX: Final = 20
 """So many lines of one run are logged, the newest ones. Each is cut to `REASON_LENGTH_MAX` characters."""
+KEPT_RUNS_MAX: Final = 3
+KEPT_LINES_MAX: Final = 3
+"""For `resource why`, so many lines of so many runs are kept for each resource."""
 _LEVELS: Final = {
     "CRIT": Level.ERROR,
     "ERROR": Level.ERROR,
@@ -31,6 +38,43 @@ def said(run: Run, event: AgentEnded) -> list[Note]:
         before, recurring.said = recurring.said, frozenset(lines)
         lines = [line for line in lines if line not in before]
     return [_note(run, line) for line in lines[-LINES_MAX:]]
+
+
+class LastWords:
+    """What the agents said in their latest operations. It is told only on request, and is no part of the status.
+
+    So an agent that logs another text in each monitor causes neither messages nor plans.
+    """
+
+    def __init__(self, node: NodeId) -> None:
+        self._node = node
+        self._said: dict[ResourceId, list[Said]] = {}
+
+    def take(self, action: Action, event: AgentEnded, wall_ms: int) -> None:
+        """A run has ended. Its words replace those of the last run of its operation, also if it said nothing."""
+        resource, operation = resource_of(action), (action.operation, action.interval_ms)
+        lines = _lines_of(event.stderr)
+        kept = [one for one in self._said.pop(resource, ()) if (one.operation, one.interval_ms) != operation]
+        if lines:
+            kept.append(Said(self._node, resource, *operation, wall_ms, lines))
+        if kept:
+            self._said[resource] = kept[-KEPT_RUNS_MAX:]
+
+    def of(self, names: Container[str]) -> tuple[Said, ...]:
+        """The words about these primitives, the newest last."""
+        found = (one for resource, runs in self._said.items() if without_number(resource) in names for one in runs)
+        return tuple(sorted(found, key=lambda one: one.ended_ms))
+
+    def forget(self, resource: ResourceId) -> None:
+        """The resource is no longer configured."""
+        self._said.pop(resource, None)
+
+
+def _lines_of(stderr: str) -> tuple[str, ...]:
+    """The last lines that were logged or given as exit reason, without those for debugging."""
+    lines = (line for line in stderr.splitlines() if line.startswith((LOG_PREFIX, REASON_PREFIX)))
+    cleaned = (tail(line.removeprefix(REASON_PREFIX)) for line in lines)
+    return tuple(dict.fromkeys(line for line in cleaned if line and not line.startswith("DEBUG:")))[-KEPT_LINES_MAX:]
 
 
 def move_notes(action: Action, *, is_done: bool) -> list[Note]:

@@ -15,7 +15,7 @@ from hashelld.agents.kinds import AgentRefused, Exists, Read, read_nothing
 from hashelld.core.effects import KillAgent, Note, RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.core.log_events import MESSAGES
-from hashelld.core.lrm.agent_log import move_notes, said
+from hashelld.core.lrm.agent_log import LastWords, move_notes, said
 from hashelld.core.lrm.attributes import Attributes
 from hashelld.core.lrm.devices import StartedDevices
 from hashelld.core.lrm.first_run import AWAITED_MAX_MS, first_delay_ms
@@ -84,6 +84,7 @@ class Lrm:
         self._wakes = Wakes()
         self._out: list[LrmOutput] = []
         self._reported_serial = 0
+        self.last_words = LastWords(settings.node)
         self.news: list[ActionResult] = []
 
     # Input.
@@ -123,6 +124,8 @@ class Lrm:
         queue = self._queues[resource]
         queue.run = None
         self._out += said(run, event)
+        if not run.is_cancelled:
+            self.last_words.take(run.job.action, event, wall_ms)
         if run.is_cancelled:
             self._give_up(run.job, wall_ms)
         elif run.job.needs_older_word(event.rc):
@@ -416,6 +419,7 @@ class Lrm:
     def _forget(self, now: Millis, wall_ms: int, resource: ResourceId) -> None:
         self._end_all_recurring(now, wall_ms, resource)
         self._history.remove(resource)
+        self.last_words.forget(resource)
 
     def _queue(self, resource: ResourceId) -> Queue:
         return self._queues.setdefault(resource, Queue())

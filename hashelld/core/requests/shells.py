@@ -15,7 +15,7 @@ from hashelld.core.requests.agent_commands import AgentCommands
 from hashelld.core.requests.queries import Queries
 from hashelld.core.requests.status import status_of
 from hashelld.core.requests.transient import TransientCommands, done
-from hashelld.model.ids import Millis, NodeId
+from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.model.wording import counted
 from hashelld.wire.access_tokens import ListTokens, MakeToken, RevokeToken, UseToken
 from hashelld.wire.client import (
@@ -37,6 +37,7 @@ from hashelld.wire.client import (
     GetLog,
     GetStatus,
     Isolate,
+    LogIs,
     MakeCommit,
     Refused,
     Request,
@@ -85,9 +86,25 @@ class Requests:
         if refused is not None:
             machines.clients.reply(event.client, event.ticket, refused)
         elif isinstance(event.request, GetLog):
-            machines.state.emit(TellLog(event.client, event.ticket, event.request.limit))
+            self._tell_log(event, event.request)
         elif not self._queries.holds(now, event):
             self._carry_out(now, event)
+
+    def _tell_log(self, event: ClientAsked, request: GetLog) -> None:
+        machines = self._machines
+        if request.resource is None:
+            machines.state.emit(TellLog(event.client, event.ticket, request.limit))
+        elif request.node is None or request.node == machines.state.node:
+            machines.clients.reply(event.client, event.ticket, self._last_words(request.resource))
+        elif machines.state.membership.is_heard(request.node):
+            self._forward(event, request.node, request)
+        else:
+            refused = Refused("unknown-node", f"node '{request.node}' is not online")
+            machines.clients.reply(event.client, event.ticket, refused)
+
+    def _last_words(self, resource: ResourceId) -> LogIs:
+        names = primitives_of(self._machines.state.log.cib, resource)
+        return LogIs((), self._machines.lrm.last_words.of(names))
 
     def answer_held(self, now: Millis) -> None:
         """Answer the queries that have waited for the DC's report."""
@@ -186,7 +203,7 @@ class Requests:
         self._machines.clients.forward(event.client, event.ticket, to, event.author, request)
 
     def on_forwarded_here(self, now: Millis, peer: NodeId, ticket: int, author: Author, request: Request) -> None:
-        """A shell of another node asks this DC, or sets an attribute of this node."""
+        """A shell of another node asks this DC, sets an attribute of this node, or asks what its agents said."""
         dc = self._machines.role.dc
         origin = Origin(ticket, peer=peer)
         refused = self._machines.clients.judge(author, request)
@@ -195,6 +212,8 @@ class Requests:
         elif isinstance(request, SetAttribute):
             is_own = request.node == self._machines.state.node
             self._machines.clients.answer(origin, self._set_attribute(now, author, request) if is_own else _ELSEWHERE)
+        elif isinstance(request, GetLog) and request.resource is not None:
+            self._machines.clients.answer(origin, self._last_words(request.resource))
         elif dc is None:
             self._machines.clients.answer(origin, _NO_QUORUM)
         else:

@@ -1,0 +1,66 @@
+"""What the agents of a resource said last on each node."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from msgspec.structs import replace
+
+from hashell.errors import HashellError
+from hashell.grammar.secrecy import STARS, secrets_of
+from hashell.session import Session
+from hashelld.cib.document import Cib
+from hashelld.cib.resources import members_of
+from hashelld.cib.view import NodeView
+from hashelld.model.ids import NodeId, ResourceId, without_number
+from hashelld.wire.client import GetLog, LogIs
+from hashelld.wire.said import Said
+
+
+ANSWER_MS: Final = 2_000
+MISSED_MAX: Final = 2
+"""A node that takes longer is left out, and after so many of them the rest. An older daemon may never answer."""
+
+
+def agent_words(session: Session, resource: ResourceId, node: NodeId | None = None) -> tuple[Said, ...]:
+    """The words by node, the newest last. Passwords among the parameters are replaced by stars."""
+    if not session.client.has_cluster:
+        return ()
+    cib = session.applied().cib
+    views = [view for view in session.status().nodes if view.online and node in (None, view.node)]
+    told = _asked(session, resource, [view.node for view in views])
+    found = [one for view in views for one in told.get(view.node) or _reasons(cib, resource, view)]
+    secrets = {value for item in cib.objects for value in secrets_of(item).values() if value} if found else set()
+    hidden = () if session.options.asks_for_secrets else tuple(sorted(secrets, key=len, reverse=True))
+    return tuple(replace(one, lines=tuple(_without(line, hidden) for line in one.lines)) for one in found)
+
+
+def _asked(session: Session, resource: ResourceId, nodes: list[NodeId]) -> dict[NodeId, tuple[Said, ...]]:
+    """Nothing from Pacemaker or an older daemon, and for a user who may not read the log."""
+    status, told, missed = session.status(), {}, 0
+    if session.view().feature_set or status.is_restricted:
+        return {}
+    for node in sorted(nodes, key=lambda name: name != status.node):
+        try:
+            told[node] = session.expect(GetLog(limit=1, resource=resource, node=node), LogIs, ANSWER_MS).said
+        except HashellError:
+            missed += 1
+            if missed == MISSED_MAX:
+                break
+    return told
+
+
+def _reasons(cib: Cib, resource: ResourceId, view: NodeView) -> tuple[Said, ...]:
+    """The reasons of the failures in the status."""
+    names = {resource, *members_of(cib, resource)}
+    return tuple(
+        Said(view.node, one.resource, one.operation, one.interval_ms, one.ended_ms, (one.reason,))
+        for one in sorted((*view.status.past_failures, *view.status.operations), key=lambda one: one.call)
+        if one.is_failed and one.reason and without_number(one.resource) in names
+    )
+
+
+def _without(line: str, secrets: tuple[str, ...]) -> str:
+    for secret in secrets:
+        line = line.replace(secret, STARS)
+    return line

@@ -1,0 +1,36 @@
+"""Reports the promotable clones whose roles are not as a command wanted them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from hashell.configuration.objects import CLI_BAN, leftovers_of, node_of
+from hashell.planning.promotions import clone_with_roles
+from hashell.session import Session
+from hashell.status.overview import active_nodes, instances
+from hashelld.model.history import Role
+from hashelld.model.wording import listed
+
+
+def unmet_roles(session: Session) -> Iterator[str]:
+    """A sentence each, after the command has waited. Clones that do not run or are not managed are told elsewhere."""
+    cib = session.applied().cib
+    moves = [one for one in leftovers_of(cib) if one.id in session.touched and one.resource is not None]
+    named = (*sorted(session.touched), *(str(one.resource) for one in moves))
+    for clone in dict.fromkeys(filter(None, (clone_with_roles(cib, name) for name in named))):
+        is_managed = all(one.is_managed for one in instances(session) if one.group == clone)
+        if is_managed and active_nodes(session, clone) and not active_nodes(session, clone, Role.PROMOTED):
+            yield f"{clone} has no promoted instance: {_why_none(session, clone)}; see resource why {clone}"
+    for move in moves if session.options.wait else ():
+        name, node = str(move.resource), node_of(move)
+        promoted = active_nodes(session, name, Role.PROMOTED)
+        if move.role is not None and promoted and (node in promoted) is move.id.startswith(CLI_BAN):
+            yield f"{name} is still promoted on {listed(promoted)}; see resource why {name}"
+
+
+def _why_none(session: Session, clone: str) -> str:
+    from hashelld.policy.prospects import Prospects, located
+
+    prospects = Prospects(located(session.view()))
+    reasons = (prospects.why_unpromoted(one.resource) for one in instances(session) if one.group == clone)
+    return next(filter(None, reasons), "the cluster cannot carry out the promotion")
