@@ -149,7 +149,8 @@ def _carry_out(session: Session, call: Call) -> Outcome | None:
             session.discard()
     message = outcome if isinstance(outcome, Message) else Message(text="")
     warnings = (*message.warnings, settled.warning) if settled.warning else message.warnings
-    return Message(text=message.text, data={**message.data, "version": str(settled.version)}, warnings=warnings)
+    data = {**message.data, "version": str(settled.version)}
+    return Message(text=message.text, data=data, warnings=warnings, notes=message.notes)
 
 
 def _from(session: Session, call: Call) -> Outcome | None:

@@ -7,7 +7,7 @@ from typing import Annotated
 from msgspec.structs import replace
 
 from hashell.client.port import SavedDraft, Shadows
-from hashell.configuration.changes import with_members
+from hashell.configuration.changes import with_agents_values, with_members
 from hashell.configuration.checks import check_change
 from hashell.configuration.files import as_xml, from_xml
 from hashell.configuration.masking import shown_pair
@@ -108,12 +108,13 @@ def cib_preview(session: Session, shadow: ShadowName = "") -> Outcome:
 def cib_commit(session: Session, shadow: ShadowName = "") -> Outcome:
     """Commit a shadow: it becomes the cluster's configuration in one step. The shadow is kept.
 
-    Changes that others committed since the shadow was created are kept. If both changed the same objects, the commit
-    is refused.
+    Changes that others committed since the shadow was created are kept, and so is what agents have written, such as
+    promotion scores. If both changed the same objects, the commit is refused.
     """
     name, saved = _meant(session, shadow)
-    edits = difference(saved.original, saved.cib)
     live = session.live
+    meant, notes = with_agents_values(session, saved.original, with_members(session, saved.original, saved.cib))
+    edits = difference(saved.original, meant if notes else saved.cib)
     taken, conflicts = rebase(saved.original, live.cib, edits)
     if conflicts:
         names = " ".join(one.id for one in conflicts)
@@ -124,7 +125,7 @@ def cib_commit(session: Session, shadow: ShadowName = "") -> Outcome:
     after = with_members(session, live.cib, apply(live.cib, taken))
     taken = difference(live.cib, after)
     if not taken:
-        return Message(text=f"Nothing to commit: {name} changes nothing.", data={"changed": False})
+        return Message(text=f"Nothing to commit: {name} changes nothing.", data={"changed": False}, notes=notes)
     warnings = check_change(session, live.cib, after).settle(is_forced=session.options.force)
     before = session.shadow
     session.use_shadow("")
@@ -138,7 +139,7 @@ def cib_commit(session: Session, shadow: ShadowName = "") -> Outcome:
     )
     warnings += (settled.warning,) if settled.warning else ()
     data: dict[str, object] = {"changed": True, "shadow": name, "version": str(settled.version)}
-    return Message(text=f"Committed {name} as version {settled.version}.", data=data, warnings=warnings)
+    return Message(text=f"Committed {name} as version {settled.version}.", data=data, warnings=warnings, notes=notes)
 
 
 @command(LEVEL, "reset", destroys=True, examples=("cib reset test",))

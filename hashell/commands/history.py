@@ -82,28 +82,41 @@ Pattern = Annotated[
 ]
 Moment = Annotated[str, word("2h (ago), 12:30, 2026-07-01, or '2026-07-01 12:30'", "time", _moments)]
 All = Annotated[bool, flag("also show probes and monitors that went well")]
+Agents = Annotated[bool, flag("also show the commits of agents, such as promotion scores")]
 
 
 @command(
     LEVEL,
     "log",
     aliases=("list",),
-    examples=("history log", "history log --limit 10", "history log web", "history log --since 2h"),
+    examples=(
+        "history log",
+        "history log --limit 10",
+        "history log web",
+        "history log --since 2h",
+        "history log --agents",
+    ),
 )
-def history_log(session: Session, *ids: PastResource, limit: Limit = 30, since: Moment | None = None) -> Outcome:
-    """Show who changed what and when, newest last; with ids, only changes of these objects."""
+def history_log(
+    session: Session, *ids: PastResource, limit: Limit = 30, since: Moment | None = None, agents: Agents = False
+) -> Outcome:
+    """Show who changed what and when, newest last; with ids, only changes of these objects.
+
+    Agents change the configuration, too. Their commits are shown with --agents.
+    """
     if limit < 1:
         raise Usage("--limit needs a number of at least 1")
     window = window_of(session, since)
     wanted = frozenset(ids)
-    shown = [e for e in _entries(session) if is_shown(logged(e), window) and (not wanted or ids_of(e) & wanted)]
+    found = [e for e in all_entries(session) if is_shown(logged(e), window) and (not wanted or ids_of(e) & wanted)]
+    shown = [e for e in found if agents or not e.agent]
+    notes = [] if shown else ["No entries."]
+    notes += ["Commits of agents are left out: --agents shows them."] if len(shown) < len(found) else []
     rows, words = (
         tuple((str(e.version), local_time(e.at_ms), *author_of(e), text(e)) for e in shown[-limit:])
         for text in (told, in_words)
     )
-    return Table(
-        columns=("version", "when", "who", "where", "what"), rows=rows, told=words, note="" if rows else "No entries."
-    )
+    return Table(columns=("version", "when", "who", "where", "what"), rows=rows, told=words, note=" ".join(notes))
 
 
 @command(LEVEL, "events", examples=("history events", "history events --since 10min", "history events --all"))
@@ -145,7 +158,7 @@ def history_show(
     session: Session, version: VersionRef, *selection: Selector, show_secrets: ShowSecrets = False
 ) -> Outcome:
     """Print the configuration, or some objects, as of an earlier change; -2 is the second newest."""
-    entries = _entries(session)
+    entries = all_entries(session)
     cib, unknown = at_version(entries, find(entries, version), session.live.cib)
     wanted = frozenset(word for word in selection if word != "xml")
     missing = sorted(wanted - {o.id for o in cib.objects})
@@ -168,7 +181,7 @@ def history_diff(
     session: Session, version: VersionRef, other: VersionRef | None = None, *, show_secrets: ShowSecrets = False
 ) -> Outcome:
     """Show one change in full, or all that was changed between two versions."""
-    entries, now = _entries(session), session.live.cib
+    entries, now = all_entries(session), session.live.cib
     at = find(entries, version)
     first, last = (at - 1, at) if other is None else (at, find(entries, other))
     (old, unknown), (new, _later) = at_version(entries, first, now), at_version(entries, last, now)
@@ -191,7 +204,7 @@ def history_transitions(session: Session, *, limit: Limit = 20, since: Moment | 
     Only the newest result of each operation on a node is known: older ones are not counted.
     """
     window = window_of(session, since)
-    entries = [e for e in _entries(session) if is_shown(logged(e), window)]
+    entries = [e for e in all_entries(session) if is_shown(logged(e), window)]
     rows = []
     for at, entry in enumerate(entries):
         until_ms = entries[at + 1].at_ms if at + 1 < len(entries) else 0
@@ -206,7 +219,7 @@ def history_transitions(session: Session, *, limit: Limit = 20, since: Moment | 
 @command(LEVEL, "transition", examples=("history transition", "history transition 3.node1:17"))
 def history_transition(session: Session, version: VersionRef | None = None) -> Outcome:
     """Show the operations that followed a change (by default the newest that any followed), with their outcome."""
-    entries, status = _entries(session), session.status()
+    entries, status = all_entries(session), session.status()
     at = _newest_with_operations(session, entries) if version is None else find(entries, version)
     if at < 0:
         return Message(text="No operation is known.", data={"operations": []})
@@ -238,7 +251,7 @@ def history_info(session: Session) -> Outcome:
 
     It is read anew by every command.
     """
-    entries, status, window = _entries(session), session.status(), session.window
+    entries, status, window = all_entries(session), session.status(), session.window
     operations = sum(len(view.status.operations) for view in status.nodes)
     rows = [
         ("source", f"the log of {session.client.software} on {status.node}" if status.node else session.client.name),
@@ -288,8 +301,9 @@ def history_exclude(session: Session, pattern: Pattern | None = None) -> Outcome
     return Message(text=f"Hidden: {' '.join(hidden) or 'nothing'}.", data={"hidden": list(hidden)})
 
 
-def _entries(session: Session) -> tuple[HistoryEntry, ...]:
-    return session.expect(GetHistory(ENTRIES_MAX), HistoryIs).entries
+def all_entries(session: Session) -> tuple[HistoryEntry, ...]:
+    """The log, with the commits of agents."""
+    return session.expect(GetHistory(ENTRIES_MAX, with_agents=True), HistoryIs).entries
 
 
 def answer_with_incidents(session: Session) -> HistoryIs:

@@ -37,7 +37,7 @@ PROGRAMS: Final = (
     Program("crm_node", PACEMAKER, "nodes, their numbers, and quorum"),
     Program("crm_attribute", PACEMAKER, "attributes of nodes, and cluster properties"),
     Program("cibadmin", PACEMAKER, "query and change the configuration as XML"),
-    Program("attrd_updater", PACEMAKER, "attributes of nodes until their daemon ends"),
+    Program("attrd_updater", PACEMAKER, "attributes of nodes until they reboot or leave"),
     Program("crm_diff", PACEMAKER, "the difference of two configurations as a patch"),
     Program("crm_verify", PACEMAKER, "whether a configuration is valid"),
     Program("crm_standby", PACEMAKER, "whether a node is in standby"),

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeAlias
+
+import msgspec
 
 from hashell.configuration.objects import UNCHANGED, carry_out
 from hashell.names import refuse_new_options
@@ -11,6 +13,7 @@ from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, apply
 from hashelld.model.node import Node
+from hashelld.model.wording import shortened
 
 
 if TYPE_CHECKING:
@@ -18,6 +21,8 @@ if TYPE_CHECKING:
 
 
 CONFIGURE = "configure"
+NAMED_MAX = 6
+Notes: TypeAlias = tuple[str, ...]
 
 
 def change_draft(session: Session, edits: tuple[Edit, ...], text: str, *, origin: Origin | None = None) -> Message:
@@ -90,3 +95,24 @@ def with_other_nodes(session: Session, before: Cib, after: Cib) -> Cib:
     members = {view.node for view in session.status().nodes} if named and has_cluster else set()
     others = (node for node in before.nodes if node.id not in named and (not named or node.id in members))
     return Cib((*others, *after.objects))
+
+
+def with_agents_values(session: Session, before: Cib, after: Cib, *, is_earlier: bool = False) -> tuple[Cib, Notes]:
+    """Leave what agents have written as it is in `before`; with a note for the user if that makes a difference.
+
+    A CIB file has no cluster behind it, and so no agents.
+    """
+    from hashelld.cib.agents_values import keeping
+
+    if not session.live_client.has_cluster:
+        return after, ()
+    kept = keeping(
+        before, after, (session.live if session.shadow else session.applied()).by_agents, is_earlier=is_earlier
+    )
+    note = f"Left as agents have written it: {shortened(kept.names, NAMED_MAX)}."
+    return kept.cib, (note,) if kept.names else ()
+
+
+def noted(said: Message, notes: Notes) -> Message:
+    """The message with these notes."""
+    return msgspec.structs.replace(said, notes=(*said.notes, *notes))

@@ -115,7 +115,7 @@ node show hashell.commands.node.show
 node standby hashell.commands.node.standby
   Put nodes into standby: their resources move to other nodes, or stop.
 node status-attr hashell.commands.node.attributes
-  Set, delete or show a transient attribute of a node. It is deleted when the node's daemon stops.
+  Set, delete or show a transient attribute of a node. It lasts until the node reboots or leaves the cluster.
 node utilization hashell.commands.node.attributes
   Set, delete or show a capacity of a node, which resources with utilization share.
 configure acl_group hashell.commands.configure.statements

@@ -24,7 +24,9 @@ _COMMITTING: Final = ("commit", "up", "back", "end", "cd", "quit", "exit", "bye"
 
 def author_of(entry: HistoryEntry) -> tuple[str, str]:
     """Who, and on which node; empty for what nobody in particular did."""
-    return (entry.author.user, entry.author.node or "") if entry.author is not None else ("", "")
+    if entry.author is None:
+        return "", ""
+    return f"agent of {entry.agent}" if entry.agent else entry.author.user, entry.author.node or ""
 
 
 def told(entry: HistoryEntry) -> str:
@@ -71,9 +73,13 @@ def ids_of(entry: HistoryEntry) -> frozenset[str]:
 
 
 def find(entries: tuple[HistoryEntry, ...], wanted: str) -> int:
-    """Where the entry of a version stands (`3.node1:17`, or its serial alone); -1 is the newest, -2 the one before."""
-    if re.fullmatch(r"-\d+", wanted) and int(wanted) >= -len(entries) and entries:
-        return len(entries) + int(wanted)
+    """Where the entry of a version stands (`3.node1:17`, or its serial alone).
+
+    -1 is the newest and -2 the one before, as `history log` shows them: without the commits of agents.
+    """
+    counted = [at for at, entry in enumerate(entries) if not entry.agent]
+    if re.fullmatch(r"-\d+", wanted) and -len(counted) <= int(wanted) < 0:
+        return counted[int(wanted)]
     for at, entry in enumerate(entries):
         if wanted in (str(entry.version), str(entry.version.serial)):
             return at

@@ -9,6 +9,8 @@ import msgspec
 from hashelld.cib.document import Cib, Object, Properties, key_of
 from hashelld.cib.edit import Delete, Edit, Put, apply, names_for_edits
 from hashelld.cib.lang.format import format_cib
+from hashelld.cib.values import merged_values
+from hashelld.model.node import Node
 from hashelld.model.resource import NvPair
 
 
@@ -73,8 +75,9 @@ def unified(old: Cib, new: Cib, old_name: str = "old", new_name: str = "new", co
 def rebase(base: Cib, theirs: Cib, edits: tuple[Edit, ...]) -> tuple[tuple[Edit, ...], tuple[Conflict, ...]]:
     """Adapt edits that were made for `base` to a configuration that has changed since.
 
-    If only one side changed an object, that change is used. Sets of properties are merged value by value. Any other
-    object that both sides changed is a conflict, and its edits are left out of the result.
+    If only one side changed an object, that change is used. Sets of properties and nodes, which agents write as
+    well, are merged value by value. Any other object that both sides changed is a conflict, and its edits are left out
+    of the result.
     """
     result = apply(base, edits)
     names = names_for_edits(base, theirs, result)
@@ -109,8 +112,10 @@ def _key(edit: Edit, base: Cib) -> str:
     return edit.id if found is None else key_of(found)
 
 
-def _merge(base: Object | None, theirs: Object | None, ours: Object | None) -> Properties | None:
-    """Merge both sides' changes to a set of properties; None if both changed the same value, or for other objects."""
+def _merge(base: Object | None, theirs: Object | None, ours: Object | None) -> Object | None:
+    """Merge both sides' changes to a node or to properties; None if both changed one value, or for other objects."""
+    if isinstance(theirs, Node) and isinstance(ours, Node):
+        return merged_values(base, theirs, ours)
     if not isinstance(theirs, Properties) or not isinstance(ours, Properties) or theirs.kind != ours.kind:
         return None
     if base is not None and not isinstance(base, Properties):

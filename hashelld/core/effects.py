@@ -65,6 +65,8 @@ class Stored(msgspec.Struct, frozen=True, kw_only=True):
 
     incarnation: Incarnation
     """Already raised and stored for this start."""
+    previous_counter: int = 0
+    """The counter of the start before; 0 if the store knows of none."""
     promised: int = 0
     voted: NodeId | None = None
     checkpoint: Checkpoint | None = None

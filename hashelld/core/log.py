@@ -10,9 +10,11 @@ from typing import Final
 
 import msgspec
 
+from hashelld.cib.agents_values import with_writers
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
+from hashelld.core.earlier import documents, extended, is_of_agent
 from hashelld.model.ids import NO_VERSION, NodeId, Version
 from hashelld.wire.log import (
     Barrier,
@@ -20,6 +22,7 @@ from hashelld.wire.log import (
     Commit,
     Confirmation,
     Departure,
+    Earlier,
     Electorate,
     ElectorateChange,
     Entry,
@@ -71,7 +74,9 @@ def advance(state: Checkpoint | None, entry: Entry) -> Checkpoint:
             commits[commit_id] = at
             cib = apply(state.cib, edits)
             members = _kept(members_of(state), state.electorate, cib)
-            return msgspec.structs.replace(after, cib=cib, commits=commits, members=members)
+            is_agent, is_tool = bool(change.agent), change.is_by_tool
+            by_agents = with_writers(state.by_agents, state.cib, edits, is_agent=is_agent, is_tool=is_tool)
+            return msgspec.structs.replace(after, cib=cib, commits=commits, members=members, by_agents=by_agents)
         case ElectorateChange():
             return _reformed(after, change)
         case Departure(node=node, incarnation=incarnation):
@@ -147,6 +152,8 @@ class Log:
         """The state after everything acknowledged: what may be shown, planned with and applied."""
         self._names: tuple[Checkpoint | None, Checkpoint | None, tuple[NodeId, ...]] = (None, None, ())
         """With the states that they were computed from."""
+        self._documents: tuple[Earlier | None, dict[int, Cib]] = (None, {})
+        """The same for the configurations before the base."""
         for entry in entries:
             self.append(entry)
         if acknowledged is not None:
@@ -211,8 +218,17 @@ class Log:
         """The document after the entry with this serial; None if it is not here."""
         if self.base is not None and serial == self.base_serial:
             return self.base.cib
+        if self.base is not None and self.base.earlier is not None and serial < self.base_serial:
+            if self._documents[0] is not self.base.earlier:
+                self._documents = (self.base.earlier, documents(self.base.earlier))
+            return self._documents[1].get(serial)
         at = serial - self.base_serial - 1
         return self._states[at].cib if 0 <= at < len(self._states) else None
+
+    def past(self) -> list[Entry]:
+        """All acknowledged entries that are known, with those that are kept before the base."""
+        earlier = () if self.base is None or self.base.earlier is None else self.base.earlier.entries
+        return [*earlier, *(entry for entry in self.entries if entry.version <= self.acknowledged)]
 
     def entries_after(self, serial: int) -> tuple[Entry, ...]:
         """All entries after this serial, which must not lie before the base."""
@@ -265,7 +281,9 @@ class Log:
         if acknowledged < COMPACT_AT:
             return None
         cut = acknowledged - KEPT_ENTRIES
-        self.base = self._states[cut - 1]
+        room = sum(map(is_of_agent, self.entries[cut:acknowledged]))
+        earlier = extended(self.base, self.entries[:cut], room)
+        self.base = msgspec.structs.replace(self._states[cut - 1], earlier=earlier)
         del self.entries[:cut]
         del self._states[:cut]
         return self.base

@@ -13,13 +13,12 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from hashelld.cib.maintenance import is_in_maintenance
 from hashelld.cib.properties import properties
 from hashelld.core.events import HeardBeat
 from hashelld.core.log import LEFT, TAKEOVER_DELAY, Log
 from hashelld.core.membership.presence import Membership
 from hashelld.model.ids import NO_INCARNATION, Incarnation, Millis, NodeId
-from hashelld.model.option import parse_boolean
-from hashelld.model.resource import value_of
 
 
 class OffNodes:
@@ -81,9 +80,7 @@ class OffNodes:
 
     def is_in_maintenance(self, node: NodeId) -> bool:
         """Does the configuration put the node, or the whole cluster, into maintenance?"""
-        found = self._log.cib.node(node)
-        own = None if found is None else value_of(found.attributes, "maintenance")
-        return properties(self._log.cib).is_in_maintenance or parse_boolean(own or "") is True
+        return properties(self._log.cib).is_in_maintenance or is_in_maintenance(self._log.cib, node)
 
     def on_confirmed(self, now: Millis, peer: NodeId) -> None:
         """A departure or a confirmation is acknowledged. It counts from now on, unless the node is heard again."""

@@ -160,8 +160,11 @@ class Store:
         try:
             checkpoint = self._fact("checkpoint", Checkpoint)
             may_vote = self._fact("may_vote", bool)
+            before = self._fact("incarnation", Incarnation)
+            previous_counter = 0 if before is None else before.counter
             stored = Stored(
-                incarnation=self._next_incarnation(),
+                incarnation=self._next_incarnation(previous_counter + 1),
+                previous_counter=previous_counter,
                 promised=self._fact("promised", int) or 0,
                 voted=self._vote(),
                 checkpoint=checkpoint,
@@ -181,9 +184,7 @@ class Store:
         name = self._fact("voted", str)
         return NodeId(name) if name else None
 
-    def _next_incarnation(self) -> Incarnation:
-        before = self._fact("incarnation", Incarnation)
-        counter = 1 if before is None else before.counter + 1
+    def _next_incarnation(self, counter: int) -> Incarnation:
         return Incarnation(max(counter, self._clock.wall_ms() // 1000 - _COUNTER_START_S), self._clock.token())
 
     def _entries(self, checkpoint: Checkpoint | None) -> tuple[Entry, ...]:

@@ -105,7 +105,7 @@ class World:
             opened.callback(self.journal.close)
             _end_orphans(self.journal)
             stored, folder = self.store.load(), self._state_folder
-            attributes = inherit_attributes(folder, stored.incarnation.counter)
+            attributes = inherit_attributes(folder, stored.previous_counter, stored.incarnation.counter)
             self.stored = msgspec.structs.replace(stored, devices=started_devices(folder), attributes=attributes)
             self.processes = Processes(self.journal, Secrets(config.secrets))
             opened.callback(self.processes.close)

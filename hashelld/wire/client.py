@@ -55,6 +55,8 @@ class GetHistory(msgspec.Struct, frozen=True, omit_defaults=True, tag="get-histo
 
     limit: int = 50
     with_incidents: bool = False
+    with_agents: bool = False
+    """Also the commits of agents. They do not count for `limit`."""
 
 
 class Cleanup(msgspec.Struct, frozen=True, tag="cleanup"):
@@ -182,12 +184,14 @@ Request = (
 """core.rights defines exactly one permission for each request."""
 
 
-class CibIs(msgspec.Struct, frozen=True, tag="cib"):
+class CibIs(msgspec.Struct, frozen=True, omit_defaults=True, tag="cib"):
     """The applied configuration."""
 
     version: Version
     digest: str
     cib: Cib
+    by_agents: dict[str, bool] = {}
+    """Whether an agent has written a value last (`cib.agents_values`), as far as that is known."""
 
 
 class LinkStatus(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
@@ -360,6 +364,8 @@ class HistoryEntry(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     edits: tuple[Edit, ...] = ()
     words: str = ""
     """What a commit has changed, or another entry as a sentence. Empty from an older daemon, or if `text` says it."""
+    agent: str = ""
+    """The resource whose agent has made the commit."""
 
 
 class HistoryIs(msgspec.Struct, frozen=True, omit_defaults=True, tag="history"):

@@ -16,6 +16,11 @@ DISK: Final = "disk:"
 """Prefix of a quorum disk's name as a voter, followed by its UUID. No node can have such a name."""
 
 
+BY_TOOL: Final = "agent-"
+"""Begins the id of a commit that the daemon makes for `crm_attribute` and similar commands."""
+FOR_RESOURCE: Final = "/"
+"""If an agent has called the command, this and its resource end that id. A field would change the entry's digest."""
+
 COMMAND_LENGTH_MAX: Final = 2_000
 """Longer command lines are cut."""
 
@@ -93,6 +98,16 @@ class Commit(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag=
     author: Author
     edits: tuple[Edit, ...]
     base: Version
+
+    @property
+    def is_by_tool(self) -> bool:
+        """Did the daemon make it for one of Pacemaker's commands?"""
+        return self.id.startswith(BY_TOOL)
+
+    @property
+    def agent(self) -> str:
+        """The resource whose agent has made it; empty if none has."""
+        return self.id.partition(FOR_RESOURCE)[2] if self.is_by_tool else ""
 
 
 class ElectorateChange(msgspec.Struct, frozen=True, omit_defaults=True, tag="electorate"):
@@ -182,6 +197,13 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True):
     """When the DC ordered the entry (wall-clock milliseconds). For people only."""
 
 
+class Earlier(msgspec.Struct, frozen=True):
+    """Entries up to a checkpoint that are kept for the history alone, and the configuration before them."""
+
+    cib: Cib
+    entries: tuple[Entry, ...]
+
+
 class Checkpoint(msgspec.Struct, frozen=True, kw_only=True):
     """The combined result of all log entries up to `version`. The log before it may be deleted."""
 
@@ -205,3 +227,7 @@ class Checkpoint(msgspec.Struct, frozen=True, kw_only=True):
     """All nodes that were added and not deleted, with their latest votes. No other node can run resources."""
     forced: tuple[Version, ...] = ()
     """The first entry of each force-start. Entries that others acknowledged from that serial on are lost."""
+    by_agents: dict[str, bool] = {}
+    """Whether an agent has written a value last (`cib.agents_values`)."""
+    earlier: Earlier | None = None
+    """Only that of a log's base counts (`core.earlier`)."""

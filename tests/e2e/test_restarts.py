@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import random
 import signal
+import subprocess
 
 import pytest
 
@@ -28,6 +29,28 @@ def test_a_killed_and_restarted_daemon_of_two_interrupts_nothing(tmp_path, timer
             kill_and_restart(cluster, chance.choice(("node1", "node2")))
         assert len(signatures(file)) == 1
         assert troubles(cluster) == []
+
+
+def test_a_killed_daemon_keeps_its_attributes_and_one_that_leaves_does_not(tmp_path):
+    with LoopbackCluster(tmp_path, names=("node1", "node2"), quorum="two_node = true", timers=PATIENT) as cluster:
+        cluster.start()
+        file = add_tick(cluster)
+
+        def updater(node: str, *words: str) -> str:
+            (program,) = cluster[node].folder.rglob("shims/attrd_updater")
+            return subprocess.run([program, *words], capture_output=True, text=True, check=False).stdout
+
+        for node in cluster.daemons:
+            updater(node, "-n", "uplink", "-U", "1")
+            updater(node, "--private", "-n", "position", "-U", node)
+        cluster["node1"].shell("configure", "location", "up", "tick", "rule", "-inf:", "not_defined", "uplink").ok()
+        for node in cluster.daemons:
+            kill_and_restart(cluster, node)
+        assert len(signatures(file)) == 1
+        assert updater("node1", "-n", "position", "-N", "node2") == 'name="position" host="node2" value="node2"\n'
+        cluster["node2"].end(signal.SIGTERM)
+        cluster.start_again("node2", "node1")
+        assert updater("node2", "-n", "uplink", "--all") == 'name="uplink" host="node1" value="1"\n'
 
 
 @pytest.mark.needs("fence_dummy")

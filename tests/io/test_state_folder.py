@@ -8,8 +8,15 @@ from pathlib import Path
 import msgspec
 
 from hashelld.config.file import to_settings
-from hashelld.io.agents.state_folder import keep_devices, open_state_folder, started_devices
+from hashelld.io.agents.state_folder import (
+    inherit_attributes,
+    keep_attributes,
+    keep_devices,
+    open_state_folder,
+    started_devices,
+)
 from hashelld.model.ids import ResourceId
+from hashelld.wire.attributes import KeptAttributes
 from tests.io.build import configs
 
 
@@ -23,6 +30,24 @@ def test_an_own_folder_is_emptied_by_a_reboot_only(tmp_path: Path):
     assert noted.exists()
     open_state_folder(tmp_path, folder, boot="2")
     assert [path.name for path in folder.iterdir()] == [".boot"]
+
+
+def test_attributes_go_to_the_next_daemon_only_and_not_over_a_reboot(tmp_path: Path):
+    folder = tmp_path / "run"
+    kept = KeptAttributes(since=3, effective={"büro": "a\nb"}, private={"lsn": "7"}, delayed={"pingd": (9, None)})
+    open_state_folder(tmp_path, folder, boot="1")
+    assert inherit_attributes(folder, 0, 4) is None
+    keep_attributes(folder, 4, kept)
+    assert (folder / "hashelld.attributes").stat().st_mode & 0o777 == 0o600
+    assert [inherit_attributes(folder, *counters) for counters in ((4, 9), (9, 10), (11, 12))] == [kept, kept, None]
+    open_state_folder(tmp_path, folder, boot="2")
+    assert inherit_attributes(folder, 10, 13) is None
+
+
+def test_a_damaged_file_of_attributes_counts_as_none(tmp_path: Path):
+    for content in (b"", b"[4,", b'[4,{"since":"x"}]', b"\xff"):
+        (tmp_path / "hashelld.attributes").write_bytes(content)
+        assert inherit_attributes(tmp_path, 4, 5) is None
 
 
 def test_started_fencing_devices_are_noted_until_a_reboot(tmp_path: Path):

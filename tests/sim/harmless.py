@@ -1,7 +1,8 @@
 """Events that are no reason to interrupt anything in a cluster at rest; `sequence` checks that nothing moves (A6).
 
 They are commits that change no resource, cleanups, daemons that restart at once, and a node in standby that leaves and
-joins. Probes are slow, so that plans are made while it is not known yet what runs where.
+joins. Probes are slow, so that plans are made while it is not known yet what runs where. All resources need a
+transient attribute that no agent sets again.
 """
 
 from __future__ import annotations
@@ -12,6 +13,7 @@ from typing import TYPE_CHECKING, Final
 from hashelld.core.events import Terminate
 from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.wire.client import Cleanup
+from tests.sim.attributes.watch import needing_uplink
 from tests.sim.checks.convergence import calm, converge
 from tests.sim.configuration import mark, with_attribute
 from tests.sim.machines.clients import Commission
@@ -44,6 +46,7 @@ class Harmless:
         world, self._idle = self._world, idle
         for part in self._parts:
             world.answer(world.dc(), Cleanup(resource=ResourceId(part)))
+        world.committed(world.dc(), needing_uplink(world))
         cib = world.promises.cib
         standby = {node.id: "on" if node.id == idle else None for node in cib.nodes}
         world.committed(world.dc(), *(with_attribute(cib, name, "standby", value) for name, value in standby.items()))

@@ -14,6 +14,7 @@ from hashelld.cib.edit import Edit, Put
 from hashelld.core.events import Terminate
 from hashelld.model.ids import Millis, ResourceId
 from hashelld.wire.client import Cleanup
+from tests.sim.attributes.watch import AttributeWatch
 from tests.sim.checks.convergence import calm, converge
 from tests.sim.checks.simulated import SequenceWatch
 from tests.sim.checks.violation import Violation
@@ -163,8 +164,10 @@ def play(world: SimWorld, disturbed_ms: Millis) -> None:
     """One run."""
     stack = stacked(world)
     interferer = Interferer(world, stack)
+    attributes = AttributeWatch(world, world.timeline.between(0, 1 << 30))
     world.run(disturbed_ms)
     interferer.stop()
+    attributes.stop()
     calm(world)
     end = world.timeline.now + SETTLE_MS
     while (edits := stack.restore(world.promises.cib)) and world.timeline.now < end:

@@ -14,6 +14,7 @@ import msgspec
 from hashelld.model.ids import Millis
 from hashelld.wire.client import Committed
 from tests.sim import replans
+from tests.sim.attributes.watch import AttributeWatch
 from tests.sim.checks.convergence import calm, converge
 from tests.sim.checks.fail_counts import FailCounts
 from tests.sim.checks.violation import Violation
@@ -148,6 +149,7 @@ def _play(
     configure(world)
     if is_hostile:
         world.turn_hostile(world.timeline.random.choice(world.names))
+    attributes = AttributeWatch(world, world.timeline.between(0, 1 << 30))
     workload, nemesis = Workload(world, every_ms=500), Nemesis(world)
     nemesis.left_out, nemesis.drawn = left_out, deeds
     reformer = Reformer(world) if has_reforms else None
@@ -156,6 +158,7 @@ def _play(
         reformer.stop()
     nemesis.stop()
     workload.stop()
+    attributes.stop()
     calm(world)
     converge(world, CONVERGE_MS, tidy=True)
 

@@ -154,6 +154,7 @@ CASES: Final = (
     (all_daemons_restart, Guard.DC_BY_JOIN, "A6: .* stops web"),
     (the_daemon_restarts_where_a_resource_migrated_to, Guard.PAST_MIGRATION, "A6: n2 stops vm"),
     (the_daemon_restarts_where_the_fencing_device_is, Guard.KEPT_DEVICES, "A6: n1 stops app"),
+    (the_daemon_restarts_where_the_fencing_device_is, Guard.KEPT_ATTRIBUTES, "A6: n1 stops app"),
 )
 
 

@@ -96,6 +96,8 @@ class SimWorld:
         self.sequence: SequenceWatch | None = None
         self.on_ended: list[Callable[[NodeId, Process, int | None], None]] = []
         """Each of these is told of every agent that ends."""
+        self.on_daemon_start: list[Callable[[Host], None]] = []
+        """Each of these is told of every new daemon, before its first step."""
         self.hostile: Hostile | None = None
         self._asked: dict[tuple[NodeId, int], Asked] = {}
         self._ticket = self._commits = 0
@@ -310,7 +312,7 @@ class SimWorld:
         if isinstance(answer, Committed) and isinstance(asked.request, MakeCommit):
             self.checkers.on_committed(asked.request.id, answer.version)
             self.promises.on_committed(asked.request.id, answer.version)
-        elif isinstance(answer, CibIs):
+        elif isinstance(answer, CibIs) and asked.request == GetCib():
             self.checkers.on_cib(host, answer)
             self.promises.on_cib(host, answer)
             if answer.version > self.known_version:

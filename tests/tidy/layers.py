@@ -55,7 +55,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("off_nodes",),
         ("quorum", "membership", "incidents", "log_events", "log_sentences", "properties", "outbox"),
         ("events", "effects", "settings", "log", "transition"),
-        ("load",),
+        ("earlier", "load"),
     ),
 }
 """The files and folders of a package from top to bottom: each uses only what stands in a lower group.

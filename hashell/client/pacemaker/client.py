@@ -71,8 +71,8 @@ class PacemakerClient:
     def ask(self, request: wire.Request, timeout_ms: int = 10_000) -> wire.Answer:
         """Answer a request by means of Pacemaker's tools."""
         match request:
-            case wire.GetCib():
-                found = self._reader.read()
+            case wire.GetCib(serial=serial):
+                found = (None if serial is None else self._history.at(serial)) or self._reader.read()
                 return wire.CibIs(found.version, NO_DIGEST, found.cib)
             case wire.GetStatus():
                 return self._status(self._reader.read())
@@ -80,8 +80,8 @@ class PacemakerClient:
                 return self._committing.make(request)
             case wire.AskCommit():
                 return self._committing.outcome(request)
-            case wire.GetHistory(limit=limit):
-                return self._history(limit)
+            case wire.GetHistory(limit=limit, with_agents=with_agents):
+                return self._history.entries(limit, self._reader.read(), with_agents=with_agents)
             case wire.GetLog(limit=limit):
                 from hashell.client.pacemaker.history import log_lines
 
@@ -125,12 +125,13 @@ class PacemakerClient:
         self._reader.keep()
         return status
 
-    def _history(self, limit: int) -> wire.HistoryIs:
+    @property
+    def _history(self) -> Archive:
         if self._archive is None:
             from hashell.client.pacemaker.history import Archive
 
             self._archive = Archive()
-        return self._archive.entries(limit, self._reader.read())
+        return self._archive
 
     def _order(self, request: wire.Request, timeout_ms: int) -> wire.Answer:
         """Orders to the cluster. What was read before them is out of date."""

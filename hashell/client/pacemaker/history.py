@@ -12,6 +12,7 @@ import msgspec
 
 from hashell.client.pacemaker.snapshot import Snapshot, author_of, version_of
 from hashell.errors import Refused
+from hashelld.cib.agents_values import usual_agent
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
 from hashelld.cib.summary import Summaries
@@ -26,6 +27,8 @@ FOLDER: Final = Path("/var/lib/pacemaker/cib")
 NEWEST: Final = "cib.xml"
 LOG_BYTES_MAX: Final = 4 * 1024 * 1024
 LOG: Final = Path("/var/log/pacemaker/pacemaker.log")
+COPIES_MAX: Final = 101
+"""Pacemaker keeps a hundred earlier configurations."""
 _LOOKS_MAX: Final = 20
 _AGAIN_S: Final = 0.01
 _SETTINGS: Final = (Path("/etc/default/pacemaker"), Path("/etc/sysconfig/pacemaker"))
@@ -49,15 +52,21 @@ class Archive:
         self._folder = folder
         self._read: dict[tuple[str, int], Copy | None] = {}
 
-    def entries(self, limit: int, present: Snapshot) -> wire.HistoryIs:
-        """The newest commits, the newest last. Pacemaker writes its copy only after it has announced a change."""
+    def entries(self, limit: int, present: Snapshot, *, with_agents: bool = False) -> wire.HistoryIs:
+        """The newest commits, the newest last. Pacemaker writes its copy only after it has announced a change.
+
+        It does not tell which commits are agents', but the names of the values do.
+        """
         copies = [copy for copy in self._copies(limit + 1) if copy.version < present.version]
         copies.append(Copy(present.version, present.cib, _written_ms(present.root), author_of(present.root)))
         del copies[: -limit - 1]
-        if len(copies) > limit:
-            return wire.HistoryIs(tuple(_entry(*pair) for pair in pairwise(copies)))
-        oldest = [_entry(None, copy) for copy in copies[:1]]
-        return wire.HistoryIs((*oldest, *(_entry(*pair) for pair in pairwise(copies))))
+        oldest = [] if len(copies) > limit else [_entry(None, copy) for copy in copies[:1]]
+        found = (*oldest, *(_entry(*pair) for pair in pairwise(copies)))
+        return wire.HistoryIs(tuple(entry for entry in found if with_agents or not entry.agent))
+
+    def at(self, serial: int) -> Copy | None:
+        """The copy of a version, if it is still there."""
+        return next((copy for copy in self._copies(COPIES_MAX) if copy.version.serial == serial), None)
 
     def after(self, base: Version, limit: int) -> Cib | None:
         """The configuration that followed a version; None if it is not among the newest copies."""
@@ -137,6 +146,7 @@ def _entry(before: Copy | None, after: Copy) -> wire.HistoryEntry:
         author=after.author,
         edits=edits,
         words="" if before is None else Summaries(before.cib).of(edits),
+        agent=usual_agent(before.cib, edits) if before and after.author.command in ("crm_attribute", "") else "",
     )
 
 

@@ -6,7 +6,7 @@ from typing import Annotated
 
 import msgspec
 
-from hashell.configuration.changes import CONFIGURE, replace_draft, with_other_nodes
+from hashell.configuration.changes import CONFIGURE, noted, replace_draft, with_agents_values, with_other_nodes
 from hashell.configuration.files import LoadMode, as_xml, in_old_order, read_text
 from hashell.configuration.masking import shown_pair
 from hashell.configuration.selection import Selector, part, patterns_in, selected
@@ -36,22 +36,23 @@ def configure_apply(session: Session, path: Path, *, prune: Prune = False, dry_r
     """Apply a file to the configuration, and report for each object whether it was changed.
 
     The command can be repeated: if nothing differs, nothing is committed. Objects that are not in the file are kept,
-    unless --prune is given.
+    unless --prune is given. What agents have written, such as promotion scores, stays as it is.
     """
     before = session.draft.cib
     loaded = read_text(session, path, "replace" if prune else "update")
     after = with_other_nodes(session, before, in_old_order(before, loaded.cib)) if prune else loaded.cib
+    after, notes = with_agents_values(session, before, after)
     results = _results(before, after, loaded.named)
     is_changed = before != after
     if dry_run and not is_changed:
-        return Message(text="unchanged", data={"changed": False})
+        return Message(text="unchanged", data={"changed": False}, notes=notes)
     told = "\n".join((*(f"{name}: {result}" for name, result in results.items()), _word(is_changed)))
     if not is_changed:
-        return Message(text=told, data={"changed": False, "objects": results})
+        return Message(text=told, data={"changed": False, "objects": results}, notes=notes)
     said = replace_draft(session, after, told, origin=loaded.origin)
     if dry_run and not session.is_interactive and session.level != CONFIGURE:
         return _as_diff(session, before, after, loaded.origin.name or path)
-    return Message(text=said.text, data={"changed": True, "objects": results}, warnings=said.warnings)
+    return Message(text=said.text, data={"changed": True, "objects": results}, warnings=said.warnings, notes=notes)
 
 
 def _as_diff(session: Session, before: Cib, after: Cib, name: str) -> Listing:
@@ -99,14 +100,16 @@ def configure_load(session: Session, mode: LoadMode, path: Path) -> Outcome:
 
     replace: the file is the whole configuration. update: objects of the file are added, or replace those with the same
     id; properties and defaults are added to the existing ones. push: like update, and objects that are not in the file
-    are deleted. Nodes that the file does not mention always stay as they are, with their attributes. If the file has an
-    error, nothing is loaded. With --dry-run nothing is changed, and the differences and their effect are shown.
+    are deleted. Nodes that the file does not mention always stay as they are, with their attributes. So does what
+    agents have written, such as promotion scores. If the file has an error, nothing is loaded. With --dry-run nothing
+    is changed, and the differences and their effect are shown.
     """
     before = session.draft.cib
     loaded = read_text(session, path, mode)
     after = loaded.cib if mode == "update" else with_other_nodes(session, before, loaded.cib)
+    after, notes = with_agents_values(session, before, after)
     done = f"Loaded {loaded.origin.name or path}: {counted(len(after.objects), 'object')}."
-    said = replace_draft(session, after, done, origin=loaded.origin)
+    said = noted(replace_draft(session, after, done, origin=loaded.origin), notes)
     return msgspec.structs.replace(said, warnings=(*loaded.warnings, *said.warnings))
 
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from hashell.commands.history import ENTRIES_MAX, VersionRef
-from hashell.configuration.changes import CONFIGURE, replace_draft, with_members
+from hashell.commands.history import VersionRef, all_entries
+from hashell.configuration.changes import CONFIGURE, noted, replace_draft, with_agents_values, with_members
 from hashell.configuration.masking import shown_pair
 from hashell.errors import Refused
 from hashell.grammar.registry import command
@@ -14,7 +14,7 @@ from hashelld.cib.diff import Conflict, difference, rebase, unified
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Put, apply, touched
 from hashelld.model.wording import stated
-from hashelld.wire.client import CibIs, GetCib, GetHistory, HistoryIs
+from hashelld.wire.client import CibIs, GetCib
 
 
 @command(
@@ -26,17 +26,25 @@ from hashelld.wire.client import CibIs, GetCib, GetHistory, HistoryIs
 def configure_rollback(session: Session, version: VersionRef) -> Outcome:
     """Make the configuration what it was at an earlier version; `history log` lists them, and -2 is the one before.
 
-    The nodes of the cluster stay. With --dry-run nothing is changed, and the differences and their effect are shown.
+    The nodes of the cluster stay. So does what agents have written, such as promotion scores: it tells which copy of
+    the data is the newest. With --dry-run nothing is changed, and the differences and their effect are shown.
     """
-    entries = session.expect(GetHistory(ENTRIES_MAX), HistoryIs).entries
+    entries = all_entries(session)
     at = find(entries, version)
     then, unknown = at_version(entries, at, session.live.cib)
+    written = {name for entry in entries[at + 1 :] if entry.agent for name in touched(entry.edits)}
+    written = (written | {node.id for node in session.live.cib.nodes}).intersection(unknown)
+    if written and (exact := _known(session, entries[at].version.serial)) is not None:
+        # Agents write to nodes and properties that no commit in the log has made.
+        then = apply(then, tuple(Put(one) for one in exact.objects if one.id in written))
+        unknown = tuple(name for name in unknown if name not in written)
     if unknown and not session.options.force:
         what = stated(unknown, "was then")
         raise Refused(f"The log is too short to tell what {what}. With --force, that stays as it is now.")
     left = tuple(o for o in session.live.cib.objects if o.id in unknown)
     after = with_members(session, session.draft.cib, apply(then, tuple(map(Put, left))))
-    return replace_draft(session, after, f"The configuration is that of version {entries[at].version}.")
+    after, notes = with_agents_values(session, session.draft.cib, after, is_earlier=True)
+    return noted(replace_draft(session, after, f"The configuration is that of version {entries[at].version}."), notes)
 
 
 @command(
@@ -48,10 +56,10 @@ def configure_rollback(session: Session, version: VersionRef) -> Outcome:
 def configure_revert(session: Session, version: VersionRef) -> Outcome:
     """Take back one commit; `history log` lists them, and -1 is the newest. Later changes of other objects stay.
 
-    This is refused if the same objects were changed again since. With --dry-run nothing is changed, and the differences
-    and their effect are shown.
+    This is refused if the same objects were changed again since; of nodes and properties, the same values. With
+    --dry-run nothing is changed, and the differences and their effect are shown.
     """
-    entries = session.expect(GetHistory(ENTRIES_MAX), HistoryIs).entries
+    entries = all_entries(session)
     at = find(entries, version)
     changed, found = touched(entries[at].edits), entries[at].version
     if not changed:

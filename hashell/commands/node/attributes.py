@@ -95,7 +95,7 @@ def node_status_attr(
     name: TransientName | None = None,
     value: TransientValue | None = None,
 ) -> Outcome:
-    """Set, delete or show a transient attribute of a node. It is deleted when the node's daemon stops."""
+    """Set, delete or show a transient attribute of a node. It lasts until the node reboots or leaves the cluster."""
     transient = next((view.status.attributes for view in session.status().nodes if view.node == node), {})
     if action == "show":
         return _pairs(node, "transient attribute", shown_values(session, transient), name)

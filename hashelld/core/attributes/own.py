@@ -10,12 +10,14 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
+import msgspec
+
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.queues import LrmOutput
 from hashelld.core.state import NodeState
 from hashelld.model.history import fail_count_name, read_fail_count_name
 from hashelld.model.ids import NO_INCARNATION, Incarnation, Millis
-from hashelld.model.score import format_score, parse_score
+from hashelld.model.score import INFINITY, format_score, parse_score
 from hashelld.wire.attributes import KeptAttributes, Reading, Write
 from hashelld.wire.client import SetAttribute
 
@@ -34,6 +36,15 @@ def flaw_of(change: SetAttribute) -> str:
     if count is None or count < 0:
         return f"'{change.value}' is not a count: a number from 0, or INFINITY"
     return ""
+
+
+def counted_up(change: SetAttribute, before: str | None) -> SetAttribute:
+    """As with Pacemaker, the values `value++` and `value+=5` add to the one before."""
+    text = change.value or ""
+    if not text.startswith(("value++", "value+=")):
+        return change
+    step = 1 if text.startswith("value++") else parse_score(text.removeprefix("value+=")) or 0
+    return msgspec.structs.replace(change, value=str(min((parse_score(before or "0") or 0) + step, INFINITY)))
 
 
 class OwnAttributes:
@@ -67,6 +78,7 @@ class OwnAttributes:
     def write(self, now: Millis, change: SetAttribute, *, is_private: bool = False) -> str:
         """Carry out a change. Returns why it is refused, or nothing."""
         lrm, wall_ms = self._lrm, now + self._state.wall_offset_ms
+        change = counted_up(change, self.read(change.name).newest)
         if flaw := flaw_of(change):
             return flaw
         operation = read_fail_count_name(change.name)

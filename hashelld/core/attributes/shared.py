@@ -17,7 +17,7 @@ from typing import Final, TypeAlias
 
 import msgspec
 
-from hashelld.core.attributes.own import ATTRIBUTES_MAX, OwnAttributes, flaw_of
+from hashelld.core.attributes.own import ATTRIBUTES_MAX, OwnAttributes, counted_up, flaw_of
 from hashelld.core.attributes.questions import Questions
 from hashelld.core.dc.role import DcRole
 from hashelld.core.effects import KeepAttributes
@@ -94,7 +94,7 @@ class SharedAttributes:
         is_private = is_private and not any(self.is_older(one) for one in state.members if not state.is_arbiter(one))
         if change.node == state.node:
             then(self.own.write(now, change, is_private=is_private))
-        elif flaw := flaw_of(change):
+        elif flaw := flaw_of(counted_up(change, None)):
             then(flaw)
         else:
             write = Write(change, is_private, state.incarnation_of(change.node).counter, now + state.wall_offset_ms)
@@ -104,7 +104,11 @@ class SharedAttributes:
         node = write.change.node
         if node in answers:
             then(answers[node].refusal)
-        elif refusal := self._hold(write):
+            return
+        # Several nodes will deliver it, so it must not add anything by then.
+        change = counted_up(write.change, self._known(node, write.change.name).newest)
+        write = msgspec.structs.replace(write, change=change)
+        if refusal := self._hold(write):
             then(refusal)
         else:
             others = self._state.membership.heard - {node}

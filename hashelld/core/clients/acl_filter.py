@@ -20,7 +20,7 @@ from hashelld.wire.client import HIDDEN_QUORUM, Answer, CibIs, Conflict, History
 
 
 HISTORY_MAX = 100
-"""At most so many entries, the newest ones, are filtered for one answer."""
+"""At most so many entries, the newest ones, are filtered for one answer; and as many commits of agents."""
 
 
 class AclFilter:
@@ -49,7 +49,7 @@ class AclFilter:
                 return self._status(answer)
             case HistoryIs(entries=entries, incidents=incidents):
                 told = incidents if self._reads_status or incidents is None else ()
-                return HistoryIs(tuple(self._history(entries[-HISTORY_MAX:])), told)
+                return HistoryIs(tuple(self._history(_newest(entries))), told)
             case _:
                 return answer
 
@@ -112,6 +112,11 @@ class AclFilter:
         author = msgspec.structs.replace(entry.author, command="")
         named = [edit.object.id if isinstance(edit, Put) else f"-{edit.id}" for edit in edits]
         return msgspec.structs.replace(entry, edits=edits, author=author, text="changed " + " ".join(named), words="")
+
+
+def _newest(entries: tuple[HistoryEntry, ...]) -> list[HistoryEntry]:
+    kinds = ([one for one in entries if bool(one.agent) is is_agent][-HISTORY_MAX:] for is_agent in (False, True))
+    return sorted((one for kind in kinds for one in kind), key=lambda one: one.version.serial)
 
 
 def _touched(edits: tuple[Edit, ...], before: Cib) -> frozenset[str]:

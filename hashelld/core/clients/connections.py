@@ -11,7 +11,7 @@ from hashelld.cib.digest import digest
 from hashelld.core.clients.acl import AclCheck
 from hashelld.core.clients.history import history
 from hashelld.core.state import NodeState
-from hashelld.model.ids import Millis, NodeId
+from hashelld.model.ids import NO_EPOCH, Millis, NodeId, Version
 from hashelld.wire.access_tokens import ListTokens, MakeToken, RevokeToken, UseToken
 from hashelld.wire.client import (
     Acknowledge,
@@ -124,9 +124,9 @@ class Clients:
         match request:
             case GetCib(serial=serial):
                 return self._configuration(serial)
-            case GetHistory(limit=limit, with_incidents=with_incidents):
+            case GetHistory(limit=limit, with_incidents=with_incidents, with_agents=with_agents):
                 incidents = self._state.incidents.shown() if with_incidents else None
-                return HistoryIs(history(self._state, min(limit, HISTORY_MAX)), incidents)
+                return HistoryIs(history(self._state, min(limit, HISTORY_MAX), with_agents=with_agents), incidents)
             case AskCommit(id=commit_id):
                 applied = self._state.log.applied
                 if applied is not None and commit_id in applied.commits:
@@ -159,9 +159,12 @@ class Clients:
         log = self._state.log
         if serial is not None and serial < log.acknowledged.serial:
             earlier = log.cib_at(serial)
-            if earlier is not None:
+            versions = (entry.version for entry in log.past() if entry.version.serial == serial)
+            if earlier is not None and serial >= log.base_serial:
                 return CibIs(log.point(serial)[0], digest(earlier), earlier)
-        return CibIs(log.acknowledged, digest(log.cib), log.cib)
+            if earlier is not None:  # Of a version that was folded into the next one, only the serial is known.
+                return CibIs(next(versions, Version(NO_EPOCH, serial)), digest(earlier), earlier)
+        return CibIs(log.acknowledged, digest(log.cib), log.cib, log.applied.by_agents if log.applied else {})
 
     def forward(self, client: bytes, ticket: int, dc: NodeId, author: Author, request: Request) -> int:
         """Ask the DC, or the node that a request is about; returns the ticket of the forwarded request."""

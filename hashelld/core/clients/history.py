@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put
 from hashelld.cib.summary import Summaries
+from hashelld.core.earlier import is_of_agent
 from hashelld.core.log import BY_ADMIN, TAKEOVER_DELAY
 from hashelld.core.state import NodeState
 from hashelld.model.wording import listed
@@ -30,18 +31,22 @@ from hashelld.wire.log import (
 )
 
 
-def history(state: NodeState, limit: int) -> tuple[HistoryEntry, ...]:
-    """The newest acknowledged entries that people care about, newest last."""
+def history(state: NodeState, limit: int, *, with_agents: bool = False) -> tuple[HistoryEntry, ...]:
+    """The newest acknowledged entries that people care about, newest last. Agents' commits do not count for `limit`."""
     log = state.log
-    found = [e for e in log.entries if e.version <= log.acknowledged and not isinstance(e.change, Barrier)]
-    shown = found[-limit:]
+    found = [entry for entry in log.past() if not isinstance(entry.change, Barrier)]
+    counted = [at for at, entry in enumerate(found) if not is_of_agent(entry)][-limit:]
+    is_cut = len(counted) == limit or not with_agents
+    shown = found[counted[0] if counted else len(found) :] if is_cut else found
     summaries = Summaries((log.cib_at(shown[0].version.serial - 1) if shown else None) or Cib())
     told = []
     for entry in shown:
         if isinstance(entry.change, Founding):
             summaries = Summaries(entry.change.cib)
         words = summaries.of(entry.change.edits) if isinstance(entry.change, Commit) else _words(entry.change)
-        told.append(replace(_history_entry(entry), words=words))
+        if with_agents or not is_of_agent(entry):
+            agent = entry.change.agent if isinstance(entry.change, Commit) else ""
+            told.append(replace(_history_entry(entry), words=words, agent=agent))
     return tuple(told)
 
 

@@ -4,7 +4,8 @@
   the outcome is unknown: the next DC may still acknowledge the entry.
 - A commit that is sent again is not made twice, as long as the log remembers its id (hashelld-safety(7), A commit has
   an id).
-- A commit is refused if another one has changed one of its objects since its base version.
+- A commit is refused if another one has changed one of its objects since its base version. Agents write single
+  values at any time, so their commits are merged with others instead (`_up_to_date`).
 - The configuration that would result is checked, not only the edits (hashelld-safety(7), Check the result of a commit).
 - Checks use the tail of the log, not the applied state: the commit will follow all entries that are ordered already.
 """
@@ -13,11 +14,14 @@ from __future__ import annotations
 
 from typing import Final
 
-from hashelld.cib.document import Cib
-from hashelld.cib.edit import EditRefused, apply, touched
+from msgspec.structs import replace
+
+from hashelld.cib.document import Cib, Properties, key_of
+from hashelld.cib.edit import Edit, EditRefused, Put, apply, touched
 from hashelld.cib.rights.writing import NotPermitted
+from hashelld.cib.values import changed_values, merged_values, with_values
 from hashelld.cib.verify.configuration import verify
-from hashelld.core.clients.acl import judged, told_objections
+from hashelld.core.clients.acl import judged, rights_for, told_objections
 from hashelld.core.clients.connections import Origin
 from hashelld.core.consensus.replication import DcReplication
 from hashelld.core.fencing.watchdog_options import watchdog_flaw
@@ -26,7 +30,7 @@ from hashelld.core.properties import unsafe_reasons
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Version
 from hashelld.wire.client import Answer, Committed, Conflict, MakeCommit, Refused
-from hashelld.wire.log import Author, Commit, Entry
+from hashelld.wire.log import BY_TOOL, Author, Commit, Entry
 
 
 WAITING_MAX: Final = 1000
@@ -74,6 +78,7 @@ class Commits:
             return None
         if len(self._waiting) >= WAITING_MAX:
             return Refused("busy", f"{WAITING_MAX} commits are waiting already; nothing was changed, try again")
+        request = self._up_to_date(author, request)
         try:
             meant = judged(tail.cib, author, request)
         except NotPermitted as refusal:
@@ -124,6 +129,26 @@ class Commits:
         warning = "without fencing this change may be lost in a split (UNSAFE)" if is_unsafe else ""
         return Committed(version, warning)
 
+    def _up_to_date(self, author: Author, request: MakeCommit) -> MakeCommit:
+        """The commit as if it were based on the tail, if only values that agents write are in its way.
+
+        An agent's value replaces whatever is there. A user's commit takes along what agents have written since its
+        base, unless it changes the same values. Users who do not see everything have to merge by themselves.
+        """
+        log = self._state.log
+        base = log.cib_at(request.base.serial) if log.digest_at(request.base) else None
+        if base is None or log.tail is None or not rights_for(log.tail.cib, author).reads_all:
+            return request
+        is_by_tool, ids = request.id.startswith(BY_TOOL), touched(request.edits)
+        later = (entry.change for entry in log.entries_after(request.base.serial))
+        clashing = [one for one in later if isinstance(one, Commit) and ids & touched(one.edits)]
+        if not clashing or not (is_by_tool or all(one.is_by_tool for one in clashing)):
+            return request
+        edits = [_merged(base, log.tail.cib, edit, prevails=is_by_tool) for edit in request.edits]
+        if None in edits:
+            return request
+        return replace(request, base=log.version, edits=tuple(edit for edit in edits if edit is not None))
+
     def _conflict(self, request: MakeCommit) -> Answer | None:
         """Refuse a commit whose objects were changed since its base version, or whose base is not in the log."""
         state = self._state
@@ -142,8 +167,10 @@ class Commits:
                 clash = ids & touched(change.edits)
                 if clash:
                     return Conflict(log.version, tail.cib, tuple(sorted(clash)), change.author)
+        if serial < log.base_serial:  # Agents make the log grow while a draft is open. The shell can merge that.
+            return Conflict(log.version, tail.cib, tuple(sorted(ids)), Author(user=""))
         if not is_known:
-            return Refused("invalid", "the base version is too old to tell what changed since; refresh and try again")
+            return Refused("invalid", "the base version is not in the log of this cluster; refresh and try again")
         return None
 
     def _objection(self, author: Author, request: MakeCommit) -> Answer | None:
@@ -182,6 +209,22 @@ class Commits:
                 advice = f"first: cluster stop {node}" if is_here else fence
                 return Refused("invalid", f"the node {node} cannot be deleted: {why}", (advice,))
         return None
+
+
+def _merged(base: Cib, now: Cib, edit: Edit, *, prevails: bool) -> Edit | None:
+    """An edit together with the values that were written since its base; None if they do not go together."""
+    if not isinstance(edit, Put):
+        return edit
+    key, ours = key_of(edit.object), edit.object
+    before, theirs = base.find(key), now.find(key)
+    if theirs in (before, ours):
+        return edit
+    if before is None and isinstance(ours, Properties):
+        before = Properties(id=ours.id, kind=ours.kind)
+    if before is None or theirs is None or type(theirs) is not type(ours):
+        return None
+    both = with_values(theirs, changed_values(before, ours)) if prevails else merged_values(before, theirs, ours)
+    return None if both is None else Put(both, edit.before)
 
 
 def _unsound(before: Cib, after: Cib, author: Author, *, is_forced: bool) -> Refused | None:

@@ -27,10 +27,11 @@ from hashelld.cib.edit import Edit, Put
 from hashelld.cib.numbers import node_numbers
 from hashelld.cib.properties import properties, with_property
 from hashelld.model.constraint import Location
-from hashelld.model.ids import ConstraintId, NodeId, ResourceId
+from hashelld.model.ids import ConstraintId, NodeId, ResourceId, without_number
 from hashelld.model.node import Node as ConfiguredNode
 from hashelld.model.resource import AttributeSet, Bundle, Clone, Group, Primitive, value_of, with_value
 from hashelld.wire.client import AgentAsk, AgentTold, MakeCommit
+from hashelld.wire.log import BY_TOOL, FOR_RESOURCE
 
 
 if TYPE_CHECKING:
@@ -40,6 +41,7 @@ if TYPE_CHECKING:
 _KINDS: Final = {Place.CRM_CONFIG: PROPERTY, Place.RSC_DEFAULTS: RSC_DEFAULTS, Place.OP_DEFAULTS: OP_DEFAULTS}
 _NODE_FIELDS: Final = {Place.NODES: "attributes", Place.NODE_UTILIZATION: "utilization"}
 _RESOURCE_FIELDS: Final = {Place.PARAMS: "params", Place.META: "meta", Place.UTILIZATION: "utilization"}
+_RESOURCE_LENGTH_MAX: Final = 200
 _Sets = tuple[AttributeSet, ...]
 _Owner = ConfiguredNode | Primitive | Group | Clone | Bundle
 
@@ -196,8 +198,9 @@ class AgentCommands:
         if self._machines.state.log.is_empty:
             return AgentTold(ERROR, err=f"{ask.words[0]}: there is no configuration yet\n")
         self._commits += 1
+        agent = FOR_RESOURCE + without_number(ask.resource)[:_RESOURCE_LENGTH_MAX] if ask.resource else ""
         return MakeCommit(
-            id=f"agent-{self._own}-{self._machines.state.incarnation.token}-{self._commits}",
+            id=f"{BY_TOOL}{self._own}-{self._machines.state.incarnation.token}-{self._commits}{agent}",
             base=self._machines.state.log.acknowledged,
             edits=(edit,),
             command=" ".join(ask.words),

@@ -45,7 +45,7 @@ from hashelld.wire.client import (
     SetTicket,
     Subscribe,
 )
-from hashelld.wire.log import Author, Operation
+from hashelld.wire.log import BY_TOOL, Author, Operation
 
 
 if TYPE_CHECKING:
@@ -150,6 +150,8 @@ class Requests:
                 return request
             case MakeToken() | UseToken() | ListTokens() | RevokeToken():
                 return self._machines.tokens.answer(now, event.client, event.ticket, event.author, request)
+            case MakeCommit() if request is event.request and request.id.startswith(BY_TOOL):
+                return Refused("invalid", f"the id of a commit may not begin with '{BY_TOOL}': that marks agents")
             case GetStatus():
                 return status_of(self._machines, now)
             case Isolate():

@@ -56,14 +56,14 @@ def keep_devices(folder: Path, started: frozenset[ResourceId]) -> None:
         file.write_text("".join(f"{device}\n" for device in sorted(started)), encoding="utf-8")
 
 
-def inherit_attributes(folder: Path, counter: int) -> KeptAttributes | None:
-    """What the daemon before the one with this counter has kept. It becomes this one's, even if its start fails.
+def inherit_attributes(folder: Path, previous: int, counter: int) -> KeptAttributes | None:
+    """What the daemon with the previous counter has kept. It becomes the new one's, even if its start fails.
 
     What an earlier one kept is out of date: a daemon of an older release has run since, or the store was replaced.
     """
     try:
         noted, kept = msgspec.json.decode((folder / _ATTRIBUTES).read_bytes(), type=tuple[int, KeptAttributes])
-        if noted + 1 != counter:
+        if noted != previous:
             return None
         keep_attributes(folder, counter, kept)
     except (OSError, ValueError, msgspec.MsgspecError):

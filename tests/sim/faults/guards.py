@@ -18,12 +18,14 @@ import msgspec
 from hashelld.cib.document import Cib
 from hashelld.cib.view import ClusterView
 from hashelld.core import transition
+from hashelld.core.attributes.own import OwnAttributes
 from hashelld.core.consensus.disk_sectors import Sectors
 from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.effects import Effect, Stored
 from hashelld.core.events import MessageHeard
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.fencing.requests import FencingDone
+from hashelld.core.lrm.attributes import Attributes
 from hashelld.core.lrm.devices import StartedDevices
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.member import Member, is_cleanup
@@ -91,6 +93,10 @@ class Guard(Enum):
     """A live migration counts as failed when the daemon on its target has forgotten it."""
     KEPT_DEVICES = "kept-devices"
     """A restarted daemon has forgotten which fencing devices are started."""
+    KEPT_ATTRIBUTES = "kept-attributes"
+    """A restarted daemon has forgotten its transient attributes."""
+    HELD_WRITES = "held-writes"
+    """What agents write for a node whose daemon is away is lost."""
 
 
 Replacement = tuple[type | ModuleType, str, Callable[..., Any] | property]
@@ -276,6 +282,8 @@ REPLACED: Final[dict[Guard, tuple[Replacement, ...]]] = {
     Guard.DC_BY_JOIN: ((Node, "_on_joined", _silent), (NoQuorum, "_due_ms", _due_at_once)),
     Guard.PAST_MIGRATION: ((Migrating, "_is_own", property(_never)),),
     Guard.KEPT_DEVICES: ((StartedDevices, "__contains__", _never),),
+    Guard.KEPT_ATTRIBUTES: ((Attributes, "restore", _silent),),
+    Guard.HELD_WRITES: ((OwnAttributes, "write_late", _silent),),
 }
 
 

@@ -34,6 +34,9 @@ class Host:
         self.daemon: Daemon | None = None
         self.kept: KeptAttributes | None = None
         """The transient attributes that a daemon has noted since the boot."""
+        self.boots = 0
+        self.was_killed = False
+        """Its last daemon did not end by itself."""
         self.is_powered = False
         self.is_paused = False
         self.is_stuck = False
@@ -76,6 +79,7 @@ class Host:
         if self.is_powered or not self.is_wanted:
             return
         self.is_powered = True
+        self.boots += 1
         self.is_paused = self.is_stuck = False
         self.base_ms += self._timeline.between(0, 50_000) - self.local_now
         self._timeline.record(self.name, "boot")
@@ -99,6 +103,9 @@ class Host:
         self.daemon = Daemon(self, self._world, self.settings)
         self._timeline.record(self.name, "daemon-start", self.daemon.incarnation)
         self._world.promises.on_daemon_start(self, self.daemon.incarnation)
+        for listener in self._world.on_daemon_start:
+            listener(self)
+        self.was_killed = False
         self._world.links_changed()
         self._world.network.reconnected(self.name)
         self.daemon.start()
@@ -108,6 +115,7 @@ class Host:
         if self.daemon is None:
             return
         self._timeline.record(self.name, "daemon-killed")
+        self.was_killed = True
         self._end_daemon()
         self.disk.process_ended()
         if restart_after_ms is not None:

@@ -6,7 +6,9 @@ import pytest
 
 from hashelld.wire.client import AgentAsk, AgentTold, Done
 from tests.sim.configuration import properties
+from tests.sim.faults.guards import Guard, without
 from tests.sim.faults.settings import Faults
+from tests.sim.runs import run_seed
 from tests.sim.scenarios.role_steps import SETTLE_MS, add_database, promote, promoted_on, say
 from tests.sim.scenarios.steps import confirm_off, finish, leave, other, pair, settled, status_of
 from tests.sim.world import SimWorld
@@ -90,6 +92,13 @@ def test_an_attribute_without_a_value_is_answered_as_pacemaker_does() -> None:
     assert read(world, "n3", f"{PRIVATE} x --query") == 'name="x" host="n3" value=""'
     assert read(world, "n1", "crm_attribute -l reboot -N n2 -n y -G -d none") == "scope=status  name=y value=none"
     assert read(world, "n1", "crm_attribute -l reboot -N elsewhere -n y -v 1") == NOT_FOUND
+
+
+def test_a_value_can_add_to_the_one_before() -> None:
+    world = settled(3)
+    for node, value in (("n1", "value++"), ("n2", "value++"), ("n3", "value+=5")):
+        write(world, node, f"attrd_updater -N n2 -n count -U {value}")
+    assert read(world, "n1", "crm_attribute -l reboot -N n2 -n count -q") == "7"
 
 
 def test_only_attrd_updater_sees_a_value_whose_delay_is_not_over() -> None:
@@ -180,8 +189,7 @@ def test_a_node_that_was_confirmed_off_returns_without_attributes_although_it_di
     assert shown(world, node) == {}
 
 
-@pytest.mark.parametrize("seed", [1, 2])
-def test_a_score_that_the_primary_lowered_while_a_daemon_was_away_never_promotes(seed: int) -> None:
+def lower_a_score_while_its_daemon_is_away(seed: int) -> None:
     """The primary tells that the standby has old data, and dies before the standby's daemon is back."""
     world = settled(5, seed=seed, timers={"restart_grace_ms": 20_000})
     primary, standby = pair(world)[:: 1 if seed % 2 else -1]
@@ -195,5 +203,17 @@ def test_a_score_that_the_primary_lowered_while_a_daemon_was_away_never_promotes
     world.host(standby).start_daemon()
     for _ in range(300):
         world.run(50)
-        assert promoted_on(world) == []
+        assert promoted_on(world) == [], "old data is promoted"
     assert shown(world, standby) == {"master-db": "-INFINITY"}
+
+
+@pytest.mark.parametrize("seed", [1, 2])
+def test_a_score_that_the_primary_lowered_while_a_daemon_was_away_never_promotes(seed: int) -> None:
+    lower_a_score_while_its_daemon_is_away(seed)
+    with without(Guard.HELD_WRITES), pytest.raises(AssertionError, match="old data is promoted"):
+        lower_a_score_while_its_daemon_is_away(seed)
+
+
+@pytest.mark.seeds
+def test_random_runs_find_a_daemon_that_forgets_its_attributes() -> None:
+    assert any("A7" in run_seed(seed, 3, guard=Guard.KEPT_ATTRIBUTES).failure for seed in range(1, 20))
