@@ -85,7 +85,7 @@ def _service(situation: Situation, item: Item) -> Service:
 
 
 def _is_promoted(part: Item, at: int) -> bool:
-    return part.stages.get(at) is Stage.PROMOTED
+    return part.stages.get(at) is Stage.PROMOTED and part.pending != "promote"
 
 
 def _changes(parts: list[Item]) -> Iterator[tuple[int, str, int]]:
@@ -106,7 +106,8 @@ def _state(item: Item, parts: list[Item], *, is_owned: bool) -> State:
     if any(part.is_failed for part in wanted):
         return State.RECOVERABLE
     if item.is_promotable:
-        return State.STARTED if is_owned else State.STOPPED
-    if all(part.active for part in wanted):
+        is_rising = any(part.pending == "promote" for part in parts)
+        return State.STARTED if is_owned else State.STARTING if is_rising else State.STOPPED
+    if all(part.active and not part.is_start_pending for part in wanted):
         return State.STARTED
     return State.STARTING if is_owned or any(part.pending for part in wanted) else State.STOPPED

@@ -9,7 +9,7 @@ from typing import Final
 import msgspec
 
 from hashelld.answers.times import moment
-from hashelld.cib.xml.tree import Element
+from hashelld.cib.xml.tree import Element, writable
 from hashelld.cib.xml.write_status import written_rc
 from hashelld.model.duration import format_duration
 from hashelld.model.history import OCF_NOT_RUNNING, ActionResult, OpStatus
@@ -57,11 +57,13 @@ class Record(msgspec.Struct, frozen=True):
 
 def records_on(situation: Situation, node: Node) -> Iterator[Record]:
     """The resources with a history on this node. Probes that found nothing are left out."""
+    # The count of an anonymous clone may be kept by another instance than the one with the history.
+    tallies = {_name(one): one.tallies[node.index] for one in situation.primitives() if node.index in one.tallies}
     for item in situation.primitives():
         results = tuple(one for one in item.results.get(node.index, ()) if _is_shown(one))
         if not results:
             continue
-        tally = item.tallies.get(node.index)
+        tally = tallies.get(_name(item))
         count, last_ms = (0, 0) if tally is None else (tally.count, tally.last_ms)
         yield Record(_name(item), item.is_removed, item.threshold, count, last_ms, results)
 
@@ -171,7 +173,7 @@ def _failure(situation: Situation, item: Item, at: int, failed: ActionResult) ->
             "op_key": f"{_name(item)}_{failed.operation}_{failed.interval_ms}",
             "node": situation.node_id(at),
             "exitstatus": words_for(failed),
-            "exitreason": failed.reason.strip(),
+            "exitreason": writable(failed.reason.strip()),
             "exitcode": str(failed.rc),
             "call": str(failed.call),
             "status": _STATUSES.get(failed.status, "Error"),

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 import msgspec
 
 from hashelld.answers.crm_mon_history import count_text, failed_on, failure_line, operation_lines, records_on
-from hashelld.answers.crm_mon_xml import DC_VERSION, disabled_and_blocked, format_agent, shown_attributes
+from hashelld.answers.crm_mon_xml import DC_VERSION, disabled_and_blocked, format_agent, health_of, shown_attributes
 from hashelld.answers.roles import failed_role, is_monitoring, shown_role
 from hashelld.answers.times import LastChange, moment
 from hashelld.model.ids import NodeId
@@ -112,6 +112,11 @@ def _listed(names: Iterable[str]) -> str:
 
 
 def _state(situation: Situation, node: Node) -> str:
+    state, health = _presence(situation, node), health_of(situation, node)
+    return state if health == "green" else f"{'online' if state == 'Online' else state} (health is {health.upper()})"
+
+
+def _presence(situation: Situation, node: Node) -> str:
     if node.is_unclean:
         return f"UNCLEAN ({'online' if node.is_online else 'pending' if node.is_pending else 'offline'})"
     if node.is_pending:

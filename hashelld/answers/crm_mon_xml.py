@@ -5,14 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
+from hashelld.agents.ocf import FEATURE_SET
 from hashelld.agents.shims.parse import RELEASE
 from hashelld.answers.crm_mon_history import failures_element, history_element
 from hashelld.answers.roles import is_monitoring, shown_role
 from hashelld.answers.times import LastChange, moment
 from hashelld.cib.numbers import node_numbers
-from hashelld.cib.xml.tree import Element
+from hashelld.cib.xml.tree import Element, writable
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import Agent
+from hashelld.model.score import parse_score
 from hashelld.policy.placing.location_scores import apply_locations
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
@@ -49,7 +51,7 @@ def as_xml(
         found.append(failures_element(situation, {node.index for node in shown}))
     if "bans" in sections:
         found.append(Element("bans", {}, children=list(_bans(situation))))
-    return found
+    return [one for one in found if one.children or one.tag in ("nodes", "resources")]
 
 
 def format_agent(agent: Agent | None) -> str:
@@ -58,9 +60,9 @@ def format_agent(agent: Agent | None) -> str:
 
 
 def _element(tag: str, attributes: dict[str, object], *children: Element) -> Element:
-    """An element; truth values are written as `true` and `false`."""
+    """An element; truth values are written as `true` and `false`. What agents have set may be any text."""
     texts = {name: str(value).lower() if isinstance(value, bool) else str(value) for name, value in attributes.items()}
-    return Element(tag, texts, children=list(children))
+    return Element(tag, {name: writable(text) for name, text in texts.items()}, children=list(children))
 
 
 def disabled_and_blocked(situation: Situation) -> tuple[int, int]:
@@ -84,6 +86,8 @@ def _summary(situation: Situation, numbers: dict[NodeId, str], change: LastChang
         "no-quorum-policy": settings.no_quorum_policy,
         "maintenance-mode": settings.is_in_maintenance,
         "stop-all-resources": settings.stops_everything,
+        "stonith-timeout-ms": settings.fencing_timeout_ms,
+        "priority-fencing-delay-ms": settings.priority_fencing_delay_ms,
     }
     return _element(
         "summary",
@@ -111,6 +115,8 @@ def _node(situation: Situation, node: Node, numbers: dict[NodeId, str]) -> Eleme
             "maintenance": node.is_maintenance,
             "pending": node.is_pending,
             "unclean": node.is_unclean,
+            "health": health_of(situation, node),
+            **({"feature_set": FEATURE_SET} if node.is_online and not node.is_remote else {}),
             "shutdown": node.is_leaving,
             "expected_up": node.is_online or node.is_unclean,
             "is_dc": node.id == situation.view.dc,
@@ -118,6 +124,18 @@ def _node(situation: Situation, node: Node, numbers: dict[NodeId, str]) -> Eleme
             "type": "remote" if node.is_remote else "member",
         },
     )
+
+
+def health_of(situation: Situation, node: Node) -> str:
+    """The worst colour among the node's health attributes, if they count. A negative score is at least yellow."""
+    settings = situation.settings
+    if settings.health_strategy in ("", "none"):
+        return "green"
+    values = {value.strip().lower() for name, value in node.attributes.items() if name.startswith("#health")}
+    worst = min((parse_score(value) or 0 for value in values), default=0)
+    if "red" in values or (worst < 0 and worst <= settings.health_red):
+        return "red"
+    return "yellow" if "yellow" in values or worst < 0 else "green"
 
 
 def _resource(situation: Situation, item: Item, numbers: dict[NodeId, str]) -> Element:
@@ -133,6 +151,8 @@ def _resource(situation: Situation, item: Item, numbers: dict[NodeId, str]) -> E
     attributes |= {"managed": item.is_managed, "disabled": item.target is Stage.STOPPED}
     if item.kind is Kind.CLONE:
         attributes |= {"failed": item.is_failed, "failure_ignored": item.is_failure_ignored}
+        role = item.meta.get("target-role") or next((one.meta.get("target-role") for one in item.children), None)
+        attributes |= {"target_role": role} if role else {}
     return _element(item.kind.name.lower(), attributes, *children)
 
 

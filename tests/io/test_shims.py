@@ -104,6 +104,38 @@ def test_without_a_daemon_it_prints_an_error(desk, tmp_path):
     assert err.startswith("attrd_updater: Transport endpoint is not connected")
 
 
+def test_the_daemon_answers_crm_mon(desk):
+    assert desk.call("crm_mon", "-1", answers=(AgentTold(out="state\n"),)) == (0, "state\n", "")
+    assert [event.request for event in desk.asked] == [AgentAsk(("crm_mon", "-1"))]
+
+
+@pytest.mark.parametrize(
+    "answer",
+    [
+        AgentTold(is_for_shell=True),
+        AgentTold(64, err="crm_mon: hashell does not have this command\n"),
+        Refused("permission", "access rights restrict you"),
+    ],
+    ids=["this release", "an earlier release", "an earlier release, for a restricted user"],
+)
+def test_the_shell_answers_what_the_daemon_does_not_and_still_finds_the_piped_file(desk, answer):
+    cib = '<cib><configuration><nodes><node id="1" uname="piped"/></nodes></configuration><status/></cib>'
+    line = f'CIB_file=<(echo "$1") "{desk.folder}/crm_mon" -1'
+    with subprocess.Popen(["bash", "-c", line, "-", cib], stdout=subprocess.PIPE, text=True, env={}) as process:
+        left = [answer]
+        until(lambda: desk._serve(left) or process.poll() is not None)
+        out, _ = process.communicate(timeout=60)
+    assert "Node piped:" in out
+    assert [event.request for event in desk.asked] == [AgentAsk(("crm_mon", "-1"), document=f"{cib}\n")]
+
+
+def test_an_empty_pipe_is_not_taken_for_the_cluster(desk):
+    ran = subprocess.run(
+        ["bash", "-c", f'CIB_file=<(true) "{desk.folder}/crm_mon" -1'], capture_output=True, check=False
+    )
+    assert (ran.returncode, ran.stdout) == (78, b"")
+
+
 def test_scripts_that_do_not_need_the_daemon(desk):
     assert desk.call("ha_logger", "-t", "Dummy", "-D", "ha-debug", "hello", "you") == (0, "", "ocf-log:hello you\n")
     assert desk.call("pacemakerd", "-$")[1].startswith("Pacemaker 2.")

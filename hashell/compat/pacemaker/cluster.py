@@ -5,9 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final, Protocol, TypeVar
 
+from msgspec.structs import replace
+
 from hashell.compat.run import ERROR, NOT_CONNECTED, ToolFailed
 from hashell.errors import HashellError, TimedOut, Unreachable
 from hashell.session import Session
+from hashelld.answers.roles import with_first_monitors
 from hashelld.answers.times import LastChange, last_change
 from hashelld.cib.view import ClusterView
 from hashelld.wire.client import Answer, GetHistory, HistoryIs, Request, StatusIs
@@ -61,7 +64,8 @@ class LiveCluster:
 
     def view(self) -> ClusterView:
         """The configuration and the state."""
-        return _answered(self._session.view)
+        view = _answered(self._session.view)
+        return replace(view, nodes=with_first_monitors(view.nodes, self.status().under_way))
 
     def status(self) -> StatusIs:
         """What the daemon reports."""
@@ -70,7 +74,7 @@ class LiveCluster:
     def last_change(self) -> LastChange:
         """The newest commit. A user who may not read the history does not see it."""
         try:
-            answer = self.ask(GetHistory(_ENTRIES))
+            answer = self.ask(GetHistory(_ENTRIES, with_agents=True))
         except ToolFailed:
             return LastChange()
         entries = answer.entries if isinstance(answer, HistoryIs) else ()

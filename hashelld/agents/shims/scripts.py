@@ -31,7 +31,7 @@ class Installed(msgspec.Struct, frozen=True):
 
 def body_of(name: str, installed: Installed, socket: str) -> str:
     """The script behind its first line. `socket` is a word for the shell: a quoted path, or a variable."""
-    if name in shims.ASKED:
+    if name in (*shims.ASKED, *shims.QUERIED):
         ask = f"{installed.packages}/hashelld/agents/shims/ask"
         return f'exec {shlex.quote(installed.python)} -I -S {shlex.quote(ask)} {socket} {name} "$@"\n'
     if name in shims.SHOWN:

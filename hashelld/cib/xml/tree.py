@@ -167,6 +167,11 @@ def text_of(element: Element) -> str:
     return "".join(lines)
 
 
+def writable(text: str) -> str:
+    """The text with a space for each character that XML cannot contain, such as the ESC in an agent's colours."""
+    return _ILLEGAL.sub(" ", text)
+
+
 def _write_lines(lines: list[str], element: Element, pad: str) -> None:
     attributes = "".join([f' {name}="{_escaped(value)}"' for name, value in element.attributes.items()])
     if not element.children and not element.comments:

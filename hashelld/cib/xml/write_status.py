@@ -15,7 +15,7 @@ from hashelld.cib.view import ClusterView, NodeView, TicketState
 from hashelld.cib.xml.naming import ID
 from hashelld.cib.xml.scores import written_score
 from hashelld.cib.xml.sets import PARAMS, UTILIZATION
-from hashelld.cib.xml.tree import Element, filled
+from hashelld.cib.xml.tree import Element, filled, writable
 from hashelld.cib.xml.write import SCHEMA, configuration
 from hashelld.model.history import ActionResult, FailureCount, NodeStatus, OpStatus, fail_count_name
 from hashelld.model.ids import NodeId, ResourceId
@@ -128,7 +128,8 @@ def _failure(failed: FailureCount) -> dict[str, str]:
 
 
 def _values(tag: str, name: str, values: dict[str, str]) -> Element:
-    pairs = [Element("nvpair", {ID: f"{name}-{key}", "name": key, "value": value}) for key, value in values.items()]
+    written = {writable(key): writable(value) for key, value in values.items()}
+    pairs = [Element("nvpair", {ID: f"{name}-{key}", "name": key, "value": value}) for key, value in written.items()]
     return Element(tag, {ID: name}, children=pairs)
 
 
@@ -162,7 +163,7 @@ def _operation(node: NodeId, result: ActionResult) -> Element:
         "crm_feature_set": result.version or None,
         "transition-key": transition,
         "transition-magic": f"{status}:{rc};{transition}",
-        "exit-reason": result.reason,
+        "exit-reason": writable(result.reason),
         "on_node": node,
         "call-id": str(result.call),
         "rc-code": rc,

@@ -16,6 +16,7 @@ from hashelld.agents import shims
 from hashelld.agents.shims.parse import understand
 from hashelld.agents.shims.requests import FixedAnswer, ForShell, Get, Place
 from hashelld.answers.resource_values import PLACES
+from hashelld.answers.roles import with_first_monitors
 from hashelld.answers.snapshot import Snapshot
 from hashelld.answers.times import LastChange, last_change
 from hashelld.cib.view import ClusterView
@@ -25,7 +26,7 @@ from hashelld.core.dc.summary import last_summary
 from hashelld.core.events import ClientAsked
 from hashelld.core.fencing.watchdog import counts_on_watchdogs
 from hashelld.core.lrm.queues import OrderKey
-from hashelld.core.requests.unknown import nodes_of
+from hashelld.core.requests.unknown import is_told, nodes_of
 from hashelld.model.ids import Millis
 from hashelld.wire.client import AgentAsk, AgentTold
 
@@ -144,9 +145,10 @@ class Queries:
     def _current(self, wall_ms: int) -> Snapshot:
         """The snapshot of the present state: the last one, unless the state has changed or its time is over."""
         machines, state, last = self._machines, self._machines.state, self._snapshot
+        ordered = last_summary(machines.role.summary).under_way if is_told(machines) else ()
         view = ClusterView(
             cib=state.log.cib,
-            nodes=nodes_of(machines),
+            nodes=with_first_monitors(nodes_of(machines), ordered),
             has_quorum=machines.role.heard is not None,
             now_ms=wall_ms,
             dc=machines.role.heard,

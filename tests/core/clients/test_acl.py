@@ -21,6 +21,7 @@ from hashelld.wire.client import (
     ISOLATION_MS_MIN,
     Acknowledge,
     AgentAsk,
+    AgentTold,
     AskCommit,
     Changed,
     ChangeQuorum,
@@ -334,6 +335,15 @@ def test_attributes_that_agents_set_are_not_logged() -> None:
     alone.ask(ROOT, AgentAsk(("attrd_updater", "-n", "pingd", "-U", "1")))
     assert alone.node.machines.lrm.attributes() == {"pingd": "1"}
     assert alone.noted("request.done") == []
+
+
+@pytest.mark.parametrize("words", [("crm_mon", "-1X"), ("cibadmin", "-Q")])
+def test_a_restricted_user_gets_no_answer_that_was_made_for_root(words: tuple[str, ...]) -> None:
+    alone = cluster()
+    assert "db" in text_of(alone.ask(ROOT, AgentAsk(words)))
+    assert alone.ask(ANNA, AgentAsk(words)) == AgentTold(is_for_shell=True)
+    assert alone.noted("request.refused") == []
+    assert isinstance(alone.ask(ANNA, AgentAsk(("crm_resource", "-r", "db", "-g", "key"))), Refused)
 
 
 # Counters, the log, fail counts and drills.

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
@@ -104,6 +105,17 @@ def test_databases_find_the_promoted_instance_and_the_nodes(
     nobody = {"OCF_RESOURCE_INSTANCE": "nobody"}
     question = question.replace("node2", "node9").replace("node3", "node9")
     assert call(cluster, "node2", agent, question, question.split()[0], *functions, **nobody).code == 1
+
+
+@pytest.mark.parametrize("line", ["crm_mon -1 --output-as=xml", "crm_mon -1rnfA", "cibadmin -Q"])
+def test_the_daemon_and_the_shell_print_the_same(cluster: LoopbackCluster, line: str):
+    """The shell answers for a caller with a time zone of its own."""
+
+    def printed(**more: str) -> str:
+        out = run(cluster, "node2", line, **more).ok().out
+        return re.sub(r'Last updated: .*|<last_update .*|execution-date="\d+"', "", out)
+
+    wait_until(lambda: printed() == printed(TZ=":/etc/localtime"), LIMIT_S, "both print the same", 0.5)
 
 
 @pytest.mark.needs("heartbeat:galera")

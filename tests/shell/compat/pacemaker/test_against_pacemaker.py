@@ -34,6 +34,15 @@ cluster nodes=n1,n2 fencing=no
   primitive a ocf:pacemaker:Dummy
   primitive b ocf:pacemaker:Dummy meta migration-threshold=3
   primitive c ocf:pacemaker:Dummy
+  primitive w ocf:pacemaker:Dummy op monitor interval=10s
+  clone ws w
+  primitive idle ocf:pacemaker:Dummy
+  clone idles idle meta target-role=Stopped
+  property node-health-strategy=custom
+attribute n2 #health-disk=yellow
+active w on n1 n2
+failed w monitor on n2 rc=1 count=2
+did w stop on n2
 active vip on n1
 active a on n1
 failed vip monitor on n1 rc=7 count=3
@@ -84,9 +93,8 @@ def test_crm_mon_writes_the_same_xml(file: Path, options: str):
 
 def shape(element: ET.Element) -> tuple[str, dict[str, str]]:
     """The tag and the attributes that agents read."""
-    left_out = {"health", "feature_set", "description", "locked_to", "standby_onfail"}
-    left_out |= {"version", "mixed_version", "stonith-timeout-ms", "priority-fencing-delay-ms"}
-    left_out |= {"target_role"} if element.tag == "clone" else set()
+    left_out = {"feature_set", "description", "locked_to", "standby_onfail"}
+    left_out |= {"version", "mixed_version"}
     left_out |= {"type"} if element.tag == "stack" else {"time"} if element.tag == "last_update" else set()
     return element.tag, {name: value for name, value in element.attrib.items() if name not in left_out}
 
