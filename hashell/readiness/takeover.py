@@ -195,6 +195,7 @@ class Cluster:
             ),
             Wait("election", 0 if has_dc else timers.election_ms),
             Wait("takeover delay", 0 if self.has_fencing else timers.takeover_ms),
+            Wait("transition delay", properties(self.view.cib).transition_delay_ms if has_dc else 0),
         ]
         return [wait for wait in waits if wait.ms > 0 and lost]
 

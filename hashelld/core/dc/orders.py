@@ -14,6 +14,7 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.view import NodeView
+from hashelld.core.lrm.first_run import first_delay_ms
 from hashelld.core.lrm.results import UNRECORDED, is_finding, local_result
 from hashelld.core.transition import ENDING, under_first_look
 from hashelld.model.action import Action, ActionKind
@@ -141,7 +142,7 @@ class Orders:
         )
 
     def under_way(self, wall_offset_ms: int) -> tuple[UnderWay, ...]:
-        """The open orders that run an agent, for people. The time that one may take includes its start-delay."""
+        """The open orders that run an agent, for people. The time that one may take includes its first delay."""
         return tuple(
             UnderWay(
                 resource=action.resource,
@@ -149,7 +150,7 @@ class Orders:
                 node=action.node,
                 interval_ms=action.interval_ms,
                 began_ms=order.ordered_ms + wall_offset_ms,
-                timeout_ms=action.start_delay_ms + action.timeout_ms,
+                timeout_ms=first_delay_ms(action, order.ordered_ms + wall_offset_ms) + action.timeout_ms,
             )
             for order in self._orders.values()
             if (action := order.action).kind is ActionKind.RESOURCE and action.resource and action.node

@@ -8,7 +8,7 @@ import pytest
 
 from tests.sim.machines.daemon import WALL_MS
 from tests.sim.options.trial import DATABASE, FENCED_MS, WATCHED, Trial, outcomes, web
-from tests.sim.scenarios.steps import status_of
+from tests.sim.scenarios.steps import leave, status_of
 
 
 def is_idle(trial: Trial) -> bool:
@@ -111,6 +111,14 @@ def test_interval_origin(setting: str, expected: set[int], before: str) -> None:
     assert {moment.second % 5 for moment in moments} == expected
 
 
+def test_a_monitor_that_waits_for_its_origin_is_not_shown_as_overdue() -> None:
+    trial = Trial()
+    origin = datetime.fromtimestamp((WALL_MS + trial.world.timeline.now) // 1_000 + 100, UTC)
+    trial.configure(web(f"op monitor interval=1h timeout=1s interval-origin={origin:%H:%M:%S}"))
+    (monitor,) = status_of(trial.world, "n1").under_way
+    assert 99_000 < monitor.timeout_ms < 101_000
+
+
 @outcomes("op", {"role=Started": {"n2"}, "role=Stopped": {"n1", "n3"}})
 def test_role(setting: str, expected: set[str]) -> None:
     assert {call.node for call in Trial(web(f"{WATCHED} {setting}")).called("monitor")} == expected
@@ -157,6 +165,15 @@ def test_a_blocked_resource_is_left_alone_from_then_on(setting: str, expected: s
     trial.crash("web", "n2")
     trial.configure("node n2 attributes standby=on")
     assert trial.changes("web") == expected
+
+
+@outcomes("op", {"on-fail=restart": "n2", "on-fail=stop": "", "on-fail=standby": "n3"})
+def test_the_next_dc_keeps_to_on_fail(setting: str, expected: str) -> None:
+    trial = Trial(web(f"{WATCHED} {setting}"))
+    trial.crash("web", "n2")
+    leave(trial.world, "n1")
+    trial.world.run(FENCED_MS)
+    assert trial.places("web") == expected
 
 
 @outcomes("op", {"on-fail=fence": (["reboot n2"], "n3"), "on-fail=block": ([], "n2")})

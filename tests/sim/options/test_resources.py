@@ -7,6 +7,7 @@ import pytest
 from hashelld.model.ids import ResourceId
 from hashelld.wire.client import Cleanup
 from tests.sim.options.trial import REST_MS, WATCHED, Trial, most_at_once, outcomes, web
+from tests.sim.scenarios.steps import leave
 
 
 def with_setting(setting: str, rest: str = "") -> str:
@@ -128,14 +129,16 @@ def test_multiple_active(setting: str, expected: tuple[list[str], str]) -> None:
 
 
 def test_after_stop_only_a_cleanup_starts_the_resource() -> None:
-    """Also if a new plan is made between the two stops."""
+    """Also if a new plan is made between the two stops, and if the DC changes afterwards."""
     trial = Trial("property batch-limit=1")
     trial.start_by_hand("web", "n2", "n3")
     trial.slow("web", "stop", 1_000)
     trial.configure(web("meta multiple-active=stop_only"), 500)
     trial.configure("node n1 attributes new=plan")
+    leave(trial.world, "n1")
+    trial.world.run(REST_MS)
     assert trial.places("web") == ""
-    trial.world.answer("n1", Cleanup(resource=ResourceId("web")))
+    trial.world.answer("n2", Cleanup(resource=ResourceId("web")))
     trial.world.run(REST_MS)
     assert trial.places("web") == "n2"
 
