@@ -36,13 +36,16 @@ def load(world: SimWorld, text: str) -> None:
     world.committed(world.dc(), *(Put(found) for found in read_cib(text)[0].objects))
 
 
+@pytest.mark.parametrize("promote_ms", [10, 30])
 @pytest.mark.parametrize("place", ["dc", "member"])
-def test_a_notified_agent_sees_the_promotion_of_another_node(place: str) -> None:
+def test_a_notified_agent_sees_the_promotion_of_another_node(place: str, promote_ms: int) -> None:
     """Redis asks in post-promote. The order for that is quicker than the DC's report."""
     world = settled(3)
     add_database(world, notify=True)
     dc, member = pair(world)
     asker, primary = dc if place == "dc" else member, other(world, dc, member)
+    world.run(2_000)
+    world.host(primary).agents.slow_ms["db", "promote"] = promote_ms
     notified = world.host(asker).agents.notified
     assert isinstance(say(world, primary, "crm_attribute -p -v 5"), Done)
 
