@@ -178,6 +178,25 @@ def test_history_names_who_changed_what(cluster: PacemakerCluster):
     assert "-  " not in cluster.shell(HERE, "history", "diff", "-1").ok().out.splitlines()[0]
 
 
+def test_a_rollback_leaves_the_scores_of_agents(cluster: PacemakerCluster):
+    score = ("crm_attribute", "--lifetime", "forever", "--node", HERE, "--name", "master-db")
+    limit = ("crm_attribute", "--name", "batch-limit", "--quiet")
+
+    def await_copy(text: str) -> None:
+        wait_until(lambda: text in cluster.run(HERE, "cat", "/var/lib/pacemaker/cib/cib.xml").out, LIMIT_S, text)
+
+    for number in ("1001", "1002"):
+        cluster.shell(HERE, "configure", "property", f"batch-limit={number}").ok()
+        await_copy(f'name="batch-limit" value="{number}"')
+        cluster.run(HERE, *score, "--update", number).ok()
+        await_copy(f'name="master-db" value="{number}"')
+    assert "agent of db" not in cluster.shell(HERE, "history", "log").ok().out
+    assert "agent of db" in cluster.shell(HERE, "history", "log", "--agents").ok().out
+    assert "master-db of node1" in cluster.shell(HERE, "configure", "rollback", "-2").ok().err
+    assert [cluster.run(HERE, *words).out for words in ((*score, "--quiet"), limit)] == ["1002\n", "1001\n"]
+    cluster.run(HERE, *score, "--delete").ok()
+
+
 def test_what_only_hashelld_can_do_is_refused_with_advice(cluster: PacemakerCluster):
     for words, advice in (
         (("cluster", "quorum", "votes", HERE, "2"), "/etc/corosync/corosync.conf"),

@@ -5,12 +5,24 @@ from __future__ import annotations
 import signal
 from collections.abc import Iterator
 from contextlib import suppress
+from functools import partial
+from itertools import product
 from pathlib import Path
 
 import pytest
 
 from hashelld.model.incident import Incident
-from hashelld.wire.client import Acknowledge, Done, GetHistory, GetStatus, HistoryIs, StatusIs
+from hashelld.wire.client import (
+    Acknowledge,
+    AgentAsk,
+    AgentTold,
+    Committed,
+    Done,
+    GetHistory,
+    GetStatus,
+    HistoryIs,
+    StatusIs,
+)
 from tests.e2e.harness import PATIENT, ROOT, Daemon, LoopbackCluster, run_program
 from tests.e2e.released.releases import LIMIT_S, RELEASES, Mixed, Visitor, fields_in
 from tests.e2e.waiting import wait_until
@@ -252,3 +264,26 @@ def test_a_refresh_probes_everything_whichever_daemons_are_older(mixed: Mixed) -
         refresh()
         mixed.replace(mixed.dc(), ROOT)
     refresh()
+
+
+def test_agents_share_attributes_between_older_and_newer_daemons(mixed: Mixed) -> None:
+    old = mixed.dc()
+    new = mixed.others(old)[0]
+    mixed.old_shell(old, "configure", "property", "stonith-enabled=false")
+    mixed.replace(new, ROOT)
+
+    def say(node: str, line: str) -> AgentTold | Done | Committed:
+        return mixed.ask(node, AgentAsk(tuple(line.split()), "db"), AgentTold | Done | Committed)
+
+    def is_read(reader: str, owner: str, name: str) -> bool:
+        return say(reader, f"attrd_updater -Q -N {owner} -n {name}") == AgentTold(
+            out=f'name="{name}" host="{owner}" value="1"\n'
+        )
+
+    for writer, owner in product((old, new), repeat=2):
+        say(writer, f"attrd_updater --private -N {owner} -n by-{writer} -U 1")
+        for reader in (old, new):
+            wait_until(partial(is_read, reader, owner, f"by-{writer}"), LIMIT_S, f"{reader} reads what {writer} wrote")
+    assert isinstance(say(new, f"crm_master -N {old} -v 5"), Committed)
+    assert "crm_master" in mixed.old_shell(old, "history", "log").out
+    assert "crm_master" not in mixed.shell(new, "history", "log").out

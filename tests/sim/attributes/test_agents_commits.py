@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from hashell.client.shadow import FileShadows
 from hashell.errors import Refused as ShellRefused
 from hashell.outcomes import Listing, Message, Outcome, Table
 from hashell.run import run_line
@@ -117,11 +118,27 @@ def test_a_file_sets_scores_that_no_agent_has_written(cluster: Cluster, tmp_path
         assert cluster.values("n1") == {"master-db": score}
 
 
-def test_a_draft_is_committed_after_agents_have_written_to_the_same_node(cluster: Cluster) -> None:
+def test_a_draft_is_undone_and_committed_after_agents_have_written_to_the_same_node(cluster: Cluster) -> None:
     cluster.session.enter("configure")
     cluster.run("node n2 attributes rack=7")
+    cluster.run("node n1 attributes rack=8")
     cluster.fail_over("n2", "n1")
-    cluster.run("commit")
+    for line in ("merge", "undo", "undo", "commit"):
+        cluster.run(line)
+    assert cluster.values("n1") == {"master-db": "-1000"}
+    assert cluster.values("n2") == {"rack": "7", "master-db": "1001", "has-copy": "newest"}
+
+
+@pytest.mark.parametrize("made_by", ["cib new later", "cib import {}/all.crm later"])
+def test_a_shadow_is_committed_without_its_old_scores(cluster: Cluster, tmp_path: Path, made_by: str) -> None:
+    cluster.session.shadows = FileShadows(tmp_path / "shadows")
+    cluster.fail_over("n1", "n2")
+    cluster.run(f"configure save {tmp_path}/all.crm")
+    cluster.agent("crm_master -N n2 -v 990")
+    cluster.run(made_by.format(tmp_path))
+    cluster.run("node attribute n2 set rack 7")
+    cluster.fail_over("n2", "n1")
+    cluster.run("cib commit")
     assert cluster.values("n2") == {"rack": "7", "master-db": "1001", "has-copy": "newest"}
 
 
