@@ -54,6 +54,15 @@ class TicketState(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True)
     attributes: dict[str, str] = {}
 
 
+class Expected(msgspec.Struct, frozen=True, order=True):
+    """A resource that a plan has stopped in order to start it on this node."""
+
+    resource: ResourceId
+    node: NodeId
+    has_run_there: bool
+    """It restarts, and does not move."""
+
+
 class ClusterView(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """The complete input of `plan`. Equal views give equal plans."""
 
@@ -64,6 +73,9 @@ class ClusterView(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True)
     """False while the DC may not order starts and promotions yet. Everything else is planned."""
     notifying: tuple[tuple[ResourceId, str], ...] = ()
     """Clones and tasks, such as `start`, of which an earlier plan has not finished to notify the instances."""
+    restarting: tuple[tuple[ResourceId, NodeId], ...] = ()
+    """Resources that have to restart on these nodes, because an earlier plan has started what they need."""
+    expected: tuple[Expected, ...] = ()
     now_ms: int = 0
     """Wall-clock milliseconds, used for failure-timeout and rules."""
     dc: NodeId | None = None

@@ -36,6 +36,7 @@ Unseen = Mapping[NodeId, Collection[ResourceId] | None]
 _FOUND: Final = frozenset({OCF_OK, 190, OCF_RUNNING_PROMOTED, 191})
 _TURNING: Final = frozenset({"promote", "demote"})
 """An active resource keeps running meanwhile, in an unknown role."""
+_LEAVING: Final = frozenset({"stop", "migrate_to"})
 _TELLING: Final = frozenset({"start", "stop", "promote", "demote", "monitor", "migrate_to", "migrate_from"})
 
 
@@ -90,17 +91,23 @@ class _Judge:
         """Its state on a node where it counts as active; None: it may have ended, or not have begun."""
         if self._situation.node_id(at) in self._unseen:
             return None
-        newest = _newest(item.results.get(at, []))
-        role = item.stages[at].role
-        if newest is None or self._is_ignored(item, newest):
+        return self._role_after(item, at, _telling(item.results.get(at, [])))
+
+    def _role_after(self, item: Item, at: int, results: list[ActionResult]) -> Role | None:
+        """If a node's own results do not say that it is active, only a migration that may have reached it does."""
+        if not results:
+            return None
+        newest, role = results[-1], item.stages[at].role
+        if self._is_ignored(item, newest):
             return role
-        if newest.status is OpStatus.PENDING:
-            return Role.STARTED if newest.operation in _TURNING else None
+        if newest.status is OpStatus.PENDING and newest.operation in _TURNING:
+            is_up = self._role_after(item, at, results[:-1]) not in {None, Role.STOPPED}
+            return Role.STARTED if is_up else None
         if newest.status is not OpStatus.COMPLETE:
             return None
         if newest.operation == "monitor":
-            return role if newest.rc in _FOUND else Role.STOPPED if newest.finds_stopped else None
-        return role if newest.rc == OCF_OK and newest.operation != "migrate_to" else None
+            return role if newest.rc in _FOUND else Role.STOPPED if newest.finds_stopped and newest.is_failed else None
+        return role if newest.rc == OCF_OK and newest.operation not in _LEAVING else None
 
     def _is_ignored(self, item: Item, result: ActionResult) -> bool:
         return result.is_failed and on_fail_of(self._situation, item, result.operation, result.interval_ms) == "ignore"
@@ -118,7 +125,7 @@ class _Judge:
         return is_there and is_looked_for and not is_known and is_discovered(first.top, first, at)
 
 
-def _newest(results: list[ActionResult]) -> ActionResult | None:
-    """The newest result that shows whether the resource is running. Results under way come last."""
-    telling = (one for one in reversed(results) if one.status is not OpStatus.CANCELLED and one.operation in _TELLING)
-    return next((one for one in telling if not (one.status is OpStatus.PENDING and one.operation == "monitor")), None)
+def _telling(results: list[ActionResult]) -> list[ActionResult]:
+    """The results that show whether the resource is running, oldest first. Results under way come last."""
+    telling = (one for one in results if one.status is not OpStatus.CANCELLED and one.operation in _TELLING)
+    return [one for one in telling if not (one.status is OpStatus.PENDING and one.operation == "monitor")]

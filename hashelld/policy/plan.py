@@ -24,6 +24,7 @@ from hashelld.policy.state.situation import Ledger, Situation
 from hashelld.policy.transition.choose_steps import emit
 from hashelld.policy.transition.promotion_loops import drawn_clones, ignore_dependents
 from hashelld.policy.transition.propagate import propagate
+from hashelld.policy.transition.restarts import Implied, implied_restarts, resume_restarts
 from hashelld.policy.transition.stuck import held_by_stuck, hold
 
 
@@ -62,6 +63,7 @@ class Plan:
         """
         situation = expand(view, ledger)  # Resources and nodes, with their options parsed.
         observe(situation)  # The histories: what runs where, what failed, what is unknown.
+        resume_restarts(situation)
         for name in broken:
             situation.by_id[name].allows_migration = False
         for name, reason in held.items():
@@ -100,11 +102,13 @@ def _explained(before: tuple[Blocked, ...], now: tuple[Blocked, ...], held: set[
 class Planner:
     """Plans, and returns the last transition again while the view has not changed."""
 
-    __slots__ = ("_transition", "_view")
+    __slots__ = ("_transition", "_view", "implied")
 
     def __init__(self) -> None:
         self._view: ClusterView | None = None
         self._transition = Transition()
+        self.implied: Implied = {}
+        """The restarts that the starts of the last transition imply."""
 
     def plan(self, view: ClusterView) -> Transition:
         """Like the function `plan`. Time alone changes nothing before the `wake_ms` of the last transition."""
@@ -116,7 +120,9 @@ class Planner:
             and msgspec.structs.replace(last, now_ms=view.now_ms) == view
         )
         if not is_same:
-            self._view, self._transition = view, plan(view)
+            made = Plan(view)
+            self._view, self._transition = view, made.transition
+            self.implied = implied_restarts(made.situation, made.graph)
         return self._transition
 
 

@@ -26,6 +26,7 @@ from hashelld.core.dc.notifications import Notifications
 from hashelld.core.dc.orders import Ordered, unsettled
 from hashelld.core.dc.pace import Pace
 from hashelld.core.dc.replanning import ReplacedPlans
+from hashelld.core.dc.restarts import Restarts
 from hashelld.core.dc.summary import Phase, Summary
 from hashelld.core.dc.surprises import Surprises
 from hashelld.core.dc.takeovers import takeovers_of
@@ -88,6 +89,7 @@ class Controller:
         """An order of an earlier transition ended since the newest plan was made: plan again when this one is done."""
         self.orders = cluster_nodes.orders
         self._notifications = Notifications(self.orders, self._is_there, state.off_nodes.is_off)
+        self._restarts = Restarts()
         self._entries: dict[int, tuple[int, int]] = {}
         """Serial of an ordered entry -> (transition number, index) of the action that waits for it."""
         self._planned_ms: Millis | None = None
@@ -372,7 +374,8 @@ class Controller:
         self._notifications.close()  # Again: a node may have been fenced since the last transition ended.
         notifying = self._notifications.unfinished()
         view = msgspec.structs.replace(view, nodes=tuple(map(self.orders.shown, view.nodes)), notifying=notifying)
-        transition = self._notifications.adopt(self._planner.plan(view), view.cib, notifying)
+        transition = self._notifications.adopt(self._planner.plan(self._restarts.shown(view)), view.cib, notifying)
+        self._restarts.on_plan(transition, self._planner.implied)
         self._transition = transition
         self.transition_number += 1
         self._wake_wall_ms = transition.wake_ms
@@ -386,6 +389,8 @@ class Controller:
             )
         elif not self.orders:
             self._replaced.on_idle(now)
+            if view.may_start:
+                self._restarts.on_idle()
 
     def _give_up(self, reason: str) -> None:
         """Order nothing more of this transition. Actions under way stay pending until they are answered."""
@@ -423,6 +428,7 @@ class Controller:
             self._state.note("action.refused", action=action.label)  # What depends on it waits for another plan.
         elif action.kind in _LRM_KINDS:
             self._notifications.on_ordered(action)
+            self._restarts.on_ordered(action)
             self.order(now, wall_ms, self.transition_number, index, action)
         elif action.kind is ActionKind.FENCE:
             self.dc_fencing.begin(now, wall_ms, index, action)

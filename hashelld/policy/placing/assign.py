@@ -224,9 +224,12 @@ class Placer(Placement):
         if chosen is None and item.next is Stage.STOPPED and not item.why_stopped:
             item.is_unplaceable = True
 
+    def _seat(self, item: Item) -> int | None:
+        return self.situation.present_on(item) if item.active else item.expected_on
+
     def _stay(self, item: Item, best: int) -> int:
         """The present node if its score equals the best; not for unique instances, which were tried there before."""
-        present = self.situation.present_on(item)
+        present = self._seat(item)
         table = item.table
         score = table.score(best)
         is_numbered = item.parent is not None and item.parent.kind is Kind.CLONE and item.parent.is_unique
@@ -251,7 +254,7 @@ class Placer(Placement):
             return self._awaited(item) if self._has_guests else None
         if len(best) == 1:
             return best[0]
-        return self._first(best, self.situation.present_on(item))
+        return self._first(best, self._seat(item))
 
     def _awaited(self, item: Item) -> int | None:
         """Without a usable node, take an allowed guest node as if it were up; the actions will wait for it."""

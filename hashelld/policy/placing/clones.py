@@ -69,8 +69,8 @@ def _leave_out(instance: Item) -> None:
 
 
 def _preferred(placement: Placement, whole: Item, instance: Item, optimal: int) -> int | None:
-    """The node that the instance runs on, if it has not failed and may stay there."""
-    active = instance.active_nodes()
+    """The node that the instance runs or is expected on, if it has not failed and may stay there."""
+    active = instance.seats()
     if not active or instance.is_assigned or instance.is_failed:
         return None
     node = active[0]

@@ -369,9 +369,10 @@ def _apply_stickiness(situation: Situation, item: Item) -> None:
     if not item.is_managed:
         _hold(situation, item)
         return
-    if len(item.active) != 1:
+    nodes = item.seats() if item.has_run_there else item.active
+    if len(nodes) != 1:
         return
-    at = item.active[0]
+    at = nodes[0]
     if item.stickiness > 0 and (situation.settings.is_symmetric or item.table.allows(at)):
         item.table.prefer(at, item.stickiness)
         situation.note(item, "stickiness", at, item.stickiness)

@@ -165,7 +165,7 @@ class _ByScores:
         if left.priority != right.priority:
             return right.priority - left.priority
         of_left, of_right = self._table(left), self._table(right)
-        at_left, at_right = left.active_nodes(), right.active_nodes()
+        at_left, at_right = left.seats(), right.seats()
         if at_left and at_right:
             score_left, score_right = of_left.score(at_left[0]), of_right.score(at_right[0])
             if score_left != score_right:

@@ -102,6 +102,10 @@ class Item:
     """The operation that is under way on `pending_node`; recurring monitors do not count."""
     pending_node: int | None = None
     is_start_pending: bool = False
+    expected_on: int | None = None
+    """An earlier plan has stopped it in order to start it there."""
+    has_run_there: bool = False
+    """It was stopped on that node, so it keeps its stickiness."""
     why_held: str = ""
     """Why it stays as it is for the sake of a stuck resource: `cannot stop: waits for …`."""
     may_be_promoted: bool = False
@@ -299,6 +303,11 @@ class Item:
         if not self.children:
             return self.active
         return list(dict.fromkeys(node for part in self.primitives() for node in part.active))
+
+    def seats(self) -> list[int]:
+        """The nodes on which it counts as present when it is placed: where it is active, or else expected."""
+        expected = (part.expected_on for part in self.primitives() if part.expected_on is not None)
+        return self.active_nodes() or list(dict.fromkeys(expected))
 
     def is_active(self) -> bool:
         """Is any part of it active anywhere?"""
