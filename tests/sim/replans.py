@@ -1,8 +1,8 @@
 """Runs in which plans are replaced all the time, with order constraints, and slow and failing agents.
 
 All disturbances make the DC plan again while actions are under way: commits that change nothing, parameters, monitors
-that end, cleanups, moves, nodes in standby, daemons that restart, a DC that ends. `sequence` checks the agents,
-and `witness` the status. When the cluster has come to rest, the events of `harmless` follow.
+that end, cleanups, moves, nodes in standby, daemons that restart, a DC that ends. `sequence` and `notified` check
+the agents, and `witness` the status. When the cluster has come to rest, the events of `harmless` follow.
 """
 
 from __future__ import annotations
@@ -33,6 +33,7 @@ CONVERGE_MS: Final[Millis] = 90_000
 WITNESS_MS: Final[Millis] = 330
 """Every status is checked so often. It costs as much as a plan."""
 SLOWNESS_MS: Final = (0, 0, 0, 500, 2_000, 4_000)
+SLOWED: Final = ("start", "stop", "promote", "demote", "monitor", "migrate_to", "migrate_from", "notify")
 PROMPTNESS: Final = 0.7
 """The share of actions whose beginning or end is followed by a disturbance."""
 FAULTS: Final = Faults(agent_fails=0.01, stop_fails=0.002)
@@ -113,7 +114,7 @@ class Interferer:
 
     def _slow_down(self) -> None:
         part = self._random.choice(self._stack.parts)
-        operation = self._random.choice(("start", "stop", "promote", "demote", "monitor", "migrate_to", "migrate_from"))
+        operation = self._random.choice(SLOWED)
         host = self._world.hosts[self._random.choice(self._world.names)]
         host.agents.slow_ms[part, operation] = self._random.choice(SLOWNESS_MS)
 
@@ -147,7 +148,7 @@ class Interferer:
 
 def stacked(world: SimWorld) -> Stack:
     """Boot, and commit resources with order constraints."""
-    stack = Stack(world.timeline.random, world.names)
+    stack = Stack(world.timeline.random, world.names, may_notify=True)
     world.timeline.record("configuration", "first", stack.text())
     SequenceWatch(world, stack.units, stack.ties)
     Witness(world, WITNESS_MS)
@@ -176,6 +177,8 @@ def play(world: SimWorld, disturbed_ms: Millis) -> None:
     if edits:
         raise Violation(7, f"these edits are not committed {SETTLE_MS} ms after healing: {edits}")
     converge(world, CONVERGE_MS, tidy=True)
+    assert world.sequence is not None
+    world.sequence.notified.at_rest()
     harmless = Harmless(world, stack.parts)
     places = [name for name in world.names if name != world.arbiter]
     harmless.rest(world.timeline.random.choice(places) if places[1:] and world.timeline.chance(0.5) else None)

@@ -25,6 +25,7 @@ class Unit(msgspec.Struct, frozen=True):
     promoted_max: int = 0
     """0: it is not promotable."""
     migrates: bool = False
+    notifies: bool = False
 
     @property
     def is_collective(self) -> bool:
@@ -48,12 +49,16 @@ _KINDS: Final = ("single", "single", "guest", "group", "clone", "clone", "statef
 class Stack:
     """The configuration: the order constraints stay, the rest changes."""
 
-    def __init__(self, random: Random, nodes: tuple[NodeId, ...], agent: str = "") -> None:
+    def __init__(self, random: Random, nodes: tuple[NodeId, ...], agent: str = "", *, may_notify: bool = False) -> None:
         self._agent = agent
         """Used for all resources. It sets no promotion scores, so constraints do."""
         self._random = random
         self._nodes = nodes
         self.units = [self._unit(place) for place in range(random.randint(3, 5))]
+        if may_notify:
+            self.units = [
+                msgspec.structs.replace(unit, notifies=unit.is_clone and random.random() < 0.6) for unit in self.units
+            ]
         self.ties: list[Tie] = []
         for at, then in enumerate(self.units):
             for first in self.units[:at]:
@@ -156,6 +161,7 @@ class Stack:
             lines.append(f"group {child} {' '.join(unit.parts)}{own}")
         if unit.is_clone:
             roles = f" promotable=true promoted-max={unit.promoted_max}" if unit.promoted_max else ""
+            roles += " notify=true" * unit.notifies
             interleave = str(unit.is_interleaved).lower()
             lines.append(f"clone {unit.name} {child} meta interleave={interleave}{roles}{role}")
         return lines

@@ -10,6 +10,7 @@ from hashelld.model.constraint import Location
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import value_of
 from hashelld.model.rule import AttributeTest
+from tests.sim.checks.notified import Notified
 from tests.sim.checks.sequence import MOVING, Sequence
 from tests.sim.sets import colocations_of
 
@@ -78,6 +79,7 @@ class SequenceWatch:
     def __init__(self, world: SimWorld, units: Iterable[Unit], ties: Iterable[Tie]) -> None:
         units = tuple(units)
         self.rules = Sequence(SimWhereabouts(world), units, ties)
+        self.notified = Notified(world, units)
         self._parts = {part for unit in units for part in unit.parts}
         self.on_ended: Callable[[], None] | None = None
         """Called when any agent has ended."""
@@ -92,6 +94,7 @@ class SequenceWatch:
     def runs(self, machine: NodeId, process: Process) -> None:
         """An agent begins."""
         self.rules.begins(machine, process.instance, process.operation)
+        self.notified.runs(machine, process)
         if process.instance in self._parts:
             self._tell(process.operation)
 
@@ -99,12 +102,13 @@ class SequenceWatch:
         """An agent ended; `rc` is None when it was killed."""
         is_probe = process.effect.environment.get("OCF_RESKEY_CRM_meta_interval") == "0"
         self.rules.ended(machine, process.instance, process.operation, rc, is_probe=is_probe)
+        self.notified.ended(machine, process, rc)
         if self.on_ended is not None:
             self.on_ended()
         self._tell(process.operation)
 
     def _tell(self, operation: str) -> None:
-        if self.on_action is not None and operation in MOVING:
+        if self.on_action is not None and operation in {*MOVING, "notify"}:
             self.on_action()
 
 
