@@ -40,6 +40,12 @@ def clone_of(cib: Cib, name: str) -> Clone | None:
     return next((parent for parent in parents_of(cib, name) if isinstance(parent, Clone)), None)
 
 
+def notifies(cib: Cib, name: str) -> bool:
+    """Is this resource inside a clone that sets notify=true?"""
+    clone = clone_of(cib, name)
+    return clone is not None and parse_boolean(value_of(clone.meta, "notify") or "") is True
+
+
 def resource_names_of(cib: Cib) -> tuple[str, ...]:
     """The resources that are not inside a group, clone or bundle, without templates."""
     return tuple(r.id for r in cib.resources if not isinstance(r, Template) and cib.parent_of(r.id) is None)

@@ -88,7 +88,7 @@ class Controller:
         self._has_news = False
         """An order of an earlier transition ended since the newest plan was made: plan again when this one is done."""
         self.orders = cluster_nodes.orders
-        self._notifications = Notifications(self.orders, self._is_there, state.off_nodes.is_off)
+        self.notifications = Notifications(self.orders, self._is_there, state.off_nodes.is_off)
         self._restarts = Restarts()
         self._entries: dict[int, tuple[int, int]] = {}
         """Serial of an ordered entry -> (transition number, index) of the action that waits for it."""
@@ -261,7 +261,7 @@ class Controller:
         They may have been carried out. That is safe, because the node has to join again, and reports what runs there.
         """
         self._settle_orders(node)
-        self._notifications.on_interrupted()
+        self.notifications.on_interrupted()
         self.dc_fencing.on_restarted(node)
         self._fencer.cancel(node, self._state.incarnation_of(node))
 
@@ -315,7 +315,7 @@ class Controller:
         """
         if any(call > message.void for call in self.orders.calls_on(node)):
             return False  # It answers an earlier request. A node that has not joined is asked again.
-        self._notifications.on_interrupted()
+        self.notifications.on_interrupted()
         for order in self.orders.drop(node, begun=message.begun):
             self.finished(order.transition, order.index, is_ok=False)
         return True
@@ -371,10 +371,11 @@ class Controller:
         self._pace.on_planned()
         self._has_news, self._is_abandoned, self._planned_ms = False, False, now
         view = self.nodes.view(now, wall_ms, self._lrm.status(), is_leaving=is_leaving)
-        self._notifications.close()  # Again: a node may have been fenced since the last transition ended.
-        notifying = self._notifications.unfinished()
-        view = msgspec.structs.replace(view, nodes=tuple(map(self.orders.shown, view.nodes)), notifying=notifying)
-        transition = self._notifications.adopt(self._planner.plan(self._restarts.shown(view)), view.cib, notifying)
+        self.notifications.close()  # Again: a node may have been fenced since the last transition ended.
+        notifying = self.notifications.unfinished()
+        nodes = tuple(self.notifications.shown(self.orders.shown(node), view.cib) for node in view.nodes)
+        view = msgspec.structs.replace(view, nodes=nodes, notifying=notifying)
+        transition = self.notifications.adopt(self._planner.plan(self._restarts.shown(view)), view.cib, notifying)
         self._restarts.on_plan(transition, self._planner.implied)
         self._transition = transition
         self.transition_number += 1
@@ -394,7 +395,7 @@ class Controller:
 
     def _give_up(self, reason: str) -> None:
         """Order nothing more of this transition. Actions under way stay pending until they are answered."""
-        self._notifications.close()
+        self.notifications.close()
         self._execution, self._is_abandoned = None, True
         self._state.note("plan.aborted", number=self.transition_number, reason=reason)
 
@@ -418,16 +419,16 @@ class Controller:
 
     def _notify_late(self, now: Millis, wall_ms: int) -> None:
         """Order the notifications that abandoned transitions owe: no later plan would send them."""
-        for action in self._notifications.take_due():
+        for action in self.notifications.take_due():
             self.order(now, wall_ms, _OWED, _OWED, action)
-        if self._notifications.take_release():
+        if self.notifications.take_release():
             self.nodes.replan("the notifications of an earlier plan ended", is_routine=True)
 
     def _begin(self, now: Millis, wall_ms: int, index: int, action: Action) -> None:
         if not self._is_ours_to_do(action):
             self._state.note("action.refused", action=action.label)  # What depends on it waits for another plan.
         elif action.kind in _LRM_KINDS:
-            self._notifications.on_ordered(action)
+            self.notifications.on_ordered(action)
             self._restarts.on_ordered(action)
             self.order(now, wall_ms, self.transition_number, index, action)
         elif action.kind is ActionKind.FENCE:

@@ -7,7 +7,7 @@ A *round* is one task of a clone: the notifications before it, the operations, a
 - Until then, plans order nothing for the clone, and what needs the clone waits (`ClusterView.notifying`).
 - A new plan that only does the rest of the old one tells the agents the old lists, and repeats no notification.
   Agents tell a recovery from a switchover by these lists, which a plan made halfway does not have.
-- Nothing waits for a node that is lost.
+- Nothing waits for a node that is lost. When it is fenced, the others are told that its instances have stopped.
 """
 
 from __future__ import annotations
@@ -19,9 +19,11 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashelld.cib.document import Cib
-from hashelld.cib.resources import clone_of
+from hashelld.cib.resources import clone_of, notifies
+from hashelld.cib.view import NodeView
 from hashelld.core.dc.orders import Orders
 from hashelld.model.action import Action, ActionKind
+from hashelld.model.history import NodeStatus
 from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.policy.actions.notifications import notify_meta
 from hashelld.policy.graph import Placed, Transition
@@ -112,6 +114,29 @@ class Notifications:
         """For the resource of an action, its clone in `_rounds`."""
         self._held: frozenset[ResourceId] = frozenset()
         """The clones that the newest plan leaves alone, because a round of an earlier one had not ended."""
+        self._unreported: dict[NodeId, NodeStatus] = {}
+        """What the last DC knew of the nodes that have not reported to this one."""
+
+    def remember(self, picture: Iterable[NodeView]) -> None:
+        """Keep the statuses that the last DC reported: if it is lost, nobody else tells which instances it had."""
+        self._unreported = {view.node: view.status for view in picture}
+
+    def shown(self, view: NodeView, cib: Cib) -> NodeView:
+        """The view of a node that is to be fenced, with the instances of whose end the others have to be told.
+
+        They may be out of date. That is safe, because a plan assumes anyway that anything may run on such a node.
+        """
+        if not (view.unclean or view.pending):
+            self._unreported.pop(view.node, None)
+        last = self._unreported.get(view.node)
+        if last is None or not view.unclean or view.status.operations:
+            return view
+        known = tuple(
+            result
+            for result in last.operations
+            if not result.is_failed and notifies(cib, without_number(result.resource))
+        )
+        return replace(view, status=replace(view.status, operations=known))
 
     def close(self) -> None:
         """The transition has ended or is abandoned."""

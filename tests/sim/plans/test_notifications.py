@@ -6,7 +6,7 @@ import pytest
 
 from tests.sim.configuration import mark
 from tests.sim.plans.steps import DATABASE, Calls, cluster, during, put, rest
-from tests.sim.scenarios.steps import settled
+from tests.sim.scenarios.steps import other, settled
 
 
 MOVED = "location best dbs rule $role=Promoted 100: #uname eq n2"
@@ -113,3 +113,18 @@ def test_the_loss_of_a_node_during_its_notification_delays_nothing_and_is_told()
     world.host(lost).power_cut()
     world.until(lambda: "post-promote" in calls.of("n2"), 6_000, "the promotion")
     assert calls.told("n2", "post-stop", "stop") == [lost]
+
+
+@pytest.mark.parametrize("is_dc", [True, False], ids=["DC", "member"])
+def test_the_others_are_told_of_the_end_of_a_promoted_instance_that_is_fenced(*, is_dc: bool) -> None:
+    world = cluster(DATABASE)
+    world.boots_fenced = False
+    lost = world.dc() if is_dc else other(world, world.dc())
+    put(world, MOVED.replace("n2", lost))
+    rest(world)
+    calls, survivor = Calls(world), other(world, lost)
+    world.host(lost).power_cut()
+    world.until(lambda: "post-promote" in calls.of(survivor))
+    told = [call for call in calls.of(survivor) if call != "promote"]
+    assert told == [f"{when}-{task}" for task in ("demote", "stop", "promote") for when in ("pre", "post")]
+    assert calls.told(survivor, "post-stop", "stop") == calls.told(survivor, "pre-promote", "demote") == [lost]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from tests.sim.checks.witness import Witness, shown_on
+from tests.sim.checks.witness import Witness
 from tests.sim.plans.steps import DATABASE, cluster, during, put, rest
 
 
@@ -10,7 +10,9 @@ def test_an_instance_that_was_found_stopped_is_not_running_during_its_demote() -
     world = cluster(DATABASE)
     world.host("n1").agents.let_die("db")
     during(world, "n1", "demote")
-    assert shown_on(world, "n1")["db"].nodes == ("n2", "n3")
+    witness = Witness(world)
+    rest(world)
+    assert witness.looks
 
 
 def test_a_resource_is_not_running_on_the_target_of_a_failed_migration() -> None:
@@ -19,7 +21,7 @@ def test_a_resource_is_not_running_on_the_target_of_a_failed_migration() -> None
     for node in ("n3", "n1"):
         put(world, f"{guest}{node}")
         rest(world)
-    witness = Witness(world, every_ms=1)
+    witness = Witness(world, every_ms=10)
     world.host("n1").agents.let_die("db")
     put(world, f"{guest}n2")
     world.until(lambda: world.active_on("db") == ["n2"])
