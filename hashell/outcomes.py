@@ -33,7 +33,7 @@ class Message(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag
     notes: tuple[str, ...] = ()
     """Printed to standard error as they are."""
     effect: str = ""
-    """What the cluster does because of the command. Without a terminal, it is printed to standard error."""
+    """What the cluster does because of the command, and what comes next. Without a terminal: to standard error."""
 
 
 class Table(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="table"):
@@ -66,6 +66,8 @@ class Listing(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag
     language: str = "crm"
     told: str = ""
     """For people, beside the text: what the cluster would do because of a difference. Printed to standard error."""
+    data: dict[str, object] = {}
+    """For programs: further fields beside the text."""
 
 
 class HelpPart(msgspec.Struct, frozen=True, kw_only=True):

@@ -59,6 +59,8 @@ PACKAGES = {
     "redis-server": "redis-server",
     "haproxy": "haproxy",
     "mkfs.xfs": "xfsprogs",
+    "mkfs.ext4": "e2fsprogs",
+    "losetup": "mount",
     "modprobe": "kmod",
     "exportfs": "nfs-kernel-server",
 }

@@ -77,7 +77,7 @@ class Gate:
 
         return replace(
             outcome,
-            effect=effect(session, self._seen[1], found),
+            effect=f"{effect(session, self._seen[1], found)}\n{outcome.effect}".strip(),
             data={**facts(found.planned), **outcome.data},
             warnings=(*outcome.warnings, *cautions(session, found)),
         )

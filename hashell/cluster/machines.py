@@ -7,6 +7,7 @@ calls systemctl, ssh or scp for it, or decides which hashelld.toml is meant.
 from __future__ import annotations
 
 import os
+from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
@@ -15,7 +16,7 @@ from hashell.client.demo_folder import demo_of, node_of, sockets_of
 from hashell.client.port import Ended
 from hashell.cluster import config_files
 from hashell.cluster.service import UNIT, service_line
-from hashell.cluster.ssh import COMMAND_S, scp_to, ssh_to
+from hashell.cluster.ssh import COMMAND_S, READ_S, scp_to, ssh_to
 from hashell.errors import HashellError, Refused, Unreachable
 from hashell.files import read_file
 from hashell.session import Session
@@ -130,6 +131,25 @@ class Machines:
         """Run a command line on a node by its first address: it may have no daemon yet, or an unknown name."""
         return self.run_at(None if member.name == own else member.addresses[0], line, text)
 
+    def reader(self) -> Callable[[str, str], Ended]:
+        """A function that runs a script which only reads on a node, also in a dry run, and from any thread.
+
+        Where that is not possible, the result has no code, and says why.
+        """
+        own, programs = self.own_node(), self._session.probes
+        reasons = {is_own: self._why_unread(is_own=is_own) for is_own in (True, False)}
+
+        def read(node: str, script: str) -> Ended:
+            if why := reasons[node == own]:
+                return Ended(code=None, err=why)
+            return programs.run(("sh",) if node == own else (*ssh_to(node), "sh"), text=script, timeout_s=READ_S)
+
+        return read
+
+    def _why_unread(self, *, is_own: bool) -> str:
+        """Why the machine of this node, or of the others, cannot be looked at; empty if it can."""
+        return ""
+
     def copy_to(self, node: str, path: str) -> Ended:
         """Copy a file of this machine, with its mode, to the same absolute path on a node."""
         self.require_login("This")
@@ -162,6 +182,11 @@ class OtherMachines(Machines):
             f"Start and stop such daemons by hand: {by_hand}. For the service, leave out --socket and HASHELL_SOCKET."
         )
 
+    def _why_unread(self, *, is_own: bool) -> str:
+        """Its nodes may be processes of one machine, whose names mean other machines to ssh."""
+        is_here = is_own and self.toml()
+        return "" if is_here else f"the daemon at {self._session.client.socket} is not {UNIT}, so ssh is not tried"
+
 
 class NoMachines(Machines):
     """A CIB file or a shadow has no machines."""
@@ -181,6 +206,9 @@ class NoMachines(Machines):
     def require_login(self, doing: str) -> None:
         """Refused."""
         _refuse_without_cluster(self._session, doing)
+
+    def _why_unread(self, *, is_own: bool) -> str:
+        return f"this shell works on a {'shadow' if self._session.shadow else 'file'}, not on a cluster"
 
 
 class DemoMachines(Machines):
@@ -240,6 +268,9 @@ class DemoMachines(Machines):
         raise Refused(
             f"{doing} needs machines to log in to, and the demo calls no ssh. Its nodes are folders in {self._demo}."
         )
+
+    def _why_unread(self, *, is_own: bool) -> str:
+        return "the nodes of the demo are no machines"
 
     def default_nodes(self, verb: str) -> tuple[str, ...]:
         """The prompt leaves a node that is stopped, so `cluster start` means those that do not run."""

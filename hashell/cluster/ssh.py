@@ -14,6 +14,8 @@ from hashell.outcomes import Outcome
 _OPTIONS: Final = ("-o", "BatchMode=yes", "-o", "ConnectTimeout=5")
 """ssh and scp fail rather than ask for a password: a spinner may be on the terminal, or nobody may be there."""
 COMMAND_S: Final = 600.0
+READ_S: Final = 60.0
+"""For a script that only reads."""
 
 
 # Any name is accepted, because the daemon that knows the nodes may be down.

@@ -7,6 +7,10 @@ from collections.abc import Iterator
 from functools import partial
 from typing import Annotated
 
+import msgspec
+from msgspec.structs import replace
+
+from hashell.cluster.machines import machines_of
 from hashell.configuration.checks import Origin, check_change, refuse, resolver
 from hashell.configuration.objects import carry_out
 from hashell.errors import Incomplete, NoSuch, Refused
@@ -16,14 +20,18 @@ from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.offers import Hint, Stem, unused
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
-from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
-from hashell.recipes.recipe import Recipe, Wanted, read_recipe
+from hashell.intent import Foreseen
+from hashell.outcomes import Candidate, Listing, Message, Outcome, Planned, Table
+from hashell.recipes.cluster_checks import Cluster
+from hashell.recipes.recipe import Recipe, Wanted, filled, read_recipe
+from hashell.recipes.survey import Point, survey
 from hashell.session import Session
 from hashell.settings import settings_path
 from hashelld.cib.edit import Edit, apply
 from hashelld.cib.lang.lower import Mode, lower
 from hashelld.cib.lang.parse import parse_text
 from hashelld.model.wording import stated
+from hashelld.takeover.coverage import Coverage
 
 
 LEVEL = "script"
@@ -42,7 +50,7 @@ def _values(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
     from hashell.grammar.values import by_name
 
     def values(wanted: Wanted) -> Iterator[Candidate]:
-        yield from [Candidate(wanted.default, "default")] if wanted.default else ()
+        yield from [Candidate(wanted.default, "default")] if wanted.default and "{" not in wanted.default else ()
         if wanted.name == "unit":
             units = (one for one in agent_candidates(scope) if one.text.startswith("systemd:"))
             yield from (Candidate(one.text.partition(":")[2], one.description) for one in units)
@@ -69,46 +77,95 @@ def script_list(session: Session) -> Outcome:
 
 @command(LEVEL, "show", aliases=("describe", "info"), examples=("script show virtual-ip",))
 def script_show(session: Session, script: ScriptName) -> Outcome:
-    """Show the parameters of a script, and the statements that it creates."""
+    """Show the parameters of a script, its preconditions, and the statements that it creates."""
     recipe = _find(script)
     width = max((len(one.name) for one in recipe.parameters), default=0)
     lines = [recipe.summary, "", "Parameters (* required, [] default):"]
     for one in recipe.parameters:
         default = "" if one.default is None else f" [{one.default}]"
         lines.append(f"  {one.name + ('*' if one.default is None else ''):<{width + 1}}  {one.help}{default}")
+    for title, is_required in (("It needs:", True), ("It advises:", False)):
+        points = [f"  {one.sentence({})}" for one in recipe.preconditions if one.is_required == is_required]
+        lines += ("", title, *points) if points else ()
     return Listing(text="\n".join((*lines, "", recipe.text)), language="text")
 
 
 @command(LEVEL, "verify", examples=("script verify virtual-ip id=vip ip=10.0.0.9",))
 def script_verify(session: Session, script: ScriptName, *values: Value) -> Outcome:
-    """Check and print what a script would add to the configuration; nothing is changed."""
-    text, _edits, warnings = _made(session, script, values)
-    told = "".join(f"# {line}\n" for warning in warnings for line in warning.splitlines())
-    return Listing(text=told + text, language="crm")
+    """Check the preconditions of a script, and print what it would add to the configuration; nothing is changed.
+
+    The other nodes are checked through ssh. What cannot be checked is named in a warning.
+    """
+    made = _made(session, script, values)
+    met = [f"ok: {one.text}" for one in made.points if one.is_met]
+    told = "".join(f"# {line}\n" for text in (*met, *made.warnings) for line in text.splitlines())
+    return Listing(text=told + made.text, language="crm", data=made.data)
 
 
 @command(LEVEL, "run", examples=("script run virtual-ip id=vip ip=10.0.0.9",), changes=True)
 def script_run(session: Session, script: ScriptName, *values: Value, wait: Wait = False) -> Outcome:
-    """Run a script: its resources are added to the configuration in one commit."""
-    _text, edits, warnings = _made(session, script, values)
-    names = tuple(edit.object.id for edit in edits if hasattr(edit, "object"))
-    said = carry_out(session, edits, stated(names, "is configured."), wait=wait)
-    return Message(text=said.text, data={**said.data, "objects": list(names)}, warnings=(*warnings, *said.warnings))
+    """Run a script: its resources are added to the configuration in one commit.
+
+    If a precondition does not hold, nothing is changed; with --force, it is only a warning. See hashell-recipes(5).
+    """
+    made = _made(session, script, values)
+    names = tuple(edit.object.id for edit in made.edits if hasattr(edit, "object"))
+    try:
+        said = carry_out(session, made.edits, stated(names, "is configured."), wait=wait)
+    except Foreseen as foreseen:
+        if isinstance(planned := foreseen.outcome, Planned):
+            foreseen.outcome = replace(planned, warnings=tuple(dict.fromkeys((*made.warnings, *planned.warnings))))
+        raise
+    steps = made.next_steps if session.client.has_cluster else ()
+    return Message(
+        text=said.text,
+        data={**said.data, "objects": list(names), **made.data, **({"next": steps} if steps else {})},
+        warnings=(*made.warnings, *said.warnings),
+        effect="\n".join(steps),
+    )
 
 
-def _made(session: Session, name: str, values: tuple[str, ...]) -> tuple[str, tuple[Edit, ...], tuple[str, ...]]:
-    """The statements of a script with its values, as edits, and the warnings about them; errors are `Refused`."""
-    if not all("=" in value for value in values):
+class _Made(msgspec.Struct, frozen=True, kw_only=True):
+    """A script with its values, checked."""
+
+    text: str
+    edits: tuple[Edit, ...]
+    warnings: tuple[str, ...]
+    points: tuple[Point, ...]
+    next_steps: tuple[str, ...]
+
+    @property
+    def data(self) -> dict[str, object]:
+        """For --json."""
+        return {"preconditions": self.points} if self.points else {}
+
+
+def _made(session: Session, name: str, words: tuple[str, ...]) -> _Made:
+    """Fill in a script and check it; errors and, unless forced, unmet preconditions are `Refused`."""
+    if not all("=" in word for word in words):
         raise Incomplete(f"script run {name}", "each parameter with its value", "NAME=VALUE …")
-    recipe = _find(name)
-    text = recipe.statements(recipe.values(dict(value.partition("=")[::2] for value in values), session.node_names()))
-    cib = session.applied().cib
+    recipe, cib, status = _find(name), session.applied().cib, session.status()
+    nodes = Coverage(cib, status).nodes
+    values = recipe.values(dict(word.partition("=")[::2] for word in words), nodes)
+    text = recipe.statements(values)
     statements, found = parse_text(text)
     edits, more = lower(statements, cib, Mode.CREATE, resolver(session))
     origin = Origin(text, tuple(statements), name)
     refuse((*found, *more), origin)
-    checked = check_change(session, cib, apply(cib, edits))
-    return text, edits, checked.settle(is_forced=session.options.force, origin=origin)
+    cluster = Cluster(before=cib, after=apply(cib, edits), status=status, nodes=nodes)
+    checked, points = check_change(session, cib, cluster.after), tuple[Point, ...]()
+    if recipe.preconditions and not checked.errors:
+        surveyed = survey(recipe.preconditions, values, cluster, machines_of(session).reader())
+        points = surveyed.points
+        for one in surveyed.diagnostics():
+            (checked.warnings if one.is_warning else checked.objections).append(one)
+    return _Made(
+        text=text,
+        edits=edits,
+        warnings=checked.settle(is_forced=session.options.force, origin=origin),
+        points=points,
+        next_steps=tuple(filled(step, values) for step in recipe.next_steps),
+    )
 
 
 def _find(name: str) -> Recipe:

@@ -56,7 +56,8 @@ def plain(value: object) -> Json:
                 "note": value.note,
             }
         case Help() | Listing():
-            return {"type": "listing", "text": value.text, "language": value.language}
+            more = {key: plain(item) for key, item in value.data.items()}
+            return {"type": "listing", "text": value.text, "language": value.language, **more}
         case Incidents():
             return {"type": "incidents", "incidents": plain(value.incidents)}
         case msgspec.Struct():

@@ -115,8 +115,9 @@ def _warned(warnings: tuple[str, ...]) -> Iterator[str]:
 
 
 def _kind(warning: str) -> str:
-    """The code in brackets at the end of a finding."""
-    return warning.partition("[")[2].partition("]")[0] if "[" in warning else ""
+    """The code in brackets at the end of a finding. Each precondition of a script is of a kind of its own."""
+    code = warning.partition("[")[2].partition("]")[0]
+    return "" if code in ("precondition", "not-checked") else code
 
 
 def written(outcome: Outcome, theme: Theme, *, as_json: bool = False) -> str:

@@ -10,7 +10,7 @@ from hashell.views.theme import Style, Theme
 def render_said(said: Message, theme: Theme) -> list[str]:
     """The lines of the message, unchanged; then what the cluster does."""
     lines = clean(said.text).replace("→", theme.mark("arrow")).split("\n") if said.text else []
-    return [*lines, *paragraph(theme, clean(said.effect))] if said.effect else lines
+    return [*lines, *(line for part in clean(said.effect).splitlines() for line in paragraph(theme, part))]
 
 
 def render_table(table: Table, theme: Theme) -> list[str]:

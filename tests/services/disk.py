@@ -1,0 +1,68 @@
+"""A loop device that all hosts see, and who has it mounted."""
+
+from __future__ import annotations
+
+import subprocess
+import threading
+from contextlib import suppress
+from pathlib import Path
+from typing import Self
+
+from tests.stacks.stack import Stack
+
+
+LOOK_S = 0.02
+
+
+class Disk:
+    """A context manager that gives a block device with an empty ext4."""
+
+    def __init__(self, folder: Path) -> None:
+        self._image = folder / "disk.img"
+        self.device = ""
+
+    def __enter__(self) -> Self:
+        subprocess.run(["/usr/sbin/mkfs.ext4", "-q", self._image, "32M"], check=True, capture_output=True)
+        self.device = subprocess.check_output(["/usr/sbin/losetup", "--find", "--show", self._image], text=True).strip()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        subprocess.run(["/usr/sbin/losetup", "--detach", self.device], check=True)
+
+
+class Mounts:
+    """Watches the mounts of all hosts; a context manager. They share a kernel, so a second mount would go unnoticed."""
+
+    def __init__(self, stack: Stack, device: str) -> None:
+        self.twice: set[tuple[str, ...]] = set()
+        """The hosts that had the device mounted at the same moment."""
+        self._stack = stack
+        self._device = device
+        self._has_ended = threading.Event()
+        self._thread = threading.Thread(target=self._watch, daemon=True)
+
+    def __enter__(self) -> Self:
+        self._thread.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._has_ended.set()
+        self._thread.join()
+
+    def holders(self) -> tuple[str, ...]:
+        """The hosts that have the device mounted."""
+        found = tuple(filter(self._has_mounted, self._stack.names))
+        # They were read one after the other. The first had it in between only if it still has.
+        if len(found) > 1 and self._has_mounted(found[0]):
+            self.twice.add(found)
+        return found
+
+    def _has_mounted(self, name: str) -> bool:
+        with suppress(OSError):
+            mounts = Path(f"/proc/{self._stack[name].pid}/mounts").read_text()
+            return any(line.startswith(f"{self._device} ") for line in mounts.splitlines())
+        return False
+
+    def _watch(self) -> None:
+        while not self._has_ended.wait(LOOK_S):
+            self.holders()
