@@ -347,9 +347,9 @@ script list hashell.commands.script
 script run hashell.commands.script
   Run a script: its resources are added to the configuration in one commit.
 script show hashell.commands.script
-  Show the parameters of a script, and the statements that it creates.
+  Show the parameters of a script, its preconditions, and the statements that it creates.
 script verify hashell.commands.script
-  Check and print what a script would add to the configuration; nothing is changed.
+  Check the preconditions of a script, and print what it would add to the configuration; nothing is changed.
 tools install hashell.commands.tools
   Write programs with the names of other clusters' commands into a folder; by default all that `tools list` shows.
 tools list hashell.commands.tools

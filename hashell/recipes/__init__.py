@@ -1,0 +1,1 @@
+"""The recipes of `hashell script`, and their preconditions."""

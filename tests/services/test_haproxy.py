@@ -15,7 +15,7 @@ from tests.stacks.hashelld import Hashelld
 from tests.stacks.stack import LIMIT_S, LOOK_S, Setup, Stack
 
 
-pytestmark = [pytest.mark.slow, pytest.mark.needs(*Hashelld.needs, "haproxy", "heartbeat:IPaddr2")]
+pytestmark = [pytest.mark.slow, pytest.mark.needs("root", "ip", "fence_dummy", "haproxy", "heartbeat:IPaddr2")]
 CONFIG = "/etc/haproxy/haproxy.cfg"
 INIT_SCRIPT = "/etc/init.d/haproxy"
 SETTINGS = """\

@@ -15,7 +15,7 @@ from tests.stacks.stack import Setup, Stack
 
 pytestmark = [
     pytest.mark.slow,
-    pytest.mark.needs(*Hashelld.needs, "heartbeat:Filesystem", "mkfs.ext4", "losetup", "systemctl"),
+    pytest.mark.needs("root", "ip", "fence_dummy", "heartbeat:Filesystem", "mkfs.ext4", "losetup", "systemctl"),
 ]
 FOLDER = "/srv/shared"
 OWN_FSTAB = "touch /srv/fstab; mount --bind /srv/fstab /etc/fstab"

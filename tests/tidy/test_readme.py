@@ -41,6 +41,12 @@ node node4
 primitive web ocf:heartbeat:nginx
 primitive ip-192.0.2.10 ocf:heartbeat:IPaddr2
 primitive power stonith:fence_ipmilan
+primitive db ocf:heartbeat:pgsqlms
+clone db-ha db meta promotable=true
+primitive db-ip ocf:heartbeat:IPaddr2
+primitive lb-ip ocf:heartbeat:IPaddr2
+group disk db-ip
+group nfs lb-ip
 """
 """Objects that the examples of the pages use."""
 

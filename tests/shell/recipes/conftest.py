@@ -1,3 +1,5 @@
+"""Nodes whose files lie in a folder of the test."""
+
 from __future__ import annotations
 
 from pathlib import Path
