@@ -68,6 +68,7 @@ class MemoryClient:
     """A cluster with one configuration. `answers` overrides the answers to a type of request, one after another."""
 
     has_cluster = False
+    software = "hashelld"
 
     def __init__(self, cib: Cib) -> None:
         self.cib = cib

@@ -38,7 +38,7 @@ from hashelld.cib.maintenance import is_in_maintenance
 from hashelld.cib.properties import properties
 from hashelld.core.effects import Persist
 from hashelld.core.fencing.watchdog import WATCHDOG
-from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK
+from hashelld.model.history import OCF_ERR_INSTALLED, OCF_NOT_RUNNING, OCF_OK
 from hashelld.model.ids import NO_VERSION, Incarnation, Millis, NodeId, Version
 from hashelld.model.resource import Clone, Group, Primitive, value_of
 from hashelld.wire.client import CibIs
@@ -227,7 +227,7 @@ class Promises:
         key, operation = (machine, process.instance), process.operation
         if operation == "stop" and rc != OCF_OK:
             self._failed_stops.add(key)
-        elif operation == "stop" or (operation == "monitor" and rc == OCF_NOT_RUNNING):
+        elif operation == "stop" or (operation == "monitor" and rc in (OCF_NOT_RUNNING, OCF_ERR_INSTALLED)):
             self._failed_stops.discard(key)
         if operation == "stop" and rc == OCF_OK:
             self._begun.discard(key)

@@ -106,6 +106,20 @@ def test_a_lasting_consequence_holds_although_the_monitor_succeeds_before_the_st
     assert runs_on(scene.run("resource cleanup", 15_000).world, "db") == ["n1"]
 
 
+def test_a_demote_after_a_failure_counts_once() -> None:
+    scene = Scene().slows("app", "stop", 6_000)
+    scene.world.cloned.add("db")
+    scene.configure(f"""
+        primitive db ocf:heartbeat:Stateful op monitor interval=1s role=Promoted on-fail=demote
+        clone dbs db meta promotable=true
+        primitive app {DUMMY}
+        order after Mandatory: dbs:promote app:start
+    """)
+    since_ms, (node,) = scene.world.timeline.now, promoted_on(scene.world)
+    scene.breaks("db", "monitor", node).wait(5_000).world.host(node).agents.broken.clear()
+    assert (fail_count(scene.wait()), starts(scene.world, "db", since_ms), len(promoted_on(scene.world))) == (1, [], 1)
+
+
 def test_a_failure_that_was_repaired_does_not_fence_when_on_fail_is_changed() -> None:
     scene = database().crash("db", 15_000)
     scene.configure(f"primitive db {DUMMY} op monitor interval=1s on-fail=fence")
