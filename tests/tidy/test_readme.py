@@ -28,6 +28,7 @@ CONTINUED = re.compile(r"\\\n\s*")
 PLACEHOLDERS = {
     "FILE": "x.crm",
     "NAME": "web",
+    "RESOURCE": "web",
     "SERVICE": "web",
     "LEVEL": "resource",
     "COMMAND": "move",

@@ -132,8 +132,14 @@ def test_differences_of_shapes_are_found() -> None:
 
 def test_commands_keep_their_names_and_options(released: Path) -> None:
     before, now = (told_by(root, "-c", COMMANDS) for root in (released, ROOT))
-    gone = {path: {*words} - {*now.get(path, ())} for path, words in before.items()}
     assert before.keys() <= now.keys()
+    gone = {path: {*words} - {*now[path]} for path, words in before.items()}
+    for path, words in gone.items():
+        options = {word for word in before[path] if word.startswith("-")}
+        for alias in sorted(words):  # It may be a command of its own, with the same options.
+            own = now.get(f"{path.rpartition(' ')[0]} {alias}")
+            if own is not None and options <= {*own}:
+                words.difference_update({alias, *own} - options)
     assert not {path: words for path, words in gone.items() if words}
 
 
