@@ -1,0 +1,1 @@
+"""Real database servers behind a cluster, with a client that proves that nothing acknowledged is lost. Needs root."""

@@ -1,0 +1,111 @@
+"""Runs days with real databases: `python -m tests.databases [paf pgsql galera redis] [--pacemaker]`, as root.
+
+After each step of a day, every row that was acknowledged to the client must be on every server. Prints how long the
+client waited at most in each step. The folder of a day that fails is kept, with the logs of its hosts.
+"""
+
+from __future__ import annotations
+
+import argparse
+import contextlib
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import traceback
+from multiprocessing import Pool
+from pathlib import Path
+
+import msgspec
+
+from tests.databases.database import Database
+from tests.databases.day import Result, morning
+from tests.databases.galera import Galera
+from tests.databases.postgresql import Paf, Pgsql
+from tests.databases.redis import Redis
+from tests.databases.report import DayReport, table
+from tests.databases.steps import STEPS, steps_of
+from tests.needs import missing
+from tests.stacks.hashelld import Hashelld
+from tests.stacks.pacemaker import Pacemaker
+from tests.stacks.stack import Stack
+
+
+DATABASES = {kind.name: kind for kind in (Paf, Pgsql, Galera, Redis)}
+
+
+def run_day(kind: type[Database], software: type[Stack], number: int, options: argparse.Namespace) -> DayReport:
+    """Live through one day, and tell each step as it ends."""
+    title = f"{kind.name} on {software.name}, day {number}"
+    folder = Path(tempfile.mkdtemp(prefix=f"hashell-{kind.name}-{software.name}-"))
+    results: list[Result] = []
+    load = [os.getloadavg()[0]]
+    try:
+        with (
+            (folder / "ends-of-logs").open("w") as logs,
+            contextlib.redirect_stdout(logs),
+            morning(kind, software, folder, options.deadtime) as day,
+        ):
+            _tell(f"{title}: started, {day.primary} is the primary")
+            for name in steps_of(kind, options.step):
+                results.append(done := day.live(name, STEPS[name]))
+                load.append(os.getloadavg()[0])
+                _tell(f"{title}: {done}")
+    except (AssertionError, subprocess.SubprocessError) as failure:
+        _tell(f"{title}: FAILED, see {folder}\n{traceback.format_exc()}")
+        return DayReport(kind.name, software.name, tuple(results), round(max(load), 1), str(failure) or "failed")
+    shutil.rmtree(folder)
+    _tell(f"{title}: passed")
+    return DayReport(kind.name, software.name, tuple(results), round(max(load), 1))
+
+
+def main(argv: list[str]) -> int:
+    options = _parser().parse_args(argv)
+    kinds = [DATABASES[name] for name in options.databases or DATABASES]
+    stacks = [Hashelld, Pacemaker] if options.pacemaker else [Hashelld]
+    if lacking := {reason for one in (*kinds, *stacks) for thing in one.needs if (reason := missing(thing))}:
+        _tell("\n".join(sorted(lacking)))
+        return 1
+    days = [(kind, software, number) for number in range(1, options.times + 1) for kind in kinds for software in stacks]
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # The pool ends its workers so, and they remove their hosts.
+    with Pool(options.jobs, _leave_interrupts_to_the_pool) as pool:
+        reports = pool.starmap(run_day, [(*day, options) for day in days], chunksize=1)
+    print(msgspec.json.encode(reports).decode() if options.json else table(reports))
+    return int(any(report.failure for report in reports))
+
+
+def _parser() -> argparse.ArgumentParser:
+    parser = argparse.ArgumentParser(prog="python -m tests.databases", description=__doc__)
+    parser.add_argument("databases", nargs="*", type=_known, metavar="DATABASE", help="by default all four")
+    parser.add_argument("--pacemaker", action="store_true", help="run each day on Pacemaker, too")
+    parser.add_argument("--times", type=int, default=1, metavar="N", help="days of each kind (default: 1)")
+    parser.add_argument("--jobs", type=int, default=2, metavar="N", help="days at the same time (default: 2)")
+    parser.add_argument(
+        "--deadtime", type=int, default=3, metavar="SECONDS", help="also the token of Corosync (default: 3)"
+    )
+    parser.add_argument(
+        "--step", action="append", choices=STEPS, metavar="NAME", help=f"only this step, or several: {', '.join(STEPS)}"
+    )
+    parser.add_argument("--json", action="store_true", help="print the results as JSON")
+    return parser
+
+
+def _known(name: str) -> str:
+    if name not in DATABASES:
+        raise argparse.ArgumentTypeError(f"'{name}' is none of {', '.join(DATABASES)}")
+    return name
+
+
+def _leave_interrupts_to_the_pool() -> None:
+    """A handler that does nothing, because the hosts' programs would inherit an ignored signal."""
+    signal.signal(signal.SIGINT, lambda *_: None)
+
+
+def _tell(line: str) -> None:
+    print(line, file=sys.stderr, flush=True)
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))

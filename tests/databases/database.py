@@ -1,0 +1,106 @@
+"""What a day has to know about one kind of database."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from pathlib import Path
+from typing import ClassVar
+
+from tests.databases.connection import Connection
+from tests.databases.judge import Server
+from tests.e2e.hosts.netns import Host
+from tests.stacks.stack import Stack
+
+
+RESOURCE, CLONE, ADDRESS = "db", "db-ha", "db-ip"
+"""The names that the recipes give."""
+
+
+class Database(ABC):
+    """The servers on the hosts of a stack, with the folders and files of Debian's packages."""
+
+    name: ClassVar[str]
+    recipe: ClassVar[str]
+    needs: ClassVar[tuple[str, ...]]
+    """For the marker `needs`."""
+    own: ClassVar[tuple[str, ...]]
+    """The folders that each host has for itself."""
+    at_boot: ClassVar[str]
+    """What systemd would do for the package at every boot."""
+    pid_file: ClassVar[str]
+    socket: ClassVar[str]
+    moved_by_switchover: ClassVar[str] = CLONE
+    failures_of_a_crash: ClassVar[int] = 1
+    stops_former_primary: ClassVar[bool] = False
+    """The agent never makes a standby of a primary: the administrator has to `rebuild` it, and clear its failure."""
+
+    def __init__(self, stack: Stack) -> None:
+        self.stack = stack
+
+    @staticmethod
+    def prepare_for_pacemaker(host: Host) -> None:
+        """Write to the disk of a host what only Pacemaker needs."""
+        return
+
+    @abstractmethod
+    def install(self) -> None:
+        """Give each host its settings and its data, with the client's user and table. No server is left running."""
+
+    @abstractmethod
+    def remote_client(self, address: str) -> list[str]:
+        """The command of the client program for a user on another machine."""
+
+    @abstractmethod
+    def local_client(self, socket: Path) -> list[str]:
+        """The command of the client program for root, on the socket of one server."""
+
+    @abstractmethod
+    def write(self, connection: Connection, row: int) -> None:
+        """Store the row. Raises `NoAnswer` unless the database acknowledges it."""
+
+    @abstractmethod
+    def rows(self, connection: Connection) -> set[int]:
+        """All rows of a server."""
+
+    @abstractmethod
+    def state(self, connection: Connection, node: str) -> Server:
+        """What a server says about itself."""
+
+    def successors(self, primary: str, standbys: list[str]) -> list[str]:
+        """The standbys that the agent would let take over, the best first; none before it has noticed all of them."""
+        return standbys
+
+    def rebuild(self, node: str) -> None:
+        """What an administrator has to do before the cluster starts a server that was lost as the primary."""
+        return
+
+    def prepare_full_start(self) -> None:
+        """What an administrator has to do after all servers have been stopped."""
+        return
+
+    def socket_of(self, node: str) -> Path:
+        """The socket of a server, as the real machine sees it."""
+        return Path(f"/proc/{self.stack[node].pid}/root{self.socket}")
+
+    def pid_of(self, node: str) -> str:
+        """The process of a server, as its host sees it."""
+        return self.stack.run(node, "head", "-n", "1", self.pid_file).ok().out.strip()
+
+    def sh(self, node: str, script: str) -> str:
+        """Run a script as root on a host."""
+        return self.stack.run(node, "sh", "-ec", script).ok().out
+
+    def node_at(self, address: str) -> str:
+        """The node that has this address."""
+        return next((name for name in self.stack.names if self.stack[name].address == address), address)
+
+
+def numbers(line: str) -> set[int]:
+    """The numbers of a list with commas."""
+    return {int(word.strip('"')) for word in line.split(",") if word}
+
+
+def append(host: Host, path: str, text: str) -> None:
+    """Add to a file on the disk of a host."""
+    with host.path(path).open("a") as file:
+        file.write(text)

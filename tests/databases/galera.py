@@ -1,0 +1,93 @@
+"""MariaDB Galera: every member takes writes."""
+
+from __future__ import annotations
+
+import subprocess
+from pathlib import Path
+
+from tests.databases.connection import Connection, NoAnswer
+from tests.databases.database import ADDRESS, Database, numbers
+from tests.databases.judge import Server
+
+
+DATA = "/var/lib/mysql"
+MARIADB = ("mariadb", "--no-defaults", "--batch", "--skip-column-names", "--unbuffered", "--skip-reconnect")
+SETTINGS = """\
+[mysqld]
+bind-address = 0.0.0.0
+binlog_format = ROW
+wsrep_on = ON
+wsrep_provider = /usr/lib/galera/libgalera_smm.so
+wsrep_cluster_address = gcomm://{nodes}
+wsrep_node_address = {address}
+wsrep_sst_method = rsync
+"""
+OF_THE_TEST = """\
+innodb_log_file_size = 8M
+wsrep_provider_options = gcache.size=16M
+skip-name-resolve
+tmpdir = /run/mysqld
+"""
+"""Small files. The hosts have no name server, and share /tmp."""
+CREATE = """\
+mariadb-install-db --user=mysql --wsrep-on=OFF --skip-test-db
+mariadbd --user=mysql --wsrep-on=OFF --bootstrap <<END
+FLUSH PRIVILEGES;
+CREATE DATABASE day;
+CREATE TABLE day.written (n integer PRIMARY KEY);
+CREATE USER client;
+GRANT ALL ON day.* TO client;
+END
+"""
+STATE = """\
+SELECT group_concat(variable_value ORDER BY variable_name SEPARATOR '|') FROM information_schema.global_status \
+WHERE variable_name IN \
+('wsrep_cluster_size', 'wsrep_cluster_status', 'wsrep_incoming_addresses', 'wsrep_local_state_comment');"""
+ROWS = "SET STATEMENT wsrep_sync_wait = 1 FOR SELECT coalesce(group_concat(n), '') FROM day.written;"
+
+
+class Galera(Database):
+    name = "galera"
+    recipe = "galera"
+    needs = ("mariadbd", "/usr/lib/galera/libgalera_smm.so", "rsync", "heartbeat:galera")
+    own = (DATA, "/etc/mysql", "/var/log")
+    at_boot = "install -d -o mysql /run/mysqld"
+    pid_file = "/run/mysqld/mysqld.pid"
+    socket = "/run/mysqld/mysqld.sock"
+    moved_by_switchover = ADDRESS
+
+    def install(self) -> None:
+        first, *others = self.stack.names
+        for node in self.stack.names:
+            host = self.stack[node]
+            subprocess.run(["cp", "-aLT", "/etc/mysql", host.path("/etc/mysql")], check=True)
+            settings = SETTINGS.format(nodes=",".join(self.stack.names), address=host.address)
+            host.write("/etc/mysql/mariadb.conf.d/70-cluster.cnf", settings + OF_THE_TEST)
+            self.sh(node, f"install -d -o mysql -g mysql {DATA} /var/log/mysql")
+        self.sh(first, CREATE)
+        for node in others:
+            subprocess.run(["cp", "-aT", self.stack[first].path(DATA), self.stack[node].path(DATA)], check=True)
+
+    def remote_client(self, address: str) -> list[str]:
+        return [*MARIADB, f"--host={address}", "--user=client"]
+
+    def local_client(self, socket: Path) -> list[str]:
+        return [*MARIADB, f"--socket={socket}", "--user=root"]
+
+    def write(self, connection: Connection, row: int) -> None:
+        answer = connection.ask(f"INSERT INTO day.written VALUES ({row}); SELECT {row};")
+        if answer != str(row):
+            raise NoAnswer(answer)
+
+    def rows(self, connection: Connection) -> set[int]:
+        return numbers(connection.ask(ROWS))
+
+    def state(self, connection: Connection, node: str) -> Server:
+        answer = connection.ask(STATE)
+        if "|Primary|" not in answer:
+            return Server(is_ready=False)
+        size, _, addresses, state = answer.split("|")
+        members = [self.node_at(address.partition(":")[0]) for address in addresses.split(",")]
+        if int(size) == len(self.stack.names):  # The addresses lack a node that joined while this one was joining.
+            members = list(self.stack.names)
+        return Server(frozenset({node, *members}), is_ready=state == "Synced")

@@ -1,0 +1,149 @@
+"""PostgreSQL with streaming replication: by the agent of PAF, and by pgsql of resource-agents."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import ClassVar
+from xml.etree import ElementTree as ET
+
+from tests.databases.connection import Connection, NoAnswer
+from tests.databases.database import RESOURCE, Database, append, numbers
+from tests.databases.judge import Server
+from tests.e2e.hosts.netns import FLOATING, NET, Host
+
+
+VERSION = 15
+PROGRAMS = f"/usr/lib/postgresql/{VERSION}/bin"
+CONFIG = f"/etc/postgresql/{VERSION}/main"
+DATA = f"/var/lib/postgresql/{VERSION}/main"
+LOCK = f"/var/lib/postgresql/{VERSION}/tmp/PGSQL.lock"
+SHELL_FUNCTIONS = "/usr/lib/ocf/lib/heartbeat/ocf-shellfuncs"
+PSQL = (f"{PROGRAMS}/psql", "-XqAt", "--set=ON_ERROR_STOP=1", "--dbname=postgres")
+SETTINGS = """\
+listen_addresses = '*'
+wal_keep_size = 1GB
+wal_receiver_timeout = 6s
+"""
+PAF_SETTINGS = """\
+primary_conninfo = 'host={ip} application_name={node}'
+synchronous_standby_names = 'ANY 1 (*)'
+"""
+ACCESS = """\
+host replication postgres {ip}/32 reject
+host replication postgres {address}/32 reject
+host replication postgres {net}.0/24 trust
+host postgres client {net}.0/24 trust
+"""
+CREATE = f"""\
+chown postgres: /etc/postgresql /var/lib/postgresql
+pg_createcluster {VERSION} main --start-conf=disabled --port=5432 --locale=C --pgoption ssl=off -- --no-sync
+"""
+CONTROL = f"runuser -u postgres -- {PROGRAMS}/pg_ctl --pgdata={CONFIG} --log=/var/lib/postgresql/log --wait"
+TABLE = f"""\
+runuser -u postgres -- {" ".join(PSQL)} <<END
+CREATE ROLE root SUPERUSER LOGIN;
+CREATE ROLE client LOGIN;
+CREATE TABLE written (n integer PRIMARY KEY);
+GRANT ALL ON written TO client;
+END
+"""
+COPY = f"""\
+rm -rf {DATA}
+runuser -u postgres -- {PROGRAMS}/pg_basebackup --host={{address}} --pgdata={DATA} --checkpoint=fast --no-sync
+runuser -u postgres -- touch {DATA}/standby.signal
+"""
+STATE = """\
+SELECT pg_is_in_recovery(), (SELECT string_agg(application_name, ',') FROM pg_stat_replication \
+WHERE state = 'streaming');"""
+
+
+class PostgreSQL(Database):
+    """What both agents have in common."""
+
+    own = ("/etc/postgresql", "/var/lib/postgresql", "/var/log/postgresql")
+    at_boot = "install -d -m 2775 -o postgres -g postgres /run/postgresql"
+    pid_file = f"{DATA}/postmaster.pid"
+    socket = "/run/postgresql/.s.PGSQL.5432"
+    settings: ClassVar[str]
+
+    def install(self) -> None:
+        first, *others = self.stack.names
+        for node in self.stack.names:
+            host = self.stack[node]
+            self.sh(node, CREATE)
+            host.write(f"{CONFIG}/conf.d/cluster.conf", self.settings.format(ip=FLOATING, node=node))
+            append(host, f"{CONFIG}/pg_hba.conf", ACCESS.format(ip=FLOATING, address=host.address, net=NET))
+        self.sh(first, f"{CONTROL} start --options=--synchronous_commit=local\n{TABLE}")
+        for node in others:
+            self.sh(node, COPY.format(address=self.stack[first].address))
+        self.sh(first, f"{CONTROL} stop")
+
+    def remote_client(self, address: str) -> list[str]:
+        return [*PSQL, f"--host={address}", "--username=client"]
+
+    def local_client(self, socket: Path) -> list[str]:
+        return [*PSQL, f"--host={socket.parent}", "--username=root"]
+
+    def write(self, connection: Connection, row: int) -> None:
+        answer = connection.ask(f"INSERT INTO written VALUES ({row}) RETURNING n;")
+        if answer != str(row):
+            raise NoAnswer(answer)
+
+    def rows(self, connection: Connection) -> set[int]:
+        return numbers(connection.ask("SELECT string_agg(n::text, ',') FROM written;"))
+
+    def state(self, connection: Connection, node: str) -> Server:
+        in_recovery, _, standbys = connection.ask(STATE).partition("|")
+        if in_recovery == "t":
+            return Server()
+        return Server(frozenset({node}), frozenset(filter(None, standbys.split(","))))
+
+    def rebuild(self, node: str) -> None:
+        """The former primary may have commits that no standby got, so it cannot follow the new one."""
+        self.sh(node, f"{COPY.format(address=FLOATING)}rm -f {LOCK}")
+
+    def attribute(self, name: str) -> dict[str, str]:
+        """A permanent attribute on the nodes that run the cluster's daemon."""
+        running = self.stack.running()
+        cib = ET.fromstring(self.stack.shell(running[0], "configure", "show", "xml").ok().out)
+        pairs = ((node, cib.find(f".//nodes/node[@uname='{node}']//nvpair[@name='{name}']")) for node in running)
+        return {node: pair.attrib["value"] for node, pair in pairs if pair is not None}
+
+
+class Paf(PostgreSQL):
+    name = "paf"
+    recipe = "postgresql"
+    needs = ("pg_createcluster", "heartbeat:pgsqlms")
+    settings = SETTINGS + PAF_SETTINGS
+
+    def successors(self, primary: str, standbys: list[str]) -> list[str]:
+        scores = {node: int(score) for node, score in self.attribute(f"master-{RESOURCE}").items()}
+        if scores.get(primary) != 1001 or any(scores.get(node, 0) <= 1 for node in standbys):
+            return []
+        return sorted(standbys, key=scores.__getitem__, reverse=True)
+
+
+class Pgsql(PostgreSQL):
+    name = "pgsql"
+    recipe = "postgresql-pgsql"
+    needs = ("pg_createcluster", "heartbeat:pgsql")
+    settings = SETTINGS
+    stops_former_primary = True
+
+    @staticmethod
+    def prepare_for_pacemaker(host: Host) -> None:
+        """Pacemaker 2.1.5 takes the score in `crm_attribute -p -v -INFINITY` for the resource, unless that is named."""
+        functions = Path(SHELL_FUNCTIONS).read_text()
+        named = functions.replace("crm_attribute -p $@", "crm_attribute -p ${OCF_RESOURCE_INSTANCE%%:*} $@")
+        host.write(SHELL_FUNCTIONS, named)
+
+    def successors(self, primary: str, standbys: list[str]) -> list[str]:
+        states = self.attribute(f"{RESOURCE}-data-status")
+        if states.get(primary) != "LATEST" or not all("STREAMING" in states.get(node, "") for node in standbys):
+            return []
+        return [node for node in standbys if states[node] == "STREAMING|SYNC"]
+
+    def prepare_full_start(self) -> None:
+        """No other server has been promoted since, so the data of the last primary is still the newest."""
+        for node in self.stack.names:
+            self.sh(node, f"rm -f {LOCK}")

@@ -1,0 +1,61 @@
+"""Redis with replicas. A write counts when a replica has confirmed it."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from tests.databases.connection import Connection, NoAnswer
+from tests.databases.database import Database, numbers
+from tests.databases.judge import Server
+
+
+CONFIG = "/etc/redis/redis.conf"
+SETTINGS = """\
+bind * -::*
+protected-mode no
+appendonly yes
+appendfsync always
+repl-diskless-sync-delay 0
+replicaof no-such-master 6379
+"""
+
+
+class Redis(Database):
+    name = "redis"
+    recipe = "redis"
+    needs = ("redis-server", "heartbeat:redis")
+    own = ("/etc/redis", "/var/lib/redis", "/var/log/redis")
+    at_boot = ""
+    pid_file = "/run/redis/redis-server.pid"
+    socket = "/run/redis/redis.sock"
+    failures_of_a_crash = 2  # The monitor, and the demote of a server that does not run.
+
+    def install(self) -> None:
+        for node in self.stack.names:
+            self.stack[node].write(CONFIG, Path(CONFIG).read_text() + SETTINGS)
+            self.sh(node, f"chown redis: {' '.join(self.own)}")
+
+    def remote_client(self, address: str) -> list[str]:
+        return ["redis-cli", "--csv", "-h", address]
+
+    def local_client(self, socket: Path) -> list[str]:
+        return ["redis-cli", "--csv", "-s", str(socket)]
+
+    def write(self, connection: Connection, row: int) -> None:
+        for statement in (f"SADD written {row}", "WAIT 1 1000"):
+            answer = connection.ask(statement)
+            if not answer.isdigit() or answer == "0":
+                raise NoAnswer(f"{statement}: {answer}")
+
+    def rows(self, connection: Connection) -> set[int]:
+        answer = connection.ask("SMEMBERS written")
+        if answer.startswith("ERROR"):
+            raise NoAnswer(answer)
+        return numbers(answer)
+
+    def state(self, connection: Connection, node: str) -> Server:
+        role, *details = connection.ask("ROLE").replace('"', "").split(",")
+        if role != "master":
+            return Server()
+        addresses = details[1::3]  # After the offset, each replica that is online: address, port, offset.
+        return Server(frozenset({node}), frozenset(map(self.node_at, filter(None, addresses))))

@@ -1,0 +1,72 @@
+"""Asks the servers themselves, never the cluster, who takes writes and who replicates."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Callable
+from pathlib import Path
+from typing import Self, TypeVar
+
+from tests.databases.connection import Connection, NoAnswer
+from tests.databases.database import Database
+from tests.databases.judge import Server, rivals
+
+
+LOOK_S = 0.5
+ANSWER_LIMIT_S = 10.0
+T = TypeVar("T")
+
+
+class Servers:
+    """Looks at all servers twice a second, and notes two primaries; a context manager."""
+
+    def __init__(self, database: Database) -> None:
+        self.rivals: list[tuple[str, str]] = []
+        """The pairs of nodes that took writes at the same moment, each without the other."""
+        self._database = database
+        self._connections: dict[Path, Connection] = {}
+        self._asking = threading.Lock()
+        self._has_ended = threading.Event()
+        self._thread = threading.Thread(target=self._watch, daemon=True)
+
+    def __enter__(self) -> Self:
+        self._thread.start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._has_ended.set()
+        self._thread.join()
+        for connection in self._connections.values():
+            connection.close()
+
+    def look(self) -> dict[str, Server]:
+        """The servers that answer."""
+        found = {node: server for node in self._database.stack.names if (server := self._state(node))}
+        for first, second in rivals(found):
+            # They were asked one after the other. The first was a primary in between only if it still is.
+            again = self._state(first)
+            if again and rivals({first: again, second: found[second]}):
+                self.rivals.append((first, second))
+        return found
+
+    def rows(self, node: str) -> set[int] | None:
+        """The rows of a server; None if it does not answer."""
+        return self._ask(node, self._database.rows)
+
+    def _state(self, node: str) -> Server | None:
+        return self._ask(node, lambda connection: self._database.state(connection, node))
+
+    def _ask(self, node: str, question: Callable[[Connection], T]) -> T | None:
+        socket = self._database.socket_of(node)
+        with self._asking:
+            try:
+                socket.stat()
+                if socket not in self._connections:
+                    self._connections[socket] = Connection(self._database.local_client(socket), ANSWER_LIMIT_S)
+                return question(self._connections[socket])
+            except (NoAnswer, OSError):
+                return None
+
+    def _watch(self) -> None:
+        while not self._has_ended.wait(LOOK_S):
+            self.look()

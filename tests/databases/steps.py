@@ -1,0 +1,189 @@
+"""What happens in a day. Each step begins and ends with a settled cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+
+from tests.databases.database import RESOURCE, Database
+from tests.databases.day import Day
+from tests.databases.judge import Broken
+from tests.databases.postgresql import Paf
+from tests.e2e.hosts.netns import FLOATING
+from tests.stacks.hashelld import Hashelld
+
+
+Step = Callable[[Day], None]
+LAG_ROWS = 20
+
+
+def switchover(day: Day) -> None:
+    old, new, moved = day.primary, day.successors[0], day.database.moved_by_switchover
+    day.hashell("resource", "move", moved, new, "--keep")
+    if day.database.stops_former_primary:
+        _readmit(day, old)
+    day.settle(also=lambda: day.primary == new)
+    day.hashell("resource", "clear", moved)
+    day.settle()
+    _expect_no_failure(day)
+
+
+def killed_server(day: Day) -> None:
+    """The agent's monitor finds it. Each operation that fails counts once, however long the recovery takes."""
+    old = day.primary
+    day.database.sh(old, f"kill -KILL {day.database.pid_of(old)}")
+    without = old if day.database.stops_former_primary else ""
+    day.settle(without=without, also=lambda: bool(day.failures))
+    most = day.database.failures_of_a_crash + 1  # A monitor that runs just then gives another error than the next.
+    if set(day.failures) != {old} or day.failures[old] > most:
+        raise Broken(f"one crash on {old} has left the fail counts {dict(day.failures)}")
+    if without:
+        day.database.rebuild(old)
+    day.hashell("resource", "cleanup", RESOURCE, old)
+    day.settle(also=lambda: not day.failures)
+
+
+def killed_daemon(day: Day) -> None:
+    """hashelld is started again, as systemd would, and nothing else happens. Pacemaker fences the node."""
+    node = day.primary
+    if not isinstance(day.stack, Hashelld):
+        _lose(day, day.stack.kill)
+        host_returns(day)
+        return
+    with _undisturbed(day):
+        day.stack.kill(node)
+        day.stack.start(node)
+        day.settle()
+
+
+def restart_in_maintenance(day: Day) -> None:
+    """All daemons end and start again, as for an upgrade."""
+    with _undisturbed(day):
+        day.hashell("maintenance", "on")
+        day.stack.await_idle()
+        day.stack.stop(*day.stack.names)
+        day.stack.start(*day.stack.names)
+        day.stack.await_idle(*day.stack.names)
+        day.hashell("maintenance", "off")
+        day.settle()
+
+
+def standby(day: Day) -> None:
+    """The primary's node goes into standby, and comes back."""
+    old = day.primary
+    day.hashell("node", "standby", old)
+    day.settle(without=old)
+    day.check_rows()
+    if day.database.stops_former_primary:
+        day.database.rebuild(old)
+    day.hashell("node", "online", old)
+    day.settle()
+    _expect_no_failure(day)
+
+
+def power_cut(day: Day) -> None:
+    _lose(day, day.stack.cut_power)
+
+
+def network_cut(day: Day) -> None:
+    """The primary loses the other nodes, but the client still reaches it."""
+    _lose(day, day.stack.cut)
+    day.stack.mend()
+
+
+def host_returns(day: Day) -> None:
+    (node,) = day.may_be_fenced
+    day.may_be_fenced.clear()
+    day.stack.boot(node, with_daemon=False)
+    day.database.rebuild(node)
+    day.stack.start(node)
+    day.settle()
+
+
+def full_restart(day: Day) -> None:
+    """All daemons are asked to end at once, and all hosts boot again."""
+    day.stack.stop(*day.stack.names)
+    if left := [*day.servers.look(), *day.stack.network.holders()]:
+        raise Broken(f"the daemons have ended, but a server or the address is left on {', '.join(left)}")
+    for node in day.stack.names:
+        day.stack.cut_power(node)
+        day.stack.boot(node, with_daemon=False)
+    day.database.prepare_full_start()
+    day.stack.start(*day.stack.names)
+    day.settle()
+
+
+def lagging_favourite(day: Day) -> None:
+    """The standby with the best score lacks acknowledged rows when the primary dies. PAF must promote the other."""
+    favourite, other = day.successors
+    day.database.sh(favourite, f"ip route add blackhole {FLOATING}")
+
+    def lags() -> bool:
+        rows = day.servers.rows(favourite)
+        return rows is not None and sum(write.row not in rows for write in day.client.writes[:]) > LAG_ROWS
+
+    def cut_power(primary: str) -> None:
+        day.stack.cut_power(primary)
+        day.database.sh(favourite, f"ip route delete blackhole {FLOATING}")
+
+    day.wait(lags, f"{favourite} lags")
+    _lose(day, cut_power)
+    if day.primary != other or not day.failures[favourite]:
+        raise Broken(f"{favourite} was to refuse its promotion, and {other} to take over; {day.primary} did")
+
+
+STEPS: dict[str, Step] = {
+    "switchover": switchover,
+    "killed-server": killed_server,
+    "killed-daemon": killed_daemon,
+    "maintenance": restart_in_maintenance,
+    "standby": standby,
+    "power-cut": power_cut,
+    "return": host_returns,
+    "network-cut": network_cut,
+    "full-restart": full_restart,
+    "lagging-favourite": lagging_favourite,
+}
+LOSSES = ("power-cut", "network-cut", "lagging-favourite")
+
+
+def steps_of(kind: type[Database], wanted: Sequence[str] | None = None) -> list[str]:
+    """The steps of a day, by default all. A lost host returns before the next step."""
+    names = [name for name in wanted or STEPS if name != "return" and (name != "lagging-favourite" or kind is Paf)]
+    steps = [step for name in names for step in ((name, "return") if name in LOSSES else (name,))]
+    return steps[:-1] if steps[-1:] == ["return"] else steps
+
+
+def _lose(day: Day, accident: Callable[[str], object]) -> None:
+    """The primary's node has an accident, and must be fenced."""
+    old, before = day.primary, len(day.stack.fenced)
+    day.may_be_fenced.add(old)
+    accident(old)
+    day.wait(lambda: old in day.stack.fenced[before:], f"{old} is fenced")
+    day.settle(without=old)
+
+
+def _readmit(day: Day, node: str) -> None:
+    day.settle(without=node)
+    day.database.rebuild(node)
+    day.hashell("resource", "cleanup", RESOURCE, node)
+
+
+def _expect_no_failure(day: Day) -> None:
+    if day.failures:
+        raise Broken(f"planned work has left the fail counts {dict(day.failures)}")
+
+
+@contextmanager
+def _undisturbed(day: Day) -> Iterator[None]:
+    """Within it, no server may be restarted or change its role, and the address must stay up."""
+
+    def seen() -> dict[str, object]:
+        processes = {node: day.database.pid_of(node) for node in day.stack.names}
+        return {"primary": day.primary, "processes": processes, "changes of the address": len(day.addresses.changes)}
+
+    before = seen()
+    yield
+    if (after := seen()) != before:
+        raise Broken(f"the database was disturbed: before {before}, after {after}")
+    _expect_no_failure(day)
