@@ -51,8 +51,9 @@ TOKEN_MS = 3000
 PROPERTIES = {"dc-deadtime": "2s", "startup-fencing": "false"}
 """On every disk before the first start: else the first election takes 20 s, and may fence a host that still boots."""
 POWER = '<primitive id="power" class="stonith" type="fence_dummy"/>'
+OWN_MEMORY = "mount -t tmpfs -o mode=1777 shm /dev/shm"
+"""Once for each boot: a second mount would hide the shared memory of servers that run."""
 PREPARE = """\
-mount -t tmpfs -o mode=1777 shm /dev/shm
 mkdir -p /run/lock/subsys /run/crm
 chown hacluster:haclient /run/crm"""
 START = f"""\
@@ -166,7 +167,7 @@ class PacemakerCluster:
     def boot(self, name: str) -> None:
         """Switch a host on, and start its cluster software."""
         self.network[name].boot()
-        self.run(name, "sh", "-ec", PREPARE).ok()
+        self.run(name, "sh", "-ec", f"{OWN_MEMORY}\n{PREPARE}").ok()
         self.start(name)
 
     def cut_power(self, name: str) -> None:
