@@ -67,6 +67,10 @@ def _is_unset_parameter(found: Difference) -> bool:
     return "--get-parameter" in found.subject and (found.ours, found.theirs) == ("exit 105", "exit 0")
 
 
+def _is_unknown_attribute(found: Difference) -> bool:
+    return "attrd_updater" in found.subject and (found.ours, found.theirs) == ("exit 105", "exit 78")
+
+
 def _is_reason(found: Difference) -> bool:
     is_timeout = found.ours.startswith("timed out") and "did not complete" in found.theirs
     return found.subject.endswith(" exitreason") and (is_timeout or not found.theirs)
@@ -85,6 +89,7 @@ ALLOWED: dict[str, Callable[[Difference], bool]] = {
     "Failed promotion": _plans_to_promote_again,
     "Cleanup": _is_probe_after_cleanup,
     "Unset parameter": _is_unset_parameter,
+    "Unknown attribute": _is_unknown_attribute,
     "Reason of a failure": _is_reason,
     "Killed daemon": _is_probe_after_crash,
 }

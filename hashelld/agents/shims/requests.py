@@ -10,7 +10,7 @@ import msgspec
 from hashelld.model.ids import Millis
 
 
-OK, ERROR, USAGE, UNKNOWN_NAME, NOT_FOUND = 0, 1, 64, 78, 105
+OK, ERROR, USAGE, NOT_FOUND = 0, 1, 64, 105
 """Exit codes of Pacemaker's commands."""
 
 NO_SUCH: Final = "No such device or address"

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
-from hashelld.agents.shims.requests import ERROR, NO_SUCH, NOT_FOUND, UNKNOWN_NAME, Get, Set, Style
+from hashelld.agents.shims.requests import ERROR, NO_SUCH, NOT_FOUND, Get, Set, Style
 from hashelld.core.events import ClientAsked
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.attributes import Reading
@@ -80,5 +80,5 @@ def _newest(wish: Get, found: dict[NodeId, Reading]) -> AgentTold:
     """The answer of `attrd_updater`, which also sees private attributes and those whose delay is not over."""
     if not found:
         text = f"Could not query value of {wish.slot.name}: attribute does not exist"
-        return AgentTold(UNKNOWN_NAME, err=f"attrd_updater: {text}\n")
+        return AgentTold(NOT_FOUND, err=f"attrd_updater: {text}\n")
     return AgentTold(out="".join(wish.line(node, one.newest or "") for node, one in found.items()))

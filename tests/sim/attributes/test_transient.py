@@ -15,7 +15,6 @@ from tests.sim.world import SimWorld
 
 
 PRIVATE = "attrd_updater --private --lifetime reboot --name"
-NO_SUCH_NAME = 78
 NOT_FOUND = 105
 
 
@@ -85,7 +84,7 @@ def test_a_value_that_is_set_again_makes_no_plan() -> None:
 
 def test_an_attribute_without_a_value_is_answered_as_pacemaker_does() -> None:
     world = settled(3)
-    assert read(world, "n1", f"{PRIVATE} x --query") == NO_SUCH_NAME
+    assert read(world, "n1", f"{PRIVATE} x --query") == NOT_FOUND
     write(world, "n3", f"{PRIVATE} x --update 1")
     assert read(world, "n1", f"{PRIVATE} x --query --node n2") == 'name="x" host="n2" value=""'
     write(world, "n3", f"{PRIVATE} x --delete")
@@ -140,7 +139,7 @@ def test_a_write_for_a_node_that_is_off_is_taken_and_void_when_it_returns(how: s
     come_back(world, gone)
     assert shown(world, gone) == {}
     assert read(world, dc, f"crm_attribute -l reboot -N {gone} -n master-db -q") == NOT_FOUND
-    assert read(world, dc, f"{PRIVATE} position --query --node {gone}") == NO_SUCH_NAME
+    assert read(world, dc, f"{PRIVATE} position --query --node {gone}") == NOT_FOUND
     finish(world)
 
 
