@@ -111,7 +111,7 @@ def _node(situation: Situation, node: Node, numbers: dict[NodeId, str]) -> Eleme
             "id": numbers[node.id],
             "online": node.is_online,
             "standby": node.is_standby,
-            "standby_onfail": False,
+            "standby_onfail": node.is_standby_on_fail,
             "maintenance": node.is_maintenance,
             "pending": node.is_pending,
             "unclean": node.is_unclean,

@@ -92,7 +92,7 @@ class _Rounds:
             is_missing = (action.resource, action.node) in missing
             is_after = action.meta["notify_type"] == "post"
             if (is_after and not (is_missing and task == "start")) or (is_missing and task == "stop"):
-                after = notify_meta("post", task) | self._lists_without(task, missing)
+                after = ({} if is_after else notify_meta("post", task)) | self._lists_without(task, missing)
                 yield replace(action, meta=action.meta | after, after=())
 
     def _lists_without(self, task: str, missing: set[tuple[ResourceId | None, NodeId | None]]) -> dict[str, str]:

@@ -63,7 +63,7 @@ def add_migration(maker: Maker, item: Item, source: int) -> None:
     if not begun:
         first = maker.step(item, "migrate_to", source, is_required=False)
         first.flags |= MIGRATABLE
-        first.meta.update(meta)
+        first.meta.update(meta, record_pending="true")
         graph.link(first, received, _THEN)
     graph.link_all(graph.probes(item), [first], Edge.SEQUENCE)
     graph.link_all([received], graph.find(item, "stop"), _THEN)

@@ -140,7 +140,8 @@ def _tell_of_fencing(situation: Situation, graph: Graph, item: Item, post: Step,
         return
     for at in item.active:
         if not (stop is not None and stop.is_pseudo and _is_gone(situation.nodes[at])):
-            _operation(situation, graph, item, at, "post", "stop", post, done)
+            if told := _operation(situation, graph, item, at, "post", "stop", post, done):
+                told.meta["notify_key_operation"] = _FENCED
             _delay_monitors(graph, item, done)
 
 

@@ -78,7 +78,7 @@ def _heed_failure(reading: Reading) -> None:
         case "standby":
             if not node.is_standby:
                 node.standby_reason = f"{text}, on-fail standby"
-            node.is_standby = True
+            node.is_standby = node.is_standby_on_fail = True
         case "restart" | "restart-container" | "reset-remote":
             _recover(reading, text)
         case _:

@@ -45,14 +45,14 @@ def _written(item: Item, operation: str, op: Op) -> str:
     if operation == "stop" and word in {"standby", "demote"}:
         return ""
     if operation == "demote" and not word:
-        return _like_monitor(item)
+        return like_monitor(item)
     if word == "demote":
         is_of_promoted = operation == "monitor" and op.interval_ms and op.role in _PROMOTED
         return word if operation == "promote" or is_of_promoted else ""
     return word
 
 
-def _like_monitor(item: Item) -> str:
+def like_monitor(item: Item) -> str:
     """The on-fail of the promoted role's monitor, which is the default for demote."""
     for op in item.ops.values():
         if op.name == "monitor" and op.interval_ms and op.is_enabled and op.role in _PROMOTED and op.on_fail:

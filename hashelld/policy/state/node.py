@@ -26,6 +26,7 @@ class Node:
         "is_pending",
         "is_remote",
         "is_standby",
+        "is_standby_on_fail",
         "is_unclean",
         "is_unseen",
         "load",
@@ -63,7 +64,7 @@ class Node:
         """Remote: the connection failed, so nothing is known until it works again."""
         self.was_fenced = False
         """Remote: it is known to have been fenced since it was active."""
-        self.is_standby = self.is_maintenance = False
+        self.is_standby = self.is_standby_on_fail = self.is_maintenance = False
         self.standby_reason = f"{name} in standby"
         self.fence_reason = ""
         self.discovers = True

@@ -5,6 +5,7 @@ from __future__ import annotations
 from hashelld.model.action import FINAL_STOP, INTERVAL_ORIGIN, Action, ActionKind
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.policy.digests import all_digest
+from hashelld.policy.history.on_fail import like_monitor
 from hashelld.policy.ordering.remote import host_for
 from hashelld.policy.ordering.steps import PSEUDO, Step
 from hashelld.policy.reasons.actions import Reasons
@@ -93,6 +94,8 @@ class Writer:
             meta["start-failure-is-fatal"] = "false"
         if step.task == "stop" and item.is_stopped_for_good and not self._situation.view.feature_set:
             meta[FINAL_STOP] = "true"
+        if step.task == "demote" and like_monitor(item) == "block":
+            meta["on_fail"] = "block"  # The only inherited value that Pacemaker passes on.
         _add_options(meta, op)
         if step.expected_rc:
             meta["op_target_rc"] = str(step.expected_rc)

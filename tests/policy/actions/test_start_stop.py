@@ -192,7 +192,11 @@ def test_a_live_migration() -> None:
     assert described(graph) == ["stop web@0", "~start web@1", "(migrate_from web@1)", "(migrate_to web@0)"]
     assert all(step.flags & MIGRATABLE for step in graph.steps)
     assert edge(graph, "migrate_to web@0", "migrate_from web@1") & Edge.UNMIGRATABLE_BLOCKS
-    assert graph.find(found.by_id["web"], "migrate_to")[0].meta == {"migrate_source": "n1", "migrate_target": "n2"}
+    assert graph.find(found.by_id["web"], "migrate_to")[0].meta == {
+        "migrate_source": "n1",
+        "migrate_target": "n2",
+        "record_pending": "true",
+    }
 
 
 def test_a_migration_continues_when_its_target_is_unchanged() -> None:

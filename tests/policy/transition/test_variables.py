@@ -53,3 +53,24 @@ def test_no_start_is_announced_before_the_probe_has_shown_that_it_is_needed():
     actions = plan(cluster(dedent(description))).actions
     labels = [action.label for action in actions]
     assert labels.index("db_monitor_0@n2") in actions[labels.index("db_pre_notify_start_0@n1")].after
+
+
+def test_a_demote_is_told_that_the_promoted_monitor_blocks():
+    told = metas("""
+        cluster nodes=n1
+          primitive db ocf:heartbeat:Stateful op monitor interval=10s role=Promoted on-fail=block
+          clone dbs db meta promotable=true target-role=Stopped
+        promoted db on n1
+    """)
+    assert told["db_demote_0@n1"]["on_fail"] == "block"
+
+
+def test_the_key_of_a_notification_after_fencing_says_so():
+    told = metas("""
+        cluster nodes=n1,n2 fencing=yes
+          primitive db ocf:heartbeat:Dummy
+          clone dbs db meta notify=true
+        active db on n1 n2
+        node n2 unclean
+    """)["db_post_notify_stop_0@n1"]
+    assert (told["notify_operation"], told["notify_key_operation"]) == ("stop", "stonith")

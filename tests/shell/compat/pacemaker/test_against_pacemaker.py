@@ -93,7 +93,7 @@ def test_crm_mon_writes_the_same_xml(file: Path, options: str):
 
 def shape(element: ET.Element) -> tuple[str, dict[str, str]]:
     """The tag and the attributes that agents read."""
-    left_out = {"feature_set", "description", "locked_to", "standby_onfail"}
+    left_out = {"feature_set", "description", "locked_to"}
     left_out |= {"version", "mixed_version"}
     left_out |= {"type"} if element.tag == "stack" else {"time"} if element.tag == "last_update" else set()
     return element.tag, {name: value for name, value in element.attrib.items() if name not in left_out}
