@@ -2,13 +2,20 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 
 from tests.compare.judge import ABSENT, Difference
+from tests.compare.trace import KILLED
 
 
 ALWAYS_SET = {"CRM_meta_name", "CRM_meta_interval", "CRM_meta_op_target_rc", "CRM_meta_interleave"}
-ALWAYS_SET |= {"CRM_meta_start_failure_is_fatal", "OCF_CHECK_LEVEL", "OCF_RESKEY_OCF_CHECK_LEVEL"}
+ALWAYS_SET |= {
+    "CRM_meta_start_failure_is_fatal",
+    "OCF_CHECK_LEVEL",
+    "OCF_RESKEY_OCF_CHECK_LEVEL",
+    "CRM_meta_final_stop",
+}
 
 
 def _is_always_set(found: Difference) -> bool:
@@ -59,7 +66,7 @@ def _is_probe_after_cleanup(found: Difference) -> bool:
 
 def _plans_to_promote_again(found: Difference) -> bool:
     node = found.ours.rpartition("@")[2]
-    has_failed = any(call.startswith("promote of ") and call.endswith(f" on {node}") for call in found.failed)
+    has_failed = any(call.action == "promote" and call.node == node and call.code for call in found.outcome.calls)
     return found.subject.startswith("CRM_meta_notify_promote_") and has_failed
 
 
@@ -74,6 +81,65 @@ def _is_unknown_attribute(found: Difference) -> bool:
 def _is_reason(found: Difference) -> bool:
     is_timeout = found.ours.startswith("timed out") and "did not complete" in found.theirs
     return found.subject.endswith(" exitreason") and (is_timeout or not found.theirs)
+
+
+def _is_own_instance(found: Difference) -> bool:
+    action, _, instance = found.during.partition(" of ")
+    return bool(action) and found.subject.startswith(f"crm_mon instance {instance.replace(' on ', ' ')} ")
+
+
+def _is_under_way(found: Difference) -> bool:
+    is_unnoticed = found.ours in ("Starting", "Stopping") and found.theirs in ("Started", "Unpromoted")
+    is_demoting = found.during.startswith("demote ") and (found.theirs == ABSENT or found.ours == "Demoting")
+    return _is_own_instance(found) and (is_unnoticed or is_demoting)
+
+
+def _is_recovering(found: Difference) -> bool:
+    is_coming_up = found.during.startswith(("start ", "promote "))
+    return is_coming_up and _is_own_instance(found) and found.subject.endswith(" failed") and found.ours == "false"
+
+
+def _is_source_of_migration(found: Difference) -> bool:
+    if (
+        found.kind != "answer"
+        or not found.during.startswith("stop ")
+        or not any(call.action == "migrate_from" for call in found.outcome.calls)
+    ):
+        return False
+    return "--locate" in found.subject or found.subject.endswith("nodes_running_on") or _is_own_instance(found)
+
+
+def _is_earlier_failure(found: Difference) -> bool:
+    told = re.fullmatch(r"failure (\S+)_monitor_\d+ (\S+) \w+", found.subject)
+    if told is None or found.theirs != ABSENT:
+        return False
+    return any(
+        re.search(rf'op_key="{told[1]}_\w+_0" node="{told[2]}"', text) for text in found.outcome.answers.values()
+    )
+
+
+def _is_confirmation(found: Difference) -> bool:
+    return found.kind == "command" and found.ours == re.sub(
+        r"(Deleted \w+ attribute|Set '\w+' option): [^|]*\| ", "", found.theirs
+    )
+
+
+def _spares_a_restart(found: Difference) -> bool:
+    is_probing = found.step.startswith(("hashell resource cleanup", "hashell resource refresh"))
+    theirs = [word for word in _words(found.theirs) if word not in ("stop", "start")]
+    is_restart = [word for word in _words(found.theirs) if word not in theirs] == ["stop", "start"]
+    return found.kind == "calls" and is_probing and is_restart and _words(found.ours) == theirs
+
+
+def _is_ended_by_fencing(found: Difference) -> bool:
+    node = found.subject.rpartition(" ")[2]
+    ours = _words(found.ours.removesuffix(f"={KILLED}"))
+    return found.kind == "calls" and node in found.outcome.fenced and ours == _words(found.theirs)[: len(ours)]
+
+
+def _is_pending_in_maintenance(found: Difference) -> bool:
+    is_in_maintenance = any('maintenance-mode="true"' in text for text in found.outcome.answers.values())
+    return is_in_maintenance and found.subject == f"node {found.step.removeprefix('stop ')} pending"
 
 
 def _words(calls: str) -> list[str]:
@@ -91,6 +157,15 @@ ALLOWED: dict[str, Callable[[Difference], bool]] = {
     "Unset parameter": _is_unset_parameter,
     "Unknown attribute": _is_unknown_attribute,
     "Reason of a failure": _is_reason,
+    "Action under way": _is_under_way,
+    "Recovery under way": _is_recovering,
+    "End of a migration": _is_source_of_migration,
+    "Earlier failure": _is_earlier_failure,
+    "Confirmations": _is_confirmation,
+    "No restart for a probe": _spares_a_restart,
+    "Fencing at once": _is_ended_by_fencing,
+    "Name of a ban": lambda found: found.subject.startswith("ban ") and found.theirs == f"{found.ours}-rule",
+    "Daemon that ends in maintenance": _is_pending_in_maintenance,
     "Killed daemon": _is_probe_after_crash,
 }
 """By the first cell of its row: how to know the difference."""

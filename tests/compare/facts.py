@@ -1,7 +1,7 @@
 """Turns variables and answers into named facts, without what is chance on Pacemaker itself.
 
-Chance are: times, the DC, the place of the fencing device, the order of nodes in a list, and the numbers of a clone's
-anonymous instances.
+Chance are: times, the DC, the place of the fencing device, the order of nodes in a list, the numbers of a clone's
+anonymous instances, and whether a first monitor has begun.
 """
 
 from __future__ import annotations
@@ -55,7 +55,7 @@ def status_of(answer: str) -> Facts:
         (*key, name): value
         for key, attributes in (*_resources(root), *_nodes(root), *_failures(root))
         for name, value in attributes.items()
-        if name not in OF_CHANCE and DEVICE not in key
+        if name not in OF_CHANCE and DEVICE not in key and value != "Monitoring"
     }
 
 
@@ -75,7 +75,8 @@ def _resources(root: ET.Element) -> Found:
     for element in (*root.iterfind("resources/clone"), *root.iterfind("resources/group")):
         yield (element.tag, element.attrib["id"]), element.attrib
     for element in root.iterfind("bans/ban"):
-        yield ("ban", element.attrib["id"]), element.attrib
+        name = element.attrib["id"]
+        yield ("ban", name.removesuffix("-rule"), element.attrib["node"]), {**element.attrib, "by": name}
 
 
 def _nodes(root: ET.Element) -> Found:

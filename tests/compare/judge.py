@@ -30,8 +30,8 @@ class Difference(msgspec.Struct, frozen=True, kw_only=True):
     """The call that got the variable or the answer."""
     ours: str
     theirs: str
-    failed: tuple[str, ...] = ()
-    """The calls of the step that failed on hashelld."""
+    outcome: Outcome = msgspec.field(default_factory=lambda: Outcome(step=""))
+    """The whole step on hashelld."""
 
     def __str__(self) -> str:
         during = f", in {self.during}" if self.during else ""
@@ -42,14 +42,10 @@ def differences(ours: Trace, theirs: Trace) -> list[Difference]:
     """How hashelld's trace differs from Pacemaker's."""
     order = Order("\n".join(outcome.step for outcome in theirs))
     return [
-        msgspec.structs.replace(found, number=number, step=one.step, failed=_failed(one))
+        msgspec.structs.replace(found, number=number, step=one.step, outcome=one)
         for number, (one, other) in enumerate(zip(ours, theirs, strict=False))
         for found in _of_step(one, other, order)
     ]
-
-
-def _failed(outcome: Outcome) -> tuple[str, ...]:
-    return tuple(str(call) for call in outcome.calls if call.code and call.action not in ("monitor", "probe"))
 
 
 def _of_step(ours: Outcome, theirs: Outcome, order: Order) -> Iterator[Difference]:
@@ -142,15 +138,16 @@ def _open_instances(call: Call, outcome: Outcome, order: Order) -> set[tuple[str
         its = [one for one in outcome.calls if one.instance == instance and not one.is_notification]
         its = [one for one in its if one.action not in ("monitor", "probe")]
         before = [one for one in its if one.ended <= call.began]
-        near = [*before[-1:], *its[len(before) :][:1]]
-        if any(not order.binds(call, one) or (one.began < call.ended and call.began < one.ended) for one in near):
+        near = [*((one, call) for one in before[-1:]), *((call, one) for one in its[len(before) :][:1])]
+        if not all(first.ended <= then.began and order.binds(first, then) for first, then in near):
             found.add(instance)
     return found
 
 
 def _of_answers(ours: Call, theirs: Call, open_instances: set[tuple[str, str]]) -> Iterator[Difference]:
-    for command in sorted({*ours.answers, *theirs.answers}):
-        one, other = ours.answers.get(command, ""), theirs.answers.get(command, "")
+    """What the agent asks follows from its variables and from earlier answers, which are compared themselves."""
+    for command in sorted(ours.answers.keys() & theirs.answers.keys()):
+        one, other = ours.answers[command], theirs.answers[command]
         if command.startswith("crm_mon"):
             yield from _unequal("answer", _settled(one, open_instances), _settled(other, open_instances), str(ours))
         elif "--locate" not in command or all(resource != ours.resource for resource, _ in open_instances):
@@ -158,9 +155,9 @@ def _of_answers(ours: Call, theirs: Call, open_instances: set[tuple[str, str]]) 
 
 
 def _settled(answer: str, open_instances: set[tuple[str, str]]) -> dict[tuple[str, ...], str]:
-    """What crm_mon says of the instances whose state is no chance. When first monitors run, is chance, too."""
+    """What crm_mon says of the instances whose state is no chance."""
     return {
         ("crm_mon", *key): value
         for key, value in status_of(answer).items()
-        if key[0] in ("instance", "crm_mon") and key[1:3] not in open_instances and value != "Monitoring"
+        if key[0] in ("instance", "crm_mon") and key[1:3] not in open_instances
     }

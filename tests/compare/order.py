@@ -9,6 +9,15 @@ from tests.compare.trace import Call
 
 
 OPPOSITE = {"start": "stop", "stop": "start", "promote": "demote", "demote": "promote"}
+AFTER = {
+    "probe": ("start",),
+    "demote": ("stop", "start", "promote"),
+    "stop": ("start", "promote"),
+    "start": ("promote",),
+    "migrate_to": ("migrate_from", "stop"),
+    "migrate_from": ("stop",),
+}
+"""For an action of a resource: those that wait for it on other nodes."""
 
 
 class Order:
@@ -25,31 +34,26 @@ class Order:
             self._children[name] = words[: words.index("meta")] if "meta" in words else words
             if "interleave=true" in words:
                 self._interleaved.add(name)
-        for kind, name, *words in containers:
+        for kind, name, *_ in containers:
             if kind == "group":
                 self._add_group(name)
-            elif "ordered=true" in words:
-                for member, action in product(self._members(name), ("start", "stop")):
-                    self._pairs[frozenset({(member, action)})] = False
         for words in lines:
             if words[0] == "order":
                 self._add_constraint(words[3], words[4], is_symmetrical="symmetrical=false" not in words)
 
-    def binds(self, one: Call, other: Call) -> bool:
-        """Must these calls keep the order that they have on Pacemaker?"""
-        if "monitor" in (one.action, other.action):
+    def binds(self, first: Call, then: Call) -> bool:
+        """If both happen, and Pacemaker has them in this order: must they keep it?"""
+        if "monitor" in (first.action, then.action):
             return False
-        if one.instance == other.instance:
+        if first.instance == then.instance:
             return True
-        if one.resource == other.resource and one.action != other.action:
-            return self._binds_instances(one, other)
-        is_local = self._pairs.get(frozenset({(one.resource, one.action), (other.resource, other.action)}))
-        return is_local is not None and (one.node == other.node or not is_local)
-
-    def _binds_instances(self, one: Call, other: Call) -> bool:
-        """A probe only holds up starts. All other actions of a resource happen in rounds."""
-        actions = {one.action, other.action}
-        return "probe" not in actions or "start" in actions
+        if first.resource == then.resource and first.action != then.action:
+            is_told = first.is_notification or then.is_notification
+            return (is_told and "probe" not in (first.action, then.action)) or then.action in AFTER.get(
+                first.action, ()
+            )
+        is_local = self._pairs.get(frozenset({(first.resource, first.action), (then.resource, then.action)}))
+        return is_local is not None and (first.node == then.node or not is_local)
 
     def _members(self, name: str) -> list[str]:
         children = self._children.get(name)

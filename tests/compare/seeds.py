@@ -107,6 +107,8 @@ class _Dice(Random):
     def _monitor_fails(self) -> list[str]:
         name, role = self._any()
         code = self.choice([7, 7, 9 if role == "Promoted" else 1, 1, self.choice([2, 5, 6])])
+        if code == 6 and self._on_fail[name] == "fence":
+            code = 2  # Fencing erases the fatal failure, and Pacemaker notices that only with its next plan.
         steps = [f"break {name} {role} {code}", *["start"] * (self._on_fail[name] == "fence")]
         if self._on_fail[name] in ("ignore", "block", "demote"):
             steps.append("repair")

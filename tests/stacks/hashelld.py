@@ -96,7 +96,8 @@ class Hashelld(Stack):
             return False
         if office.phase != "idle" or office.in_flight or office.pending or office.fencing or office.takeovers:
             return False
-        is_clean = not any(view.unclean or view.pending for view in office.nodes)
+        # A node whose daemon has ended in maintenance stays pending.
+        is_clean = not any(view.unclean or (view.pending and view.node not in self._ended) for view in office.nodes)
         return is_clean and {view.node for view in office.nodes if view.online} == set(online)
 
     def _is_notable(self, line: str) -> bool:

@@ -67,6 +67,8 @@ class Stack(ABC):
         self.network = DividedNetwork(folder / "net", self.names)
         self._rack = Rack(folder, self.network)
         self._exits = ExitStack()
+        self._ended: set[str] = set()
+        """The hosts whose daemon has ended because it was asked to."""
 
     def __enter__(self) -> Self:
         with ExitStack() as exits:
@@ -132,6 +134,7 @@ class Stack(ABC):
     def start(self, *names: str) -> None:
         """Start the cluster's daemons on these hosts. Does not wait until they have joined."""
         for name in names:
+            self._ended.discard(name)
             self._start(self[name])
 
     def stop(self, *names: str, limit_s: float = LIMIT_S) -> None:
@@ -142,6 +145,7 @@ class Stack(ABC):
             wait_until(lambda name=name: not self.is_running(name), limit_s, f"{self.name} ends on {name}", LOOK_S)
         for name in names:
             self._clear_up(self[name])
+            self._ended.add(name)
 
     def running(self) -> tuple[str, ...]:
         """The hosts on which the cluster's daemon runs."""

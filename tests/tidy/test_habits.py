@@ -6,6 +6,8 @@ import ast
 import io
 import re
 import tokenize
+from importlib import import_module
+from operator import attrgetter
 
 import pytest
 
@@ -155,8 +157,16 @@ def needs() -> list[tuple[str, str]]:
         for module in modules("tests")
         for node in nodes_of(module.name)
         if isinstance(node, ast.Call) and ast.unparse(node.func) == "pytest.mark.needs"
-        for thing in map(ast.literal_eval, node.args)
+        for argument in node.args
+        for thing in _things(module.name, argument)
     ]
+
+
+def _things(module: str, argument: ast.expr) -> tuple[str, ...]:
+    """A text, or `*Name.attribute`: a tuple that the module has imported."""
+    if not isinstance(argument, ast.Starred):
+        return (ast.literal_eval(argument),)
+    return tuple(attrgetter(ast.unparse(argument.value))(import_module(module)))
 
 
 def test_everything_that_tests_need_has_a_package():
