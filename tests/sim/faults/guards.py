@@ -21,6 +21,7 @@ from hashelld.core import transition
 from hashelld.core.attributes.own import OwnAttributes
 from hashelld.core.consensus.disk_sectors import Sectors
 from hashelld.core.dc.nodes import ClusterNodes
+from hashelld.core.dc.notifications import Notifications
 from hashelld.core.effects import Effect, Stored
 from hashelld.core.events import MessageHeard
 from hashelld.core.fencing.fencer import Fencer
@@ -81,6 +82,8 @@ class Guard(Enum):
     """A demote waits for an action under way, but the stop and the promotion after it do not."""
     ONE_AGENT = "one-agent"
     """Operations of a resource do not wait for each other."""
+    OWED_NOTIFICATIONS = "owed-notifications"
+    """A new plan does not wait for the notifications of the old one."""
     PROBES_FIRST = "probes-first"
     """Resources stop while probes are under way on other nodes."""
     PROBED_MAY_RUN = "probed-may-run"
@@ -216,6 +219,11 @@ def _pump_at_once(lrm: Lrm, now: Millis, wall_ms: int, resource: ResourceId) -> 
     _pump(lrm, now, wall_ms, resource)
 
 
+def _none_unfinished(notifications: Notifications) -> tuple[()]:
+    del notifications
+    return ()
+
+
 def _all_prompt(actions: tuple[Action, ...], unlock: list[list[int]]) -> frozenset[int]:
     del unlock
     return frozenset(range(len(actions)))
@@ -273,6 +281,7 @@ REPLACED: Final[dict[Guard, tuple[Replacement, ...]]] = {
     ),
     Guard.BEHIND_DEMOTE: ((choose_steps, "hold_back", _holds_back_until_demote),),
     Guard.ONE_AGENT: ((Lrm, "_pump", _pump_at_once),),
+    Guard.OWED_NOTIFICATIONS: ((Notifications, "unfinished", _none_unfinished),),
     Guard.PROBES_FIRST: ((transition, "_prompt_restarts", _all_prompt),),
     Guard.PROBED_MAY_RUN: (
         (Maker, "is_possible", _is_possible_unless_probed),

@@ -4,9 +4,14 @@ from __future__ import annotations
 
 import pytest
 
+from tests.sim.checks.notified import GRACE_MS
+from tests.sim.checks.simulated import SequenceWatch
+from tests.sim.checks.violation import Violation
 from tests.sim.configuration import mark
+from tests.sim.faults.guards import Guard, without
 from tests.sim.plans.steps import DATABASE, Calls, cluster, during, put, rest
 from tests.sim.scenarios.steps import other, settled
+from tests.sim.stack import Unit
 
 
 MOVED = "location best dbs rule $role=Promoted 100: #uname eq n2"
@@ -128,3 +133,15 @@ def test_the_others_are_told_of_the_end_of_a_promoted_instance_that_is_fenced(*,
     told = [call for call in calls.of(survivor) if call != "promote"]
     assert told == [f"{when}-{task}" for task in ("demote", "stop", "promote") for when in ("pre", "post")]
     assert calls.told(survivor, "post-stop", "stop") == calls.told(survivor, "pre-promote", "demote") == [lost]
+
+
+def test_the_checker_finds_a_plan_that_does_not_wait_for_owed_notifications() -> None:
+    world = settled(3)
+    SequenceWatch(world, [Unit("dbs", ("db",), is_clone=True, promoted_max=1, notifies=True)], ())
+    put(world, DATABASE)
+    rest(world)
+    world.run(GRACE_MS)
+    during(world, "n3", "post-demote", MOVED)
+    world.commit(world.dc(), mark("meanwhile"))
+    with without(Guard.OWED_NOTIFICATIONS), pytest.raises(Violation, match="N3"):
+        rest(world)
