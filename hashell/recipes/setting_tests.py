@@ -37,7 +37,7 @@ class _Test(msgspec.Struct, frozen=True):
         if self.how in _WITHOUT_VALUES:
             return bool(value) == (self.how == "set")
         if self.how == "has":
-            parts = re.split(r"[\s,]+", re.sub(r"\s*=\s*", "=", value).replace("'", ""))
+            parts = re.split(r"[ \t,]+", re.sub(r"[ \t]*=[ \t]*", "=", value).replace("'", ""))
             return not set(self.values).isdisjoint(parts)
         return (_plain(value) in map(_plain, self.values)) == (self.how == "is")
 

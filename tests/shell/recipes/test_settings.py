@@ -78,6 +78,7 @@ def test_mariadb_reads_the_same(nodes: Nodes, files: dict[str, str]) -> None:
         ("", "a is-not off", ""),
         ("a = ''", "a set", "a is not set in conf"),
         ("a = 'localhost, *'", "a has * ::", ""),
+        ("a = 'x\xa0y'", "a has y", "a is 'x\xa0y' in conf"),
         ("a = 5", "a unset or a is 6", "a is '5' in conf"),
         ("b = 1", "a set or b set", ""),
         ("conninfo = 'name = ''@NODE@'' host=x'", "conninfo has name={this.node}", ""),
