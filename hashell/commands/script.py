@@ -99,7 +99,7 @@ def script_verify(session: Session, script: ScriptName, *values: Value) -> Outco
     made = _made(session, script, values)
     met = [f"ok: {one.text}" for one in made.points if one.is_met]
     told = "".join(f"# {line}\n" for text in (*met, *made.warnings) for line in text.splitlines())
-    return Listing(text=told + made.text, language="crm", data=made.data)
+    return Listing(text=told + made.text, language="crm")
 
 
 @command(LEVEL, "run", examples=("script run virtual-ip id=vip ip=10.0.0.9",), changes=True)
@@ -119,7 +119,7 @@ def script_run(session: Session, script: ScriptName, *values: Value, wait: Wait 
     steps = made.next_steps if session.client.has_cluster else ()
     return Message(
         text=said.text,
-        data={**said.data, "objects": list(names), **made.data, **({"next": steps} if steps else {})},
+        data={**said.data, "objects": list(names), "preconditions": made.points, "next": steps},
         warnings=(*made.warnings, *said.warnings),
         effect="\n".join(steps),
     )
@@ -133,11 +133,6 @@ class _Made(msgspec.Struct, frozen=True, kw_only=True):
     warnings: tuple[str, ...]
     points: tuple[Point, ...]
     next_steps: tuple[str, ...]
-
-    @property
-    def data(self) -> dict[str, object]:
-        """For --json."""
-        return {"preconditions": self.points} if self.points else {}
 
 
 def _made(session: Session, name: str, words: tuple[str, ...]) -> _Made:

@@ -56,8 +56,7 @@ def plain(value: object) -> Json:
                 "note": value.note,
             }
         case Help() | Listing():
-            more = {key: plain(item) for key, item in value.data.items()}
-            return {"type": "listing", "text": value.text, "language": value.language, **more}
+            return {"type": "listing", "text": value.text, "language": value.language}
         case Incidents():
             return {"type": "incidents", "incidents": plain(value.incidents)}
         case msgspec.Struct():

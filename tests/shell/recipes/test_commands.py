@@ -92,12 +92,13 @@ def test_a_node_without_ssh_neither_passes_nor_fails(shell: Shell, nodes: Nodes)
     told = json.loads(to_json(shell.run("script verify ours")))
     assert told["text"].startswith("# [not-checked] nothing was checked on node2: Permission denied (publickey).\n")
     assert "ok:" not in told["text"]
-    assert [(one["node"], one["state"]) for one in told["preconditions"][0]["results"]] == [
+    assert nodes.logins.count("node2") == 1
+    told = json.loads(to_json(shell.run("script run ours")))
+    assert [(one["node"], one["state"]) for one in told["data"]["preconditions"][0]["results"]] == [
         ("node1", "met"),
         ("node2", "unchecked"),
         ("node3", "met"),
     ]
-    assert nodes.logins.count("node2") == 1
 
 
 def test_a_daemon_with_a_socket_of_its_own_leads_to_no_login(shell: Shell, nodes: Nodes) -> None:
