@@ -78,10 +78,22 @@ class _Rounds:
             if len(left_out) == len(operations):
                 continue
             self.can_go_on = self.can_go_on and not left_out
-            owed = {action.label: action for action in self._after(task, left_out) if action.label not in self.ordered}
-            self.ordered.update(owed)
-            if owed:
-                self.owed.append(list(owed.values()))
+            if all(action.kind is ActionKind.PSEUDO for action in operations if action.label in self.ordered):
+                self._owe(self._before(task, left_out))
+            self._owe(self._after(task, left_out))
+
+    def _owe(self, actions: Iterable[Action]) -> None:
+        owed = {action.label: action for action in actions if action.label not in self.ordered}
+        self.ordered.update(owed)
+        if owed:
+            self.owed.append(list(owed.values()))
+
+    def _before(self, task: str, left_out: list[Action]) -> Iterator[Action]:
+        """The notifications before a round. They are still to come if fencing has done its operations."""
+        lists = self._lists_without(task, {(action.resource, action.node) for action in left_out})
+        for action in self.actions.values():
+            if action.operation == "notify" and _task(action) == task and action.meta["notify_type"] == "pre":
+                yield replace(action, meta=action.meta | lists, after=())
 
     def _after(self, task: str, left_out: list[Action]) -> Iterator[Action]:
         """The notifications after a round that lacks these operations: for the instances that are active then."""

@@ -145,3 +145,18 @@ def test_the_checker_finds_a_plan_that_does_not_wait_for_owed_notifications() ->
     world.commit(world.dc(), mark("meanwhile"))
     with without(Guard.OWED_NOTIFICATIONS), pytest.raises(Violation, match="N3"):
         rest(world)
+
+
+def test_the_stop_of_an_instance_that_is_fenced_for_its_failure_is_announced() -> None:
+    world = cluster(DATABASE.replace("role=Promoted op", "role=Promoted on-fail=fence op"))
+    world.boots_fenced = False
+    failing = other(world, world.dc())
+    put(world, MOVED.replace("n2", failing))
+    rest(world)
+    calls = Calls(world)
+    world.host(world.dc()).agents.slow_ms["db", "notify"] = 2_000
+    world.checkers.excused.add(failing)
+    world.host(failing).agents.broken.add(("db", "monitor"))
+    world.until(lambda: "post-promote" in calls.of(world.dc()), 90_000, "the promotion")
+    told = [call for call in calls.of(world.dc()) if call != "promote"]
+    assert told == [f"{when}-{task}" for task in ("demote", "stop", "promote") for when in ("pre", "post")]
