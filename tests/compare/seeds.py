@@ -23,6 +23,11 @@ def scenario_of(seed: int) -> Scenario:
     return Scenario(f"seed-{seed}", "\n".join([*dice.lines, ""]), tuple(steps))
 
 
+def _whole(name: str) -> str:
+    """Pacemaker cleans up the whole group of a member, and hashelld only the member."""
+    return "both%" if name in ("disk%", "web%") else name
+
+
 class _Dice(Random):
     """Writes the configuration, and then episodes: steps after which all nodes are online and managed again."""
 
@@ -63,10 +68,10 @@ class _Dice(Random):
             self.lines += ["colocation with% inf: ip% dbs%:Promoted", "order up% Mandatory: dbs%:promote ip%:start"]
 
     def group(self) -> None:
-        for name in ("disk%", "app%"):
+        for name in ("disk%", "web%"):
             self._primitive(name)
         self._primitive("job%", *self._maybe("meta allow-migrate=true", 0.4))
-        self.lines.append("group both% disk% app%")
+        self.lines.append("group both% disk% web%")
         self._prefer("both%")
         self._prefer("job%")
         self.lines += self._maybe(f"colocation with% {self.choice(['inf', '-inf', '1000'])}: job% both%", 0.7)
@@ -113,7 +118,9 @@ class _Dice(Random):
         steps = [f"break {name} {role} {code}", *["start"] * (self._on_fail[name] == "fence")]
         if self._on_fail[name] in ("ignore", "block", "demote"):
             steps.append("repair")
-        return steps + self._maybe(f"hashell resource cleanup {name}", 0.9 if self._on_fail[name] != "restart" else 0.4)
+        return steps + self._maybe(
+            f"hashell resource cleanup {_whole(name)}", 0.9 if self._on_fail[name] != "restart" else 0.4
+        )
 
     def _action_fails(self) -> list[str]:
         name, role = self._any()
@@ -124,7 +131,12 @@ class _Dice(Random):
         top = next(top for top in (name, "dbs%", "locks%", "both%") if top in self._tops)
         steps = [f"fail {name} {where} {action} {code} once", f"hashell resource stop {top}"]
         steps += ["start"] * (action in ("stop", "demote"))
-        return [*steps, f"hashell resource start {top}", "disarm", *self._maybe(f"hashell resource cleanup {name}")]
+        return [
+            *steps,
+            f"hashell resource start {top}",
+            "disarm",
+            *self._maybe(f"hashell resource cleanup {_whole(name)}"),
+        ]
 
     def _standby(self) -> list[str]:
         node = self.choice(THREE)
@@ -159,7 +171,7 @@ class _Dice(Random):
         return [begin, *self._maybe(f"break {name} {role} 7", 0.5 * is_harmless), end]
 
     def _refresh(self) -> list[str]:
-        return [f"hashell resource refresh {self.choice(['', self._any()[0]])}".strip()]
+        return [f"hashell resource refresh {self.choice(['', _whole(self._any()[0])])}".strip()]
 
     def _stop(self) -> list[str]:
         top = self.choice(self._tops)
