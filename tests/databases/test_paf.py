@@ -14,7 +14,7 @@ from tests.stacks.hashelld import Hashelld
 
 
 @pytest.mark.slow
-@pytest.mark.needs("root", "ip", "fence_dummy", "pg_createcluster", "heartbeat:pgsqlms")
+@pytest.mark.needs("root", "ip", "fence_dummy", "pg_createcluster", "heartbeat:pgsqlms", "heartbeat:IPaddr2")
 def test_no_acknowledged_row_is_lost(tmp_path: Path) -> None:
     with morning(Paf, Hashelld, tmp_path, deadtime_s=6) as day:
         for name in ("switchover", "killed-server", "killed-daemon", "lagging-favourite", "return", "full-restart"):
