@@ -64,6 +64,14 @@ def _is_probe_after_cleanup(found: Difference) -> bool:
     return _has_one_more_probe(found) and found.step.startswith("hashell resource cleanup ")
 
 
+def _looks_for_a_migration(found: Difference) -> bool:
+    if not _has_one_more_probe(found):
+        return False
+    may_migrate = re.search(rf"primitive {found.subject.partition(' ')[0]}% .*allow-migrate=true", found.configuration)
+    has_other_nodes = found.outcome.fenced or found.step.startswith(("stop", "start", "crash"))
+    return bool(may_migrate and has_other_nodes)
+
+
 def _plans_to_promote_again(found: Difference) -> bool:
     node = found.ours.rpartition("@")[2]
     has_failed = any(call.action == "promote" and call.node == node and call.code for call in found.outcome.calls)
@@ -154,6 +162,7 @@ ALLOWED: dict[str, Callable[[Difference], bool]] = {
     "Lists of a whole recovery": lambda found: found.kind == "old list",
     "Failed promotion": _plans_to_promote_again,
     "Cleanup": _is_probe_after_cleanup,
+    "Search for a migration": _looks_for_a_migration,
     "Unset parameter": _is_unset_parameter,
     "Unknown attribute": _is_unknown_attribute,
     "Reason of a failure": _is_reason,

@@ -23,6 +23,7 @@ Pair = tuple[Call, Call]
 class Difference(msgspec.Struct, frozen=True, kw_only=True):
     number: int = 0
     step: str = ""
+    configuration: str = ""
     kind: str
     """trouble, command, fenced, calls, monitors, order, variable, old list, answer (in a call), status (after)."""
     subject: str = ""
@@ -42,7 +43,7 @@ def differences(ours: Trace, theirs: Trace) -> list[Difference]:
     """How hashelld's trace differs from Pacemaker's."""
     order = Order("\n".join(outcome.step for outcome in theirs))
     return [
-        msgspec.structs.replace(found, number=number, step=one.step, outcome=one)
+        msgspec.structs.replace(found, number=number, step=one.step, configuration=ours[0].step, outcome=one)
         for number, (one, other) in enumerate(zip(ours, theirs, strict=False))
         for found in _of_step(one, other, order)
     ]

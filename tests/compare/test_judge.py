@@ -152,3 +152,15 @@ def test_the_manual_has_exactly_the_allowed_differences():
     section = (ROOT / "man/hashelld-agents.7.md").read_text().partition("## DIFFERENCES FROM PACEMAKER")[2]
     rows = [line.strip("| ").split(" | ") for line in section.splitlines() if line.startswith("| ")][1:]
     assert [what for what, _how, _why in rows] == list(ALLOWED)
+
+
+def test_a_further_probe_needs_its_reason():
+    def is_right(step: str, configuration: str = "") -> bool:
+        calls = {"kind": "calls", "subject": "vm node1", "ours": "probe=7 start", "theirs": "start"}
+        return is_allowed(Difference(step=step, configuration=configuration, **calls))
+
+    assert is_right("crash node1")
+    assert is_right("hashell resource cleanup vm%")
+    assert is_right("stop node2", "primitive vm% Recorder meta allow-migrate=true")
+    assert not is_right("crash node2")
+    assert not is_right("stop node2", "primitive vm% Recorder")
