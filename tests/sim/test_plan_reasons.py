@@ -65,7 +65,11 @@ def test_a_request_to_fence_is_a_reason() -> None:
 def test_a_cleanup_is_a_reason() -> None:
     world = settled(3)
     world.ask(world.dc(), Cleanup())
-    await_plan(world, "a cleanup was requested")
+    reasons: set[str] = set()
+    for _ in range(50):  # The plan waits for the nodes' answers, and the next one follows within milliseconds.
+        reasons.update(controller_of(world).plan_reasons)
+        world.run(1)
+    assert "a cleanup was requested" in reasons
 
 
 def test_a_dc_that_reads_many_failures_late_does_not_plan_for_each() -> None:

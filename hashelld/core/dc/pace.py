@@ -2,14 +2,24 @@
 
 from __future__ import annotations
 
+from typing import Final
+
 from hashelld.cib.properties import properties
 from hashelld.cib.view import ClusterView
 from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.load import Limits
+from hashelld.core.lrm.member import is_cleanup
 from hashelld.core.state import NodeState
 from hashelld.model.action import Action
 from hashelld.model.ids import Millis
 from hashelld.policy.settings import settings_of
+
+
+CLEANUP_WAIT_MS: Final = 1_000
+"""How long plans wait for a node to answer a cleanup.
+
+Until all have, a resource seems to be banned from some nodes only, and a plan would move its group to the others.
+"""
 
 
 class Pace:
@@ -40,7 +50,9 @@ class Pace:
     def plan_after_ms(self) -> Millis:
         """No plan is made before this time. A commit that shortens the delay has its effect at once."""
         delay_ms = properties(self._state.log.cib).transition_delay_ms
-        return self._changed_ms + delay_ms if delay_ms and self._changed_ms is not None else 0
+        delayed_ms = self._changed_ms + delay_ms if delay_ms and self._changed_ms is not None else 0
+        cleanups = (order for order in self._nodes.orders if is_cleanup(order.action))
+        return max([delayed_ms, *(order.ordered_ms + CLEANUP_WAIT_MS for order in cleanups)])
 
     def limits(self, view: ClusterView) -> Limits:
         """The limits for the plan that is made from this view."""
