@@ -72,6 +72,27 @@ def _looks_for_a_migration(found: Difference) -> bool:
     return bool(may_migrate and has_other_nodes)
 
 
+def _spares_a_renumbering(found: Difference) -> bool:
+    """Does an instance only start on hashelld, while Pacemaker also restarts a healthy one of the same clone?"""
+    if found.kind not in ("calls", "variable", "answer") or found.step.startswith(("break", "configure")):
+        return False
+    resource = found.during.split()[2] if found.during else found.subject.split()[0]
+    ours, theirs = (
+        [(call.action, call.node) for call in calls if call.resource == resource and call.action in ("start", "stop")]
+        for calls in (found.outcome.calls, found.their_calls)
+    )
+    if len(ours) != 1 or len(theirs) != 3 or ours[0][0] != "start":
+        return False
+    restarted = theirs[0][1]
+    return restarted != ours[0][1] and set(theirs) == {("stop", restarted), ("start", restarted), *ours}
+
+
+def _reloads_every_instance(found: Difference) -> bool:
+    if (found.kind, found.ours, found.theirs) != ("calls", "reload-agent", ABSENT):
+        return False
+    return any((call.resource, call.action) == (found.subject.split()[0], "reload-agent") for call in found.their_calls)
+
+
 def _plans_to_promote_again(found: Difference) -> bool:
     node = found.ours.rpartition("@")[2]
     has_failed = any(call.action == "promote" and call.node == node and call.code for call in found.outcome.calls)
@@ -163,6 +184,8 @@ ALLOWED: dict[str, Callable[[Difference], bool]] = {
     "Failed promotion": _plans_to_promote_again,
     "Cleanup": _is_probe_after_cleanup,
     "Search for a migration": _looks_for_a_migration,
+    "Instances stay": _spares_a_renumbering,
+    "Reload of a clone": _reloads_every_instance,
     "Unset parameter": _is_unset_parameter,
     "Unknown attribute": _is_unknown_attribute,
     "Reason of a failure": _is_reason,

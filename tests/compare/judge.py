@@ -33,6 +33,7 @@ class Difference(msgspec.Struct, frozen=True, kw_only=True):
     theirs: str
     outcome: Outcome = msgspec.field(default_factory=lambda: Outcome(step=""))
     """The whole step on hashelld."""
+    their_calls: tuple[Call, ...] = ()
 
     def __str__(self) -> str:
         during = f", in {self.during}" if self.during else ""
@@ -43,7 +44,9 @@ def differences(ours: Trace, theirs: Trace) -> list[Difference]:
     """How hashelld's trace differs from Pacemaker's."""
     order = Order("\n".join(outcome.step for outcome in theirs))
     return [
-        msgspec.structs.replace(found, number=number, step=one.step, configuration=ours[0].step, outcome=one)
+        msgspec.structs.replace(
+            found, number=number, step=one.step, configuration=ours[0].step, outcome=one, their_calls=other.calls
+        )
         for number, (one, other) in enumerate(zip(ours, theirs, strict=False))
         for found in _of_step(one, other, order)
     ]

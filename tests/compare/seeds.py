@@ -33,7 +33,6 @@ class _Dice(Random):
 
     def __init__(self, seed: int) -> None:
         super().__init__(seed)
-        # Without stickiness, Pacemaker 2.1.5 restarts instances of a clone just to number them anew.
         stickiness, threshold = self.choice([1, 7, 5000]), self.choice([1, 2, 5])
         self.lines = [f"rsc_defaults resource-stickiness={stickiness} migration-threshold={threshold}"]
         self.lines += ["op_defaults timeout=90s", *self._maybe("property start-failure-is-fatal=false", 0.2)]

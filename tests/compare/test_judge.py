@@ -164,3 +164,11 @@ def test_a_further_probe_needs_its_reason():
     assert is_right("stop node2", "primitive vm% Recorder meta allow-migrate=true")
     assert not is_right("crash node2")
     assert not is_right("stop node2", "primitive vm% Recorder")
+
+
+def test_a_restart_may_be_missing_only_if_pacemaker_makes_room_for_a_new_instance():
+    def step(*rounds: str) -> Trace:
+        return (*trace(), Outcome(step="hashell node online node3", calls=calls(*rounds)))
+
+    assert found(step("start db node3"), step("stop db node2", "start db node2, start db node3")) == []
+    assert found(step(), step("stop db node2", "start db node2")) == ["calls db node2"]
