@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from hashelld.core.consensus.two_node import MAINTENANCE
 from hashelld.core.effects import Note
+from hashelld.core.log import MAINTENANCE
 
 
 SENTENCES: Final = {

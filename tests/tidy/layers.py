@@ -52,7 +52,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("consensus",),
         ("clients", "fencing", "message_checks"),
         ("state",),
-        ("off_nodes",),
+        ("off_nodes", "absences"),
         ("quorum", "membership", "incidents", "log_events", "log_sentences", "properties", "outbox"),
         ("events", "effects", "settings", "log", "transition"),
         ("earlier", "load"),

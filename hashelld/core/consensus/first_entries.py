@@ -14,7 +14,8 @@ import msgspec
 from hashelld.cib.document import Cib
 from hashelld.core.consensus.force_start import Forced
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
-from hashelld.core.consensus.two_node import MAINTENANCE, Confirmed
+from hashelld.core.consensus.two_node import Confirmed
+from hashelld.core.log import MAINTENANCE
 from hashelld.core.state import NodeState
 from hashelld.model.node import Node as ConfiguredNode
 from hashelld.wire.log import DISK, ElectorateChange, Founding

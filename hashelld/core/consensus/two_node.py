@@ -27,7 +27,7 @@ from hashelld.cib.properties import properties
 from hashelld.core.effects import Effect
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.fencing.requests import FencingDone
-from hashelld.core.log import TAKEOVER_DELAY
+from hashelld.core.log import MAINTENANCE, TAKEOVER_DELAY
 from hashelld.core.membership.presence import Presence
 from hashelld.core.quorum.ping_nodes import Reach
 from hashelld.core.state import NodeState
@@ -37,8 +37,6 @@ from hashelld.wire import work
 
 
 RETRY_MS: Final = 5_000
-MAINTENANCE: Final = "maintenance"
-"""`Confirmed.by` of a peer whose daemon has ended in maintenance. It cannot claim, but it is not off."""
 _SILENT: Final = "claim-ping"
 
 

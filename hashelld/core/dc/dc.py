@@ -16,7 +16,7 @@ import msgspec
 from hashelld.cib.view import NodeView
 from hashelld.core.clients.connections import Origin
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
-from hashelld.core.consensus.two_node import MAINTENANCE, Confirmed
+from hashelld.core.consensus.two_node import Confirmed
 from hashelld.core.dc.commits import Commits
 from hashelld.core.dc.controller import Controller
 from hashelld.core.dc.moves import Moves
@@ -26,7 +26,7 @@ from hashelld.core.dc.recorder import Recorder
 from hashelld.core.dc.summary import Phase
 from hashelld.core.dc.voters import Voters
 from hashelld.core.fencing.fencer import Fencer
-from hashelld.core.log import LEFT
+from hashelld.core.log import LEFT, MAINTENANCE
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.results import UNRECORDED
 from hashelld.core.membership.presence import Presence, PresenceChanged

@@ -228,6 +228,8 @@ def test_json_has_the_same_information_as_the_text() -> None:
         "container": "",
         "clone": "",
         "member_of": "",
+        "ignored_failures": [],
+        "is_failure_ignored": False,
         "is_promotable": False,
         "role": "Started",
         "nodes": ["node1"],
