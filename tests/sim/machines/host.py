@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 from hashelld.core.events import (
     ClockSet,
 )
+from hashelld.core.lrm.member import Goodbye
 from hashelld.core.settings import Settings
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.attributes import KeptAttributes
@@ -115,7 +116,8 @@ class Host:
         if self.daemon is None:
             return
         self._timeline.record(self.name, "daemon-killed")
-        self.was_killed = True
+        # A daemon that had left the cluster, and only waited for its disk, has ended as it would have anyway.
+        self.was_killed = self.daemon.node.machines.member.goodbye is not Goodbye.GRANTED
         self._end_daemon()
         self.disk.process_ended()
         if restart_after_ms is not None:
