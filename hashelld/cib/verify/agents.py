@@ -30,6 +30,7 @@ from hashelld.model.resource import (
     pairs_of,
 )
 from hashelld.model.secret import referred
+from hashelld.model.wording import listed
 
 
 MetadataOf = Callable[[Agent], Metadata | None]
@@ -40,6 +41,8 @@ _FILLED_IN: Final = frozenset({"action", "option", "plug", "port", "nodename"})
 _ANYWHERE: Final = frozenset({"OCF_CHECK_LEVEL", "trace_ra", "trace_file", "trace_dir", "provides", "stonith-timeout"})
 _INTEGER: Final = re.compile(r"\s*[+-]?\d+\s*[a-zA-Z]*\s*\Z")
 """A number, possibly with a unit: agents also declare times as integers."""
+_EXPLAINED: Final = re.compile(r'^[ \t]*"(\w+)"[ \t]*:', re.MULTILINE)
+"""A line of a description that explains one value."""
 _PROMOTING: Final = frozenset({"promote", "demote"})
 _DEFAULT_TIMEOUT: Final = "20s"
 
@@ -164,13 +167,20 @@ def _wanted(parameter: Parameter, value: str) -> str | None:
     """What the parameter expects instead of this value; None if the value is valid or the agent does not say."""
     match parameter.type:
         case "boolean" if parse_boolean(value) is None:
-            return "true or false"
+            more = _further_values(parameter)
+            return None if value in more else listed(("true", "false", *more), "or")
         case "integer" if _INTEGER.match(value) is None:
             return "a whole number"
         case "select" if parameter.values and value not in parameter.values:
             return "one of " + ", ".join(parameter.values)
         case _:
             return None
+
+
+def _further_values(parameter: Parameter) -> list[str]:
+    """What the description of a boolean explains beside true and false, such as `safe` for `force_unmount`."""
+    explained = dict.fromkeys(_EXPLAINED.findall(parameter.longdesc))
+    return [one for one in explained if parse_boolean(one) is None] if explained.keys() >= {"true", "false"} else []
 
 
 def _check_unique(
