@@ -86,9 +86,14 @@ class AclFilter:
             if entry.edits:
                 seen = self._commit(entry)
                 if seen is not None:
-                    yield seen
+                    yield self._without_hidden_agent(seen)
             elif self._reads_status if entry.author is not None else reads_cluster(self.rights):
                 yield entry
+
+    def _without_hidden_agent(self, entry: HistoryEntry) -> HistoryEntry:
+        if entry.agent and self._visible(self._state.log.cib).find(entry.agent) is None:
+            return msgspec.structs.replace(entry, agent="a hidden resource")
+        return entry
 
     @property
     def _reads_status(self) -> bool:

@@ -177,6 +177,16 @@ def test_the_history_is_filtered() -> None:
     assert answer.entries[-1].author.user == "root"
 
 
+def test_the_history_does_not_name_a_hidden_resource_whose_agent_has_made_a_commit() -> None:
+    alone = cluster("read cib deny ref:db")
+    for resource in ("db", "vip"):
+        alone.ask(ROOT, AgentAsk(("crm_attribute", "-N", "n1", "-n", "copy", "-v", str(len(resource))), resource))
+        alone.wait(5)
+    answer = alone.ask(ANNA, GetHistory(with_agents=True))
+    assert isinstance(answer, HistoryIs)
+    assert [entry.agent for entry in answer.entries if entry.agent] == ["a hidden resource", "vip"]
+
+
 def test_the_history_is_empty_when_everything_is_hidden() -> None:
     alone = cluster("read ref:nothing")
     alone.commit(ROOT, "primitive db ocf:x:B params key=alsosecret2")
