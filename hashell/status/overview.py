@@ -17,7 +17,7 @@ from hashelld.cib.lang.quoting import format_agent
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import effective_agent, is_promotable, members_of, parents_of, stopped_by
 from hashelld.cib.view import NodeView
-from hashelld.model.history import Role
+from hashelld.model.history import ACTIVITIES, Role
 from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Bundle, Clone, Group, Primitive, Template
@@ -32,14 +32,6 @@ if TYPE_CHECKING:
 
 
 _REMOVED = "not in the configuration"
-_ACTIVITIES = {
-    "start": "Starting",
-    "stop": "Stopping",
-    "promote": "Promoting",
-    "demote": "Demoting",
-    "migrate_to": "Migrating",
-    "migrate_from": "Migrating",
-}
 PLANNING_MS: Final = 3_000
 
 
@@ -188,14 +180,14 @@ def _instances(status: StatusIs, cib: Cib, known: Iterable[InstanceState]) -> tu
 
 def _with_activity(found: list[Instance], status: StatusIs) -> Iterator[Instance]:
     """Add what the DC has ordered: a node tells that an operation has begun only some time later, or not at all."""
-    ordered = {without_number(one.resource): one for one in status.under_way if one.operation in _ACTIVITIES}
+    ordered = {without_number(one.resource): one for one in status.under_way if one.operation in ACTIVITIES}
     away = {one.node for one in unknown_nodes(status)}
     for one in found:
         order = ordered.get(without_number(one.resource))
         if one.activity and away.issuperset(one.busy_on):
             yield replace(one, activity="", busy_on=())  # What a lost node was doing is not known to go on.
         elif not one.activity and order is not None and order.node not in away:
-            yield replace(one, activity=_ACTIVITIES[order.operation], busy_on=(order.node,))
+            yield replace(one, activity=ACTIVITIES[order.operation], busy_on=(order.node,))
         else:
             yield one
 
@@ -276,7 +268,7 @@ def _instance(cib: Cib, name: str, states: list[InstanceState], role: Role) -> I
     note = _note(cib, name) if is_configured else _REMOVED
     parents = parents_of(cib, name)
     busy = next((state.busy for state in states if state.busy), "")
-    activity = _ACTIVITIES.get(busy, "")
+    activity = ACTIVITIES.get(busy, "")
     failures = dict.fromkeys(failure for state in states for failure in state.failures)
     agent = effective_agent(cib, primitive) if is_configured else None
     return Instance(

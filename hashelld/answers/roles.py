@@ -3,32 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Final
 
 from msgspec.structs import replace
 
 from hashelld.cib.view import NodeView
-from hashelld.model.history import ActionResult, OpStatus, Role
+from hashelld.model.history import ACTIVITIES, ActionResult, OpStatus, Role
 from hashelld.model.ids import ResourceId
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.stages import Stage
 from hashelld.wire.work import UnderWay
 
 
-_UNDER_WAY: Final = {
-    "start": "Starting",
-    "stop": "Stopping",
-    "promote": "Promoting",
-    "demote": "Demoting",
-    "migrate_to": "Migrating",
-    "migrate_from": "Migrating",
-}
-
-
 def shown_role(item: Item) -> str:
     """The role of a primitive, or the change of its role that is under way: `Promoted`, `Promoting`."""
-    if item.pending in _UNDER_WAY:
-        return _UNDER_WAY[item.pending]
+    if item.pending in ACTIVITIES:
+        return ACTIVITIES[item.pending]
     return (Role.UNPROMOTED if item.stage is Stage.STARTED and item.is_promotable else item.stage.role).value
 
 

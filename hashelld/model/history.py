@@ -23,6 +23,17 @@ class Role(Enum):
     PROMOTED = "Promoted"
 
 
+ACTIVITIES: Final = {
+    "start": "Starting",
+    "stop": "Stopping",
+    "promote": "Promoting",
+    "demote": "Demoting",
+    "migrate_to": "Migrating",
+    "migrate_from": "Migrating",
+}
+"""What is shown in place of the role while an operation changes it."""
+
+
 class OpStatus(Enum):
     """How the execution itself ended. The agent's own answer is the return code."""
 
