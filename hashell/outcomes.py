@@ -17,8 +17,8 @@ if TYPE_CHECKING:
     from hashelld.model.incident import Incident
     from hashelld.policy.explanation import Explanation
     from hashelld.policy.graph import Blocked, Transition
+    from hashelld.wire.client import StatusIs
     from hashelld.wire.said import Said
-from hashelld.wire.client import StatusIs
 
 
 class Message(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="said"):
