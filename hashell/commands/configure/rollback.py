@@ -56,8 +56,8 @@ def configure_rollback(session: Session, version: VersionRef) -> Outcome:
 def configure_revert(session: Session, version: VersionRef) -> Outcome:
     """Take back one commit; `history log` lists them, and -1 is the newest. Later changes of other objects stay.
 
-    This is refused if the same objects were changed again since; of nodes and properties, the same values. With
-    --dry-run nothing is changed, and the differences and their effect are shown.
+    This is refused if the same objects were changed again since. For nodes and properties, only a change of the same
+    value counts. With --dry-run nothing is changed, and the differences and their effect are shown.
     """
     entries = all_entries(session)
     at = find(entries, version)
