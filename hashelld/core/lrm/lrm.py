@@ -344,7 +344,7 @@ class Lrm:
             self._calls += 1
             result = result_of(Began(action, self._calls, wall_ms), wall_ms, OpStatus.COMPLETE, action.expected_rc)
             self._history.put(result)
-            recurring.key = None
+            recurring.key = recurring.last = None  # Even a failure like the last one differs from this result.
             self._answer(key, result)
 
     def _schedule_next(self, now: Millis, run: Run) -> None:

@@ -109,3 +109,12 @@ def test_what_a_failed_order_counts(rig, action, expected, rc):
     rig.order(action)
     rig.end(action.label, rc=rc)
     assert count(rig) == expected
+
+
+def test_a_failure_is_recorded_again_after_a_long_delay_in_which_the_monitor_counted_as_good(rig):
+    monitors_answer(rig, 7)
+    rig.order(watch(start_delay_ms=600_000))
+    assert not any(result.is_failed for result in rig.lrm.status().operations)
+    rig.at(rig.now + 600_000)
+    rig.end("vip_monitor", rc=7)
+    assert [result.rc for result in rig.lrm.status().operations if result.is_failed] == [7]
