@@ -412,10 +412,15 @@ class Controller:
                 self._state.note("plan.done", number=self.transition_number)
                 self._execution = None
                 # If a plan only notified agents, nothing has changed: the next plan would notify them again, and so on.
-                if execution.has_effects or self._has_news:
+                if (execution.has_effects and not self._is_only_own_end()) or self._has_news:
                     self.nodes.replan("the last plan was carried out", is_routine=True)
             if not ready:
                 return
+
+    def _is_only_own_end(self) -> bool:
+        """Does the newest plan do nothing but let this DC's daemon end? The next one would be the same."""
+        own_end = ActionKind.SHUTDOWN, self._state.node
+        return all((action.kind, action.node) == own_end for action in self._transition.actions)
 
     def _notify_late(self, now: Millis, wall_ms: int) -> None:
         """Order the notifications that abandoned transitions owe: no later plan would send them."""

@@ -84,3 +84,12 @@ def test_a_node_stops_everything_although_the_first_action_is_impossible(first: 
         world.host("n2").power_cut()
         world.host("n3").power_cut()
     world.until(lambda: "n1" not in world.active_on("vip"), 20_000, "vip stops")
+
+
+def test_a_lone_dc_that_leaves_does_not_plan_that_over_and_over() -> None:
+    world = cluster("primitive web ocf:heartbeat:Dummy", nodes=1)
+    began = world.timeline.now
+    leave(world, "n1")
+    made = [at for at, _, what, _ in world.timeline.trace if at >= began and what == "note plan.made"]
+    assert 1 <= len(made) <= 2
+    assert world.active_on("web") == []
