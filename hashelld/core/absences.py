@@ -48,9 +48,9 @@ class Absences:
         if left is None or self._incarnation_of(node) > left.incarnation:
             return None
         serials = range(left.serial, self._log.acknowledged.serial + 1)
-        documents = [self._log.cib_at(serial) for serial in serials]
+        documents = map(self._log.cib_at, serials)  # Lazily: for a record that has ended, the range grows for ever.
         is_unbroken = all(cib is not None and is_in_maintenance(cib, node) for cib in documents)
-        return left if documents and is_unbroken else None
+        return left if serials and is_unbroken else None
 
     def follow_log(self) -> None:
         """Note that the records still hold with the newest entries: the older ones are going to be deleted."""
