@@ -17,6 +17,7 @@ from hashelld.model.incident import Incident
 from hashelld.policy.explanation import Explanation
 from hashelld.policy.graph import Blocked, Transition
 from hashelld.wire.client import StatusIs
+from hashelld.wire.said import Said
 
 
 Schema = dict[str, Any]
@@ -30,7 +31,7 @@ _PLAIN: Final[dict[object, Schema]] = {
 }
 _FIELDS: Final[dict[type, tuple[str, ...]]] = {Incidents: ("incidents",), Listing: ("text", "language")}
 """The outcomes of which programs get only some fields."""
-_NAMES: Final = {one.__name__: one for one in (Blocked, Explanation, Incident, Loss, StatusIs, Transition)} | {
+_NAMES: Final = {one.__name__: one for one in (Blocked, Explanation, Incident, Loss, Said, StatusIs, Transition)} | {
     "NodeId": NodeId
 }
 """What `hashell.outcomes` names without importing it."""

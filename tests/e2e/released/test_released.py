@@ -63,6 +63,8 @@ READ_ONLY = frozenset(
 """Kinds (`Envelope.8<kind>`) that today's version can read, but does not send or store before a later release."""
 ASKED_FOR = frozenset({"Tell.2<token>", "Tell.2<tokens>"})
 """Answers to new requests only. A shell that does not know the request never gets them."""
+TO_NEWER_ONLY = frozenset(f"Envelope.8<{kind}>" for kind in ("read-attribute", "write-attribute", "attribute-answer"))
+"""Sent only to peers that are known to read them. test_upgrade.py sets attributes in mixed clusters."""
 COMMANDS = """
 import json
 from hashell.grammar.registry import all_commands
@@ -98,7 +100,7 @@ def test_messages_and_stored_data_have_the_released_shapes(released: Path) -> No
 
 def is_harmless(kind: str) -> bool:
     """Can the released version cope with this new kind? Its daemons refuse requests that they do not know."""
-    return kind in READ_ONLY | ASKED_FOR or kind.startswith("Ask.2<")
+    return kind in READ_ONLY | ASKED_FOR | TO_NEWER_ONLY or kind.startswith("Ask.2<")
 
 
 class Before(msgspec.Struct, tag="a"):

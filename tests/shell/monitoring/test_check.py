@@ -79,11 +79,10 @@ def test_no_quorum_is_critical() -> None:
     assert first_line(shell).startswith("HASHELL CRITICAL - node1 has no quorum (1 of 3 votes)")
 
 
-def test_a_promotable_clone_without_a_promoted_instance_is_critical() -> None:
+def test_a_promotable_clone_without_a_promoted_instance_is_a_problem() -> None:
     shell = Shell(PROMOTABLE)  # No agent has given a node a promotion score yet.
-    assert checked(shell).summary == (
-        "dbs has no promoted instance: on node1, node2 and node3, it has no promotion score"
-    )
+    assert checked(shell).state is CheckState.WARNING  # tests/sim/failures shows that it becomes critical.
+    assert checked(shell).summary.startswith("dbs has no promoted instance: it is waiting for its agent")
     shell.run("resource demote dbs")
     assert checked(shell).state is CheckState.OK
     shell.run("resource promote dbs")
