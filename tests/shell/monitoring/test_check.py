@@ -81,7 +81,7 @@ def test_no_quorum_is_critical() -> None:
 
 def test_a_promotable_clone_without_a_promoted_instance_is_a_problem() -> None:
     shell = Shell(PROMOTABLE)  # No agent has given a node a promotion score yet.
-    assert checked(shell).state is CheckState.WARNING  # tests/sim/failures shows that it becomes critical.
+    assert checked(shell).state is CheckState.WARNING  # tests/shell/findings shows that it becomes critical.
     assert checked(shell).summary.startswith("dbs has no promoted instance: it is waiting for its agent")
     shell.run("resource demote dbs")
     assert checked(shell).state is CheckState.OK
