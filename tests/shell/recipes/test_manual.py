@@ -4,12 +4,16 @@ from __future__ import annotations
 
 import re
 from pathlib import Path
+from textwrap import indent
 
 import pytest
 
 from hashell.commands.script import BUILT_IN
 from hashell.recipes.recipe import read_recipe
 from hashell.recipes.vocabulary import TERMS
+from hashelld.model.history import Role
+from hashelld.policy.plan import plan
+from tests.build import cluster
 from tests.e2e.harness import run_program
 from tests.shell.recipes.nodes import EACH, Nodes
 from tests.tidy.sources import ROOT
@@ -64,3 +68,14 @@ def test_the_example_is_a_recipe() -> None:
     recipe = read_recipe("app", block(FORMAT, "Our application"))
     values = recipe.values({"ip": "10.0.0.9"}, ())
     assert recipe.preconditions[1].sentence(values) == "the file /etc/app.conf exists"
+
+
+@pytest.mark.parametrize("name", ["postgresql", "redis"])
+def test_a_standby_with_a_slightly_better_score_does_not_take_over(name: str) -> None:
+    """Redis adds its clients to the score, and PAF writes the scores one by one. Only the address holds the primary."""
+    recipe = read_recipe(name, (Path(BUILT_IN) / f"{name}.crm").read_text())
+    statements = recipe.statements(recipe.values({"ip": "10.0.0.9"}, ("n1", "n2"))).replace("\\\n", " ")
+    state = "active db on n1\npromoted db on n2\nactive db-ip on n2\n"
+    state += "attribute n1 master-db=105\nattribute n2 master-db=101"
+    placement = plan(cluster(f"cluster nodes=n1,n2\n{indent(statements, '  ')}{state}")).placement
+    assert [placed.node for placed in placement if placed.role is Role.PROMOTED] == ["n2"]
