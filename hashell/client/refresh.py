@@ -13,8 +13,8 @@ from hashelld.wire.client import Answer, Cleanup, Done, Request
 
 def refresh(
     ask: Callable[[Request], Answer], cib: Callable[[], Cib], resource: ResourceId | None, node: NodeId | None
-) -> None:
-    """Refresh a resource or all, on a node or all.
+) -> tuple[ResourceId, ...]:
+    """Refresh a resource or all, on a node or all. Of a node that is shut down, returns the locks that this has ended.
 
     An older daemon on the way to the DC makes a cleanup of it, which without a name probes only what has failed. Then
     each resource is cleaned up by its name.
@@ -25,3 +25,4 @@ def refresh(
         for found in document.resources:
             if not isinstance(found, Template) and not containers_of(document, found.id):
                 ask(Cleanup(found.id, node))
+    return answer.released if isinstance(answer, Done) else ()

@@ -11,6 +11,7 @@ from hashell.outcomes import CRITICAL, UNKNOWN, WARNING, CheckState, Finding, In
 from hashell.planning.failback import BAN, PREFER
 from hashell.planning.promotions import is_score_awaited
 from hashell.views.times import WITHOUT_YEAR, local_time, since
+from hashelld.cib.maintenance import is_in_maintenance
 from hashelld.cib.resources import kept_unpromoted, promoted_max_of, stopped_by
 from hashelld.model.ids import without_number
 from hashelld.model.incident import DOUBLE, FAILURE, IGNORED, OUTAGE, Incident
@@ -274,6 +275,8 @@ def _unmanaged(facts: Facts) -> Iterator[Finding]:
         loose = [one for one in parts if not one.is_managed]
         if not loose or any(facts.states.get(node) == "maintenance" for one in loose for node in one.nodes):
             continue  # The finding of the node tells it.
+        if any(is_in_maintenance(facts.cib, node) for one in loose for node in one.may_run_on):
+            continue  # The daemon of that node is away, which has its own findings.
         names = tuple(dict.fromkeys(one.resource for one in loose))
         subjects = (name,) if len(loose) == len(parts) else names
         text = f"{some(subjects)} {by_count(len(subjects), 'is', 'are')} not managed"

@@ -388,6 +388,8 @@ class Done(msgspec.Struct, frozen=True, omit_defaults=True, tag="done"):
     text: str = ""
     is_refreshed: bool = False
     """A `Cleanup` was carried out as the refresh that it asked for."""
+    released: tuple[ResourceId, ...] = ()
+    """The resources whose shutdown locks a `Cleanup` has ended. Their node is offline, so nothing was probed."""
 
 
 class Refused(msgspec.Struct, frozen=True, omit_defaults=True, tag="refused"):

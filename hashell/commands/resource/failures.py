@@ -21,7 +21,7 @@ from hashelld.model.history import fail_count_name
 from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.resource import Primitive, Resource
 from hashelld.model.score import INFINITY, format_score, parse_score
-from hashelld.model.wording import times
+from hashelld.model.wording import listed, times
 from hashelld.wire.client import Cleanup, Done, SetAttribute
 
 
@@ -130,14 +130,17 @@ def resource_refresh(
     """Probe where resources run, and clear their failures.
 
     Without a resource, probe all, whether they have failed or not: this finds what was started by hand. With only a
-    node, probe all on that node. What runs as it should is not interrupted.
+    node, probe all on that node. What runs as it should is not interrupted. With a node that is shut down, this ends
+    the `shutdown-lock` of the resources that wait for it.
     """
     meant = None if resource is None else ResourceId(resource)
     if resource is not None and node is None and not isinstance(session.applied().cib.find(resource), Resource):
         meant, node = None, NodeId(resource)
-    refresh(session.ask, lambda: session.applied().cib, meant, node)
+    released = refresh(session.ask, lambda: session.applied().cib, meant, node)
     if wait or session.options.wait:
         settle(session)
+    if released:
+        return Message(text=f"Released the shutdown lock of {listed(released)} on {node}.")
     verb = "Probed" if session.has_waited else "Probing"
     return Message(text=f"{verb} {meant or 'all resources'} on {node or 'all nodes'} again.")
 

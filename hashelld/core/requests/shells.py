@@ -297,7 +297,7 @@ class Requests:
         dc.nodes.replan("a shutdown lock was released")
         text = f"released the shutdown lock of {', '.join(released)} on {request.node}"
         self._record(now, dc, author, text)
-        return Done(text)
+        return Done(text, is_refreshed=request.is_refresh, released=tuple(released))
 
     def _fence(self, now: Millis, dc: Dc, author: Author, request: FenceNode) -> Answer:
         state = self._machines.state

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from hashell.outcomes import Outcome
 from hashell.run import run_line
 from hashell.session import Session
 from hashelld.core.events import Terminate
@@ -62,9 +63,9 @@ def finish(world: SimWorld, *, within_ms: Millis = END_MS, tidy: bool = True) ->
     return converge(world, within_ms, tidy=tidy)
 
 
-def say(world: SimWorld, line: str) -> None:
+def say(world: SimWorld, line: str) -> Outcome | None:
     """Run a line of the shell on the DC."""
-    run_line(Session(SimClient(world, NodeId(world.dc()))), line)
+    return run_line(Session(SimClient(world, NodeId(world.dc()))), line).outcome
 
 
 def other(world: SimWorld, *names: str) -> str:

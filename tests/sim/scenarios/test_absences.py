@@ -6,6 +6,7 @@ from random import Random
 
 import pytest
 
+from hashell.outcomes import Message, StatusReport
 from hashelld.cib.edit import Put
 from hashelld.core.events import Terminate
 from hashelld.core.log import COMPACT_AT
@@ -251,6 +252,27 @@ def test_the_administrator_releases_a_lock(line: str) -> None:
     assert world.active_on("disk") == []
     say(world, line.format(away=away))
     world.until(lambda: bool(world.active_on("service")), 5_000, "it starts elsewhere")
+
+
+@pytest.mark.parametrize("line", ["resource refresh stack {away}", "resource refresh {away}"])
+def test_the_shell_says_that_it_has_released_a_lock(line: str) -> None:
+    world, away = locked()
+    world.run(5_000)
+    said = say(world, line.format(away=away))
+    assert isinstance(said, Message)
+    assert said.text.startswith("Released the shutdown lock of ")
+    assert "service" in said.text
+
+
+def test_status_gives_no_wrong_advice_while_a_daemon_is_away_in_maintenance() -> None:
+    world, away = in_maintenance(3)
+    end(world, away)
+    world.run(5_000)
+    report = say(world, "status")
+    assert isinstance(report, StatusReport)
+    commands = [finding.command for finding in report.findings]
+    assert f"cluster start {away}" in commands
+    assert not [command for command in commands if command.startswith("resource manage")]
 
 
 def test_the_resources_of_a_lost_node_are_not_locked() -> None:
