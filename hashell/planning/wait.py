@@ -152,6 +152,11 @@ def _scores_awaited(session: Session) -> tuple[str, ...]:
 
 
 def _left(session: Session) -> bool:
-    """Would anything be done with the applied configuration, as it is?"""
+    """Would anything be done with the applied configuration, as it is?
+
+    A plan leaves out what follows an operation under way, and this node knows of its own before the DC reports them.
+    """
     view = replace(session.view(), cib=session.applied().cib)
+    if any(result.is_under_way for node in view.nodes if node.online for result in node.status.operations):
+        return True
     return any(action.kind is not ActionKind.PSEUDO for action in plan(view).actions)

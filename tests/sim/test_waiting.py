@@ -5,12 +5,13 @@ from __future__ import annotations
 import pytest
 
 from hashell.errors import Failed, Refused, TimedOut
+from hashell.planning.wait import settle
 from hashell.run import run_line
 from hashell.session import Session
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import Cleanup
 from tests.sim.checks.witness import SimClient, runs_on
-from tests.sim.scenarios.steps import resource_of, settled, starts
+from tests.sim.scenarios.steps import other, resource_of, settled, starts
 from tests.sim.world import SimWorld
 
 
@@ -185,3 +186,16 @@ def test_without_fencing_a_lost_node_does_not_make_commands_fail() -> None:
     say(world, f"resource restart {resource}")
     say(world, f"resource stop {resource} --wait")
     assert runs_on(world, resource) == []
+
+
+def test_waiting_goes_on_while_this_node_carries_out_an_order_that_the_dc_has_not_reported(world: SimWorld) -> None:
+    member = NodeId(other(world, world.dc()))
+    name, lrm = resource_of(world, member), world.daemon(member).node.machines.lrm
+    world.host(member).agents.let_die(name)
+    for _ in range(20_000):  # One event at a time: the DC's report follows its order within milliseconds.
+        if not any(action.operation == "stop" for action in lrm.in_flight()):
+            world.timeline.step()
+    session = Session(SimClient(world, member))
+    assert session.status().phase == "idle"
+    settle(session)
+    assert len(runs_on(world, name)) == 1
