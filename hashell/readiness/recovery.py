@@ -17,6 +17,7 @@ from hashelld.model.ids import Millis, NodeId
 from hashelld.policy.graph import Blocked, Transition
 from hashelld.policy.plan import Plan
 from hashelld.policy.simulate import carry_out
+from hashelld.policy.unfinished import Restarts
 from hashelld.takeover.coverage import Cover, Means
 
 
@@ -53,15 +54,20 @@ def recover(
     unfenceable = [cover for cover in covers.values() if cover.means is Means.NONE]
     up_ms: dict[tuple[str, NodeId], Millis] = {}
     fenced_ms = 0
-    plan, transition = None, Transition()
+    plan, transition, restarts = None, Transition(), Restarts()
     for _round in range(rounds):
-        plan = Plan(view)
+        plan = Plan(restarts.shown(view))
         transition = without_fencing(plan.transition, unfenceable)
         if all(action.kind is ActionKind.PSEUDO for action in transition.actions):
+            if restarts.on_idle():
+                continue
             break
         if rounds > 1 and not view.feature_set and any(item.allows_migration for item in plan.situation.items):
             # Then hashelld plans again once a node is fenced, and the new plan may choose another of equal nodes.
             transition = until_fenced(transition)
+        restarts.on_plan(plan.transition, {})
+        for action in () if view.feature_set else transition.actions:
+            restarts.on_ordered(action)
         ends = durations.ends_ms(transition, began_ms, covers)
         for action, end_ms in zip(transition.actions, ends, strict=True):
             if action.kind is ActionKind.FENCE and action.operation != "on":

@@ -62,7 +62,7 @@ def test_more_seeds(seed: int) -> None:
         (Guard.UNDER_WAY, "A3: .* starts .* before", 3),
         (Guard.UNDER_WAY, "A3: .* stops or demotes .*, which .* need", 3),
         (Guard.UNDER_WAY, "A4: .* starts .* before", 4),
-        (Guard.UNDER_WAY, "A4: .* stops .* before", 4),
+        (Guard.UNDER_WAY, "A4: .* stops .* before", 2),
         (Guard.ONE_AGENT, "A5: .* during its", 4),
     ],
 )

@@ -26,7 +26,6 @@ from hashelld.core.dc.notifications import Notifications
 from hashelld.core.dc.orders import Ordered, unsettled
 from hashelld.core.dc.pace import Pace
 from hashelld.core.dc.replanning import ReplacedPlans
-from hashelld.core.dc.restarts import Restarts
 from hashelld.core.dc.summary import Phase, Summary
 from hashelld.core.dc.surprises import Surprises
 from hashelld.core.dc.takeovers import takeovers_of
@@ -46,6 +45,7 @@ from hashelld.model.history import ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.policy.graph import Transition
 from hashelld.policy.plan import Planner
+from hashelld.policy.unfinished import Restarts
 from hashelld.wire.log import Confirmation, Departure, Entry
 from hashelld.wire.peer import Join, LeaveGranted, Order
 from hashelld.wire.work import Takeover
@@ -390,8 +390,8 @@ class Controller:
             )
         elif not self.orders:
             self._replaced.on_idle(now)
-            if view.may_start:
-                self._restarts.on_idle()
+            if view.may_start and self._restarts.on_idle():
+                self.nodes.replan("a resource that was expected has not started", is_routine=True)
 
     def _give_up(self, reason: str) -> None:
         """Order nothing more of this transition. Actions under way stay pending until they are answered."""

@@ -41,10 +41,15 @@ class Restarts:
         for placed in transition.placement if transition.actions else ():
             self._homes.setdefault(placed.resource, []).append(placed.node)
 
-    def on_idle(self) -> None:
-        """Nothing is planned or under way."""
+    def on_idle(self) -> bool:
+        """Nothing is planned or under way. Returns whether a new plan is needed.
+
+        A resource that was expected, and has not started, may have taken the capacity that another one needs.
+        """
+        had_expected = bool(self._expected)
         self._owed.clear()
         self._expected.clear()
+        return had_expected
 
     def on_ordered(self, action: Action) -> None:
         """An action of the newest plan is ordered."""
