@@ -66,6 +66,8 @@ class Listing(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag
     language: str = "crm"
     told: str = ""
     """For people, beside the text: what the cluster would do because of a difference. Printed to standard error."""
+    data: dict[str, object] = {}
+    """For programs, beside the text."""
 
 
 class HelpPart(msgspec.Struct, frozen=True, kw_only=True):

@@ -12,14 +12,15 @@ import msgspec
 from hashell.cluster.host_names import address_of, reachable_address_of
 from hashell.errors import Refused
 from hashell.files import read_file
+from hashell.migration.account import Account
 from hashell.migration.cman import read_cman
 from hashell.migration.corosync import CIB, read_corosync
-from hashell.migration.findings import Gaps
 from hashell.migration.heartbeat.hacf import own_of
 from hashell.migration.heartbeat.instances import FOLDER as INSTANCES
 from hashell.migration.heartbeat.lexer import statements_of
-from hashell.migration.heartbeat.translate import HeartbeatFiles, Imported
+from hashell.migration.heartbeat.translate import HeartbeatFiles
 from hashell.migration.heartbeat.translate import read as read_heartbeat
+from hashell.migration.imported import Imported, imported
 from hashell.migration.keepalived import read_keepalived
 from hashell.migration.keepalived_syntax import parse
 from hashell.migration.membership import Membership, complete, toml_of
@@ -84,7 +85,7 @@ def convert(kind: str, order: Order) -> Imported:
         return _heartbeat(order)
     place = Path(order.path)
     path = str(place / _FILES[kind]) if place.is_dir() else order.path
-    findings = Gaps(is_trial=order.is_trial)
+    findings = Account(is_trial=order.is_trial)
     findings.notice(Path(path).name, f"never run both clusters at once. On every node, first: {STOP[kind]}")
     found = _READERS[kind](path, order, findings)
     if found is None:
@@ -94,10 +95,10 @@ def convert(kind: str, order: Order) -> Imported:
     own = _own(membership, order, findings)
     if findings.errors:
         return Imported(errors=findings.errors)
-    return Imported(toml=toml_of(membership, own), configuration=configuration, notices=findings.notices)
+    return imported(toml_of(membership, own), configuration, findings)
 
 
-def _own(membership: Membership, order: Order, findings: Gaps) -> str:
+def _own(membership: Membership, order: Order, findings: Account) -> str:
     """The node's name as the file has it."""
     names = [peer.name for peer in membership.peers if not peer.is_arbiter]
     wanted = order.own.casefold()
@@ -109,18 +110,18 @@ def _own(membership: Membership, order: Order, findings: Gaps) -> str:
     return names[0] if names else order.own
 
 
-def _corosync(path: str, order: Order, findings: Gaps) -> tuple[Membership, str] | None:
+def _corosync(path: str, order: Order, findings: Account) -> tuple[Membership, str] | None:
     found = read_corosync(read_file(path, LINES), Path(path).name, order.addresses, findings)
     findings.notice(Path(path).name, CIB)
     return None if found is None else (found, "")
 
 
-def _cman(path: str, order: Order, findings: Gaps) -> tuple[Membership, str] | None:
+def _cman(path: str, order: Order, findings: Account) -> tuple[Membership, str] | None:
     assert order.path
     return read_cman(read_file(path, XML), Path(path).name, findings)
 
 
-def _keepalived(path: str, order: Order, findings: Gaps) -> tuple[Membership, str] | None:
+def _keepalived(path: str, order: Order, findings: Account) -> tuple[Membership, str] | None:
     own = order.own if order.own in order.addresses or not order.addresses else _listed(order)
     files = {own: path, **order.files}
     read = {node: parse(read_file(file, LINES), _name(file), _included(file), findings) for node, file in files.items()}
@@ -135,7 +136,7 @@ def _listed(order: Order) -> str:
     return next(names, first if order.is_trial and not order.is_named else order.own)
 
 
-_READERS: Final[dict[str, Callable[[str, Order, Gaps], tuple[Membership, str] | None]]] = {
+_READERS: Final[dict[str, Callable[[str, Order, Account], tuple[Membership, str] | None]]] = {
     COROSYNC: _corosync,
     CMAN: _cman,
     KEEPALIVED: _keepalived,

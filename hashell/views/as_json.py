@@ -56,7 +56,7 @@ def plain(value: object) -> Json:
                 "note": value.note,
             }
         case Help() | Listing():
-            return {"type": "listing", "text": value.text, "language": value.language}
+            return _listing(value)
         case Incidents():
             return {"type": "incidents", "incidents": plain(value.incidents)}
         case msgspec.Struct():
@@ -69,6 +69,11 @@ def plain(value: object) -> Json:
             return [plain(item) for item in value]
         case _:
             raise TypeError(f"an outcome cannot hold {type(value).__name__}")
+
+
+def _listing(listing: Listing) -> Json:
+    data = {"data": plain(listing.data)} if listing.data else {}
+    return {"type": "listing", "text": listing.text, "language": listing.language, **data}
 
 
 def _struct(value: msgspec.Struct) -> Json:

@@ -10,16 +10,19 @@ from typing import Annotated, Final
 from hashell.cluster import config_files
 from hashell.cluster.machines import machines_of
 from hashell.commands.cluster.init import Folder, OwnName, PrintOnly
-from hashell.errors import Refused, Usage
+from hashell.errors import NEXT_ERROR, Refused, Usage
 from hashell.files import PRIVATE, replace_file
-from hashell.grammar.kinds import Kind, host_candidates, word
+from hashell.grammar.kinds import Kind, flag, host_candidates, word
 from hashell.grammar.offers import Hint, Past
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
+from hashell.migration.account import without_effect
+from hashell.migration.imported import Imported
 from hashell.migration.sources import KINDS, STOP, Order, convert, kind_of, own_name
 from hashell.outcomes import Candidate, Listing, Message, Outcome
 from hashell.session import Session
 from hashell.settings import HASHELLD, PACEMAKER
+from hashell.views.layout import one_line
 from hashelld.model.address import is_address
 from hashelld.model.ids import is_id
 from hashelld.model.wording import listed
@@ -45,6 +48,12 @@ OldFile = Annotated[str, Kind(name="file", help="its file or folder, such as /et
 Given = Annotated[
     str, word("what the file does not tell: NAME=ADDRESS; for keepalived also NAME=FILE", "node=address", _nodes)
 ]
+Partial = Annotated[bool, flag("write the rest, although a service, a check or fencing is lost")]
+
+_HOW_TO_GO_ON: Final = (
+    "the new cluster would not protect what the old one protects. Change these lines in a copy of the file, or add"
+    " --partial to write the rest, and add what is lost by hand"
+)
 
 
 @command(
@@ -66,14 +75,18 @@ def cluster_import(
     *nodes: Given,
     own: OwnName | None = None,
     dir_: Folder | None = None,
+    partial: Partial = False,
     dry_run: PrintOnly = False,
 ) -> Outcome:
     """Convert a cluster of Heartbeat, corosync, cman with rgmanager, or keepalived, or move a running Pacemaker.
 
-    Its files become hashelld.toml and statements of the configure language. What cannot be taken over is named, with
-    its file and line. With --dry-run everything is printed and nothing is written; this works on any machine. Otherwise
-    the configuration is written beside hashelld.toml, to be loaded once the daemons run. Old keys and passwords are not
-    taken over: a new cluster key is made.
+    Its files become hashelld.toml and statements of the configure language. Every statement is carried over, listed as
+    without effect here, or named in a notice with its file and line. If a service, a check or fencing would be lost,
+    the import ends with an error; --partial writes the rest.
+
+    With --dry-run everything is printed and nothing is written; this works on any machine. Otherwise the configuration
+    is written beside hashelld.toml, to be loaded once the daemons run. The old cluster's key is not taken over: a new
+    one is made.
 
     `cluster import pacemaker` needs no file: it moves the running cluster of this node to hashelld while its resources
     run on (hashell-pacemaker(7)). With --dry-run, it only tells the steps. You can run it again after a failure.
@@ -97,16 +110,37 @@ def cluster_import(
     if made.errors:
         raise Refused("\n".join((*made.errors, *made.notices)))
     if dry_run:
-        text = f"# {config_files.CONFIG_NAME}\n{made.toml}"
-        text += f"\n# {kind}.crm\n{made.configuration}" if made.configuration else ""
-        return Listing(text="".join(f"# {notice}\n" for notice in made.notices) + text, language="text")
-    return _written(session, made.toml, made.configuration, machines_of(session).new_folder(dir_), kind, made.notices)
+        return _shown(made, kind, is_partial=partial)
+    if made.losses and not partial:
+        raise Refused(NEXT_ERROR.join((*made.losses, f"nothing was written: {_HOW_TO_GO_ON}. --dry-run shows it all")))
+    return _written(session, made, machines_of(session).new_folder(dir_), kind)
 
 
-def _written(
-    session: Session, toml: str, configuration: str, out: FilePath, kind: str, notices: tuple[str, ...]
-) -> Message:
+def _shown(made: Imported, kind: str, *, is_partial: bool) -> Listing:
+    """The account as comments, what matters most first, and then the files."""
+    stops = (f"Without --dry-run, this ends with an error: {_HOW_TO_GO_ON}.",) if made.losses and not is_partial else ()
+    comments = (*map(one_line, (*_losses(made), *stops, *made.notices)), *_without_effect(made))
+    text = "".join(f"# {comment}\n" for comment in comments) + f"# {config_files.CONFIG_NAME}\n{made.toml}"
+    text += f"\n# {kind}.crm\n{made.configuration}" if made.configuration else ""
+    return Listing(text=text, language="text", data=_account(made))
+
+
+def _losses(made: Imported) -> tuple[str, ...]:
+    return tuple(f"LOST: {loss}" for loss in made.losses)
+
+
+def _without_effect(made: Imported) -> tuple[str, ...]:
+    reasons = without_effect(made.lines)
+    return ("Without effect here:", *(f"  {one_line(reason)}" for reason in reasons)) if reasons else ()
+
+
+def _account(made: Imported) -> dict[str, object]:
+    return {"losses": made.losses, "notices": made.notices, "account": made.lines}
+
+
+def _written(session: Session, made: Imported, out: FilePath, kind: str) -> Message:
     """Write the files, and say what comes next."""
+    toml, configuration = made.toml, made.configuration
     key = config_files.new_key()
     config_files.write_files(out, config_files.moved_key(toml, out), key, replaces=session.options.force)
     config, crm = out / config_files.CONFIG_NAME, out / f"{kind}.crm"
@@ -118,7 +152,8 @@ def _written(
         f"\n{number}. {step}:\n" + "".join(f"     {line}\n" for line in lines) for number, (step, *lines) in steps
     ).rstrip("\n")
     data: dict[str, object] = {"config": str(config), **({"configuration": str(crm)} if configuration else {})}
-    return Message(text=text, data=data, warnings=notices)
+    warnings = (*_losses(made), *made.notices)
+    return Message(text=text, data=data | _account(made), warnings=warnings, notes=_without_effect(made))
 
 
 def _next_steps(kind: str, toml: str, out: FilePath, crm: FilePath | None) -> Iterator[tuple[str, ...]]:

@@ -7,6 +7,7 @@ from typing import Final
 
 import msgspec
 
+from hashell.migration.account import Account
 from hashell.migration.findings import Findings
 from hashell.migration.heartbeat.authkeys import check_authkeys
 from hashell.migration.heartbeat.configuration import configuration_of
@@ -15,6 +16,7 @@ from hashell.migration.heartbeat.hacf import HaCf, own_of, read_ha_cf
 from hashell.migration.heartbeat.haresources import HARESOURCES, read_haresources
 from hashell.migration.heartbeat.instances import read_instances
 from hashell.migration.heartbeat.lexer import HA_CF
+from hashell.migration.imported import Imported, imported
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.opening import opened
 from hashelld.cib.xml.document import read_any
@@ -37,16 +39,6 @@ class HeartbeatFiles(msgspec.Struct, frozen=True, kw_only=True):
     """The files in conf/OCF, by their paths in the folder: the parameters of OCF agents."""
 
 
-class Imported(msgspec.Struct, frozen=True, kw_only=True):
-    """The result of the import. If there are errors, `toml` and `configuration` are empty."""
-
-    toml: str = ""
-    configuration: str = ""
-    """Statements of the configure language. Empty if heartbeat's resources were in a CIB."""
-    notices: tuple[str, ...] = ()
-    errors: tuple[str, ...] = ()
-
-
 def read(
     files: HeartbeatFiles, host: str, addresses: Mapping[str, str], given: Mapping[str, tuple[str, ...]] | None = None
 ) -> Imported:
@@ -54,7 +46,7 @@ def read(
 
     `given` are the nodes and addresses on the command line. Like heartbeat, this compares names in lower case.
     """
-    findings = Findings()
+    findings = Account()
     named = {node.lower(): links for node, links in (given or {}).items()}
     ha = _ha(files, host, tuple(named), findings)
     check_authkeys(files.authkeys, files.authkeys_mode, findings)
@@ -67,7 +59,7 @@ def read(
         return Imported(notices=findings.notices, errors=(*findings.errors, end))
     links = {node: named.get(node, (address,)) for node, address in found.items()}
     toml = daemon_file_of(ha, own_of(host, ha.nodes), links, findings)
-    return Imported(toml=toml, configuration=configuration, notices=findings.notices)
+    return imported(toml, configuration, findings)
 
 
 def _ha(files: HeartbeatFiles, host: str, given: tuple[str, ...], findings: Findings) -> HaCf | None:

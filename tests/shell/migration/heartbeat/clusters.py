@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from hashell.migration.heartbeat.translate import HeartbeatFiles, Imported, read
+from hashell.migration.heartbeat.translate import HeartbeatFiles, read
+from hashell.migration.imported import Imported
 
 
 ADDRESSES = {"node1": "10.211.55.45", "node2": "10.211.55.46"}
