@@ -49,6 +49,12 @@ def test_known_seeds(seed: int, nodes: int, mode: Mode) -> None:
 
 
 @pytest.mark.seeds
+@pytest.mark.parametrize(("seed", "nodes"), [(27101131, 2), (27102082, 2), (27101121, 3)])
+def test_seeds_in_which_a_cloned_group_starts_soon_after_a_daemon(seed: int, nodes: int) -> None:
+    assert not run_seed(seed, nodes, Mode.PLAIN, is_replanned=True).failure
+
+
+@pytest.mark.seeds
 @pytest.mark.parametrize("seed", range(1011, 1041))
 def test_more_seeds(seed: int) -> None:
     check(seed, 2 + seed % 3)

@@ -49,6 +49,8 @@ class Notified:
         self._changed_ms: Millis = 0
         self._unseen: set[tuple[str, Instance]] = set()
         """Operations that began while nothing was promised."""
+        self._newcomers: set[Instance] = set()
+        """Instances that have started in the round that is under way. They were not there to be told before it."""
 
     def runs(self, node: NodeId, process: Process) -> None:
         """An agent begins."""
@@ -56,6 +58,10 @@ class Notified:
         if clone is None or process.operation not in {"notify", *_TASKS}:
             return
         phase, task = _call(process)
+        if process.operation == "start":
+            self._newcomers.add(own)
+        else:
+            self._newcomers = {one for one in self._newcomers if self._clone_of[one[1]] != clone}
         if self._is_promised():
             self._check_turn(own, clone, phase, task)
             self._running[process] = clone, phase, task
@@ -85,6 +91,7 @@ class Notified:
 
     def at_rest(self) -> None:
         """The cluster has nothing left to do."""
+        self._newcomers.clear()
         if self._is_promised() and self._owed:
             raise Violation("N2", f"never told: {sorted(self._owed)}")
 
@@ -111,9 +118,7 @@ class Notified:
         parts = [part for part, name in self._clone_of.items() if name == clone]
         everybody = [(node, part) for node in self._world.names for part in parts]
         healthy = [one for one in everybody if one in self._healthy]
-        # An instance that has started in this round was not there to be told before it.
-        newcomers = {other for _, what, other in self._owed if what == task == "start"}
-        missed = [one for one in healthy if (one, task, own) not in self._announced and one not in newcomers]
+        missed = [one for one in healthy if (one, task, own) not in self._announced and one not in self._newcomers]
         if missed:
             raise Violation("N1", f"{task} of {own} was not announced to {missed}")
         self._unseen.discard((task, own))

@@ -147,6 +147,17 @@ def test_the_checker_finds_a_plan_that_does_not_wait_for_owed_notifications() ->
         rest(world)
 
 
+def test_the_checker_accepts_a_round_that_began_before_it_promised_anything() -> None:
+    world = settled(2)
+    world.cloned.update(("db", "pool"))
+    SequenceWatch(world, [Unit("both", ("db", "pool"), is_clone=True, notifies=True)], ())
+    calls = Calls(world)
+    world.host("n1").agents.slow_ms["db", "start"] = GRACE_MS + 1_000
+    put(world, "primitive db Dummy\nprimitive pool Dummy\ngroup pair db pool\nclone both pair meta notify=true")
+    rest(world)
+    assert calls.of("n1") == calls.of("n1", "pool") == ["start", "post-start"]
+
+
 def test_the_stop_of_an_instance_that_is_fenced_for_its_failure_is_announced() -> None:
     world = cluster(DATABASE.replace("role=Promoted op", "role=Promoted on-fail=fence op"))
     world.boots_fenced = False
