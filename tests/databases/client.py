@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import itertools
-import threading
 import time
-from typing import Self
 
 from tests.databases.connection import Connection, NoAnswer
 from tests.databases.database import Database
 from tests.databases.judge import Write
+from tests.e2e.background import Background
 from tests.e2e.hosts.netns import FLOATING
 
 
@@ -18,29 +17,20 @@ ANSWER_LIMIT_S = 2.0
 """A host without power does not close its connections, so the client has to give them up by itself."""
 
 
-class Client:
+class Client(Background):
     """Tries each number once, and notes it after the answer; a context manager."""
 
     def __init__(self, database: Database) -> None:
+        super().__init__()
         self.writes: list[Write] = []
         self.last_refusal = ""
         self._database = database
-        self._has_ended = threading.Event()
-        self._thread = threading.Thread(target=self._write, daemon=True)
-
-    def __enter__(self) -> Self:
-        self._thread.start()
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self._has_ended.set()
-        self._thread.join()
 
     def was_served(self, since: float) -> bool:
         """Has a write been acknowledged after this moment?"""
         return bool(self.writes) and self.writes[-1].at > since
 
-    def _write(self) -> None:
+    def _work(self) -> None:
         on_its_host = ["nsenter", f"--net=/run/netns/{self._database.stack.network.client}"]
         connection = Connection([*on_its_host, *self._database.remote_client(FLOATING)], ANSWER_LIMIT_S)
         for row in itertools.count(1):

@@ -5,11 +5,12 @@ from __future__ import annotations
 import threading
 from collections.abc import Callable
 from pathlib import Path
-from typing import Self, TypeVar
+from typing import TypeVar
 
 from tests.databases.connection import Connection, NoAnswer
 from tests.databases.database import Database
 from tests.databases.judge import Server, rivals
+from tests.e2e.background import Background
 
 
 LOOK_S = 0.5
@@ -17,25 +18,19 @@ ANSWER_LIMIT_S = 10.0
 T = TypeVar("T")
 
 
-class Servers:
+class Servers(Background):
     """Looks at all servers twice a second, and notes two primaries; a context manager."""
 
     def __init__(self, database: Database) -> None:
+        super().__init__()
         self.rivals: list[tuple[str, str]] = []
         """The pairs of nodes that took writes at the same moment, each without the other."""
         self._database = database
         self._connections: dict[Path, Connection] = {}
         self._asking = threading.Lock()
-        self._has_ended = threading.Event()
-        self._thread = threading.Thread(target=self._watch, daemon=True)
-
-    def __enter__(self) -> Self:
-        self._thread.start()
-        return self
 
     def __exit__(self, *_: object) -> None:
-        self._has_ended.set()
-        self._thread.join()
+        super().__exit__()
         for connection in self._connections.values():
             connection.close()
 
@@ -67,6 +62,6 @@ class Servers:
             except (NoAnswer, OSError):
                 return None
 
-    def _watch(self) -> None:
+    def _work(self) -> None:
         while not self._has_ended.wait(LOOK_S):
             self.look()

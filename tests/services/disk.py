@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import subprocess
-import threading
 from contextlib import suppress
 from pathlib import Path
 from typing import Self
 
+from tests.e2e.background import Background
 from tests.stacks.stack import Stack
 
 
@@ -30,24 +30,15 @@ class Disk:
         subprocess.run(["/usr/sbin/losetup", "--detach", self.device], check=True)
 
 
-class Mounts:
+class Mounts(Background):
     """Watches the mounts of all hosts; a context manager. They share a kernel, so a second mount would go unnoticed."""
 
     def __init__(self, stack: Stack, device: str) -> None:
+        super().__init__()
         self.twice: set[tuple[str, ...]] = set()
         """The hosts that had the device mounted at the same moment."""
         self._stack = stack
         self._device = device
-        self._has_ended = threading.Event()
-        self._thread = threading.Thread(target=self._watch, daemon=True)
-
-    def __enter__(self) -> Self:
-        self._thread.start()
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self._has_ended.set()
-        self._thread.join()
 
     def holders(self) -> tuple[str, ...]:
         """The hosts that have the device mounted."""
@@ -63,6 +54,6 @@ class Mounts:
             return any(line.startswith(f"{self._device} ") for line in mounts.splitlines())
         return False
 
-    def _watch(self) -> None:
+    def _work(self) -> None:
         while not self._has_ended.wait(LOOK_S):
             self.holders()
