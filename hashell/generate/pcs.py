@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from hashell.compat.pcs.options import EVERYWHERE, HARMLESS
 from hashell.compat.pcs.table import rows
 from hashell.generate.markdown import code, example, page, table
 
@@ -30,13 +31,20 @@ _DIFFERENCES: Final = (
 )
 
 
+def _where(option: str) -> str:
+    """The commands that ignore an option."""
+    if option in EVERYWHERE:
+        return "Each command that does not show it"
+    return ", ".join(code(row.path) for row in rows() if option in row.ignored)
+
+
 def pcs_page() -> str:
     """hashell-pcs(7)."""
     by_title: dict[str, list[tuple[str, str]]] = {}
     for row in rows():
         title = _TITLES.get(row.path.split()[0], _REST)
         own = "; ".join(code(part) for part in row.own.split("; ")) if row.function else row.own
-        by_title.setdefault(title, []).append((code(row.usage), own))
+        by_title.setdefault(title, []).append((code(row.synopsis), own))
     parts = (
         "## SYNOPSIS",
         "`hashell pcs [-f FILE] COMMAND …`",
@@ -50,6 +58,10 @@ def pcs_page() -> str:
         ),
         "`hashell pcs resource help` prints the commands for resources, and so on. A command without a counterpart is\n"
         "refused, and you are told what to do instead.",
+        "## OPTIONS",
+        "A command carries out the options that are shown with it below. It refuses other options and surplus words\n"
+        "before anything changes. Only these are ignored:",
+        table(("Option", "Where", "Why"), [(code(name), _where(name), why) for name, why in HARMLESS.items()]),
         "## DIFFERENCES",
         table(("In pcs", "In hashell"), _DIFFERENCES),
         *(part for title, found in by_title.items() for part in (f"## {title}", table(("pcs", "hashell"), found))),

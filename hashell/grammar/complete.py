@@ -178,6 +178,8 @@ def _in_command(command: Command, given: list[Word], partial: str, scope: Scope)
         offers = list(STATEMENTS[command.name](scope, texts))
     else:
         offers = _of_parameter(parameter, texts, scope, is_dashed=partial.startswith("-"))
+    if parameter.kind.is_raw and not partial:
+        offers = [one for one in offers if not one.text.startswith("--")]
     if parameter.kind.is_raw and partial.startswith("--"):
         offers = [*offers, *(Candidate(f"--{one.name}", one.kind.help) for one in command.options)]
     if partial.startswith("-") and not is_value:

@@ -57,7 +57,8 @@ def candidates(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
     offered = [*following, *(one for at in sorted(places) for one in _for_slot(slots[at], scope, given))]
     if any(slots[at].startswith("NAME=") for at in places):
         offered = [*unused(_settings(row.path, scope, given), given), *offered]
-    return offered or [Hint("", f"usage: {row.usage}")]
+    options = [Candidate(name) for name in sorted(row.carried_out - {"-f", *given})]
+    return [*(offered or [Hint("", f"usage: {row.synopsis}")]), *options]
 
 
 def _settings(path: str, scope: Scope, given: tuple[str, ...]) -> list[Candidate]:

@@ -24,7 +24,10 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
     """One line: the words behind the command, the options, the configuration, and the installed agents."""
 
     words: tuple[str, ...] = ()
-    options: Mapping[str, str] = {}
+    given: Mapping[str, str] = {}
+    """The options of the line that the command has to carry out. `has` and `value` read them."""
+    declared: frozenset[str] = frozenset()
+    """All options that the command's row says it carries out."""
     cib: Cib = Cib()
     agents: AgentSource
     is_file: bool = False
@@ -46,12 +49,17 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
 
     def has(self, option: str) -> bool:
         """Was this option given?"""
-        return option in self.options
+        return self.value(option) is not None
+
+    def value(self, option: str) -> str | None:
+        """The value of an option, empty for a flag; None if it was not given."""
+        assert option in self.declared, f"the command's row does not declare {option}"
+        return self.given.get(option)
 
     @property
     def is_forced(self) -> bool:
         """Was --force given?"""
-        return "--force" in self.options
+        return self.has("--force")
 
 
 class Changed(msgspec.Struct, frozen=True):

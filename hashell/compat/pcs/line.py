@@ -28,6 +28,9 @@ _FLAGS: Final = frozenset(
         "--expired",
         "--force",
         "--full",
+        "--fullhelp",
+        "--future",
+        "--groups",
         "--help",
         "--hide-inactive",
         "--interactive",
@@ -38,6 +41,7 @@ _FLAGS: Final = frozenset(
         "--no-default-ops",
         "--no-expire-check",
         "--no-keys-sync",
+        "--no-stop",
         "--no-strict",
         "--no-watchdog-validation",
         "--nodesc",
@@ -45,6 +49,7 @@ _FLAGS: Final = frozenset(
         "--overwrite",
         "--pacemaker",
         "--promoted",
+        "--quiet",
         "--safe",
         "--show-secrets",
         "--simulate",
@@ -53,6 +58,7 @@ _FLAGS: Final = frozenset(
         "--strict",
         "--version",
         "--wait",
+        "--yes",
     ]
 )
 _VALUED: Final = frozenset(
@@ -108,7 +114,9 @@ def parse(argv: Iterable[str]) -> Line:
         elif name in _VALUED or name in ("-f", "-u", "-p"):
             if not equals and not rest:
                 raise BadOption(f"option {name} requires argument")
-            options[name] = value if equals else rest.pop(0)
+            value = value if equals else rest.pop(0)
+            if options.setdefault(name, value) != value:
+                raise PcsRefused(f"{name} can only be used once")
         else:
             raise BadOption(f"option {word} not recognized" if not name else f"option {name} must not have an argument")
     return Line(tuple(words), options)

@@ -89,7 +89,7 @@ def utilization(job: Job) -> Reply:
 
 
 def _listed(job: Job, field: str, title: str) -> Shown:
-    wanted, name = job.words[:1], job.options.get("--name")
+    wanted, name = job.words[:1], job.value("--name")
     found = [title]
     for node in job.cib.nodes:
         sets: tuple[AttributeSet, ...] = getattr(node, field)

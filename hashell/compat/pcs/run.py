@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from hashell.compat.pacemaker.cluster import LiveCluster
 from hashell.compat.pcs.job import Changed, Function, Job, Own, Shown
 from hashell.compat.pcs.line import WAIT, Line, parse
+from hashell.compat.pcs.options import HARMLESS, admitted
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashell.compat.pcs.table import Row, find, next_words, rows
 from hashell.configuration.checks import check_change
@@ -35,14 +36,25 @@ _HELP: Final = "help"
 def run(session: Session, words: tuple[str, ...]) -> Outcome:
     """Carry out a line of pcs. `-f FILE` works on a CIB file in place of the cluster."""
     line = parse(words)
-    if "--help" in line.options or _HELP in line.words[1:2] or line.words[:1] == (_HELP,) or not line.words:
-        return usage(tuple(word for word in line.words if word != _HELP)[:1])
+    if line.options.keys() & {"--help", "--fullhelp"} or _HELP in line.words[:2] or not line.words:
+        return usage(tuple(word for word in line.words if word != _HELP))
     session.options.is_script = True  # pcs does not ask either.
+    found = find(line.words)
+    if found is None:
+        raise PcsRefused(f"there is no command 'pcs {' '.join(line.words[:2])}'\n{usage(line.words[:1]).text}")
+    row, rest = found
+    if not row.function:
+        raise PcsRefused(f"hashell has no counterpart for 'pcs {row.path}'. Instead: {row.own}")
+    with _advised(row):
+        return _carried_out(session, row, Line(rest, admitted(row, rest, line.options)))
+
+
+def _carried_out(session: Session, row: Row, line: Line) -> Outcome:
     path = line.options.get("-f")
     if path is None:
-        return _carried_out(session, line)
+        return _done(session, row, line)
     notes: list[str] = []
-    outcome = _carried_out(_on_file(session, path, notes), line)
+    outcome = _done(_on_file(session, path, notes), row, line)
     return replace(outcome, warnings=(*notes, *outcome.warnings)) if isinstance(outcome, Message) else outcome
 
 
@@ -63,19 +75,15 @@ def _on_file(session: Session, path: str, notes: list[str]) -> Session:
     return made
 
 
-def _carried_out(session: Session, line: Line) -> Outcome:
-    found = find(line.words)
-    if found is None:
-        raise PcsRefused(f"there is no command 'pcs {' '.join(line.words[:2])}'\n{usage(line.words[:1]).text}")
-    row, rest = found
-    if not row.function:
-        raise PcsRefused(f"hashell has no counterpart for 'pcs {row.path}'. Instead: {row.own}")
+@contextmanager
+def _advised(row: Row) -> Iterator[None]:
+    """Put hashell's own command below a refusal."""
     try:
-        return _done(session, row, line, rest)
+        yield
     except PcsUsage as wrong:
         if not str(wrong):
-            raise PcsUsage(f"{row.usage}\n{_advice(row)}") from None
-        raise PcsRefused(f"{wrong}\nUsage: {row.usage}\n{_advice(row)}") from None
+            raise PcsUsage(f"{row.synopsis}\n{_advice(row)}") from None
+        raise PcsRefused(f"{wrong}\nUsage: {row.synopsis}\n{_advice(row)}") from None
     except PcsRefused as refusal:
         raise PcsRefused(f"{refusal}\n{_advice(row)}") from None
     except EditRefused as refusal:
@@ -86,10 +94,11 @@ def _advice(row: Row) -> str:
     return f"{OWN}{row.own}"
 
 
-def _done(session: Session, row: Row, line: Line, rest: tuple[str, ...]) -> Outcome:
+def _done(session: Session, row: Row, line: Line) -> Outcome:
     job = Job(
-        words=rest,
-        options=line.options,
+        words=line.words,
+        given=line.options,
+        declared=row.carried_out,
         cib=session.applied().cib,
         agents=session.agents,
         is_file=not session.client.has_cluster and not session.shadow,
@@ -170,8 +179,13 @@ def _waiting(session: Session, line: Line) -> Iterator[None]:
     yield
 
 
-def usage(family: tuple[str, ...]) -> Listing:
-    """The commands of pcs, or of one family, with hashell's own for each."""
+def usage(words: tuple[str, ...]) -> Listing:
+    """The commands of pcs, or of one family, with hashell's own for each; or one command with its options."""
+    family, found = words[:1], find(words)
+    if words[1:] and found is not None and found[0].function:
+        row = found[0]
+        ignored = (f"{name} is ignored. {HARMLESS[name]}" for name in sorted(row.ignored))
+        return Listing(text="\n".join((f"Usage: {row.synopsis}", *ignored, _advice(row))), language="text")
     chosen = [row for row in rows() if not family or row.path.split()[:1] == list(family)]
     if not chosen or not family:
         names = " ".join(next_words(()))

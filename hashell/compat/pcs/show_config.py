@@ -96,11 +96,12 @@ def _operations(primitive: Primitive) -> list[str]:
 
 def everything(job: Job) -> Shown:
     """`config`: all of it."""
+    job = replace(job, declared=job.declared | {"--all", "--defaults", "--full"})  # The parts ask for their options.
     parts = (
         ("Resources:", config(job)),
         ("Stonith Devices:", _chosen(job, is_device)),
         ("Fencing Levels:", Shown("\n".join(level_lines(job.cib)))),
-        ("", show_constraints.everything(replace(job, options={"--full": ""}))),
+        ("", show_constraints.everything(replace(job, given={"--full": ""}))),
         ("", alerts.shown(job)),
         ("Resources Defaults:", defaults.RESOURCE.listed(job)),
         ("Operations Defaults:", defaults.OPERATION.listed(job)),

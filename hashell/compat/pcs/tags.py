@@ -49,7 +49,7 @@ def update(job: Job) -> Changed:
     if not isinstance(found, Tag):
         raise PcsRefused(f"tag '{names[0]}' does not exist")
     _check_members(job, added)
-    beside = job.options.get("--before", job.options.get("--after"))
+    beside = job.value("--before") or job.value("--after")
     strangers = [f"'{one}'" for one in gone if one not in found.members]
     known = [f"'{one}'" for one in added if one in found.members]
     if strangers:

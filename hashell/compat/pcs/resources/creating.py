@@ -51,7 +51,7 @@ def create(job: Job) -> Changed:
         case "bundle":
             cib = _in_bundle(cib, name, joined(given, "bundle"))
         case "--group":
-            cib = into_group(cib, job.options["--group"], (name,), job)
+            cib = into_group(cib, job.value("--group") or "", (name,), job)
         case _ if job.has("--before") or job.has("--after"):
             raise PcsRefused("you cannot use --before or --after without --group")
         case _:
@@ -91,7 +91,7 @@ def create_device(job: Job) -> Changed:
     made = _primitive(job, name, agent, known, given, "stonith")
     cib = apply(job.cib, (Put(_disabled(made) if job.has("--disabled") else made),))
     if job.has("--group"):
-        cib = into_group(cib, job.options["--group"], (name,), job)
+        cib = into_group(cib, job.value("--group") or "", (name,), job)
     return Changed(cib, told)
 
 

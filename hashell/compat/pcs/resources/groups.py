@@ -18,7 +18,7 @@ def into_group(cib: Cib, name: str, members: tuple[str, ...], job: Job) -> Cib:
     found = cib.find(name)
     if found is not None and not isinstance(found, Group):
         raise PcsRefused(f"'{name}' is not a group")
-    before, after = job.options.get("--before"), job.options.get("--after")
+    before, after = job.value("--before"), job.value("--after")
     if before is not None and after is not None:
         raise PcsRefused("you cannot specify both --before and --after")
     beside = before if before is not None else after
