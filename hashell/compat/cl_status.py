@@ -10,11 +10,33 @@ from hashell.compat.run import ERROR, Answer
 from hashell.compat.services import services
 from hashell.errors import Unreachable
 from hashell.session import Session
-from hashelld.agents.shims.options import Known, Options, OptionsRefused
+from hashelld.agents.shims.options import (
+    ANY,
+    HELP,
+    Command,
+    Known,
+    Options,
+    OptionsRefused,
+)
 
 
 OPTIONS: Final = Known(
-    flags={"m": "for-people", "n": "normal", "v": "verbose", "h": "help"}, valued={}, maybe={"p": "ping"}
+    flags={"for-people": "-m", "normal": "-n", "ping": "-p", "verbose": "-v", HELP: "-h --help"},
+    commands={
+        "hbstatus": Command(("verbose",), {"for-people": "the answer is a sentence anyway"}),
+        "listnodes": Command(("for-people", "normal", "ping", "verbose")),
+        **dict.fromkeys(("nodestatus", "nodetype"), Command(("for-people",), words=1)),
+        "rscstatus": Command(("for-people",)),
+        "": Command(words=ANY),
+    },
+    usual="",
+    not_offered={
+        "listhblinks hblinkstatus": "use hashell cluster links",
+        "clientstatus": "use hashell node show",
+        "hbparameter": "use hashell cluster status --json",
+        "nodeweight": "use hashell node utilization NODE show",
+        "nodesite": "use hashell node attribute NODE show",
+    },
 )
 USAGE: Final = """Usage: cl_status [-m] SUB-COMMAND
 hbstatus              whether the cluster runs on this machine
@@ -24,27 +46,17 @@ nodetype NODE         normal or ping
 rscstatus             which resources this node holds: all, local, foreign or none
 """
 WRONG_ARGUMENT: Final = 11
-INSTEAD: Final = {
-    "listhblinks": "cluster links",
-    "hblinkstatus": "cluster links",
-    "clientstatus": "node show",
-    "hbparameter": "cluster status --json",
-    "nodeweight": "node utilization NODE show",
-    "nodesite": "node attribute NODE show",
-}
 
 
 def answer(session: Session, options: Options) -> Answer:
     """Answer a call of cl_status."""
-    command = options.arguments[0] if options.arguments else ""
-    if not command or "help" in options:
+    command = options.command
+    if not command and options.arguments:
+        return Answer(err=f"cl_status: ERROR: {options.arguments[0]}: invalid sub-command.\n", code=WRONG_ARGUMENT)
+    if command in ("", HELP):
         return Answer(USAGE)
-    if command in INSTEAD:
-        return Answer(err=f"cl_status: {command} is not offered: use hashell {INSTEAD[command]}.\n", code=ERROR)
     if command == "hbstatus":
         return _running(session, options)
-    if command not in ("listnodes", "nodestatus", "nodetype", "rscstatus"):
-        return Answer(err=f"cl_status: ERROR: {command}: invalid sub-command.\n", code=WRONG_ARGUMENT)
     try:
         nodes = _nodes(session)
         if command == "listnodes":
@@ -86,9 +98,9 @@ def _list(nodes: dict[str, tuple[str, str]], options: Options) -> Answer:
 
 
 def _of_node(command: str, nodes: dict[str, tuple[str, str]], options: Options) -> Answer:
-    if len(options.arguments) < 2:
+    if not options.arguments:
         raise OptionsRefused("Not enough parameters.")
-    name = options.arguments[1]
+    name = options.arguments[0]
     if name not in nodes:
         return Answer(err="Error. May be due to incorrect node name\n", code=WRONG_ARGUMENT)
     state, kind = nodes[name]

@@ -13,14 +13,28 @@ from hashell.compat.members import Member, cman_members
 from hashell.compat.run import ERROR, Answer
 from hashell.compat.services import Service, services
 from hashell.session import Session
-from hashelld.agents.shims.options import Known, Options
+from hashelld.agents.shims.options import (
+    HELP,
+    NOT_READ,
+    Command,
+    Known,
+    Options,
+)
 from hashelld.cib.xml.tree import Element, text_of
 from hashelld.model.ids import NodeId
 
 
 OPTIONS: Final = Known(
-    flags={"I": "own", "Q": "quorum", "v": "version", "x": "xml", "l": "long", "f": "fast", "h": "help", "?": "help"},
-    valued={"m": "member", "s": "service", "i": "interval"},
+    flags={"own": "-I", "quorum": "-Q", "version": "-v", "xml": "-x", "long": "-l", "fast": "-f", HELP: "-h -? --help"},
+    valued={"member": "-m", "service": "-s"},
+    commands={
+        "": Command(("member", "service", "long")),
+        "xml": Command(("member", "service"), {"long": NOT_READ}),
+        **dict.fromkeys(("own", "quorum"), Command()),
+    },
+    usual="",
+    harmless={"fast": "every answer comes from this node"},
+    not_offered={"-i": "use hashell mon, or watch clustat"},
 )
 USAGE: Final = """usage: clustat [-I] [-l] [-m MEMBER] [-Q] [-s SERVICE] [-v] [-x]
     -I            print the number of this node
@@ -40,8 +54,6 @@ def answer(session: Session, options: Options) -> Answer:
     """Answer a call of clustat."""
     if "help" in options:
         return Answer(USAGE)
-    if "interval" in options:
-        return Answer(err="clustat: -i is not offered: use hashell mon, or watch clustat.\n", code=ERROR)
     if "version" in options:
         return Answer(f"clustat version {VERSION}\n")
     status = session.status()

@@ -12,7 +12,12 @@ from hashell.compat.services import Service, services
 from hashell.errors import HashellError
 from hashell.run import run_line
 from hashell.session import Session
-from hashelld.agents.shims.options import Known, Options
+from hashelld.agents.shims.options import (
+    HELP,
+    Command,
+    Known,
+    Options,
+)
 from hashelld.cib.properties import properties
 from hashelld.model.ids import NodeId
 
@@ -31,8 +36,14 @@ _ACTIONS: Final = {
 _MOVES: Final = ("r", "M")
 _LOCKS: Final = {"l": ("maintenance on", "locked"), "u": ("maintenance off", "unlocked")}
 OPTIONS: Final = Known(
-    flags={"l": "l", "S": "S", "u": "u", "v": "version", "q": "quiet", "F": "domain", "h": "help", "?": "help"},
-    valued={**{letter: letter for letter in _ACTIONS}, "m": "member", "n": "member"},
+    flags={"l": "-l", "S": "-S", "u": "-u", "version": "-v", "quiet": "-q", "domain": "-F", HELP: "-h -? --help"},
+    valued={**{letter: f"-{letter}" for letter in _ACTIONS}, "member": "-m -n"},
+    commands={
+        "e": Command(("member", "quiet"), {"domain": "the constraints always choose the node"}),
+        **dict.fromkeys(_MOVES, Command(("member", "quiet"))),
+        **dict.fromkeys("dsRZU", Command(("quiet",), {"member": "it only names the member that gets the request"})),
+        **dict.fromkeys("luS", Command(("quiet",))),
+    },
 )
 USAGE: Final = """usage: clusvcadm -e SERVICE [-m MEMBER]    start it, on this member
        clusvcadm -d SERVICE                stop it until it is enabled again
@@ -59,10 +70,9 @@ def answer(session: Session, options: Options) -> Answer:
     if "S" in options:
         is_locked = properties(session.applied().cib).is_in_maintenance
         return _quiet(Answer(f"Resource groups {'locked' if is_locked else 'unlocked'}\n"), options)
-    letter = next((one for one in _ACTIONS if one in options), "")
-    if not letter or "help" in options:
+    if options.command == HELP:
         return Answer(USAGE, code=ERROR)
-    return _quiet(_act(session, letter, options), options)
+    return _quiet(_act(session, options.command, options), options)
 
 
 def _quiet(answer: Answer, options: Options) -> Answer:

@@ -11,12 +11,41 @@ from hashell.compat.members import Member, cman_members
 from hashell.compat.run import ERROR, Answer
 from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
-from hashelld.agents.shims.options import Known, Options, OptionsRefused
+from hashelld.agents.shims.options import (
+    ANY,
+    HELP,
+    NO_LOG,
+    Command,
+    Known,
+    Options,
+    OptionsRefused,
+)
 
 
 OPTIONS: Final = Known(
-    flags={"a": "addresses", "q": "quorate", "h": "help", "V": "version", "w": "wait"},
-    valued={"n": "node", "F": "format", "t": "timeout", "e": "expected", "v": "votes", "r": "config", "d": "debug"},
+    flags={"quorate": "-q", HELP: "-h --help", "release": "-V", "waits": "-w"},
+    valued={"node": "-n", "format": "-F", "timeout": "-t", "debug": "-d"},
+    commands={
+        "status": Command(),
+        "nodes": Command(("node", "format")),
+        "version": Command(),
+        "wait": Command(("quorate", "timeout"), {"waits": "the command waits anyway"}),
+        "release": Command(),
+        "": Command(words=ANY),
+    },
+    usual="",
+    harmless={"debug": NO_LOG},
+    not_offered={
+        "join": "use hashell cluster start",
+        "leave": "use hashell cluster stop",
+        "kill": "use hashell node fence NODE",
+        "expected -e": "use hashell cluster quorum votes, or cluster quorum force-start if the others are gone",
+        "votes -v": "use hashell cluster quorum votes NODE NUMBER",
+        "services": "use hashell status",
+        "debug": "use hashell history log",
+        "-a": "use hashell cluster links",
+        "-r": "a commit is at once on all nodes",
+    },
 )
 USAGE: Final = """usage: cman_tool status
        cman_tool nodes [-n NODE] [-F id,name,type,votes,exp,state]
@@ -24,43 +53,28 @@ USAGE: Final = """usage: cman_tool status
        cman_tool wait [-q] [-t SECONDS]
 """
 RELEASE: Final = "6.2.0"
-INSTEAD: Final = {
-    "join": "cluster start",
-    "leave": "cluster stop",
-    "kill": "node fence NODE",
-    "expected": "cluster quorum votes, or cluster quorum force-start if the other nodes are gone for good",
-    "votes": "cluster quorum votes NODE NUMBER",
-    "services": "status",
-    "debug": "history log",
-}
 TIMED_OUT: Final = 2
 
 
 def answer(session: Session, options: Options) -> Answer:
     """Answer a call of cman_tool."""
-    if "version" in options:
-        return Answer(f"cman_tool {RELEASE} (hashell)\n")
-    operation = options.arguments[0] if options.arguments else ""
-    if "help" in options:
-        return Answer(USAGE)
-    if operation in INSTEAD:
-        text = f"cman_tool: {operation} is not offered: use hashell {INSTEAD[operation]}.\n"
-        return Answer(err=text, code=ERROR)
-    match operation:
+    match options.command:
+        case "release":
+            return Answer(f"cman_tool {RELEASE} (hashell)\n")
+        case "help":
+            return Answer(USAGE)
         case "status":
             return Answer("".join(f"{line}\n" for line in _status(session)))
         case "nodes":
             return Answer("".join(f"{line}\n" for line in _nodes(session, options)))
-        case "version" if "config" not in options:
-            return Answer(f"{RELEASE} config {session.status().version.serial}\n")
         case "version":
-            return Answer(err="cman_tool: version -r is not offered: a commit is at once on all nodes.\n", code=ERROR)
+            return Answer(f"{RELEASE} config {session.status().version.serial}\n")
         case "wait":
             return _wait(session, options)
-        case "":
+        case _ if not options.arguments:
             return Answer(err="cman_tool: no operation specified\n", code=ERROR)
         case _:
-            return Answer(err=f"cman_tool: unknown option {operation}\n", code=ERROR)
+            return Answer(err=f"cman_tool: unknown option {options.arguments[0]}\n", code=ERROR)
 
 
 def _status(session: Session) -> Iterator[str]:
@@ -94,7 +108,7 @@ def _needed(session: Session) -> int:
 
 def _nodes(session: Session, options: Options) -> Iterator[str]:
     wanted, form = options.value("node"), options.value("format")
-    if "addresses" in options or "addr" in (form or "").split(","):
+    if "addr" in (form or "").split(","):
         raise OptionsRefused("addresses are not offered: use hashell cluster links")
     if form is None:
         yield "Node  Sts   Inc   Joined               Name"

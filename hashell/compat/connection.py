@@ -7,6 +7,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from hashell.client.connect import choose, connect
+from hashell.compat.variables import file_of
 from hashell.errors import Refused
 from hashell.options import Options
 from hashell.session import Session
@@ -16,7 +17,7 @@ from hashell.settings import prefer
 def session_here(options: Options | None = None, ask_user: Callable[[str], bool] | None = None) -> Session:
     """A session with the cluster of this machine, or with the CIB file that CIB_file names."""
     prefer(os.environ)
-    file = os.environ.get("CIB_file") or None  # noqa: SIM112 - Pacemaker's own name
+    file = file_of(os.environ) or None
     if file and not Path(file).exists():
         raise Refused(f"CIB_file names {file}, which does not exist.")
     options = options or Options(yes=True, wait=True)

@@ -12,8 +12,8 @@ from hashell.session import Session
 
 
 _PLACES: Final = {
-    "corosync-quorumtool": ("corosync", "quorum"),
-    "corosync-cfgtool": ("corosync", "links"),
+    "corosync-quorumtool": ("corosync_quorumtool", "answer"),
+    "corosync-cfgtool": ("corosync_cfgtool", "answer"),
     "clustat": ("clustat", "answer"),
     "clusvcadm": ("clusvcadm", "answer"),
     "cman_tool": ("cman_tool", "answer"),

@@ -12,11 +12,16 @@ from hashell.errors import Refused
 from hashell.outcomes import Message
 from hashell.run import run_line
 from hashell.session import Session
-from hashelld.agents.shims.options import Known, Options
+from hashelld.agents.shims.options import (
+    HELP,
+    Command,
+    Known,
+    Options,
+)
 from hashelld.model.ids import NodeId
 
 
-OPTIONS: Final = Known(flags={"help": "help", "h": "help"}, valued={})
+OPTIONS: Final = Known(flags={HELP: "-h --help"}, commands={"": Command(words=1)}, usual="")
 _PARTS: Final = ("all", "foreign", "local", "failback")
 
 
@@ -32,7 +37,7 @@ def take_over(session: Session, options: Options) -> Answer:
 
 def _change_over(session: Session, options: Options, program: str, *, is_takeover: bool) -> Answer:
     part = options.arguments[0] if options.arguments else "all"
-    if "help" in options or part not in _PARTS or len(options.arguments) > 1:
+    if "help" in options or part not in _PARTS:
         return Answer(err=f"usage: {program} [{'|'.join(_PARTS)}]\n", code=ERROR)
     own, other = session.status().node, _other(session, program)
     source, target = (other, own) if is_takeover else (own, other)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import sys
 from importlib import import_module
 from typing import Final
@@ -9,6 +10,7 @@ from typing import Final
 import msgspec
 
 from hashelld.agents.shims.options import OptionsRefused, read_options
+from hashelld.agents.shims.parse import about
 
 
 OK: Final = 0
@@ -52,7 +54,10 @@ def run_tool(module: str, function: str, cluster: object, words: tuple[str, ...]
     """
     tool = import_module(f"hashell.compat.{module}")
     try:
-        answer: Answer = getattr(tool, function)(cluster, read_options(words, tool.OPTIONS))
+        options = read_options(words, tool.OPTIONS, is_agent=bool(os.environ.get("OCF_RESOURCE_INSTANCE")))
+        if module.startswith("pacemaker.") and (told := about(module.rpartition(".")[2], tool.OPTIONS, options)):
+            return Answer(told.out)
+        answer: Answer = getattr(tool, function)(cluster, options)
     except OptionsRefused as refusal:
         raise BadOptions(str(refusal), getattr(tool, "USAGE", "")) from None
     return answer

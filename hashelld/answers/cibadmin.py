@@ -5,22 +5,40 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from hashelld.agents.shims.options import Known, Options, OptionsRefused
+from hashelld.agents.shims.declared import COMMON, VERBOSE
+from hashelld.agents.shims.options import (
+    Command,
+    Known,
+    Options,
+    OptionsRefused,
+)
 from hashelld.agents.shims.requests import NO_SUCH, NOT_FOUND, FixedAnswer
 from hashelld.cib.rights.xpath import XPathRefused, parse_xpath, selects
 from hashelld.cib.xml.tree import Element, text_of
 
 
+_INPUT: Final = ("text", "file", "pipe")
 CIBADMIN: Final = Known(
-    flags={"Q": "query", "query": "query", "C": "create", "create": "create", "M": "modify", "modify": "modify"}
-    | {"R": "replace", "replace": "replace", "D": "delete", "delete": "delete", "P": "patch", "patch": "patch"}
-    | {"d": "delete-all", "delete-all": "delete-all", "c": "may-create", "allow-create": "may-create"}
-    | {"p": "pipe", "xml-pipe": "pipe", "n": "no-children", "no-children": "no-children", "e": "path"}
-    | {"node-path": "path", "l": "local", "local": "local", "s": "sync", "sync-call": "sync", "f": "force"}
-    | {"force": "force", "V": "verbose", "verbose": "verbose"},
-    valued={"X": "text", "xml-text": "text", "x": "file", "xml-file": "file", "o": "scope", "scope": "scope"}
-    | {"A": "xpath", "xpath": "xpath", "t": "timeout", "timeout": "timeout", "N": "node", "node": "node"}
-    | {"U": "user", "user": "user"},
+    flags=COMMON
+    | {"query": "--query -Q", "create": "--create -C", "modify": "--modify -M", "replace": "--replace -R"}
+    | {"delete": "--delete -D", "patch": "--patch -P", "delete-all": "--delete-all -d"}
+    | {"may-create": "--allow-create -c", "pipe": "--xml-pipe -p", "no-children": "--no-children -n"}
+    | {"path": "--node-path -e", "local": "--local -l", "sync": "--sync-call -s", "force": "--force -f"},
+    valued={"text": "--xml-text -X", "file": "--xml-file -x", "scope": "--scope -o", "xpath": "--xpath -A"}
+    | {"timeout": "--timeout -t", "node": "--node -N"},
+    commands={
+        "query": Command(
+            ("scope", "xpath", "no-children", "path"), dict.fromkeys(("local", "node"), "all nodes have the same CIB")
+        ),
+        "create": Command((*_INPUT, "scope")),
+        "modify": Command((*_INPUT, "scope", "may-create")),
+        "replace": Command(_INPUT, {"scope": "the XML names its place"}),
+        "patch": Command(_INPUT),
+        **dict.fromkeys(("delete", "delete-all"), Command((*_INPUT, "xpath"), {"scope": "the XML names its place"})),
+    },
+    harmless=VERBOSE
+    | {"sync": "every call waits", "force": "nothing asks for it", "timeout": "every call has a limit"},
+    not_offered={"--user -U": "run the command as that user"},
 )
 
 

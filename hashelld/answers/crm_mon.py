@@ -5,7 +5,15 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
-from hashelld.agents.shims.options import Known, Options, OptionsRefused
+from hashelld.agents.shims.declared import COMMON, VERBOSE
+from hashelld.agents.shims.options import (
+    NO_LOG,
+    NOT_READ,
+    Command,
+    Known,
+    Options,
+    OptionsRefused,
+)
 from hashelld.agents.shims.parse import RELEASE
 from hashelld.answers.crm_mon_text import Display, as_text
 from hashelld.answers.crm_mon_xml import as_xml
@@ -14,18 +22,29 @@ from hashelld.cib.xml.tree import Element, text_of
 from hashelld.policy.state.situation import Situation
 
 
+_DISPLAY: Final = (
+    *("format", "xml", "html", "output", "include", "exclude", "node", "resource", "by-node", "inactive", "failcounts"),
+    *("operations", "timing", "tickets", "fencing", "bans", "attributes", "hide-headers", "detail", "brief"),
+)
 MON: Final = Known(
-    flags={"1": "once", "one-shot": "once", "X": "xml", "as-xml": "xml", "r": "inactive", "inactive": "inactive"}
-    | {"n": "by-node", "group-by-node": "by-node", "f": "failcounts", "failcounts": "failcounts"}
-    | {"A": "attributes", "show-node-attributes": "attributes", "D": "hide-headers", "hide-headers": "hide-headers"}
-    | {"d": "daemonize", "daemonize": "daemonize", "N": "plain", "disable-ncurses": "plain", "o": "operations"}
-    | {"operations": "operations", "t": "timing", "timing-details": "timing", "c": "tickets", "tickets": "tickets"}
-    | {"R": "detail", "show-detail": "detail", "b": "brief", "brief": "brief", "Q": "quiet", "quiet": "quiet"}
-    | {"V": "verbose", "verbose": "verbose", "s": "simple", "simple-status": "simple"},
-    valued={"output-as": "format", "output-to": "output", "h": "html", "as-html": "html", "i": "interval"}
-    | {"interval": "interval", "p": "pid", "pid-file": "pid", "I": "include", "include": "include", "U": "exclude"}
-    | {"exclude": "exclude", "node": "node", "resource": "resource"},
-    maybe={"m": "fencing", "fence-history": "fencing", "L": "bans", "neg-locations": "bans"},
+    flags=COMMON
+    | {"once": "--one-shot -1", "xml": "--as-xml -X", "inactive": "--inactive -r", "by-node": "--group-by-node -n"}
+    | {"failcounts": "--failcounts -f", "attributes": "--show-node-attributes -A", "hide-headers": "--hide-headers -D"}
+    | {"daemonize": "--daemonize -d", "plain": "--disable-ncurses -N", "operations": "--operations -o"}
+    | {"timing": "--timing-details -t", "tickets": "--tickets -c", "detail": "--show-detail -R", "brief": "--brief -b"}
+    | {"quiet": "--quiet -Q", "simple": "--simple-status -s"},
+    valued={"format": "--output-as", "output": "--output-to", "html": "--as-html -h", "interval": "--interval -i"}
+    | {"pid": "--pid-file -p", "include": "--include -I", "exclude": "--exclude -U", "node": "--node"}
+    | {"resource": "--resource"},
+    maybe={"fencing": "--fence-history -m", "bans": "--neg-locations -L"},
+    commands={
+        "once": Command(_DISPLAY, {"interval": "the state is printed once"}),
+        "daemonize": Command((*_DISPLAY, "interval", "pid")),
+        "simple": Command(("output",), dict.fromkeys(("once", *_DISPLAY), NOT_READ)),
+    },
+    usual="once",
+    harmless=VERBOSE | {"quiet": NO_LOG, "plain": "there is no full screen"},
+    forgives_agents=True,
 )
 _ALL: Final = frozenset({"summary", "nodes", "resources", "attributes", "operations", "failcounts", "failures", "bans"})
 _USUAL: Final = frozenset({"summary", "nodes", "resources", "failures"})

@@ -6,8 +6,8 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashelld.agents.shims.options import OptionsRefused, read_options
-from hashelld.agents.shims.parse import RESOURCE
+from hashelld.agents.shims.declared import RESOURCE
+from hashelld.agents.shims.options import HELP, VERSION, OptionsRefused, read_options
 from hashelld.agents.shims.requests import FixedAnswer, Slot
 from hashelld.answers import cibadmin, crm_mon, crm_resource
 from hashelld.answers.resource_values import value_answer
@@ -91,7 +91,7 @@ class Snapshot:
 
     def _monitor(self, words: tuple[str, ...]) -> FixedAnswer | None:
         options = read_options(words, crm_mon.MON)
-        if "daemonize" in options or "output" in options or crm_mon.form_of(options) == "html":
+        if options.command in (HELP, VERSION, "daemonize") or "output" in options or crm_mon.form_of(options) == "html":
             return None
         situation = self._observed()  # Not the shared one: the search for bans changes it.
         text = crm_mon.rendered(situation, options, lambda: self._change, _UPDATED)

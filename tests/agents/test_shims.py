@@ -130,7 +130,7 @@ def test_other_commands(line, wish):
         ("crm_node", "Must specify a command"),
         ("crm_resource -r vm -p cpu", "supply a value"),
         ("crm_resource -r vm -g cpu stray", "Unexpected argument 'stray'"),
-        ("crm_resource -r vm", "supports only"),
+        ("crm_resource -r vm", "Must specify a command"),
     ],
 )
 def test_invalid_command_lines_are_usage_errors(line, message):

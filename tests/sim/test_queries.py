@@ -125,7 +125,7 @@ def test_a_value_is_inherited_but_set_in_the_resource_itself() -> None:
 
 
 @pytest.mark.parametrize(
-    "line", ["crm_mon -d -h page", "crm_mon --output-to=x", "crm_mon --wrong", "cibadmin -C -p", "crm_resource -C -W"]
+    "line", ["crm_mon -d -h page", "crm_mon --output-to=x", "crm_mon --wrong", "cibadmin -C -p", "crm_resource -C"]
 )
 def test_files_changes_and_mistakes_are_left_to_the_shell(line: str) -> None:
     world = settled(1)

@@ -8,13 +8,20 @@ from typing import Final
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.pacemaker.xml_changes import difference_of
 from hashell.compat.run import ERROR, INVALID, Answer, ToolFailed
-from hashelld.agents.shims.options import Known, Options
+from hashelld.agents.shims.declared import VERBOSE, WITH_H
+from hashelld.agents.shims.options import (
+    Command,
+    Known,
+    Options,
+)
 from hashelld.cib.xml.tree import Element, XmlRefused, read_tree, text_of
 
 
 OPTIONS: Final = Known(
-    flags={"u": "no-version", "no-version": "no-version", "c": "cib", "cib": "cib", "V": "verbose"},
-    valued={"o": "old", "original": "old", "n": "new", "new": "new"},
+    flags=WITH_H | {"no-version": "--no-version -u", "cib": "--cib -c"},
+    valued={"old": "--original -o", "new": "--new -n"},
+    commands={"new": Command(("old",))},
+    harmless=VERBOSE | dict.fromkeys(("no-version", "cib"), "a patch has no versions, and cibadmin asks for none"),
 )
 
 

@@ -6,7 +6,13 @@ from typing import Final
 
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.run import USAGE, Answer, ToolFailed
-from hashelld.agents.shims.options import Known, Options
+from hashelld.agents.shims.declared import ATTRIBUTE_FLAGS, COMMON, VERBOSE
+from hashelld.agents.shims.options import (
+    SILENT,
+    Command,
+    Known,
+    Options,
+)
 from hashelld.model.duration import parse_duration
 from hashelld.model.history import fail_count_name
 from hashelld.model.ids import NodeId, ResourceId
@@ -15,19 +21,22 @@ from hashelld.wire.client import Cleanup
 
 
 OPTIONS: Final = Known(
-    flags={"G": "query", "query": "query", "get-value": "query", "D": "delete", "delete": "delete"}
-    | {"delete-attr": "delete", "q": "quiet", "Q": "quiet", "quiet": "quiet", "V": "verbose", "verbose": "verbose"},
-    valued={"r": "resource", "resource": "resource", "resource-id": "resource", "n": "operation"}
-    | {"operation": "operation", "I": "interval", "interval": "interval", "N": "node", "node": "node", "U": "node"}
-    | {"uname": "node", "v": "value", "attr-value": "value"},
+    flags=COMMON | ATTRIBUTE_FLAGS,
+    valued={"resource": "--resource -r --resource-id", "operation": "--operation -n", "interval": "--interval -I"}
+    | {"node": "--node -N -U --uname", "value": "--attr-value -v"},
+    commands={
+        "query": Command(("resource", "node", "operation", "interval", "quiet")),
+        **dict.fromkeys(("delete", "value"), Command(("resource", "node"), {"quiet": SILENT})),
+    },
+    harmless=VERBOSE,
 )
 
 
 def answer(cluster: Cluster, options: Options) -> Answer:
     """Print the count of an operation, or the sum of all; or clear the resource's failures."""
-    is_clearing = "delete" in options or options.value("value") == "0"
-    if not is_clearing and "query" not in options:
-        raise ToolFailed(USAGE, "must specify a command")
+    is_clearing = options.command != "query"
+    if options.value("value") not in (None, "0"):
+        raise ToolFailed(USAGE, "a fail count can only be set to 0")
     name = options.value("resource")
     if not name:
         raise ToolFailed(USAGE, "resource name required")

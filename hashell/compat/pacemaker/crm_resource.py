@@ -7,8 +7,9 @@ import os
 from hashell.client.refresh import refresh
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.run import EXISTS, NOT_FOUND, USAGE, Answer, ToolFailed
+from hashelld.agents.shims.declared import RESOURCE
 from hashelld.agents.shims.options import Options
-from hashelld.agents.shims.parse import RESOURCE, resource_request
+from hashelld.agents.shims.parse import resource_request
 from hashelld.agents.shims.requests import FixedAnswer, ForShell, Get
 from hashelld.answers.crm_resource import CHANGES, named, query
 from hashelld.answers.resource_values import value_answer

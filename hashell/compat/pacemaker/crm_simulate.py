@@ -7,16 +7,23 @@ from typing import Final
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.run import Answer
 from hashell.planning.changes import changes_of, steps_of
-from hashelld.agents.shims.options import Known, Options
+from hashelld.agents.shims.declared import VERBOSE, WITH_H
+from hashelld.agents.shims.options import (
+    Command,
+    Known,
+    Options,
+)
 from hashelld.answers.crm_mon_text import Display, as_text
 from hashelld.model.score import INFINITY
 from hashelld.policy.plan import Plan
 
 
 OPTIONS: Final = Known(
-    flags={"L": "live", "live-check": "live", "s": "scores", "show-scores": "scores", "S": "run", "simulate": "run"}
-    | {"R": "run", "run": "run", "V": "verbose", "verbose": "verbose", "Q": "quiet", "quiet": "quiet"},
-    valued={},
+    flags=WITH_H
+    | {"live": "--live-check -L", "scores": "--show-scores -s", "run": "--run -R --simulate -S", "quiet": "--quiet -Q"},
+    commands={"live": Command(("scores",))},
+    usual="live",
+    harmless=VERBOSE | {"run": "the transition is always shown", "quiet": "the rest of the output is the same"},
 )
 
 

@@ -6,15 +6,25 @@ from typing import Final
 
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.run import OK, USAGE, Answer, ToolFailed
-from hashelld.agents.shims.options import Known, Options
+from hashelld.agents.shims.declared import ATTRIBUTE_FLAGS, ATTRIBUTE_VALUES, BY_NAME, COMMON, VERBOSE
+from hashelld.agents.shims.options import (
+    SILENT,
+    Command,
+    Known,
+    Options,
+)
 from hashelld.wire.client import AgentAsk, AgentTold
 
 
 OPTIONS: Final = Known(
-    flags={"G": "query", "query": "query", "get-value": "query", "D": "delete", "delete": "delete"}
-    | {"delete-attr": "delete", "q": "quiet", "Q": "quiet", "quiet": "quiet", "V": "verbose", "verbose": "verbose"},
-    valued={"v": "update", "update": "update", "attr-value": "update", "N": "node", "node": "node", "U": "node"}
-    | {"uname": "node", "l": "lifetime", "lifetime": "lifetime", "i": "id", "id": "id", "attr-id": "id"},
+    flags=COMMON | ATTRIBUTE_FLAGS,
+    valued=ATTRIBUTE_VALUES,
+    commands={
+        "query": Command(("node", "lifetime", "quiet")),
+        **dict.fromkeys(("update", "delete"), Command(("node", "lifetime"), {"quiet": SILENT})),
+    },
+    usual="query",
+    harmless=VERBOSE | {"id": BY_NAME},
 )
 _LIFETIMES: Final = ("forever", "reboot")
 

@@ -9,7 +9,12 @@ from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.run import ERROR, INVALID, Answer, ToolFailed
 from hashell.errors import Refused
 from hashell.files import read_file
-from hashelld.agents.shims.options import Known, Options
+from hashelld.agents.shims.declared import WITH_H
+from hashelld.agents.shims.options import (
+    Command,
+    Known,
+    Options,
+)
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import Diagnostic
 from hashelld.cib.verify.configuration import verify
@@ -19,8 +24,10 @@ from hashelld.cib.xml.tree import XmlRefused, read_tree
 
 
 OPTIONS: Final = Known(
-    flags={"L": "live", "live-check": "live", "p": "pipe", "xml-pipe": "pipe", "V": "verbose", "verbose": "verbose"},
-    valued={"x": "file", "xml-file": "file", "X": "text", "xml-text": "text"},
+    flags=WITH_H | {"live": "--live-check -L", "pipe": "--xml-pipe -p"},
+    valued={"file": "--xml-file -x", "text": "--xml-text -X"},
+    commands=dict.fromkeys(("live", "file", "text", "pipe", ""), Command(("verbose",))),
+    usual="",
 )
 
 

@@ -5,14 +5,20 @@ from __future__ import annotations
 from typing import Final
 
 from hashell.compat.pacemaker.cluster import Cluster
-from hashell.compat.run import NOT_CONNECTED, USAGE, Answer, ToolFailed
-from hashelld.agents.shims.options import Known, Options
+from hashell.compat.run import NOT_CONNECTED, Answer, ToolFailed
+from hashelld.agents.shims.declared import VERBOSE, WITH_H
+from hashelld.agents.shims.options import (
+    Command,
+    Known,
+    Options,
+)
 
 
 OPTIONS: Final = Known(
-    flags={"D": "dc", "dc_lookup": "dc", "N": "nodes", "nodes": "nodes", "q": "quiet", "quiet": "quiet"}
-    | {"V": "verbose", "verbose": "verbose", "B": "shell", "bash-export": "shell"},
-    valued={"S": "status", "status": "status", "t": "timeout", "timeout": "timeout"},
+    flags=WITH_H | {"dc": "--dc_lookup -D", "nodes": "--nodes -N", "quiet": "--quiet -q"},
+    valued={"status": "--status -S", "timeout": "--timeout -t"},
+    commands={"status": Command(("quiet",)), "dc": Command(("quiet",)), "nodes": Command()},
+    harmless=VERBOSE | {"timeout": "this node answers at once, also for the others"},
 )
 
 
@@ -26,8 +32,6 @@ def answer(cluster: Cluster, options: Options) -> Answer:
         return Answer(f"{status.dc}\n" if is_quiet else f"Designated Controller is: {status.dc or 'not yet elected'}\n")
     if "nodes" in options:
         return Answer("".join(f"member node: {node.node} ({node.node})\n" for node in status.nodes))
-    if name is None:
-        raise ToolFailed(USAGE, "Must specify a command option")
     if not any(node.node == name and node.online for node in status.nodes):
         raise ToolFailed(NOT_CONNECTED, f"No reply received from controller of {name}")
     state = "S_NOT_DC" if name != status.dc else "S_IDLE" if status.phase == "idle" else "S_TRANSITION_ENGINE"

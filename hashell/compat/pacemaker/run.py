@@ -8,10 +8,14 @@ import sys
 from hashell.client.one_shot import OneShotClient
 from hashell.compat.pacemaker.cluster import Cluster, LiveCluster
 from hashell.compat.run import USAGE, Answer, BadOptions, ToolFailed, complaint, print_answer, run_tool
+from hashell.compat.variables import file_of
+from hashell.errors import Refused
 from hashell.options import Options
 from hashell.session import Session
 from hashelld.agents import shims
-from hashelld.agents.shims.parse import VERSION
+from hashelld.agents.shims.parse import understand
+from hashelld.agents.shims.requests import Ban, Set
+from hashelld.wire.client import AgentAsk, AgentTold
 
 
 def run(socket: str, name: str, words: tuple[str, ...], file: str = "") -> Answer:
@@ -31,14 +35,11 @@ def _cluster_of(socket: str, file: str = "") -> Cluster:
 
 def answered(cluster: Cluster, name: str, words: tuple[str, ...]) -> Answer:
     """The answer to a command line for this cluster."""
-    if name in shims.ASKED and name != "crm_resource":
-        text = f"{name}: not offered for a file (CIB_file): use hashell --cib FILE node attribute, or configure.\n"
-        return Answer(err=text, code=USAGE)
-    if name not in (*shims.SHOWN, "crm_resource"):
+    if name not in (*shims.SHOWN, *shims.ASKED):
         return complaint(name, "hashell does not have this command", USAGE)
-    if any(word in ("--version", "-$") for word in words):
-        return Answer(VERSION)
     try:
+        if name in shims.ASKED and _is_for_daemon(name, words):
+            return _of_daemon(cluster, name, words)
         return run_tool(f"pacemaker.{name}", "answer", cluster, words)
     except BadOptions as refusal:
         return complaint(name, refusal, USAGE)
@@ -46,8 +47,27 @@ def answered(cluster: Cluster, name: str, words: tuple[str, ...]) -> Answer:
         return complaint(name, failure, failure.code)
 
 
+def _is_for_daemon(name: str, words: tuple[str, ...]) -> bool:
+    return name != "crm_resource" or isinstance(understand((name, *words), _instance()), Set | Ban)
+
+
+def _of_daemon(cluster: Cluster, name: str, words: tuple[str, ...]) -> Answer:
+    """Calls that the daemon answers come here if a variable had to be looked at."""
+    if cluster.status() is None:
+        raise ToolFailed(USAGE, "not offered for a file (CIB_file): use hashell --cib FILE configure.")
+    told = cluster.ask(AgentAsk(words=(name, *words), resource=_instance()))
+    return Answer(told.out, told.err, told.code) if isinstance(told, AgentTold) else Answer()
+
+
+def _instance() -> str:
+    return os.environ.get("OCF_RESOURCE_INSTANCE", "")
+
+
 def main() -> int:
     """Print the answer and return the exit code."""
     _, socket, name, *words = sys.argv
-    answer = run(socket, name, tuple(words), os.environ.get("CIB_file", ""))  # noqa: SIM112 - Pacemaker's own name
-    return print_answer(answer)
+    try:
+        file = file_of(os.environ)
+    except Refused as refusal:
+        return print_answer(complaint(name, refusal, USAGE))
+    return print_answer(run(socket, name, tuple(words), file))

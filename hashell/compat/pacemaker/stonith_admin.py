@@ -8,7 +8,13 @@ from typing import Final
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.run import ERROR, USAGE, Answer, ToolFailed
 from hashell.retry import Clock, NotYet, wait_until
-from hashelld.agents.shims.options import Known, Options
+from hashelld.agents.shims.declared import COMMON, VERBOSE
+from hashelld.agents.shims.options import (
+    NO_LOG,
+    Command,
+    Known,
+    Options,
+)
 from hashelld.cib.xml.tree import Element, text_of
 from hashelld.model.duration import parse_duration
 from hashelld.model.ids import NodeId
@@ -16,11 +22,22 @@ from hashelld.wire.client import NODE_LEVEL, Fenced, FenceNode, StatusIs
 
 
 OPTIONS: Final = Known(
-    flags={"V": "verbose", "verbose": "verbose", "q": "quiet", "quiet": "quiet", "L": "devices"}
-    | {"list-registered": "devices", "c": "cleanup", "cleanup": "cleanup", "b": "broadcast", "broadcast": "broadcast"},
-    valued={"B": "reboot", "reboot": "reboot", "F": "fence", "fence": "fence", "C": "confirm", "confirm": "confirm"}
-    | {"H": "history", "history": "history", "h": "last", "last": "last", "t": "timeout", "timeout": "timeout"}
-    | {"tag": "tag", "tolerance": "tolerance", "y": "delay", "delay": "delay", "output-as": "format"},
+    flags=COMMON | {"quiet": "--quiet -q", "broadcast": "--broadcast -b"},
+    valued={"reboot": "--reboot -B", "fence": "--fence -F", "confirm": "--confirm -C", "history": "--history -H"}
+    | {"last": "--last -h", "timeout": "--timeout -t", "tag": "--tag -T", "tolerance": "--tolerance"}
+    | {"format": "--output-as"},
+    commands={
+        **dict.fromkeys(("reboot", "fence"), Command(("timeout", "tolerance"))),
+        "confirm": Command(),
+        **dict.fromkeys(("history", "last"), Command(("format",))),
+    },
+    harmless=VERBOSE
+    | {
+        "quiet": NO_LOG,
+        "tag": "it only labels lines of the log",
+        "timeout": "the daemon answers at once",
+        "broadcast": "all nodes have the same history",
+    },
 )
 LIMIT_MS: Final = 120_000
 

@@ -6,7 +6,8 @@ from collections.abc import Callable
 from typing import Final
 
 from hashelld.agents.shims import CLUSTER_MAP
-from hashelld.agents.shims.options import Known, Options, OptionsRefused, read_options
+from hashelld.agents.shims.declared import ATTRIBUTE, MASTER, NODE, RESOURCE, UPDATER
+from hashelld.agents.shims.options import HELP, Known, Options, OptionsRefused, read_options, usage_of
 from hashelld.agents.shims.requests import (
     NOT_FOUND,
     USAGE,
@@ -31,61 +32,6 @@ RELEASE: Final = "2.1.8"
 VERSION: Final = f"Pacemaker {RELEASE} (hashell)\n"
 _ON, _FOR_EVER = "reboot", "forever"
 
-_EVERYWHERE: Final = {"$": "version", "version": "version", "V": "verbose", "verbose": "verbose", "?": "help",
-                      "h": "help", "help": "help"}  # fmt: skip
-
-_ATTRIBUTE: Final = Known(
-    flags=_EVERYWHERE
-    | {"G": "query", "query": "query", "get-value": "query", "D": "delete", "delete": "delete"}
-    | {"delete-attr": "delete", "q": "quiet", "Q": "quiet", "quiet": "quiet", "z": "utilization"}
-    | {"utilization": "utilization", "!": "inhibit", "inhibit-policy-engine": "inhibit"},
-    valued={"n": "name", "name": "name", "attr-name": "name", "i": "id", "id": "id", "attr-id": "id", "s": "set"}
-    | {"set-name": "set", "v": "update", "update": "update", "attr-value": "update", "d": "default"}
-    | {"default": "default", "l": "lifetime", "lifetime": "lifetime", "N": "node", "U": "node", "node": "node"}
-    | {"uname": "node", "t": "type", "type": "type"},
-    maybe={"p": "promotion", "promotion": "promotion"},
-)
-_MASTER: Final = Known(flags=_ATTRIBUTE.flags, valued=_ATTRIBUTE.valued | {"r": "promotion", "resource": "promotion"})
-_UPDATER: Final = Known(
-    flags=_EVERYWHERE
-    | {"Q": "query", "query": "query", "D": "delete", "delete": "delete", "R": "refresh", "refresh": "refresh"}
-    | {"Y": "delay-only", "update-delay": "delay-only", "A": "all", "all": "all", "p": "private"}
-    | {"private": "private", "q": "quiet", "quiet": "quiet"},
-    valued={"n": "name", "name": "name", "U": "update", "v": "update", "update": "update", "B": "update"}
-    | {"update-both": "update", "d": "delay", "delay": "delay", "s": "set", "set": "set", "N": "node"}
-    | {"node": "node", "l": "lifetime", "lifetime": "lifetime", "S": "set"},
-)
-_NODE: Final = Known(
-    flags=_EVERYWHERE
-    | {"n": "name", "name": "name", "i": "id", "cluster-id": "id", "l": "list", "list": "list", "p": "partition"}
-    | {"partition": "partition", "q": "quorum", "quorum": "quorum", "Q": "quiet", "quiet": "quiet"},
-    valued={"N": "name-for", "name-for-id": "name-for"},
-)
-RESOURCE: Final = Known(
-    flags=_EVERYWHERE
-    | {"Q": "quiet", "quiet": "quiet", "z": "utilization", "utilization": "utilization", "m": "meta"}
-    | {"meta": "meta", "B": "ban", "ban": "ban", "f": "force", "force": "force", "W": "locate", "locate": "locate"}
-    | {
-        "O": "operations",
-        "list-operations": "operations",
-        "o": "all-operations",
-        "list-all-operations": "all-operations",
-    }
-    | {"L": "list", "list": "list", "l": "raw", "list-raw": "raw", "C": "cleanup", "cleanup": "cleanup"}
-    | {"R": "refresh", "refresh": "refresh", "F": "fail", "fail": "fail", "M": "move", "move": "move"}
-    | {"U": "clear", "clear": "clear", "un-move": "clear", "un-migrate": "clear", "wait": "wait", "restart": "restart"},
-    valued={"r": "resource", "resource": "resource", "g": "get", "get-parameter": "get", "p": "set"}
-    | {"set-parameter": "set", "d": "delete", "delete-parameter": "delete", "v": "value", "N": "node"}
-    | {"parameter-value": "value", "node": "node", "H": "node", "host-uname": "node", "t": "type"}
-    | {"resource-type": "type"},
-    takes_arguments=False,
-)
-_SHOWN: Final = (
-    *("locate", "operations", "all-operations", "list", "raw"),
-    *("cleanup", "refresh", "fail", "move", "clear", "wait", "restart"),
-)
-"""What the shell answers."""
-
 _LIFETIMES: Final = {_ON: Place.STATUS, _FOR_EVER: Place.NODES}
 _PLACES: Final = _LIFETIMES | {
     "status": Place.STATUS,
@@ -93,6 +39,14 @@ _PLACES: Final = _LIFETIMES | {
     "crm_config": Place.CRM_CONFIG,
     "rsc_defaults": Place.RSC_DEFAULTS,
     "op_defaults": Place.OP_DEFAULTS,
+}
+_FACTS: Final = {
+    "name": Fact.NAME,
+    "id": Fact.NUMBER,
+    "name-for": Fact.NAME_OF,
+    "list": Fact.LIST,
+    "partition": Fact.MEMBERS,
+    "quorum": Fact.QUORUM,
 }
 
 
@@ -106,12 +60,17 @@ def understand(words: tuple[str, ...], resource: str = "") -> ToolRequest:
         return _refused(program or "command", "hashell does not have this command")
     known, read = reader
     try:
-        options = read_options(words[1:], known)
-        if "help" in options:
-            return FixedAnswer(out=f"{program}: see Pacemaker's manual page; hashell supports only what agents use\n")
-        return FixedAnswer(out=VERSION) if "version" in options else read(options, resource)
+        options = read_options(words[1:], known, is_agent=bool(resource))
+        return about(program, known, options) or read(options, resource)
     except OptionsRefused as refusal:
         return _refused(program, str(refusal))
+
+
+def about(program: str, known: Known, options: Options) -> FixedAnswer | None:
+    """The answer to `--help` or `--version`; None for other commands."""
+    if options.command == HELP:
+        return FixedAnswer(out=usage_of(program, known))
+    return FixedAnswer(out=VERSION) if options.command == "version" else None
 
 
 def _refused(program: str, text: str) -> FixedAnswer:
@@ -153,11 +112,14 @@ def _place(options: Options, *, is_score: bool) -> Place:
         raise OptionsRefused(f"'{lifetime}' is not a lifetime: use reboot or forever")
     if section is not None and section not in _PLACES:
         raise OptionsRefused(f"agents may not change the section '{section}' of the configuration")
+    # Two names of one option, of which the last counts: `-t reboot` is also common.
+    given = [_PLACES[value or ""] for name, value in options.given if name in ("lifetime", "type")]
     if "utilization" in options:
+        if given and given[-1] is not Place.NODES:
+            raise OptionsRefused("utilization is a permanent value of a node: leave out --lifetime and --type")
         return Place.NODE_UTILIZATION
-    given = section if lifetime is None else lifetime  # Two names of one option: `-t reboot` is also common.
-    if given is not None:
-        return _PLACES[given]
+    if given:
+        return given[-1]
     if is_score:
         return Place.STATUS
     return Place.NODES if "node" in options else Place.CRM_CONFIG
@@ -176,7 +138,7 @@ def _master(options: Options, resource: str) -> ToolRequest:
         return Set(slot=slot, value=options.value("update"))
     if "delete" in options:
         return Set(slot=slot, value=None)
-    return Get(slot=slot, style=Style.PLAIN if "quiet" in options else Style.SCOPED)
+    return Get(slot=slot, style=Style.PLAIN if "quiet" in options else Style.SCOPED, default=options.value("default"))
 
 
 def _updater(options: Options, _resource: str) -> ToolRequest:
@@ -191,7 +153,7 @@ def _updater(options: Options, _resource: str) -> ToolRequest:
         delay_ms = _delay_ms(options.value("delay"))
         return Set(slot=slot, value=options.value("update"), delay_ms=delay_ms, is_private=is_private)
     if "delete" in options:
-        return Set(slot=slot, value=None, is_private=is_private)
+        return Set(slot=slot, value=None)
     return Get(slot=slot, style=Style.QUOTED, is_everywhere="all" in options)
 
 
@@ -203,24 +165,12 @@ def _delay_ms(text: str | None) -> Millis:
 
 
 def _node(options: Options, _resource: str) -> ToolRequest:
-    if "name-for" in options:
-        return Tell(Fact.NAME_OF, options.value("name-for") or "")
-    facts = {
-        "partition": Fact.MEMBERS,
-        "list": Fact.LIST,
-        "quorum": Fact.QUORUM,
-        "id": Fact.NUMBER,
-        "name": Fact.NAME,
-    }
-    for option, fact in facts.items():
-        if option in options:
-            return Tell(fact)
-    raise OptionsRefused("Must specify a command")
+    return Tell(_FACTS[options.command], options.value("name-for") or "")
 
 
 def resource_request(options: Options, resource: str) -> ToolRequest:
     """What the options of `crm_resource` ask for."""
-    if any(option in options for option in _SHOWN):
+    if options.command not in ("get", "set", "delete", "ban"):
         return ForShell()
     resource = options.value("resource") or resource
     if not resource:
@@ -228,23 +178,18 @@ def resource_request(options: Options, resource: str) -> ToolRequest:
     if "ban" in options:
         return Ban(resource, options.value("node") or "")
     place = Place.UTILIZATION if "utilization" in options else Place.META if "meta" in options else Place.PARAMS
-    for option in ("get", "set", "delete"):
-        if option not in options:
-            continue
-        slot = Slot(place=place, name=options.value(option) or "", owner=resource)
-        if option == "get":
-            return Get(slot=slot, style=Style.PLAIN)
-        value = options.value("value") if option == "set" else None
-        if option == "set" and value is None:
-            raise OptionsRefused("You need to supply a value with the -v option")
-        return Set(slot=slot, value=value)
-    raise OptionsRefused("hashell supports only -g, -p, -d and --ban here")
+    slot = Slot(place=place, name=options.value(options.command) or "", owner=resource)
+    if "get" in options:
+        return Get(slot=slot, style=Style.PLAIN)
+    if "set" in options and "value" not in options:
+        raise OptionsRefused("You need to supply a value with the -v option")
+    return Set(slot=slot, value=options.value("value"))
 
 
 _READERS: Final[dict[str, tuple[Known, Callable[[Options, str], ToolRequest]]]] = {
-    "crm_attribute": (_ATTRIBUTE, _attribute),
-    "crm_master": (_MASTER, _master),
-    "attrd_updater": (_UPDATER, _updater),
-    "crm_node": (_NODE, _node),
+    "crm_attribute": (ATTRIBUTE, _attribute),
+    "crm_master": (MASTER, _master),
+    "attrd_updater": (UPDATER, _updater),
+    "crm_node": (NODE, _node),
     "crm_resource": (RESOURCE, resource_request),
 }

@@ -14,6 +14,8 @@ from _socket import AF_UNIX, SOCK_STREAM, socket
 OK, ERROR, USAGE, DISCONNECTED = 0, 1, 64, 102
 QUERIED = ("crm_mon", "cibadmin")
 """The shell can answer every call of these commands (`shims.QUERIED`); the daemon is only the quicker way."""
+ELSEWHERE = ("CIB_shadow", "CIB_user", "CIB_server", "CIB_port")
+"""With one of these variables the call is not meant for this daemon as it is. The shell carries it out or refuses."""
 DOCUMENT_BYTES_MAX = 900_000
 """A larger CIB does not fit into a request."""
 LIMIT_S = 10.0
@@ -169,9 +171,9 @@ def variable(name: str) -> str:
 
 
 def request_for(words: tuple[str, ...]) -> dict[str, object] | None:
-    """The request; None if the shell has to answer, because the command is for a file or another time zone."""
+    """The request; None if the shell has to answer, because the command is for another CIB or time zone."""
     request: dict[str, object] = {"type": "agent", "words": list(words), "resource": variable("OCF_RESOURCE_INSTANCE")}
-    if words[0] in QUERIED and variable("TZ"):
+    if any(map(variable, ELSEWHERE)) or (words[0] in QUERIED and variable("TZ")):
         return None
     file = variable("CIB_file")
     if not file:

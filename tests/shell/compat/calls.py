@@ -112,7 +112,7 @@ CMAN = (
     Call("cman_tool -V", "cman_tool 6.2.0 (hashell)\n"),
     Call("cman_tool wait -q -t 5"),
     Call("cman_tool wait -t soon", code=1, err="is not an integer"),
-    Call("cman_tool version -r", code=1, err="Missing argument for -r"),
+    Call("cman_tool version -r", code=1, err="a commit is at once on all nodes"),
     Call("cman_tool version -r 7", code=1, err="a commit is at once on all nodes"),
     Call("cman_tool leave remove", code=1, err="use hashell cluster stop"),
     Call("cman_tool join", code=1, err="use hashell cluster start"),
