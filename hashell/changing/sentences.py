@@ -140,8 +140,9 @@ def deed_of(request: wire.Request) -> str:
             return f"probe {resource or 'all resources'} on {node or 'all nodes'} again, and clear the failures"
         case wire.Cleanup(resource=resource, node=node):
             return f"clear the failures of {resource or 'all resources'} on {node or 'all nodes'}, and probe again"
-        case wire.FenceNode(node=node, confirm=confirm):
-            return f"tell the cluster that {node} is powered off" if confirm else f"have {node} fenced"
+        case wire.FenceNode(node=node, confirm=confirm, operation=operation):
+            how = {"off": " and left off", "reboot": " and rebooted"}.get(operation, "")
+            return f"tell the cluster that {node} is powered off" if confirm else f"have {node} fenced{how}"
         case wire.SetAttribute():
             return _setting(request)
         case wire.SetTicket(ticket=ticket, is_granted=None):

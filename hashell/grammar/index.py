@@ -66,7 +66,7 @@ resource promote hashell.commands.resource.start_stop
   Allow a promotable clone to have promoted instances.
 resource refresh hashell.commands.resource.failures
   Probe where resources run, and clear their failures.
-resource restart hashell.commands.resource.start_stop
+resource restart hashell.commands.resource.restart
   Stop a resource, wait until it is stopped, and start it again.
 resource scores hashell.commands.resource.show
   Show each node's score for each resource; `resource why` explains how a score is made up.

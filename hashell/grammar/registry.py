@@ -57,6 +57,7 @@ LEVELS: Final[dict[str, Level]] = {
         help="start, stop, move and clean up what the cluster runs",
         modules=(
             "hashell.commands.resource.start_stop",
+            "hashell.commands.resource.restart",
             "hashell.commands.resource.show",
             "hashell.commands.resource.tree",
             "hashell.commands.resource.move",

@@ -394,6 +394,7 @@ class Node:
             ends_itself=self.self_fencing.ends_itself,
             timings=state.settings.timings_digest,
             shares_attributes=True,
+            chooses_fencing=True,
         )
         if content != self._beat:
             self._beat = content

@@ -68,11 +68,16 @@ class Cleanup(msgspec.Struct, frozen=True, tag="cleanup"):
     """Without a resource: also those that have not failed. An older daemon drops this; see `Done.is_refreshed`."""
 
 
+FENCE_OPERATIONS: Final = ("off", "reboot")
+
+
 class FenceNode(msgspec.Struct, frozen=True, tag="fence"):
     """Fence a node. With `confirm`, no device is called: the administrator confirms that it is off. Answer: `Done`."""
 
     node: NodeId
     confirm: bool = False
+    operation: str = ""
+    """One of `FENCE_OPERATIONS`, in place of stonith-action. An older daemon drops this: see `can_choose_fencing`."""
 
 
 class ChangeQuorum(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="change-quorum"):
@@ -319,6 +324,8 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     """The incidents that are not over or ended in the last day, the oldest first."""
     can_acknowledge: bool = False
     """The answering daemon takes `Acknowledge`."""
+    can_choose_fencing: bool = False
+    """The answering daemon obeys `FenceNode.operation`, or refuses the request."""
     notices: tuple[str, ...] = ()
     """Warnings: `history lost`, a hashelld.toml that disagrees with the electorate, missing privileges…"""
     watchdog: WatchdogStatus | None = None

@@ -33,6 +33,8 @@ class BeatContent(msgspec.Struct, frozen=True, array_like=True):
     """Digest of the timings alone."""
     shares_attributes: bool = False
     """The daemon knows the messages of `wire.attributes`."""
+    chooses_fencing: bool = False
+    """The daemon obeys `FenceNode.operation`."""
 
 
 class Beat(msgspec.Struct, frozen=True, array_like=True):

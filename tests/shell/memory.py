@@ -78,6 +78,7 @@ class MemoryClient:
             wall_ms=NOON_MS,
             daemon_version="0.1.0",
             can_acknowledge=True,
+            can_choose_fencing=True,
         )
         self.pid: int | None = 100
         self.path = SOCKET_DEFAULT

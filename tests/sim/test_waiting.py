@@ -8,9 +8,11 @@ from hashell.errors import Failed, Refused, TimedOut
 from hashell.planning.wait import settle
 from hashell.run import run_line
 from hashell.session import Session
+from hashelld.cib.edit import Put
 from hashelld.model.ids import NodeId
-from hashelld.wire.client import Cleanup
+from hashelld.wire.client import Answer, Cleanup, MakeCommit, Request
 from tests.sim.checks.witness import SimClient, runs_on
+from tests.sim.configuration import primitive
 from tests.sim.scenarios.steps import other, resource_of, settled, starts
 from tests.sim.world import SimWorld
 
@@ -175,6 +177,52 @@ def test_a_resource_that_is_not_managed_is_not_restarted(world: SimWorld, line: 
     say(world, f"{line} --wait")
     with pytest.raises(Refused, match=r"(disk|service) is not managed"):
         say(world, "resource restart stack")
+
+
+def with_proxies(world: SimWorld) -> int:
+    """Add a clone of a group; returns the time at which it runs on all nodes."""
+    world.cloned |= {"proxy", "log"}
+    world.committed("n1", Put(primitive("proxy")), Put(primitive("log")))
+    say(world, "configure group pair proxy log")
+    say(world, "configure clone proxies pair --wait")
+    return world.timeline.now + 1
+
+
+@pytest.mark.parametrize("name", ["proxies", "proxy"])
+def test_one_instance_of_a_clone_is_restarted(world: SimWorld, name: str) -> None:
+    began, before = with_proxies(world), world.known_cib
+    world.run(10)
+    say(world, f"pcs resource restart {name} n2")
+    assert starts(world, "proxy", began) == starts(world, "log", began) == ["n2"]
+    assert world.known_cib == before
+
+
+def test_an_instance_that_does_not_start_again_is_an_error(world: SimWorld) -> None:
+    with_proxies(world)
+    world.host("n2").agents.broken.add(("proxy", "start"))
+    with pytest.raises(Failed, match=r"start failed.* on n2"):
+        say(world, "resource restart proxies n2")
+    with pytest.raises(Refused, match="proxies does not run on n2"):
+        say(world, "resource restart proxies n2")
+
+
+def test_the_ban_of_a_restart_ends_by_itself_if_the_shell_is_gone(world: SimWorld) -> None:
+    class Dying(SimClient):
+        """Its connection ends with the first commit."""
+
+        is_gone = False
+
+        def ask(self, request: Request, timeout_ms: int = 10_000) -> Answer:
+            if self.is_gone:
+                raise KeyboardInterrupt
+            self.is_gone = isinstance(request, MakeCommit)
+            return super().ask(request, timeout_ms)
+
+    with_proxies(world)
+    with pytest.raises(KeyboardInterrupt):
+        run_line(Session(Dying(world, NodeId("n1"))), "resource restart proxies n2 --wait 10s")
+    world.until(lambda: "n2" not in runs_on(world, "proxy"), what="it has stopped")
+    world.until(lambda: "n2" in runs_on(world, "proxy"), 90_000, "it runs again")
 
 
 def test_without_fencing_a_lost_node_does_not_make_commands_fail() -> None:

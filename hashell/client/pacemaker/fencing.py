@@ -25,7 +25,7 @@ def fence(request: wire.FenceNode, cib: Cib, timeout_ms: int) -> wire.Answer:
         if ended.code != cli.OK:
             return wire.Refused("invalid", f"Pacemaker did not accept the confirmation: {cli.reason(ended)}")
         return wire.Done(f"{node} is confirmed as powered off.")
-    is_off = properties(cib).fence_operation == "off"
+    is_off = (request.operation or properties(cib).fence_operation) == "off"
     command = ("stonith_admin", "--fence" if is_off else "--reboot", node)
     process = cli.begin(command)
     began_s = time.monotonic()

@@ -4,46 +4,67 @@ from __future__ import annotations
 
 from typing import Annotated
 
+from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import NodeRef, flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome, Table
 from hashell.planning.fencing import await_off
 from hashell.session import Session
 from hashell.views.times import local_time
+from hashelld.cib.properties import properties
 from hashelld.wire.client import Done, FenceNode
 
 
 Confirm = Annotated[bool, flag("confirm that the node is powered off; no device is called")]
+Off = Annotated[bool, flag("power the node off and leave it off, whatever stonith-action says")]
+Reboot = Annotated[bool, flag("restart the node, whatever stonith-action says")]
 
 
 @command(
     "node",
     "fence",
     destroys=True,
-    examples=("node fence node2", "node fence node2 --wait 1min", "node fence node2 --confirm"),
+    examples=("node fence node2", "node fence node2 --off --wait 1min", "node fence node2 --confirm"),
     remote=True,
 )
-def node_fence(session: Session, node: NodeRef, *, confirm: Confirm = False) -> Outcome:
+def node_fence(
+    session: Session, node: NodeRef, *, confirm: Confirm = False, off: Off = False, reboot: Reboot = False
+) -> Outcome:
     """Fence a node: it is powered off or restarted, even if it runs resources.
 
     With --confirm no device is called: you confirm that the node is powered off. If it is not, its resources will run
     on two nodes at once. With --wait, the command ends when the node is off, or fails with the reason of the device.
     The cluster then tries again.
     """
+    if confirm + off + reboot > 1:
+        raise Usage("Give only one of --confirm, --off and --reboot.")
+    operation = "off" if off else "reboot" if reboot else ""
+    if operation:
+        _check_choice(session, node, operation)
     if confirm:
         question = f"Is {node} really powered off? If it still runs, its resources will be active on two nodes."
     else:
         question = f"Fence {node}? All resources that it runs are interrupted."
-    request = FenceNode(node, confirm=confirm)
+    request = FenceNode(node, confirm=confirm, operation=operation)
     session.intend(requests=(request,), question=question)
     before = session.status() if session.options.wait else None
     done = session.expect(request, Done)
     if before is not None and not confirm:
-        by = await_off(session, node, before)
+        by = await_off(session, node, before, operation)
         text = f"{node} is off, by {by}." if by else f"{node} is off."
         return Message(text=text, data={"node": node, "confirmed": False, "device": by})
     fallback = f"{node} is confirmed as powered off." if confirm else f"{node} is being fenced."
     return Message(text=done.text or fallback, data={"node": node, "confirmed": confirm})
+
+
+def _check_choice(session: Session, node: str, operation: str) -> None:
+    """An older daemon would drop the operation, and do what stonith-action says."""
+    usual = properties(session.applied().cib).fence_operation
+    if operation != usual and not session.status().can_choose_fencing:
+        raise Refused(
+            f"This hashelld is older, and fences only by stonith-action ({usual}). Upgrade it, or call a device "
+            f"yourself: node power {node} off"
+        )
 
 
 @command(

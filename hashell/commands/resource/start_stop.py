@@ -1,18 +1,18 @@
-"""`resource start`, `stop`, `restart`, `promote`, `demote`, `manage` and `unmanage`."""
+"""`resource start`, `stop`, `promote`, `demote`, `manage` and `unmanage`."""
 
 from __future__ import annotations
 
 from msgspec.structs import replace
 
 from hashell.configuration.objects import carry_out, resource_of, settle, with_meta
-from hashell.errors import Failed, Refused
+from hashell.errors import Refused
 from hashell.grammar.kinds import OnOff, ResourceRef, Wait
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.session import Session
 from hashell.status.overview import active_nodes, instances, whereabouts
 from hashelld.cib.document import Cib
-from hashelld.cib.edit import Edit, Put, apply
+from hashelld.cib.edit import Edit
 from hashelld.cib.resources import containers_of, is_promotable, members_of
 from hashelld.model.history import Role
 from hashelld.model.ids import ResourceId
@@ -67,42 +67,6 @@ def resource_demote(session: Session, resource: ResourceRef, *, wait: Wait = Fal
     _check_promotable(session, resource)
     session.meant_to_stop = frozenset((resource,))
     return _set_role(session, (resource,), "Unpromoted", "is to be demoted", wait=wait)
-
-
-@command("resource", "restart", stops=True, examples=("resource restart web",), remote=True)
-def resource_restart(session: Session, resource: ResourceRef) -> Outcome:
-    """Stop a resource, wait until it is stopped, and start it again.
-
-    The target-role is restored afterwards, even if something fails. A resource that is not managed is refused.
-    """
-    if not session.client.has_cluster:
-        raise Refused(f"{session.client.name} is not a cluster: nothing runs there that could be restarted.")
-    cib = session.applied().cib
-    before = _meta(cib, resource, TARGET_ROLE)
-    if before == "Stopped":
-        raise Refused(f"{resource} is stopped: resource start {resource}")
-    parts = (resource, *members_of(cib, resource))
-    if unmanaged := next((one for one in instances(session) if one.resource in parts and not one.is_managed), None):
-        name = unmanaged.resource
-        raise Refused(f"{name} is not managed, so the cluster would not stop it. To see why: resource why {name}")
-    stop = with_meta(cib, resource, TARGET_ROLE, "Stopped")
-    session.intend(
-        f"stop {resource}, wait until it is stopped, and start it again",
-        edits=(Put(resource_of(cib, resource)),),
-        events=(lambda view: replace(view, cib=apply(cib, stop)), lambda view: replace(view, cib=cib)),
-    )
-    try:
-        from hashell.status.failed_actions import troubles
-
-        carry_out(session, stop, "", wait=True)
-        if found := troubles(session):
-            raise Failed("\n".join((f"{resource} was not restarted:", *found)))
-    finally:
-        session.commit(with_meta(session.applied().cib, resource, TARGET_ROLE, before))
-    settle(session)
-    return Message(
-        text=f"{resource} was restarted; it runs {whereabouts(session, resource)}.", data={"resource": resource}
-    )
 
 
 @command("resource", "manage", examples=("resource manage web",), remote=True)

@@ -25,9 +25,8 @@ def _resource_and_node(job: Job) -> tuple[str, str]:
 
 
 def restart(job: Job) -> Reply:
-    """`resource restart ID`."""
-    name, _ = _at_most(job, 2, 1)
-    return own("resource", "restart", name)
+    """`resource restart ID [NODE]`."""
+    return own("resource", "restart", *_at_most(job, 2, 1))
 
 
 def cleanup(job: Job) -> Reply:
@@ -102,8 +101,8 @@ def relations(job: Job) -> Reply:
 
 
 def fence(job: Job) -> Reply:
-    """`stonith fence NODE`: pcs does not ask."""
-    return own("node", "fence", *_at_most(job, 1, 1), "--yes")
+    """`stonith fence NODE [--off]`: pcs does not ask, and waits for the result."""
+    return own("node", "fence", *_at_most(job, 1, 1), "--off" if job.has("--off") else "--reboot", "--yes", "--wait")
 
 
 def confirm(job: Job) -> Reply:

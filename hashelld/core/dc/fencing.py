@@ -169,7 +169,7 @@ class DcFencing:
         elif self.survivors.is_in_doubt(action.node):
             pass  # A device has reported success already. This action ends when `Survivors` has judged that.
         elif self.survivors.has_given_up(action.node):
-            self._nodes.fence_requests.discard(action.node)  # This action waits until the cluster changes.
+            self._nodes.fence_requests.pop(action.node, None)  # This action waits until the cluster changes.
         elif device is None and self._has_to_queue(action.node):
             self._is_queuing = True
         elif self._may_touch(now, index, action.node):
@@ -219,7 +219,8 @@ class DcFencing:
         self._doubt(node, wall_ms, path)
         incarnation = state.incarnation_of(node)
         extra_ms = 0 if path is not None else delay_of(action)
-        outcomes = self._fencer.request(now, state.log.cib, node, incarnation, action.operation, extra_ms, path=path)
+        operation = (self._nodes.fence_requests.get(node) if path is None else "") or action.operation
+        outcomes = self._fencer.request(now, state.log.cib, node, incarnation, operation, extra_ms, path=path)
         for outcome in outcomes:
             if isinstance(outcome, FencingDone):
                 self.on_fenced(now, wall_ms, outcome)
@@ -266,7 +267,7 @@ class DcFencing:
     def on_restarted(self, node: NodeId) -> None:
         """A node's daemon restarted. If a device was called, an administrator's request to fence it is fulfilled."""
         if self._fencer.is_called(node) or self.survivors.is_in_doubt(node):
-            self._nodes.fence_requests.discard(node)
+            self._nodes.fence_requests.pop(node, None)
 
     def on_returned(self, now: Millis, node: NodeId) -> None:
         """A lost node is heard again, in the same incarnation: it may have been confirmed off."""

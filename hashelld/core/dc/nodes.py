@@ -86,7 +86,8 @@ class ClusterNodes:
         An older status must never replace a newer one: a plan would take a running resource for stopped, and start it
         elsewhere. The status of a lost node is kept until the node is off, so that plans know what may run there.
         """
-        self.fence_requests: set[NodeId] = set()
+        self.fence_requests: dict[NodeId, str] = {}
+        """The nodes that somebody wants fenced, each with the operation; empty: that of stonith-action."""
         """Nodes whose fencing an administrator has asked for."""
         self.survivors: dict[NodeId, str] = {}
         """Nodes that are alive although these devices said that they are off. The next request to join tells them."""
@@ -176,7 +177,7 @@ class ClusterNodes:
         self._joined[node] = incarnation.token
         self.statuses[node] = message.status
         self._state.absences.merge(message.absences)
-        self.fence_requests.discard(node)
+        self.fence_requests.pop(node, None)
         self.survivors.pop(node, None)
         self.fabric_paths.settled(node)
         self.arrivals.on_join()
@@ -383,7 +384,7 @@ class ClusterNodes:
             if isinstance(change, Confirmation):
                 needs_probes = self.arrivals.on_off(change.node, status, self._state.log.cib)
             self._joined.pop(change.node, None)
-            self.fence_requests.discard(change.node)
+            self.fence_requests.pop(change.node, None)
             self._end_leave(change.node)
         self.rejoins.on_acknowledged(change)
         # Votes do not decide what runs where, unless they add a node. Entries about access, other than a confirmed cut,

@@ -12,6 +12,7 @@ from hashelld.core.dc.locks import release
 from hashelld.core.effects import CutOff, TellLog
 from hashelld.core.events import ClientAsked
 from hashelld.core.requests.agent_commands import AgentCommands
+from hashelld.core.requests.chosen_fencing import objection
 from hashelld.core.requests.queries import Queries
 from hashelld.core.requests.status import status_of
 from hashelld.core.requests.transient import TransientCommands, done
@@ -69,8 +70,8 @@ class Requests:
         self._agents = AgentCommands(machines)
         self._transient = TransientCommands(machines)
         self._queries = Queries(machines)
-        self._own_end: Author | None = None
-        """Who asked this node, as DC, to have itself fenced."""
+        self._own_end: tuple[Author, FenceNode] | None = None
+        """Who asked this node, as DC, to have itself fenced, and how."""
 
     def on_asked(self, now: Millis, event: ClientAsked) -> None:
         """A request of a shell on this node."""
@@ -128,6 +129,8 @@ class Requests:
             return  # The first is answered now, the second once this node is DC, the third by the world.
         if isinstance(request, SetAttribute):
             self._forward(event, request.node, request)
+        elif isinstance(request, FenceNode) and machines.role.dc is None and (why := objection(machines, request)):
+            machines.clients.reply(event.client, event.ticket, Refused("invalid", why))  # The DC may be an older one.
         elif machines.role.dc is not None:
             self._decide(now, machines.role.dc, event.author, request, Origin(event.ticket, client=event.client))
         elif machines.role.heard is not None:
@@ -137,11 +140,11 @@ class Requests:
 
     def pass_on(self) -> None:
         """This node was to be fenced while it was DC, and has handed over: ask the new DC."""
-        author, dc = self._own_end, self._machines.member.dc
+        asked, dc = self._own_end, self._machines.member.dc
         own = self._machines.state.node
-        if author is not None and dc is not None and dc != own:
+        if asked is not None and dc is not None and dc != own:
             self._own_end = None
-            self._machines.clients.forward(b"", 0, dc, author, FenceNode(own))
+            self._machines.clients.forward(b"", 0, dc, *asked)
 
     def _answer_here(self, now: Millis, event: ClientAsked, request: Request | AgentTold) -> Answer | None:
         """The answer if this node can give it by itself; None for everything else."""
@@ -314,10 +317,13 @@ class Requests:
                     "fencing is disabled (stonith-enabled=false): configure a device and enable fencing, or "
                     f"power off {request.node} by hand and confirm it: node fence {request.node} --confirm",
                 )
+            if why := objection(self._machines, request):
+                return Refused("invalid", why)
             if request.node == state.node:
-                self._own_end = author
+                self._own_end = author, request
             dc.controller.dc_fencing.survivors.pardon(request.node)
-            dc.nodes.fence_requests.add(request.node)
+            requests = dc.nodes.fence_requests
+            requests[request.node] = request.operation or requests.get(request.node, "")
             dc.nodes.replan(f"fencing of {request.node} was requested")
             self._record(now, dc, author, f"asked for {request.node} to be fenced")
             return Done(f"fencing of {request.node} is requested")

@@ -108,6 +108,7 @@ def status_of(machines: Machines, now: Millis) -> StatusIs:
         fenced=fenced,
         incidents=state.incidents.recent(now + state.wall_offset_ms),
         can_acknowledge=True,
+        can_choose_fencing=True,
         notices=(
             *state.notices.values(),
             *state.ping_nodes.notices(now),

@@ -266,6 +266,15 @@ def test_a_refresh_probes_everything_whichever_daemons_are_older(mixed: Mixed) -
     refresh()
 
 
+def test_a_node_is_not_rebooted_by_older_daemons_when_it_is_to_stay_off(mixed: Mixed) -> None:
+    first, target = mixed.others(mixed.dc())
+    ran = mixed.cluster[first].shell("node", "fence", target, "--off", "--yes")
+    assert (ran.code, "This hashelld is older" in ran.err) == (1, True)
+    mixed.replace(first, ROOT)
+    ran = mixed.cluster[first].shell("node", "fence", target, "--off", "--yes")
+    assert (ran.code, "an older hashelld on" in ran.err) == (1, True)
+
+
 def test_agents_share_attributes_between_older_and_newer_daemons(mixed: Mixed) -> None:
     old = mixed.dc()
     new = mixed.others(old)[0]

@@ -9,7 +9,7 @@ from hashelld.cib.edit import Put
 from hashelld.model.administration import FencingLevel, Topology
 from hashelld.model.ids import ResourceId
 from hashelld.model.resource import AttributeSet, NvPair, Primitive
-from hashelld.wire.client import Done, FenceNode
+from hashelld.wire.client import Done, FenceNode, Refused
 from tests.sim.configuration import device, primitive, properties, with_attribute
 from tests.sim.machines.network import MESSAGES
 from tests.sim.scenarios.steps import confirmations, finish, pair, settled, shots, stand_alone, status_of
@@ -176,6 +176,24 @@ def test_a_connected_node_is_fenced_only_once(nodes: int, device_ms: int) -> Non
     world.run(10_000)
     assert shots(world, began) == [(dc, target)]
     assert target not in world.active_on("alpha")
+    finish(world)
+
+
+@pytest.mark.parametrize(("usual", "chosen", "is_dc"), [("reboot", "off", False), ("off", "reboot", False),
+                                                        ("reboot", "off", True)])  # fmt: skip
+def test_a_request_chooses_the_operation(usual: str, chosen: str, is_dc: bool) -> None:
+    world = settled(3)
+    world.boots_fenced = False
+    dc, member = pair(world)
+    by, target = (member, dc) if is_dc else (dc, member)
+    world.committed(dc, properties(stonith_enabled="true", stonith_action=usual))
+    world.checkers.excused.add(world.host(target).name)
+    assert isinstance(world.answer(by, FenceNode(node=world.host(target).name, operation=chosen)), Done)
+    world.run(20_000)
+    assert [told for _, _, shot, told in world.checkers.fencings if shot == target] == [chosen]
+    again = world.answer(by, FenceNode(node=world.host(target).name, operation="off"))
+    assert isinstance(again, Refused)
+    assert "node power" in again.text
     finish(world)
 
 

@@ -1,0 +1,111 @@
+"""`resource restart`: of a resource, or of a clone's instance on one node."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from msgspec.structs import replace
+
+from hashell.configuration.lifetimes import end_of, until
+from hashell.configuration.objects import CLI_BAN, carry_out, resource_of, settle, with_meta
+from hashell.errors import Failed, Refused
+from hashell.grammar.kinds import NodeRef, ResourceRef
+from hashell.grammar.registry import command
+from hashell.outcomes import Message, Outcome
+from hashell.session import Session
+from hashell.status.overview import active_nodes, instances, whereabouts
+from hashelld.cib.edit import Delete, Put, apply
+from hashelld.cib.resources import containers_of, members_of
+from hashelld.model.constraint import Location
+from hashelld.model.ids import ConstraintId, NodeId, ResourceId
+from hashelld.model.resource import Bundle, Clone, value_of
+from hashelld.model.score import INFINITY, format_score
+
+
+_ROLE: Final = "target-role"
+_BAN_MARGIN_MS: Final = 60_000
+"""The ban that stops an instance outlasts the wait for the stop by this much, in case the clocks differ."""
+
+
+@command(
+    "resource",
+    "restart",
+    stops=True,
+    examples=("resource restart web", "resource restart proxies node2"),
+    remote=True,
+)
+def resource_restart(session: Session, resource: ResourceRef, node: NodeRef | None = None) -> Outcome:
+    """Stop a resource, wait until it is stopped, and start it again.
+
+    The target-role is restored afterwards, even if something fails. A resource that is not managed is refused.
+
+    With a node, only the instance of a clone on that node restarts. A ban stops it, so its promoted role can move to
+    another node. If the shell is killed, the ban ends by itself after the time limit of the wait, or with
+    `resource clear`.
+    """
+    if not session.client.has_cluster:
+        raise Refused(f"{session.client.name} is not a cluster: nothing runs there that could be restarted.")
+    cib = session.applied().cib
+    if value_of(resource_of(cib, resource).meta, _ROLE) == "Stopped":
+        raise Refused(f"{resource} is stopped: resource start {resource}")
+    parts = (resource, *members_of(cib, resource))
+    meant = (one for one in instances(session) if one.resource in parts and (node is None or node in one.nodes))
+    if unmanaged := next((one for one in meant if not one.is_managed), None):
+        name = unmanaged.resource
+        raise Refused(f"{name} is not managed, so the cluster would not stop it. To see why: resource why {name}")
+    if node is not None:
+        if node not in active_nodes(session, resource):
+            raise Refused(f"{resource} does not run on {node}; it runs {whereabouts(session, resource)}.")
+        if any(isinstance(cib.find(name), Clone | Bundle) for name in (resource, *containers_of(cib, resource))):
+            return _restart_instance(session, resource, node)
+    return _restart(session, resource)
+
+
+def _restart(session: Session, resource: ResourceId) -> Message:
+    from hashell.status.failed_actions import troubles
+
+    cib = session.applied().cib
+    before = value_of(resource_of(cib, resource).meta, _ROLE)
+    stop = with_meta(cib, resource, _ROLE, "Stopped")
+    session.intend(
+        f"stop {resource}, wait until it is stopped, and start it again",
+        edits=(Put(resource_of(cib, resource)),),
+        events=(lambda view: replace(view, cib=apply(cib, stop)), lambda view: replace(view, cib=cib)),
+    )
+    try:
+        carry_out(session, stop, "", wait=True)
+        if found := troubles(session):
+            raise Failed("\n".join((f"{resource} was not restarted:", *found)))
+    finally:
+        session.commit(with_meta(session.applied().cib, resource, _ROLE, before))
+    settle(session)
+    return Message(
+        text=f"{resource} was restarted; it runs {whereabouts(session, resource)}.", data={"resource": resource}
+    )
+
+
+def _restart_instance(session: Session, resource: ResourceId, node: NodeId) -> Message:
+    """The ban has an id of its own, so that the administrator's constraints stay as they are."""
+    from hashell.status.failed_actions import complain
+
+    cib = session.applied().cib
+    name = ConstraintId(f"{CLI_BAN}{resource}-on-{node}-restart")
+    ban = Location(id=name, resource=resource, node=node, score=format_score(-INFINITY))
+    stop = (Put(until(ban, end_of(session, session.options.wait_ms + _BAN_MARGIN_MS))),)
+    session.intend(
+        f"stop {resource} on {node}, wait until it is stopped, and start it again",
+        edits=(Put(resource_of(cib, resource)),),
+        events=(lambda view: replace(view, cib=apply(cib, stop)), lambda view: replace(view, cib=cib)),
+    )
+    try:
+        carry_out(session, stop, "", wait=True)
+        if node in active_nodes(session, resource):
+            raise Failed(f"{resource} was not restarted: it did not stop on {node}. See: resource why {resource}")
+    finally:
+        session.forget()
+        if session.applied().cib.find(name) is not None:
+            session.commit((Delete(name),))
+    settle(session, session.committed)
+    if node not in active_nodes(session, resource):
+        complain(session, f"{resource} has not started on {node} again; it runs {whereabouts(session, resource)}.")
+    return Message(text=f"{resource} was restarted on {node}.", data={"resource": resource, "node": node})
