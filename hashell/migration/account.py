@@ -16,6 +16,7 @@ from typing import Final
 import msgspec
 
 from hashell.migration.findings import Gaps
+from hashell.views.layout import one_line
 from hashelld.model.wording import shortened
 
 
@@ -148,15 +149,16 @@ class Account(Gaps):
 
 
 def without_effect(lines: tuple[Line, ...]) -> tuple[str, ...]:
-    """One short line for each reason: the words that have no effect here, each with its first place."""
+    """Under a heading, one short line for each reason: the words that have no effect here, and the first place."""
     places: dict[tuple[str, str], dict[str, int]] = {}
     for line in lines:
         if line.fate is Fate.NO_EFFECT and line.reason:
             places.setdefault((line.file, line.reason), {}).setdefault(line.word, line.line)
-    return tuple(
-        f"{file}:{min(words.values())}: {shortened(words, _INNER_WORDS_MAX)}: {reason}"
+    reasons = (
+        one_line(f"{file}:{min(words.values())}: {shortened(words, _INNER_WORDS_MAX)}: {reason}")
         for (file, reason), words in places.items()
     )
+    return ("Without effect here:", *(f"  {reason}" for reason in reasons)) if places else ()
 
 
 def _inherit(entry: Entry) -> None:

@@ -5,11 +5,11 @@ from __future__ import annotations
 from typing import Final
 
 from hashell.migration import objects
+from hashell.migration.account import Account
 from hashell.migration.cman_fencing import fencing_of
 from hashell.migration.cman_services import services_of
-from hashell.migration.findings import Findings
 from hashell.migration.heartbeat.primitives import Names
-from hashell.migration.membership import Membership, Peer, pair
+from hashell.migration.membership import Membership, Peer, settle_votes
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.xml.tree import Element, XmlRefused, read_tree
@@ -21,7 +21,7 @@ from hashelld.model.node import Node
 _NOTHING: Final = Element("", {})
 
 
-def read_cman(text: str, name: str, findings: Findings) -> tuple[Membership, str] | None:
+def read_cman(text: str, name: str, findings: Account) -> tuple[Membership, str] | None:
     """The membership and the configuration; None if the file cannot be read."""
     try:
         top = read_tree(text)
@@ -51,10 +51,10 @@ def _peers(top: Element) -> list[Peer]:
     ]
 
 
-def _quorum(top: Element, membership: Membership, findings: Findings) -> None:
+def _quorum(top: Element, membership: Membership, findings: Account) -> None:
     cman, where = top.child("cman") or _NOTHING, membership.source
     if cman.get("two_node") == "1" and len(membership.peers) == 2:
-        pair(membership, where, findings)
+        settle_votes(membership, None, None, where, findings)
     membership.port = _number(cman.get("port"), membership.port)
     token = (top.child("totem") or _NOTHING).get("token")
     if token is not None and token.isdigit():
@@ -78,7 +78,7 @@ def _quorum(top: Element, membership: Membership, findings: Findings) -> None:
             findings.notice(f"{where}:{one.line}", f"heuristic '{' '.join(words)}': only ping nodes can be asked")
 
 
-def _configuration(top: Element, membership: Membership, findings: Findings) -> str:
+def _configuration(top: Element, membership: Membership, findings: Account) -> str:
     names = Names()
     nodes = tuple(peer.name for peer in membership.peers)
     made: list[Object] = [Node(id=NodeId(node)) for node in nodes]

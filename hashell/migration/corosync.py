@@ -2,12 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from typing import Final
 
+from hashell.migration.account import Account
+from hashell.migration.corosync_quorum import read_quorum
 from hashell.migration.corosync_syntax import Section, parse
-from hashell.migration.findings import Findings
-from hashell.migration.membership import Membership, Peer, pair
+from hashell.migration.membership import (
+    LOGS,
+    NEW_KEY,
+    TOTEM_TUNING,
+    TUNING,
+    UNICAST,
+    Membership,
+    Peer,
+    keep_port,
+    keep_token,
+)
+from hashelld.config.limits import LINKS_MAX
 from hashelld.model.address import is_address
 
 
@@ -15,161 +27,157 @@ CIB: Final = (
     "the resources are in Pacemaker's CIB: save it on a running node with cibadmin -Q > cib.xml, and load it here with"
     " hashell configure load replace cib.xml"
 )
-_LINKS_MAX: Final = 8
-_ARBITER: Final = "arbiter"
-_UNSUPPORTED: Final = {
-    ("quorum", "allow_downscale"): "votes of nodes that leave are kept; change them with hashell cluster quorum votes",
-    ("quorum", "expected_votes_tracking"): "the votes are those of the nodes in the configuration",
-    ("totem", "link_mode"): "all links are used at the same time",
-    ("totem", "knet_link_priority"): "all links are used at the same time",
+_RINGS: Final = tuple(f"ring{ring}_addr" for ring in range(8))
+_TOKEN_MS, _TOKEN_COEFFICIENT_MS = 3_000, 650
+"""The defaults of corosync 3."""
+_ALL_LINKS: Final = "all links are used at the same time"
+_TRANSPORT: Final = (
+    *("transport", "ip_version", "netmtu", "rrp_mode", "block_unlisted_ips", "ip_dscp", "broadcast", "ttl"),
+    *("bindnetaddr", "mcastaddr", "ringnumber", "linknumber"),
+)
+_KEYS: Final = (
+    "secauth",
+    "crypto_cipher",
+    "crypto_hash",
+    "crypto_model",
+    "crypto_type",
+    "crypto_accept",
+    "keyfile",
+    "key",
+)
+_NO_COUNTERPART: Final = {
+    "uidgid": "access depends on the user who connects to the socket of hashelld, and on the ACLs of the configuration",
+    "nozzle": "hashelld makes no network device; set up a tunnel of your own if something needs it",
 }
 
 
-def read_corosync(text: str, name: str, given: Mapping[str, tuple[str, ...]], findings: Findings) -> Membership | None:
+def read_corosync(text: str, name: str, given: Mapping[str, tuple[str, ...]], account: Account) -> Membership | None:
     """The membership; None if the file has errors. `given` are nodes with their addresses, as the user named them."""
-    top = parse(text, name, findings)
-    if findings.errors:
+    top = parse(text, name, account)
+    if account.errors:
         return None
-    totem, quorum = top.first("totem"), top.first("quorum")
-    found = Membership(source=name, cluster=totem.get("cluster_name") or "hashell")
-    ids = _peers(top, found, given, findings)
-    _timing(top, found, findings)
-    _modes(quorum, found, ids, findings)
-    _device(quorum, found, given, findings)
-    for (section, key), text_ in _UNSUPPORTED.items():
-        if top.first(section).get(key):
-            findings.notice(top.first(section).at(key), f"{key}: {text_}")
-    for section in ("uidgid", "nozzle"):
-        if top.all(section):
-            findings.notice(top.first(section).where, f"{section} has no counterpart")
+    totem = top.first("totem")
+    found = Membership(source=name, cluster=totem.take("cluster_name") or "hashell")
+    nodes = _peers(top, found, given, account)
+    _token(totem, found, len(top.all("nodelist", "node")), account)
+    _links(totem, found, account)
+    read_quorum(top.first("quorum"), nodes, found, given, account)
+    _rest(top)
     is_open = totem.get("secauth") == "off" or totem.get("crypto_cipher") == "none"
     before = (
-        "messages were not encrypted (secauth, crypto_cipher); now they are"
+        "messages were not encrypted (secauth, crypto_cipher); those of hashelld are"
         if is_open
         else "the old key (authkey) is not used"
     )
-    findings.notice(totem.where, f"{before}: a new cluster key is made")
+    account.notice(totem.where, f"{before}: a new cluster key is made")
     return found
 
 
 def _peers(
-    top: Section, membership: Membership, given: Mapping[str, tuple[str, ...]], findings: Findings
-) -> dict[int, str]:
-    """Add the nodes. Returns their names by node id."""
-    names = {address: node for node, addresses in given.items() for address in addresses}
-    ids: dict[int, str] = {}
-    for section, addresses in _addresses(top):
-        name = section.get("name") or next((a for a in addresses if not is_address(a)), "")
-        name = name or next((names[a] for a in addresses if a in names), "")
-        if not name:
-            where = ", ".join(addresses) or "a node"
-            findings.error(section.where, f"{where} has no name: add NAME={','.join(addresses) or 'ADDRESS'}")
-            continue
-        votes = section.get("quorum_votes")
-        membership.peers.append(Peer(name=name, addresses=addresses, votes=int(votes) if votes.isdigit() else 1))
-        if section.get("nodeid").isdigit():
-            ids[int(section.get("nodeid"))] = name
-    if not membership.peers and not findings.errors:
+    top: Section, membership: Membership, given: Mapping[str, tuple[str, ...]], account: Account
+) -> dict[str, Section]:
+    """Add the nodes. Returns their sections by their names."""
+    nodes: dict[str, Section] = {}
+    for section, keys in _address_keys(top):
+        peer = _peer(section, keys, given, account)
+        if peer is not None and peer.name in nodes:
+            account.error(section.where, f"node: {peer.name} is there twice; give each node its own name")
+        elif peer is not None:
+            membership.peers.append(peer)
+            nodes[peer.name] = section
+    if not membership.peers and not account.errors:
         if not given:
             text = "the file has no nodelist, so it does not say which nodes there are: add NAME=ADDRESS for each"
-            findings.error(top.first("totem").where, f"{text} (crm_node -l lists them)")
+            account.error(top.first("totem").where, f"{text} (crm_node -l lists them)")
         membership.peers = [Peer(name=name, addresses=addresses) for name, addresses in given.items()]
-    return ids
+    return nodes
 
 
-def _addresses(top: Section) -> Iterator[tuple[Section, tuple[str, ...]]]:
-    """The sections of the nodes with their addresses. Corosync 1 had them in `interface`."""
-    nodes = top.all("nodelist", "node")
-    for node in nodes:
-        yield node, tuple(a for link in range(_LINKS_MAX) if (a := node.get(f"ring{link}_addr")))
-    if not nodes:
-        for member in top.all("totem", "interface", "member"):
-            yield member, (member.get("memberaddr"),)
+def _address_keys(top: Section) -> list[tuple[Section, tuple[str, ...]]]:
+    """The section of each node, and the keys of its addresses. Corosync 1 had members in each interface."""
+    interfaces = top.all("totem", "interface")
+    if nodes := top.all("nodelist", "node"):
+        for interface in interfaces:
+            interface.ignore("the nodelist counts", "member")
+        return [(node, _RINGS) for node in nodes]
+    return [(member, ("memberaddr",)) for interface in interfaces[:1] for member in interface.all("member")]
 
 
-def _timing(top: Section, membership: Membership, findings: Findings) -> None:
-    totem = top.first("totem")
-    port = next((i.get("mcastport") for i in top.all("totem", "interface") if i.get("mcastport")), "")
-    if port.isdigit():
-        membership.port = int(port)
-        findings.notice(totem.where, f"port {port} is kept; open it for TCP, too")
-    if totem.get("token").isdigit():
-        membership.deadtime_ms = int(totem.get("token"))
-        text = f"token: a node counts as lost after {membership.deadtime_ms} ms, as before"
-        findings.notice(totem.at("token"), f"{text}; on a good network 600 ms are enough")
+def _peer(
+    section: Section, keys: tuple[str, ...], given: Mapping[str, tuple[str, ...]], account: Account
+) -> Peer | None:
+    written = [key for key in keys if section.get(key)]
+    addresses = tuple(section.get(key) for key in written)
+    name = section.take("name") or (addresses[0] if addresses and not is_address(addresses[0]) else "")
+    name = name or next((node for node, links in given.items() if set(links) & set(addresses)), "")
+    if not name:
+        where = ", ".join(addresses) or "a node"
+        account.error(section.where, f"{where} has no name: add NAME={','.join(addresses) or 'ADDRESS'}")
+        return None
+    for key in written[LINKS_MAX:]:
+        section.notice(key, f"a node has at most {LINKS_MAX} links; this one is left out")
+    for key in written[:LINKS_MAX]:
+        if name not in given or (key == written[0] and not section.get("name")):
+            section.take(key)
+        elif is_address(section.get(key)) and section.get(key) not in given[name]:
+            section.notice(key, f"this address is left out: the command line has other ones for {name}")
+        else:
+            section.ignore("the command line has the addresses", key)
+    votes = section.number("quorum_votes")
+    return Peer(name=name, addresses=addresses[:LINKS_MAX], votes=1 if votes is None else votes)
 
 
-def _modes(quorum: Section, membership: Membership, ids: Mapping[int, str], findings: Findings) -> None:
-    if quorum.is_on("two_node") and len(membership.peers) == 2:
-        pair(membership, quorum.at("two_node"), findings)
-    _expected(quorum, membership, findings)
-    if quorum.is_on("two_node") and not membership.two_node:
-        findings.notice(quorum.at("two_node"), f"two_node is for two nodes; this cluster has {len(membership.peers)}")
-    if membership.two_node and quorum.get("wait_for_all") == "0":
-        text = "wait_for_all: 0 is not taken over: a pair that starts waits until both nodes have met"
-        findings.notice(quorum.at("wait_for_all"), text)
-    membership.wait_for_all = quorum.is_on("wait_for_all") and not membership.two_node
-    membership.last_man_standing = quorum.is_on("last_man_standing") and not membership.two_node
-    if quorum.is_on("last_man_standing") and membership.two_node:
-        findings.notice(quorum.at("last_man_standing"), "last_man_standing has no meaning for two nodes")
-    if quorum.get("last_man_standing_window").isdigit() and membership.last_man_standing:
-        membership.last_man_standing_window_ms = int(quorum.get("last_man_standing_window"))
-    if quorum.is_on("auto_tie_breaker") and not membership.two_node:
-        membership.auto_tie_breaker = _tie_breaker(quorum, ids, findings)
-
-
-def _tie_breaker(quorum: Section, ids: Mapping[int, str], findings: Findings) -> str | tuple[str, ...]:
-    """Corosync orders nodes by their ids, hashelld by their names."""
-    wanted = quorum.get("auto_tie_breaker_node") or "lowest"
-    if wanted in ("lowest", "highest"):
-        if ids:
-            first, last = ids[min(ids)], ids[max(ids)]
-            is_same = first == min(ids.values()) and last == max(ids.values())
-            return wanted if is_same else first if wanted == "lowest" else last
-        findings.notice(quorum.at("auto_tie_breaker"), f"the nodes have no ids: {wanted} is by name now")
-        return wanted
-    unknown = [word for word in wanted.split() if not word.isdigit() or int(word) not in ids]
-    if unknown:
-        findings.notice(quorum.at("auto_tie_breaker_node"), f"there is no node with the id {', '.join(unknown)}")
-    return tuple(ids[int(word)] for word in wanted.split() if word not in unknown)
-
-
-def _expected(quorum: Section, membership: Membership, findings: Findings) -> None:
-    expected, total = quorum.get("expected_votes"), sum(peer.votes for peer in membership.peers)
-    if not expected.isdigit() or int(expected) >= total:
+def _token(totem: Section, membership: Membership, nodes: int, account: Account) -> None:
+    token, coefficient = totem.number("token"), totem.number("token_coefficient")
+    if token:
+        totem.take("token")
+    keep_token(membership, token or None, _TOKEN_MS, totem.at("token"), account)
+    more_ms = max(0, nodes - 2) * (_TOKEN_COEFFICIENT_MS if coefficient is None else coefficient)
+    if not more_ms:
+        totem.ignore("it adds nothing to token in this cluster", "token_coefficient")
         return
     text = (
-        f"expected_votes: {expected} made a part of the cluster quorate; now more than half of {total} votes are needed"
+        f"token_coefficient: for {nodes} nodes, corosync waited {more_ms} ms longer than token; deadtime does not grow"
     )
-    if len(membership.peers) == 2 and not (membership.two_node or quorum.is_on("auto_tie_breaker")):
-        pair(membership, quorum.at("expected_votes"), findings)
-        text = (
-            f"expected_votes: {expected} becomes two_node, which lets either node go on alone after the other is fenced"
-        )
-    findings.notice(quorum.at("expected_votes"), text)
+    account.notice(totem.at("token_coefficient"), text)
+    totem.notice("token_coefficient", text)
 
 
-def _device(quorum: Section, membership: Membership, given: Mapping[str, tuple[str, ...]], findings: Findings) -> None:
-    """A quorum device becomes an arbiter."""
-    device = quorum.first("device")
-    if not device.get("model"):
-        return
-    host = device.first("net").get("host")
-    if device.get("model") != "net" or not host:
-        findings.notice(device.where, f"a quorum device of the model '{device.get('model')}' is not known")
-        return
-    if membership.auto_tie_breaker or membership.last_man_standing:
-        findings.notice(device.where, "the quorum device is left out: corosync, too, ignores it beside these modes")
-        return
-    name = next((node for node, addresses in given.items() if host in addresses), "")
-    name = name or (_ARBITER if is_address(host) else host)
-    membership.two_node = False
-    membership.peers.append(Peer(name=name, addresses=(host,), is_arbiter=True))
-    findings.notice(device.where, f"corosync-qnetd becomes an arbiter: on {host}, run hashelld arbiter instead of it")
-    algorithm = device.first("net").get("algorithm")
-    if algorithm == "lms":
-        findings.notice(
-            device.where, "algorithm: lms let the last node go on alone; an arbiter has one vote (as ffsplit)"
-        )
-    if device.all("heuristics"):
-        findings.notice(device.where, "heuristics are not taken over; ping nodes are in [quorum.ping] of hashelld.toml")
+def _links(totem: Section, membership: Membership, account: Account) -> None:
+    interfaces = totem.all("interface")
+    ports = [interface for interface in interfaces if interface.number("mcastport")]
+    if ports:
+        keep_port(membership, int(ports[0].take("mcastport")), "mcastport", ports[0].at("mcastport"), account)
+    for interface in ports[1:]:
+        interface.notice("mcastport", f"all links use the port of the first one, {membership.port}")
+    for interface in interfaces[1:] if not any(len(peer.addresses) > 1 for peer in membership.peers) else ():
+        text = "interface: each node has only one address; for this link, add NAME=ADDRESS,ADDRESS"
+        account.notice(interface.where, text)
+    for interface in interfaces[1:]:
+        interface.ignore("the addresses of further links come from the nodelist or the command line", "member")
+    for section in (totem, *interfaces):
+        section.notice("link_mode", _ALL_LINKS)
+        section.notice("knet_link_priority", _ALL_LINKS)
+        section.ignore(UNICAST, *_TRANSPORT)
+        section.ignore(TUNING, *TOTEM_TUNING, *(key for key in section.values if key.startswith(("knet_", "rrp_"))))
+
+
+def _rest(top: Section) -> None:
+    """What hashelld does in its own way."""
+    totem = top.first("totem")
+    totem.ignore(NEW_KEY, *_KEYS)
+    totem.ignore(
+        "hashelld has its own marks for the cluster and its versions", "version", "config_version", "cluster_uuid"
+    )
+    totem.ignore("nodes are known by their names", "nodeid", "clear_node_high_bit")
+    top.ignore(LOGS, "logging")
+    top.ignore("this concerns corosync's own process", "system", "qb", "amf", "aisexec", "compatibility", "event")
+    watchdog = top.first("resources")
+    if watchdog.get("watchdog_device") not in ("", "off"):
+        watchdog.notice("watchdog_device", "to have the node reset when its daemon hangs, set up hashelld's watchdog")
+    top.ignore("this concerns corosync's own process", "resources")
+    for section, text in _NO_COUNTERPART.items():
+        top.notice(section, text)
+    for service in top.all("service"):
+        if service.entry and service.get("name") == "pacemaker":
+            service.entry.ignore("hashelld manages the resources itself", whole=True)

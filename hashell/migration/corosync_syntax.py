@@ -2,16 +2,24 @@
 
 from __future__ import annotations
 
+import re
+from typing import Final
+
 import msgspec
 
-from hashell.migration.findings import Findings
+from hashell.migration.account import Account, Entry
+
+
+_BRACE: Final = re.compile(r"(?:([^:{}#]*)\{|(\}))\s*(?:#.*)?\Z")
+_NAME: Final = re.compile(r"[A-Za-z_][\w.-]{0,39}(?![^\s=])")
+_SWITCHED_ON: Final = ("1", "yes", "on", "true")
 
 
 class Value(msgspec.Struct, frozen=True):
-    """A value with the place where it is written, `FILE:LINE`."""
+    """A value, and its entry in the account."""
 
     text: str
-    where: str
+    entry: Entry
 
 
 class Section(msgspec.Struct):
@@ -19,22 +27,49 @@ class Section(msgspec.Struct):
 
     name: str
     where: str
+    entry: Entry | None = None
+    """None for the whole file, and for a section that is not in it."""
     values: dict[str, Value] = {}
     sections: list[Section] = []
 
     def get(self, key: str) -> str:
-        """A value; empty if it is missing."""
+        """A value; empty if it is missing. This marks nothing in the account."""
         found = self.values.get(key)
         return found.text if found is not None else ""
+
+    def take(self, key: str) -> str:
+        """A value that is carried over."""
+        if self.get(key):
+            self.values[key].entry.carry()
+        return self.get(key)
+
+    def number(self, key: str) -> int | None:
+        """A whole number; None if it is missing, or something else."""
+        return int(self.get(key)) if self.get(key).isdecimal() else None
+
+    def ignore(self, reason: str, *keys: str) -> None:
+        """Those of these values and sections that exist have no effect."""
+        for key in keys:
+            for entry in self._entries(key):
+                entry.ignore(reason, whole=True)
+
+    def notice(self, key: str, text: str) -> None:
+        """Tell the user about a value or an inner section, if it exists."""
+        for entry in self._entries(key):
+            entry.notice(text, whole=True)
+
+    def _entries(self, key: str) -> list[Entry]:
+        value = [self.values[key].entry] if key in self.values else []
+        return [*value, *(inner.entry for inner in self.all(key) if inner.entry)]
 
     def at(self, key: str) -> str:
         """Where a value is written, or the section if it is missing."""
         found = self.values.get(key)
-        return found.where if found is not None else self.where
+        return found.entry.where if found is not None else self.where
 
     def is_on(self, key: str) -> bool:
         """Is a switch on?"""
-        return self.get(key).lower() in ("1", "yes", "on", "true")
+        return self.get(key).lower() in _SWITCHED_ON
 
     def all(self, *path: str) -> list[Section]:
         """All sections at this path."""
@@ -48,36 +83,50 @@ class Section(msgspec.Struct):
         return next(iter(self.all(*path)), Section(path[-1], self.where))
 
 
-def parse(text: str, name: str, findings: Findings) -> Section:
+def parse(text: str, name: str, account: Account) -> Section:
     """Read the text. A comment begins a line; behind a value, it would belong to the value."""
     top = Section("", name)
     open_sections = [top]
     for number, raw in enumerate(text.splitlines(), start=1):
-        line, where = raw.strip(), f"{name}:{number}"
-        if not line or line.startswith("#"):
-            continue
-        if line.endswith("{"):
-            section = Section(line[:-1].strip(), where)
-            open_sections[-1].sections.append(section)
-            open_sections.append(section)
-        elif line == "}":
-            if len(open_sections) == 1:
-                findings.error(where, "'}' closes no section")
-                return top
-            open_sections.pop()
-        elif ":" in line:
-            key, _, value = line.partition(":")
-            open_sections[-1].values[key.strip()] = Value(_without_comment(value.strip(), where, findings), where)
+        line, where, outer = raw.strip(), f"{name}:{number}", open_sections[-1]
+        brace = _BRACE.match(line)
+        if brace is None:
+            _statement(line, where, outer, account)
+        elif not brace[2]:
+            outer.sections.append(Section(brace[1].strip(), where, _enter(brace[1], where, outer, account)))
+            open_sections.append(outer.sections[-1])
+        elif outer is top:
+            account.error(where, "'}' closes no section")
+            return top
         else:
-            findings.error(where, f"'{line}' is neither KEY: VALUE nor the beginning or end of a section")
+            open_sections.pop()
     if len(open_sections) > 1:
-        findings.error(open_sections[-1].where, f"the section {open_sections[-1].name} has no end: '}}' is missing")
+        account.error(open_sections[-1].where, f"the section {open_sections[-1].name} has no end: '}}' is missing")
     return top
 
 
-def _without_comment(value: str, where: str, findings: Findings) -> str:
+def _statement(line: str, where: str, section: Section, account: Account) -> None:
+    if not line or line.startswith("#"):
+        return
+    key, colon, value = (part.strip() for part in line.partition(":"))
+    entry = _enter(key, where, section, account)
+    if not colon:
+        entry.notice("this line is neither KEY: VALUE nor the beginning or end of a section, and is left out")
+        return
+    section.ignore("a later line has the same key", *({key} & section.values.keys()))
+    section.values[key] = Value(_without_comment(value, entry, account), entry)
+
+
+def _enter(text: str, where: str, outer: Section, account: Account) -> Entry:
+    """Only what looks like a name is entered: a stray line may be a piece of a key."""
+    word = found[0] if (found := _NAME.match(text)) else "text"
+    return outer.entry.enter(word, where) if outer.entry else account.enter(word, where)
+
+
+def _without_comment(value: str, entry: Entry, account: Account) -> str:
     text, mark, comment = value.partition("#")
     if not mark or (text and not text[-1].isspace()):
         return value
-    findings.notice(where, f"'#{comment}' is taken for a comment; corosync takes it for a part of the value")
+    shown = "the rest of the line" if entry.word == "key" else f"'#{comment}'"
+    account.notice(entry.where, f"{entry.word}: {shown} is taken for a comment; to corosync it is a part of the value")
     return text.strip()

@@ -9,7 +9,8 @@ from typing import Final
 import msgspec
 
 from hashell.cluster.config_files import DEFAULT_DIR, DEFAULT_PORT, Member, config_text
-from hashell.migration.findings import Findings, Gaps
+from hashell.migration.account import Account, Entry
+from hashell.migration.findings import Gaps
 from hashelld.model.address import is_address
 from hashelld.model.duration import format_duration
 
@@ -17,6 +18,25 @@ from hashelld.model.duration import format_duration
 _INITDEAD_MS: Final = 10_000
 _DEADTIME_FACTOR: Final = 6
 """By default, deadtime is six times keepalive and twice warntime."""
+
+LOGS: Final = "logs go to the journal"
+NEW_KEY: Final = "all messages are encrypted with a new key"
+UNICAST: Final = "hashelld uses unicast on all links at once"
+TUNING: Final = "this tunes corosync's own protocol"
+TOTEM_TUNING: Final = (
+    *("consensus", "join", "send_join", "hold", "merge", "downcheck", "fail_recv_const", "seqno_unchanged_const"),
+    *("token_retransmit", "token_retransmits_before_loss_const", "token_warning", "max_messages", "window_size"),
+    *("heartbeat_failures_allowed", "max_network_delay", "miss_count_const", "vsftype", "threads"),
+    "cancel_token_hold_on_retransmit",
+)
+PINGS: Final = (
+    "becomes a ping node: a node that has lost the others and cannot reach it does not take over. As long as the nodes"
+    " hear each other, a failing ping moves nothing"
+)
+_PAIR: Final = (
+    "either node goes on alone once it has fenced the other. Without fencing, both go on when they lose contact;"
+    " an arbiter prevents that (hashelld-quorum(7))"
+)
 
 
 class Peer(msgspec.Struct, kw_only=True):
@@ -26,6 +46,14 @@ class Peer(msgspec.Struct, kw_only=True):
     addresses: tuple[str, ...] = ()
     votes: int = 1
     is_arbiter: bool = False
+
+
+class Disk(msgspec.Struct, frozen=True, kw_only=True):
+    """A quorum disk."""
+
+    path: str
+    interval_ms: int | None = None
+    tko: int | None = None
 
 
 class Membership(msgspec.Struct, kw_only=True):
@@ -43,15 +71,81 @@ class Membership(msgspec.Struct, kw_only=True):
     last_man_standing_window_ms: int | None = None
     auto_tie_breaker: str | tuple[str, ...] = ""
     pings: tuple[str, ...] = ()
+    pings_required: int = 1
+    ping_interval_ms: int | None = None
+    disk: Disk | None = None
 
 
-def pair(membership: Membership, where: str, findings: Findings) -> None:
-    """Make it a pair of nodes that may go on alone; in hashelld, each of them has one vote."""
+def keep_token(membership: Membership, token_ms: int | None, default_ms: int, where: str, account: Account) -> None:
+    """A node is lost as late as before. hashelld's own default would fence a node for a pause that was harmless."""
+    membership.deadtime_ms = token_ms or default_ms
+    whose = "as before" if token_ms else "the default of the old cluster, as the file has no token"
+    text = f"token: a node counts as lost after {membership.deadtime_ms} ms (deadtime), {whose}"
+    account.notice(where, f"{text}; on a good network, hashelld's own 600 ms are enough")
+
+
+def keep_port(membership: Membership, port: int, word: str, where: str, account: Account) -> None:
+    """Keep the port, since firewalls are open there."""
+    membership.port = port
+    account.notice(where, f"{word}: port {port} is kept; open it for TCP, too")
+
+
+def pinged_by(command: str) -> str:
+    """The address that a command pings; empty if it does anything else, or more."""
+    program, *words = command.split() or [""]
+    addresses = [word for before, word in zip(["", *words], words, strict=False) if is_address(word) and before != "-I"]
+    is_plain = not any(mark in command for mark in (";", "|", "&&", "`", "$("))
+    return addresses[0] if Path(program).name in ("ping", "ping6") and len(addresses) == 1 and is_plain else ""
+
+
+def settle_votes(
+    membership: Membership, two_node: Entry | None, expected: tuple[Entry, str] | None, where: str, account: Account
+) -> None:
+    """Make two nodes a pair unless something else decides between them, and tell how quorum differs from before.
+
+    `two_node` is that switch if it is on. `expected` is expected_votes with its value.
+    """
+    nodes = [peer for peer in membership.peers if not peer.is_arbiter]
+    total = sum(peer.votes for peer in nodes)
+    is_lowered = expected is not None and expected[1].isdecimal() and int(expected[1]) < total
+    has_third = len(nodes) < len(membership.peers) or membership.disk is not None
+    if len(nodes) == 2 and not has_third and not membership.auto_tie_breaker:
+        _pair(membership, is_meant=two_node is not None or is_lowered, where=where, account=account)
+    if two_node is not None and membership.two_node:
+        two_node.carry()
+    elif two_node is not None:
+        two_node.notice("two_node is left out: it is for two nodes without a third vote")
+    elif membership.two_node and not is_lowered:
+        account.notice(where, f"two_node is set, although the file does not have it: {_PAIR}")
+    if expected is not None:
+        _expected(*expected, total, membership, is_pair=two_node is not None)
+
+
+def _pair(membership: Membership, *, is_meant: bool, where: str, account: Account) -> None:
+    """With two_node, each node has one vote. Unequal votes in a file without it were meant to decide."""
+    weaker, stronger = sorted(membership.peers, key=lambda peer: peer.votes)
+    if weaker.votes != stronger.votes and not is_meant:
+        text = f"votes: {stronger.name} has the majority, as before; without it, {weaker.name} has no quorum"
+        account.notice(where, text)
+        return
     membership.two_node = True
-    if any(peer.votes != 1 for peer in membership.peers):
-        findings.notice(where, "the votes are not taken over: with two_node, each node has one")
-        for peer in membership.peers:
-            peer.votes = 1
+    if weaker.votes != stronger.votes:
+        account.notice(where, "the votes are not taken over: with two_node, each node has one")
+    weaker.votes = stronger.votes = 1
+
+
+def _expected(entry: Entry, value: str, total: int, membership: Membership, *, is_pair: bool) -> None:
+    """`total` are the votes of the nodes. `is_pair`: the file has two_node."""
+    entry.ignore("hashelld counts the votes itself")
+    if not value.isdecimal() or (is_pair and membership.two_node):
+        return
+    has_third = membership.disk is not None or any(peer.is_arbiter for peer in membership.peers)
+    if int(value) < total and membership.two_node:
+        entry.notice(f"{value} becomes two_node: {_PAIR}")
+    elif int(value) < total:
+        entry.notice(f"{value} made a part of the cluster quorate; hashelld needs more than half of {total} votes")
+    elif int(value) > total and not has_third:
+        entry.notice(f"{value} is more than the nodes have; hashelld needs only more than half of their {total} votes")
 
 
 def complete(
@@ -99,12 +193,21 @@ def _timers(deadtime_ms: int | None) -> dict[str, str]:
 
 
 def _quorum(membership: Membership) -> dict[str, object]:
-    window_ms = membership.last_man_standing_window_ms
+    disk = membership.disk
     return {
         "two_node": membership.two_node or None,
         "wait_for_all": membership.wait_for_all or None,
         "last_man_standing": membership.last_man_standing or None,
-        "last_man_standing_window": None if window_ms is None else format_duration(window_ms),
+        "last_man_standing_window": _duration(membership.last_man_standing_window_ms),
         "auto_tie_breaker": membership.auto_tie_breaker or None,
-        "ping": {"addresses": membership.pings or None},
+        "ping": {
+            "addresses": membership.pings or None,
+            "require": membership.pings_required if membership.pings_required > 1 else None,
+            "interval": _duration(membership.ping_interval_ms),
+        },
+        "disk": {"path": disk.path, "interval": _duration(disk.interval_ms), "tko": disk.tko} if disk else {},
     }
+
+
+def _duration(span_ms: int | None) -> str | None:
+    return None if span_ms is None else format_duration(span_ms)

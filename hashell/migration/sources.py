@@ -9,7 +9,7 @@ from typing import Final
 
 import msgspec
 
-from hashell.cluster.host_names import address_of, reachable_address_of
+from hashell.cluster.host_names import reachable_address_of
 from hashell.errors import Refused
 from hashell.files import read_file
 from hashell.migration.account import Account
@@ -79,10 +79,13 @@ def kind_of(path: str) -> str:
     return kind
 
 
-def convert(kind: str, order: Order) -> Imported:
-    """hashelld.toml, the configuration, and what is to be told. With errors, nothing is to be written."""
+def convert(kind: str, order: Order, lookup: Callable[[str], str] = reachable_address_of) -> Imported:
+    """hashelld.toml, the configuration, and what is to be told. With errors, nothing is to be written.
+
+    `lookup` gives the address of a host name; an empty text if it has none.
+    """
     if kind == HEARTBEAT:
-        return _heartbeat(order)
+        return _heartbeat(order, lookup)
     place = Path(order.path)
     path = str(place / _FILES[kind]) if place.is_dir() else order.path
     findings = Account(is_trial=order.is_trial)
@@ -91,7 +94,7 @@ def convert(kind: str, order: Order) -> Imported:
     if found is None:
         return Imported(errors=findings.errors)
     membership, configuration = found
-    complete(membership, order.addresses, reachable_address_of, findings)
+    complete(membership, order.addresses, lookup, findings)
     own = _own(membership, order, findings)
     if findings.errors:
         return Imported(errors=findings.errors)
@@ -161,7 +164,7 @@ def _included(main: str) -> Callable[[str, str], Iterable[tuple[str, str]]]:
     return find
 
 
-def _heartbeat(order: Order) -> Imported:
+def _heartbeat(order: Order, lookup: Callable[[str], str]) -> Imported:
     folder = Path(order.path) if Path(order.path).is_dir() else Path(order.path).parent
     files = HeartbeatFiles(
         ha_cf=_optional(folder / "ha.cf"),
@@ -176,7 +179,7 @@ def _heartbeat(order: Order) -> Imported:
         },
     )
     names = [name for line in statements_of(files.ha_cf or "") if line.name == "node" for name in line.values]
-    resolved = {name: address for name in names if name not in order.addresses and (address := address_of(name))}
+    resolved = {name: address for name in names if name not in order.addresses and (address := lookup(name))}
     nodes = [name.lower() for name in names or order.addresses]
     is_elsewhere = order.is_trial and not order.is_named and nodes and own_of(order.own, nodes) not in nodes
     return read_heartbeat(files, nodes[0] if is_elsewhere else order.own, resolved, order.addresses)

@@ -119,7 +119,7 @@ def cluster_import(
 def _shown(made: Imported, kind: str, *, is_partial: bool) -> Listing:
     """The account as comments, what matters most first, and then the files."""
     stops = (f"Without --dry-run, this ends with an error: {_HOW_TO_GO_ON}.",) if made.losses and not is_partial else ()
-    comments = (*map(one_line, (*_losses(made), *stops, *made.notices)), *_without_effect(made))
+    comments = (*map(one_line, (*_losses(made), *stops, *made.notices)), *without_effect(made.lines))
     text = "".join(f"# {comment}\n" for comment in comments) + f"# {config_files.CONFIG_NAME}\n{made.toml}"
     text += f"\n# {kind}.crm\n{made.configuration}" if made.configuration else ""
     return Listing(text=text, language="text", data=_account(made))
@@ -127,11 +127,6 @@ def _shown(made: Imported, kind: str, *, is_partial: bool) -> Listing:
 
 def _losses(made: Imported) -> tuple[str, ...]:
     return tuple(f"LOST: {loss}" for loss in made.losses)
-
-
-def _without_effect(made: Imported) -> tuple[str, ...]:
-    reasons = without_effect(made.lines)
-    return ("Without effect here:", *(f"  {one_line(reason)}" for reason in reasons)) if reasons else ()
 
 
 def _account(made: Imported) -> dict[str, object]:
@@ -153,7 +148,7 @@ def _written(session: Session, made: Imported, out: FilePath, kind: str) -> Mess
     ).rstrip("\n")
     data: dict[str, object] = {"config": str(config), **({"configuration": str(crm)} if configuration else {})}
     warnings = (*_losses(made), *made.notices)
-    return Message(text=text, data=data | _account(made), warnings=warnings, notes=_without_effect(made))
+    return Message(text=text, data=data | _account(made), warnings=warnings, notes=without_effect(made.lines))
 
 
 def _next_steps(kind: str, toml: str, out: FilePath, crm: FilePath | None) -> Iterator[tuple[str, ...]]:

@@ -40,7 +40,7 @@ def move_cluster(session: Session, to: str, *, own: str | None, is_trial: bool) 
     ignored = ignored_settings(cib) if cib is not None and to == HASHELLD else []
     notices = (*target.notices, *(found.message for found in ignored))
     if is_trial:
-        return _plan(old, new, nodes, record, notices)
+        return msgspec.structs.replace(_plan(old, new, nodes, record, notices), notes=target.notes)
     if os.geteuid() != 0:
         raise Refused("Only root can move a cluster: it stops and starts services on all nodes.")
     session.confirm(
@@ -58,7 +58,7 @@ def move_cluster(session: Session, to: str, *, own: str | None, is_trial: bool) 
         raise Refused(f"{refused}\n{advice}") from None
     data: dict[str, object] = {"to": to, "nodes": list(nodes.workers), "places": record.places}
     text = f"\n{new.title} runs the cluster on {', '.join(nodes.workers)}. Look at it: hashell status"
-    return Message(text=text, data=data, warnings=notices)
+    return Message(text=text, data=data, warnings=notices, notes=target.notes)
 
 
 def acts(cib: Cib | None) -> bool:

@@ -9,20 +9,22 @@ from pathlib import Path
 from typing import Final, Protocol
 
 from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Member, addresses_in, command_of
+from hashell.cluster.host_names import reachable_address_of
 from hashell.cluster.init.run import check_all, set_up
 from hashell.cluster.init.steps import Plan, Steps
 from hashell.configuration.files import as_xml, from_xml
 from hashell.errors import Refused
 from hashell.files import read_file
+from hashell.migration.account import Account, without_effect
 from hashell.migration.corosync import read_corosync
 from hashell.migration.corosync_syntax import parse
 from hashell.migration.export.corosync_conf import corosync_conf, numbers_of
 from hashell.migration.export.origin import read_origin
 from hashell.migration.export.pacemaker_cib import AGENTS, for_pacemaker, own_agents
-from hashell.migration.findings import Findings, Gaps
+from hashell.migration.findings import Findings
 from hashell.migration.live.nodes import Nodes
 from hashell.migration.live.stacks import HASHELLD_STACK, PACEMAKER_STACK, Stack
-from hashell.migration.membership import Membership, toml_of
+from hashell.migration.membership import Membership, complete, toml_of
 from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import errors
@@ -70,18 +72,22 @@ def bound_resources(cib: Cib) -> Iterator[str]:
 class ToHashelld:
     """Nodes, links and quorum come from corosync.conf."""
 
-    __slots__ = ("_found", "_session", "notices")
+    __slots__ = ("_found", "_session", "notes", "notices")
 
     def __init__(self, session: Session) -> None:
         if not COROSYNC.exists():
             raise Refused(f"There is no cluster of Pacemaker on this node: {COROSYNC} is missing.")
-        findings = Gaps()
+        findings = Account()
         found = read_corosync(read_file(str(COROSYNC), LINES), COROSYNC.name, {}, findings)
+        if found is not None:
+            complete(found, {}, reachable_address_of, findings)
         if found is None or findings.errors:
             raise Refused("\n".join(findings.errors))
         self._session = session
         self._found: Membership = found
+        lines = findings.close()
         self.notices = findings.notices
+        self.notes = without_effect(lines)
 
     @property
     def stack(self) -> Stack:
@@ -125,11 +131,12 @@ class ToHashelld:
 class ToPacemaker:
     """corosync.conf is written, unless it already names the same nodes."""
 
-    __slots__ = ("_conf", "_is_kept", "_session", "members", "notices")
+    __slots__ = ("_conf", "_is_kept", "_session", "members", "notes", "notices")
 
     def __init__(self, session: Session) -> None:
         self._session = session
         self.notices: tuple[str, ...] = ()
+        self.notes: tuple[str, ...] = ()
         path = f"{DEFAULT_DIR}/{CONFIG_NAME}"
         if not Path(path).exists():
             raise Refused(f"There is no cluster of hashelld on this node: {path} is missing.")
@@ -194,11 +201,11 @@ class ToPacemaker:
 
 
 def _nodes_in(conf: str) -> dict[str, tuple[str, ...]]:
-    findings = Gaps()
+    findings = Account()
     found = read_corosync(conf, COROSYNC.name, {}, findings)
     return {} if found is None else {peer.name: peer.addresses for peer in found.peers if not peer.is_arbiter}
 
 
 def _ids_in(conf: str) -> dict[str, str]:
-    nodes = parse(conf, COROSYNC.name, Gaps()).all("nodelist", "node")
+    nodes = parse(conf, COROSYNC.name, Account()).all("nodelist", "node")
     return {node.get("name") or node.get("ring0_addr"): node.get("nodeid") for node in nodes}

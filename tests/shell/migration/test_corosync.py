@@ -44,7 +44,7 @@ def test_nodes_links_votes_and_timers(tmp_path: Path):
         {"name": "n2", "addresses": ["10.0.0.2", "10.1.0.2"]},
     ]
     assert made.toml["quorum"] == {"two_node": True}
-    assert "old.conf:17: '# the other room' is taken for a comment" in made.notices
+    assert "old.conf:17: ring0_addr: '# the other room' is taken for a comment" in made.notices
     assert "cibadmin -Q" in made.notices
 
 
@@ -116,7 +116,6 @@ def test_a_file_without_nodes_needs_their_names(tmp_path: Path):
     [
         ("totem {\n", "old.conf:1: the section totem has no end"),
         ("totem {\n}\n}\n", "old.conf:3: '}' closes no section"),
-        ("totem {\n version 2\n}\n", "old.conf:2: 'version 2' is neither"),
     ],
 )
 def test_errors_name_their_line(tmp_path: Path, text: str, message: str):

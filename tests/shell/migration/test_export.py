@@ -59,7 +59,8 @@ def test_corosync_conf_is_imported_again_without_loss(tmp_path: Path, toml: str)
     before, after = (parse(one, "/etc/hashell/hashelld.toml", "n1") for one in (toml, text))
     assert after.founding == before.founding
     assert after.nodes == before.nodes
-    assert (after.cluster_name, after.deadtime_ms) == (before.cluster_name, before.deadtime_ms)
+    assert after.cluster_name == before.cluster_name
+    assert after.deadtime_ms == (before.deadtime_ms if "deadtime" in toml else 3_000)  # Corosync's own default.
 
 
 @pytest.mark.needs("root", "ip", "corosync")
