@@ -8,11 +8,13 @@ from typing import Final
 
 import msgspec
 
+from hashelld.answers.crm_mon_display import Display
 from hashelld.answers.times import moment
 from hashelld.cib.xml.tree import Element, writable
 from hashelld.cib.xml.write_status import written_rc
 from hashelld.model.duration import format_duration
 from hashelld.model.history import OCF_NOT_RUNNING, ActionResult, OpStatus
+from hashelld.model.ids import NodeId
 from hashelld.model.score import INFINITY
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
@@ -55,13 +57,13 @@ class Record(msgspec.Struct, frozen=True):
     results: tuple[ActionResult, ...]
 
 
-def records_on(situation: Situation, node: Node) -> Iterator[Record]:
+def records_on(situation: Situation, node: Node, display: Display) -> Iterator[Record]:
     """The resources with a history on this node. Probes that found nothing are left out."""
     # The count of an anonymous clone may be kept by another instance than the one with the history.
     tallies = {_name(one): one.tallies[node.index] for one in situation.primitives() if node.index in one.tallies}
     for item in situation.primitives():
-        results = tuple(one for one in item.results.get(node.index, ()) if _is_shown(one))
-        if not results:
+        results = tuple(one for one in _results(item, node.index) if _is_shown(one))
+        if not results or not display.shows(item):
             continue
         tally = tallies.get(_name(item))
         count, last_ms = (0, 0) if tally is None else (tally.count, tally.last_ms)
@@ -77,12 +79,20 @@ def _is_shown(result: ActionResult) -> bool:
     return not (is_probe and written_rc(result) == OCF_NOT_RUNNING)
 
 
-def failed_on(situation: Situation, nodes: set[int]) -> Iterator[tuple[Item, int, ActionResult]]:
-    """Every failed operation that is recorded on these nodes, with its resource and node."""
-    for item in situation.primitives():
-        for at, results in item.results.items():
-            known = (item.past_failures[at], *results) if at in item.past_failures else results
-            yield from ((item, at, one) for one in known if at in nodes and one.is_failed)
+def _results(item: Item, at: int) -> list[ActionResult]:
+    """The results on a node, with the last failure if a recovery has replaced it. A CIB may have a failure twice."""
+    results = item.results.get(at, [])
+    if at in item.past_failures:
+        results = sorted([item.past_failures[at], *results], key=lambda one: one.call)
+    return list({(one.call, one.operation, one.interval_ms): one for one in results}.values())
+
+
+def failed_on(situation: Situation, display: Display) -> Iterator[tuple[Item, int, ActionResult]]:
+    """Every failed operation that is recorded, with its resource and node. It stays until a cleanup."""
+    nodes = {node.index for node in display.nodes_of(situation)}
+    for item in filter(display.shows, situation.primitives()):
+        for at in item.results:
+            yield from ((item, at, one) for one in _results(item, at) if at in nodes and one.is_failed)
 
 
 def words_for(result: ActionResult) -> str:
@@ -104,12 +114,22 @@ def failure_line(situation: Situation, item: Item, at: int, failed: ActionResult
     return f"{_name(item)} {interval}{failed.operation} on {situation.node_id(at)} {outcome}{when}{after}"
 
 
-def operation_lines(situation: Situation, nodes: list[Node], *, has_times: bool) -> Iterator[str]:
-    """The section `Operations`."""
-    for node in nodes:
-        found = list(records_on(situation, node))
+def detailed_failure_line(situation: Situation, item: Item, at: int, failed: ActionResult) -> str:
+    """`vip_monitor_10000 on n1 'not running' (7): call=46, status='complete', …`."""
+    key = f"{_name(item)}_{failed.operation}_{failed.interval_ms}"
+    reason = f", exitreason='{failed.reason.strip()}'" if failed.reason.strip() else ""
+    facts = f"call={failed.call}, status='{_STATUSES.get(failed.status, 'Error')}'{reason}"
+    when = f"last-rc-change='{moment(failed.ended_ms or failed.started_ms)}', queued=0ms, exec={failed.duration_ms}ms"
+    return f"{key} on {situation.node_id(at)} '{words_for(failed)}' ({failed.rc}): {facts}, {when}"
+
+
+def operation_lines(situation: Situation, display: Display, names: dict[NodeId, str]) -> Iterator[str]:
+    """The section `Operations`. `names` says how each node is written."""
+    has_times = display.has_times
+    for node in display.nodes_of(situation):
+        found = list(records_on(situation, node, display))
         if found:
-            yield f"* Node: {node.id}:"
+            yield f"* Node: {names[node.id]}:"
         for record in found:
             yield f"  * {record.name}:{count_text(record)}:"
             yield from (f"    * {_operation_text(result, has_times=has_times)}" for result in record.results)
@@ -139,11 +159,11 @@ def _facts(result: ActionResult) -> dict[str, str]:
     return facts | {"exec-time": f"{result.duration_ms}ms", "queue-time": "0ms"}
 
 
-def history_element(situation: Situation, nodes: list[Node]) -> Element:
+def history_element(situation: Situation, display: Display) -> Element:
     """`<node_history>`."""
     children = []
-    for node in nodes:
-        records = [_record_element(record) for record in records_on(situation, node)]
+    for node in display.nodes_of(situation):
+        records = [_record_element(record) for record in records_on(situation, node, display)]
         if records:
             children.append(Element("node", {"name": node.id}, children=records))
     return Element("node_history", {}, children=children)
@@ -160,9 +180,9 @@ def _record_element(record: Record) -> Element:
     return Element("resource_history", attributes, children=operations)
 
 
-def failures_element(situation: Situation, nodes: set[int]) -> Element:
+def failures_element(situation: Situation, display: Display) -> Element:
     """`<failures>`."""
-    return Element("failures", {}, children=[_failure(situation, *one) for one in failed_on(situation, nodes)])
+    return Element("failures", {}, children=[_failure(situation, *one) for one in failed_on(situation, display)])
 
 
 def _failure(situation: Situation, item: Item, at: int, failed: ActionResult) -> Element:

@@ -2,15 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Final
+
+import msgspec
 
 from hashelld.agents.ocf import FEATURE_SET
 from hashelld.agents.shims.parse import RELEASE
+from hashelld.answers.crm_mon_display import Display
 from hashelld.answers.crm_mon_history import failures_element, history_element
+from hashelld.answers.fence_history import fence_element
 from hashelld.answers.roles import is_monitoring, shown_role
-from hashelld.answers.times import LastChange, moment
+from hashelld.answers.times import moment
 from hashelld.cib.numbers import node_numbers
+from hashelld.cib.view import TicketState
 from hashelld.cib.xml.tree import Element, writable
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import Agent
@@ -28,29 +33,36 @@ _HIDDEN: Final = ("fail-count", "last-failure", "shutdown", "terminate", "standb
 """Attributes whose names begin like this are not listed."""
 
 
-def as_xml(
-    situation: Situation, sections: frozenset[str], nodes: frozenset[str] | None, change: LastChange, updated: str
-) -> list[Element]:
-    """The sections below the root element. `nodes` limits them to some nodes; `updated` is as in `Display`."""
+class Ban(msgspec.Struct, frozen=True):
+    """A location constraint keeps a resource, or its promoted role, off a node."""
+
+    id: str
+    resource: str
+    node: NodeId
+    score: int
+    is_of_promoted: bool
+
+
+def as_xml(situation: Situation, display: Display) -> list[Element]:
+    """The sections below the root element."""
     numbers = node_numbers(situation.cib, *(node.id for node in situation.nodes))
-    shown = [node for node in situation.nodes if nodes is None or node.id in nodes]
-    found = []
-    if "summary" in sections:
-        found.append(_summary(situation, numbers, change, updated))
-    if "nodes" in sections:
-        found.append(Element("nodes", {}, children=[_node(situation, node, numbers) for node in shown]))
-    if "resources" in sections:
-        resources = [_resource(situation, item, numbers) for item in situation.top]
-        found.append(Element("resources", {}, children=resources))
-    if "attributes" in sections:
-        attributes = [_attributes(node) for node in shown]
-        found.append(Element("node_attributes", {}, children=[one for one in attributes if one.children]))
-    if "operations" in sections:
-        found.append(history_element(situation, shown))
-    if "failures" in sections:
-        found.append(failures_element(situation, {node.index for node in shown}))
-    if "bans" in sections:
-        found.append(Element("bans", {}, children=list(_bans(situation))))
+    shown = display.nodes_of(situation)
+    lists: dict[str, tuple[str, Iterable[Element]]] = {
+        "nodes": ("nodes", (_node(situation, node, numbers, display) for node in shown)),
+        "resources": ("resources", _resources(situation, numbers, display)),
+        "attributes": ("node_attributes", (one for one in map(_attributes, shown) if one.children)),
+    }
+    found = [_summary(situation, numbers, display)]
+    found += [Element(tag, {}, children=list(inner)) for name, (tag, inner) in lists.items() if display.has(name)]
+    if display.has("operations") or display.has("failcounts"):
+        found.append(history_element(situation, display))
+    if display.has("failures"):
+        found.append(failures_element(situation, display))
+    found.append(fence_element(display.fencing.of(display.nodes)))
+    if display.has("tickets"):
+        found.append(Element("tickets", {}, children=[_ticket(*one) for one in situation.view.tickets.items()]))
+    if display.has("bans"):
+        found.append(Element("bans", {}, children=[_ban(one) for one in bans_of(situation, display)]))
     return [one for one in found if one.children or one.tag in ("nodes", "resources")]
 
 
@@ -71,8 +83,8 @@ def disabled_and_blocked(situation: Situation) -> tuple[int, int]:
     return sum(one.target is Stage.STOPPED for one in primitives), sum(one.is_blocked for one in primitives)
 
 
-def _summary(situation: Situation, numbers: dict[NodeId, str], change: LastChange, updated: str) -> Element:
-    view, settings = situation.view, situation.settings
+def _summary(situation: Situation, numbers: dict[NodeId, str], display: Display) -> Element:
+    view, settings, change = situation.view, situation.settings, display.change
     dc: dict[str, object] = {"present": view.dc is not None}
     if view.dc is not None:
         dc |= {"version": DC_VERSION, "name": view.dc, "id": numbers.get(view.dc, view.dc)}
@@ -89,21 +101,21 @@ def _summary(situation: Situation, numbers: dict[NodeId, str], change: LastChang
         "stonith-timeout-ms": settings.fencing_timeout_ms,
         "priority-fencing-delay-ms": settings.priority_fencing_delay_ms,
     }
-    return _element(
-        "summary",
-        {},
-        _element("stack", {"type": "hashelld"}),
-        _element("current_dc", dc),
-        _element("last_update", {"time": updated or moment(view.now_ms)}),
-        _element("last_change", dict(changed)),
-        _element("nodes_configured", {"number": len(situation.nodes)}),
-        _element("resources_configured", {"number": count, "disabled": disabled, "blocked": blocked}),
-        _element("cluster_options", options),
+    parts = (
+        ("stack", _element("stack", {"type": "hashelld"})),
+        ("dc", _element("current_dc", dc)),
+        ("times", _element("last_update", {"time": display.updated or moment(view.now_ms)})),
+        ("times", _element("last_change", dict(changed))),
+        ("counts", _element("nodes_configured", {"number": len(situation.nodes)})),
+        ("counts", _element("resources_configured", {"number": count, "disabled": disabled, "blocked": blocked})),
+        ("options", _element("cluster_options", options)),
     )
+    return _element("summary", {}, *(part for section, part in parts if display.has(section)))
 
 
-def _node(situation: Situation, node: Node, numbers: dict[NodeId, str]) -> Element:
-    running = sum(node.index in item.active for item in situation.primitives())
+def _node(situation: Situation, node: Node, numbers: dict[NodeId, str], display: Display) -> Element:
+    running = [item for item in situation.primitives() if node.index in item.active]
+    below = filter(display.shows, running) if display.is_by_node else ()
     return _element(
         "node",
         {
@@ -120,9 +132,10 @@ def _node(situation: Situation, node: Node, numbers: dict[NodeId, str]) -> Eleme
             "shutdown": node.is_leaving,
             "expected_up": node.is_online or node.is_unclean,
             "is_dc": node.id == situation.view.dc,
-            "resources_running": running,
+            "resources_running": len(running),
             "type": "remote" if node.is_remote else "member",
         },
+        *(_primitive(situation, item, numbers) for item in below),
     )
 
 
@@ -138,9 +151,29 @@ def health_of(situation: Situation, node: Node) -> str:
     return "yellow" if "yellow" in values or worst < 0 else "green"
 
 
-def _resource(situation: Situation, item: Item, numbers: dict[NodeId, str]) -> Element:
+def _resources(situation: Situation, numbers: dict[NodeId, str], display: Display) -> Iterator[Element]:
+    """By node, only the resources that do not run wholly: the others stand below their nodes."""
+    nodes = {node.index for node in display.nodes_of(situation)}
+
+    def is_shown(item: Item) -> bool:
+        return display.shows(item) and is_there(item, nodes)
+
+    for item in filter(is_shown, situation.top):
+        if not (display.is_by_node and all(part.active for part in item.primitives())):
+            yield _resource(situation, item, numbers, is_shown)
+
+
+def is_there(item: Item, nodes: set[int]) -> bool:
+    """Is a resource active on one of these nodes, or nowhere?"""
+    places = {at for part in item.primitives() for at in part.active}
+    return not places or not places.isdisjoint(nodes)
+
+
+def _resource(
+    situation: Situation, item: Item, numbers: dict[NodeId, str], is_shown: Callable[[Item], bool]
+) -> Element:
     """A resource with what it contains. An instance of an anonymous clone has the configured id."""
-    children = [_resource(situation, child, numbers) for child in item.children]
+    children = [_resource(situation, child, numbers, is_shown) for child in item.children if is_shown(child)]
     if item.kind is Kind.PRIMITIVE:
         return _primitive(situation, item, numbers)
     attributes: dict[str, object] = {"id": item.id}
@@ -188,7 +221,17 @@ def _attributes(node: Node) -> Element:
     return _element("node", {"name": node.id}, *children)
 
 
-def _bans(situation: Situation) -> Iterator[Element]:
+def _ticket(name: str, ticket: TicketState) -> Element:
+    status = "granted" if ticket.is_granted else "revoked"
+    return _element("ticket", {"id": name, "status": status, "standby": ticket.is_standby})
+
+
+def _ban(ban: Ban) -> Element:
+    attributes = {"id": ban.id, "resource": ban.resource, "node": ban.node, "weight": ban.score}
+    return _element("ban", attributes | dict.fromkeys(("promoted-only", "master_only"), ban.is_of_promoted))
+
+
+def bans_of(situation: Situation, display: Display) -> Iterator[Ban]:
     """What locations keep off which nodes, each once: for the outermost resource that the constraint names."""
     apply_locations(situation)
     seen: set[tuple[str, int | None]] = set()
@@ -208,14 +251,5 @@ def _bans(situation: Situation) -> Iterator[Element]:
             if at is None or (name, at) in seen:
                 continue
             seen.add((name, at))
-            yield _element(
-                "ban",
-                {
-                    "id": name,
-                    "resource": item.id,
-                    "node": situation.node_id(at),
-                    "weight": score,
-                    "promoted-only": is_of_promoted,
-                    "master_only": is_of_promoted,
-                },
-            )
+            if display.shows(item) and name.startswith(display.ban_prefix):
+                yield Ban(name, item.id, situation.node_id(at), score, is_of_promoted)

@@ -93,6 +93,8 @@ class Snapshot:
         options = read_options(words, crm_mon.MON)
         if options.command in (HELP, VERSION, "daemonize") or "output" in options or crm_mon.form_of(options) == "html":
             return None
+        if crm_mon.shows_fencing(options):
+            return None
         situation = self._observed()  # Not the shared one: the search for bans changes it.
         text = crm_mon.rendered(situation, options, lambda: self._change, _UPDATED)
         self._note_end(situation)

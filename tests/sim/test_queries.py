@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from xml.etree import ElementTree as ET
 
 import pytest
 
+from hashell.compat.pacemaker.run import run
 from hashelld.answers.snapshot import SIZE_MAX
 from hashelld.cib.edit import Put
 from hashelld.cib.lang.lower import read_cib
-from hashelld.wire.client import AgentAsk, AgentTold, Committed, Done
+from hashelld.wire.client import AgentAsk, AgentTold, Cleanup, Committed, Done
 from tests.sim.scenarios.role_steps import SETTLE_MS, add_database, promote, say
-from tests.sim.scenarios.steps import other, pair, settled
+from tests.sim.scenarios.steps import other, pair, resource_of, settled
 from tests.sim.world import SimWorld
 
 
@@ -139,3 +141,29 @@ def test_a_large_cluster_is_left_to_the_shell_except_for_plain_values() -> None:
     for line in ("crm_mon -1", "cibadmin -Q", "crm_resource -W -r alpha"):
         assert say(world, world.dc(), line) == AgentTold(is_for_shell=True)
     assert printed(world, world.dc(), "crm_resource -r alpha --meta -g owner") == "us\n"
+
+
+def test_a_failure_stays_after_the_recovery_until_a_cleanup(tmp_path: Path) -> None:
+    """Monitoring looks for it, also in what `cibadmin -Q` has printed."""
+    world = settled(2)
+    name, file = resource_of(world, "n2"), tmp_path / "cib.xml"
+
+    def failures() -> list[str]:
+        file.write_text(printed(world, "n1", "cibadmin -Q"))
+        texts = printed(world, "n1", "crm_mon -1rf"), run("", "crm_mon", ("-1rf",), str(file)).out
+        assert all(f"{name}\t(ocf:heartbeat:Dummy):\t Started" in text for text in texts)
+        return [text.partition("Failed Resource Actions:\n")[2].partition(" at ")[0] for text in texts]
+
+    world.host("n2").agents.let_die(name)
+    world.run(30_000)
+    assert failures() == [f"  * {name} 5s-interval monitor on n2 returned 'not running'"] * 2
+    world.answer("n1", Cleanup())
+    world.run(5_000)
+    assert failures() == ["", ""]
+
+
+def test_the_status_says_that_the_cluster_is_in_maintenance() -> None:
+    world = settled(1)
+    assert "DISABLED" not in printed(world, "n1", "crm_mon -1")
+    say(world, "n1", "crm_attribute -n maintenance-mode -v true")
+    assert "*** Resource management is DISABLED ***" in printed(world, "n1", "crm_mon -1")

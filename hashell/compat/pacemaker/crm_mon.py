@@ -12,7 +12,8 @@ from typing import Final
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.run import ERROR, NOT_CONNECTED, USAGE, Answer, ToolFailed
 from hashelld.agents.shims.options import Options, read_options
-from hashelld.answers.crm_mon import MON, form_of, rendered
+from hashelld.answers.crm_mon import MON, form_of, rendered, shows_fencing
+from hashelld.answers.fence_history import fence_history
 from hashelld.model.duration import parse_duration
 from hashelld.policy.active import observed
 
@@ -54,13 +55,16 @@ def xml_of(cluster: Cluster) -> str:
 
 
 def _rendered(cluster: Cluster, options: Options) -> str:
-    text = rendered(observed(cluster.view()), options, cluster.last_change)
+    text = rendered(observed(cluster.view()), options, cluster.last_change, fencing=fence_history(cluster.status()))
     return _page(text, options) if form_of(options) == "html" else text
 
 
 def _page(text: str, options: Options) -> str:
     seconds = max(_interval_ms(options) // 1000, 1)
-    head = f'<meta charset="utf-8"><meta http-equiv="refresh" content="{seconds}"><title>Cluster Status</title>'
+    head = f'<meta charset="utf-8"><meta http-equiv="refresh" content="{seconds}">'
+    head += f"<title>{escape(options.value('title') or 'Cluster Status')}</title>"
+    if sheet := options.value("stylesheet"):
+        head += f'<link rel="stylesheet" href="{escape(sheet)}">'
     return f"<!DOCTYPE html>\n<html><head>{head}</head><body><pre>\n{escape(text)}</pre></body></html>\n"
 
 
@@ -77,6 +81,7 @@ def _in_background(cluster: Cluster, options: Options) -> Answer:
     path, interval_ms = _path(options), _interval_ms(options)
     if path is None:
         raise ToolFailed(USAGE, "--daemonize requires --output-to or --as-html")
+    form_of(options), shows_fencing(options)  # Nobody would see a refusal of the other process.
     child = os.fork()
     if child:
         if pid := options.value("pid"):

@@ -47,6 +47,8 @@ class Element(msgspec.Struct, gc=False):
     children: Sequence[Element] = ()
     comments: Sequence[tuple[int, str]] = ()
     """The comments directly inside the element, each with the number of children before it."""
+    text: str = ""
+    """The content of an element without children. It is only written: no element of a CIB has any."""
 
     def get(self, name: str) -> str | None:
         """An attribute; None if it is missing."""
@@ -175,7 +177,8 @@ def writable(text: str) -> str:
 def _write_lines(lines: list[str], element: Element, pad: str) -> None:
     attributes = "".join([f' {name}="{_escaped(value)}"' for name, value in element.attributes.items()])
     if not element.children and not element.comments:
-        lines.append(f"{pad}<{element.tag}{attributes}/>\n")
+        end = f">{_escaped(element.text)}</{element.tag}>" if element.text else "/>"
+        lines.append(f"{pad}<{element.tag}{attributes}{end}\n")
         return
     lines.append(f"{pad}<{element.tag}{attributes}>\n")
     inner = pad + "  "

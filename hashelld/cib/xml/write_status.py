@@ -136,7 +136,8 @@ def _values(tag: str, name: str, values: dict[str, str]) -> Element:
 def _resources(status: NodeStatus) -> list[Element]:
     """The `<lrm_resource>` elements; Pacemaker's own crm_mon cannot read one that has neither operations nor a lock."""
     results: dict[ResourceId, list[ActionResult]] = {name: [] for name in status.locks}
-    for result in status.operations:
+    past = (msgspec.structs.replace(one, is_failure_record=True) for one in status.past_failures)
+    for result in (*status.operations, *past):
         results.setdefault(result.resource, []).append(result)
     return [_resource(status, name, found) for name, found in results.items()]
 
@@ -157,7 +158,7 @@ def _operation(node: NodeId, result: ActionResult) -> Element:
     status, rc = _STATUSES[result.status], str(written_rc(result))
     transition = f"0:0:{result.expected_rc}:00000000-0000-0000-0000-000000000000"
     attributes = {
-        ID: key,
+        ID: f"{result.resource}_last_failure_0" if result.is_failure_record else key,
         "operation_key": key,
         "operation": result.operation,
         "crm_feature_set": result.version or None,

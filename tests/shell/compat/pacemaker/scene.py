@@ -143,4 +143,4 @@ def view_of(text: str) -> ClusterView:
 def shown(text: str) -> list[str]:
     """The lines, without those that name the cluster software, the time, and sections that are empty."""
     own = re.compile(r"  \* (?:Stack|Current DC|Last updated): |Migration Summary:$|$")
-    return [line for line in text.splitlines() if not own.match(line)]
+    return [line.partition(", feature set")[0] for line in text.splitlines() if not own.match(line)]

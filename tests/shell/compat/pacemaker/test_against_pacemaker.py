@@ -24,6 +24,7 @@ cluster nodes=n1,n2,n3 fencing=no quorum=no
   primitive vip ocf:heartbeat:IPaddr2 params ip=10.0.0.9
   primitive w ocf:pacemaker:Dummy
   clone ws w
+  property stop-all-resources=true
 active vip on n2
 active w on n1 n2
 node n3 offline
@@ -72,14 +73,52 @@ def theirs(file: Path, *words: str) -> Answer:
 
 @pytest.mark.parametrize(
     "options",
-    ["-1", "-1r", "-1 --include=none,nodes --node=n1", "-1rA", "-1rf", "-1rfAn", "-1n", "-1ro", "-1t", "-1D", "-s"],
+    [
+        *(
+            "-1",
+            "-1r",
+            "-1 --include=none,nodes --node=n1",
+            "-1rA",
+            "-1rf",
+            "-1rfAn",
+            "-1n",
+            "-1ro",
+            "-1t",
+            "-1D",
+            "-s",
+        ),
+        *(
+            "-1b",
+            "-1rb",
+            "-1bn",
+            "-1R",
+            "-1rRAf",
+            "-1Rn",
+            "-1 --include=none,counts,options",
+            "-1 -U all -I nodes -I failures",
+        ),
+        *("-1rf --resource=a", "-1r --resource=db", "-1 --resource=w", "-1rf --resource=vip", "-1n --resource=g"),
+        *("-1 --resource=nothing", "-1r --node=n2", "-1f --node=n1", "-1 --node=nobody"),
+    ],
 )
 def test_crm_mon_prints_the_same(file: Path, options: str):
     found, wanted = (tool(file, "crm_mon", *options.split()) for tool in (ours, theirs))
     assert (shown(found.out), found.code) == (shown(wanted.out), wanted.code)
 
 
-@pytest.mark.parametrize("options", ["-1X", "-X --inactive", "-1 --output-as=xml"])
+@pytest.mark.parametrize(
+    "options",
+    [
+        "-1X",
+        "-X --inactive",
+        "-1 --output-as=xml",
+        "-Xn",
+        "-X --resource=a",
+        "-X --resource=dbs",
+        "-X --node=n2",
+        "-X -I none,dc",
+    ],
+)
 def test_crm_mon_writes_the_same_xml(file: Path, options: str):
     found, wanted = (ET.fromstring(tool(file, "crm_mon", *options.split()).out) for tool in (ours, theirs))
     assert found.tag == wanted.tag
