@@ -10,6 +10,8 @@ import sys
 from typing import TYPE_CHECKING, Final
 
 from hashell.client.connect import FILE, BackEnd, choose, connect, keep_files_in_demo, keep_going
+from hashell.client.variables import FILE as CIB_FILE
+from hashell.client.variables import SHADOW, file_named, refuse_others, shadow_named
 from hashell.errors import Failed, HashellError, Refused, TimedOut, Usage, report_of, unwritten
 from hashell.settings import HASHELLD, PACEMAKER, prefer
 from hashell.start import EXIT_INTERRUPTED, EXIT_PIPE, collect_less_often
@@ -175,6 +177,7 @@ def _run(argv: list[str]) -> int:
 
         show(usage_help(), sys.stdout, is_tty=sys.stdout.isatty())
         return 0
+    _follow_variables(arguments)
     values = arguments.values
     back_end = choose(os.environ, cib=values.get("cib"), socket=values.get("socket"), cluster=values.get("cluster"))
     keep_files_in_demo(os.environ, back_end)
@@ -186,6 +189,25 @@ def _run(argv: list[str]) -> int:
         return _dispatch(arguments, session, back_end)
     finally:
         session.client.close()
+
+
+def _follow_variables(arguments: Arguments) -> None:
+    """CIB_shadow stands for --shadow, and CIB_file for --cib, unless options say what to work on."""
+    values, is_pcs = arguments.values, arguments.words[:1] == ["pcs"]
+    if is_pcs:
+        refuse_others(os.environ)
+    if values.keys() & {"cib", "shadow"}:
+        return
+    if shadow := shadow_named(os.environ):
+        values["shadow"], told = shadow, f"{SHADOW} is set: this works on the shadow {shadow}"
+    elif not values.keys() & {"socket", "cluster"} and (file := file_named(os.environ)):
+        values["cib"], told = file, f"{CIB_FILE} is set: this works on the file {file}"
+    else:
+        return
+    if not (
+        is_pcs or values.keys() & {"complete", "names"} or "--json" in arguments.words or "json" in arguments.flags
+    ):
+        _warn((f"{told}, not on the cluster.",))
 
 
 def _dispatch(arguments: Arguments, session: Session, back_end: BackEnd) -> int:

@@ -6,7 +6,8 @@ Modules that only commits or agents need are imported when they are used, so tha
 from __future__ import annotations
 
 import os
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from typing import TYPE_CHECKING, Final, NoReturn, TypeVar
 
 import msgspec
@@ -189,6 +190,17 @@ class Session:
         """The same without the draft."""
         return msgspec.structs.replace(self.view(), cib=self.applied().cib)
 
+    def as_tools_show(self, cib: Cib) -> Cib:
+        """A configuration of this cluster with the properties that Pacemaker would set itself, such as `dc-version`."""
+        from hashelld.answers.own_properties import with_own
+
+        if self.client.software != "hashelld":
+            return cib
+        status = self.status()
+        return with_own(
+            cib, status.cluster, has_dc=bool(status.dc), has_watchdog=bool(view_of(status, cib).has_watchdog)
+        )
+
     def node_names(self) -> tuple[str, ...]:
         """The configured nodes, then others that the cluster reports."""
         names = (*(node.id for node in self.cib().nodes), *(node.node for node in self.status().nodes))
@@ -263,6 +275,21 @@ class Session:
         self.discard()
         self.shadow = name
         self.client = self.shadows.client(name, self._live) if name and self.shadows is not None else self._live
+
+    @contextmanager
+    def on_cluster(self) -> Iterator[None]:
+        """Talk to the cluster for a while, even if a shadow is in use."""
+        before = self.shadow, self.client
+        if not self.shadow:
+            yield
+            return
+        self.shadow, self.client = "", self._live
+        self.forget()
+        try:
+            yield
+        finally:
+            self.shadow, self.client = before
+            self.forget()
 
     def talk_to(self, client: Client) -> None:
         """Go on with another cluster."""
@@ -391,6 +418,7 @@ class Session:
         is unknown.
         """
         since = self.applied().version if base is None else base
+        edits = self._to_store(edits)
         if not edits:
             return Settled(since)
         ids = touched(edits)
@@ -414,6 +442,17 @@ class Session:
             raise Refused(f"hashelld answered {type(answer).__name__} to a commit: is it another version?")
         self.committed = answer.version
         return Settled(answer.version, answer.warning, edits)
+
+    def _to_store(self, edits: tuple[Edit, ...]) -> tuple[Edit, ...]:
+        """The edits without the properties that Pacemaker's tools only show, by whichever way they have come back."""
+        from hashelld.answers.own_properties import was_shown, without_own
+
+        if not self.client.has_cluster or not any(map(was_shown, _put(edits))):
+            return edits
+        from hashelld.cib.diff import difference
+
+        stored = self.applied().cib
+        return difference(stored, without_own(stored, edited(stored, edits), self.status().cluster))
 
     def _log_line(self) -> str:
         """The command line for the log, without secrets."""

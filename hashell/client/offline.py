@@ -45,13 +45,17 @@ class _Read(msgspec.Struct, frozen=True):
 class OfflineClient:
     """The client of a file. FILE.crm is in the configure language, any other is CIB XML. A missing file is empty.
 
-    `tell` is called once with what was changed to read the file, or is unknown in it.
+    `tell` is called once with what was changed to read the file, or is unknown in it. With `is_shadow`, each commit
+    raises the file's epoch: programs compare it with the cluster's.
     """
 
-    __slots__ = ("_known", "_last", "_path", "_tell")
+    __slots__ = ("_is_shadow", "_known", "_last", "_path", "_tell")
 
-    def __init__(self, path: str, tell: Callable[[tuple[str, ...]], None] | None = None) -> None:
+    def __init__(
+        self, path: str, tell: Callable[[tuple[str, ...]], None] | None = None, *, is_shadow: bool = False
+    ) -> None:
         self._path = path
+        self._is_shadow = is_shadow
         self._tell = tell
         self._known = Known()
         self._last: _Read | None = None
@@ -59,7 +63,8 @@ class OfflineClient:
     @property
     def name(self) -> str:
         """The name for the prompt: that of the file."""
-        return os.path.basename(self._path)  # noqa: PTH119 - pathlib would cost start-up time
+        name = os.path.basename(self._path)  # noqa: PTH119 - pathlib would cost start-up time
+        return name.partition(".")[2] if self._is_shadow else name
 
     @property
     def has_cluster(self) -> bool:
@@ -86,7 +91,7 @@ class OfflineClient:
 
     def another(self) -> OfflineClient:
         """A second client of the same file, for another thread."""
-        return OfflineClient(self._path)
+        return OfflineClient(self._path, is_shadow=self._is_shadow)
 
     def ask(self, request: wire.Request, timeout_ms: int = 10_000) -> wire.Answer:
         """Answer from the file."""
@@ -228,7 +233,7 @@ class OfflineClient:
 
     @property
     def _is_language(self) -> bool:
-        return self._path.endswith(".crm")
+        return self._path.endswith(".crm") and not self._is_shadow
 
     def _formatted(self, cib: Cib) -> str:
         if self._is_language:
@@ -236,13 +241,15 @@ class OfflineClient:
 
             return format_cib(cib)
         from hashelld.cib.schema import fitted
-        from hashelld.cib.xml.document import document_of, write_document
+        from hashelld.cib.xml.document import document_of, raise_epoch, write_document
         from hashelld.cib.xml.write import XmlImpossible, write_xml
 
         before = None if self._last is None else self._last.root
         try:
             if before is None or before.tag != "cib":
                 return write_xml(cib)
+            if self._is_shadow:
+                raise_epoch(before)
             return write_document(fitted(document_of(before, cib)))
         except XmlImpossible as impossible:
             raise Refused(f"{self._path}: {impossible}") from None

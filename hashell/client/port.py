@@ -86,14 +86,20 @@ class Shadows(Protocol):
     def find(self, name: str) -> SavedDraft | None:
         """The shadow with this name."""
 
+    def file_of(self, name: str) -> str:
+        """The path of a shadow that is a CIB file, and so does not know what it started from; else empty."""
+
     def put(self, name: str, saved: SavedDraft) -> None:
         """Write a shadow; it replaces the one before."""
+
+    def put_file(self, name: str, text: str) -> None:
+        """Write a shadow that is a CIB file; it replaces the one before."""
 
     def remove(self, name: str) -> None:
         """Delete a shadow."""
 
     def client(self, name: str, live: Client) -> Client:
-        """A client of the shadow: commits change the shadow, the status comes from the cluster."""
+        """A client of the shadow: commits change the shadow, and never the cluster."""
 
 
 class Ended(msgspec.Struct, frozen=True, kw_only=True):

@@ -1,46 +1,65 @@
-"""Shadow configurations, to try changes without touching the cluster: one file each, below XDG_STATE_HOME."""
+"""Shadow configurations, to try changes without touching the cluster: one file each.
+
+hashell's own are below XDG_STATE_HOME, and remember the configuration that they started from. Those of `crm` and
+`crm_shadow` are CIB files, because their callers read and copy them. Every program finds both kinds.
+"""
 
 from __future__ import annotations
 
 import time
 from collections.abc import Iterator, Mapping
 from pathlib import Path
+from typing import Final
 
 import msgspec
 
 from hashell.client.draft_files import place_of
+from hashell.client.offline import OfflineClient
 from hashell.client.offline_commit import Known, locked
 from hashell.client.port import Client, SavedDraft
+from hashell.client.variables import SHADOW, shadow_folder
 from hashell.errors import Refused
 from hashell.files import install_file, make_folder
+from hashell.settings import DEMO_FOLDER
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.model.ids import NO_EPOCH, Version, is_id
 from hashelld.wire import client as wire
 
 
+_PREFIX: Final = "shadow."
+
+
 class FileShadows:
-    """The shadows of one cluster, in a folder that only their owner can read."""
+    """The shadows of one cluster: its own in a folder that only their owner can read, and CIB files in another."""
 
-    __slots__ = ("folder",)
+    __slots__ = ("_files", "folder")
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path | None, files: Path | None = None) -> None:
         self.folder = folder
+        self._files = files
 
     def names(self) -> tuple[str, ...]:
         """The names of all shadows, sorted."""
-        try:
-            return tuple(sorted(path.name for path in self.folder.iterdir() if is_id(path.name)))
-        except FileNotFoundError:
-            return ()
-        except OSError as error:
-            raise Refused(f"{self.folder}: {error.strerror}") from None
+        own = (name for name in _listed(self.folder) if is_id(name))
+        files = (name.removeprefix(_PREFIX) for name in _listed(self._files) if name.startswith(_PREFIX))
+        return tuple(sorted({*own, *files}))
+
+    def file_of(self, name: str) -> str:
+        """The path of a shadow that is a CIB file; empty for all other names."""
+        own, file = self._own(name), self._file(name)
+        return str(file) if _exists(file) and not _exists(own) else ""
 
     def find(self, name: str) -> SavedDraft | None:
         """The shadow with this name."""
-        path = self._path(name)
+        if file := self.file_of(name):
+            found = OfflineClient(file, is_shadow=True).ask(wire.GetCib())
+            assert isinstance(found, wire.CibIs)
+            at_ms = Path(file).stat().st_mtime_ns // 1_000_000
+            return SavedDraft(base=found.version, original=found.cib, cib=found.cib, at_ms=at_ms)
+        path = self._own(name)
         try:
-            return msgspec.msgpack.decode(path.read_bytes(), type=SavedDraft)
+            return None if path is None else msgspec.msgpack.decode(path.read_bytes(), type=SavedDraft)
         except FileNotFoundError:
             return None
         except OSError as error:
@@ -49,26 +68,66 @@ class FileShadows:
             raise Refused(f"The shadow {name} cannot be read ({error}): cib delete {name}") from None
 
     def put(self, name: str, saved: SavedDraft) -> None:
-        """Write a shadow. The file is replaced atomically."""
+        """Write a shadow of hashell's own kind. The file is replaced atomically."""
+        if self.folder is None:
+            raise Refused("Shadows cannot be stored: neither XDG_STATE_HOME nor HOME is set.")
+        if not is_id(name):
+            raise Refused(f"'{name}' is not a valid name for a shadow. Use a letter or _, then letters, digits, _ . -")
         dated = msgspec.structs.replace(saved, at_ms=time.time_ns() // 1_000_000)
+        replaced = self.file_of(name)
         make_folder(self.folder, 0o700)
-        install_file(self._path(name), msgspec.msgpack.encode(dated))
+        install_file(self.folder / name, msgspec.msgpack.encode(dated))
+        _remove(Path(replaced) if replaced else None)
+
+    def put_file(self, name: str, text: str) -> None:
+        """Write a shadow that is a CIB file."""
+        file = self._file(name)
+        if self._files is None:
+            raise Refused("Shadows cannot be stored: neither CIB_shadow_dir nor HOME is set.")
+        if file is None:
+            raise Refused(f"'{name}' is not a valid name for a shadow: it must not be empty, or contain a /")
+        make_folder(self._files, 0o750)
+        install_file(file, text)
+        _remove(self._own(name))
 
     def remove(self, name: str) -> None:
         """Delete a shadow."""
-        try:
-            self._path(name).unlink(missing_ok=True)
-        except OSError as error:
-            raise Refused(f"{self._path(name)}: {error.strerror}") from None
+        _remove(self._file(name) if self.file_of(name) else self._own(name))
 
     def client(self, name: str, live: Client) -> Client:
-        """A client of the shadow: commits change the shadow, the status comes from the cluster."""
-        return ShadowClient(self, name, live)
+        """A client that changes the shadow. A CIB file has its own status; other shadows the cluster's."""
+        file = self.file_of(name)
+        return OfflineClient(file, is_shadow=True) if file else ShadowClient(self, name, live)
 
-    def _path(self, name: str) -> Path:
-        if not is_id(name):
-            raise Refused(f"'{name}' is not a valid name for a shadow. Use a letter or _, then letters, digits, _ . -")
-        return self.folder / name
+    def _own(self, name: str) -> Path | None:
+        return self.folder / name if self.folder is not None and is_id(name) else None
+
+    def _file(self, name: str) -> Path | None:
+        return self._files / f"{_PREFIX}{name}" if self._files is not None and name and "/" not in name else None
+
+
+def _listed(folder: Path | None) -> list[str]:
+    try:
+        return [] if folder is None else [path.name for path in folder.iterdir()]
+    except FileNotFoundError:
+        return []
+    except OSError as error:
+        raise Refused(f"{folder}: {error.strerror}") from None
+
+
+def _exists(path: Path | None) -> bool:
+    try:
+        return path is not None and path.exists()
+    except OSError as error:
+        raise Refused(f"{path}: {error.strerror}") from None
+
+
+def _remove(path: Path | None) -> None:
+    try:
+        if path is not None:
+            path.unlink(missing_ok=True)
+    except OSError as error:
+        raise Refused(f"{path}: {error.strerror}") from None
 
 
 class ShadowClient:
@@ -163,7 +222,7 @@ def _version(saved: SavedDraft) -> Version:
     return Version(NO_EPOCH, saved.serial)
 
 
-def shadows_of(environment: Mapping[str, str], cluster: str) -> FileShadows | None:
-    """The shadows of a cluster; None if the user has no home directory."""
-    place = place_of(environment, "shadows", cluster)
-    return None if place is None else FileShadows(place)
+def shadows_of(environment: Mapping[str, str], cluster: str) -> FileShadows:
+    """The shadows of a cluster. A demo does not see the CIB files of the machine, unless a variable names one."""
+    files = "" if environment.get(DEMO_FOLDER) and not environment.get(SHADOW) else shadow_folder(environment)
+    return FileShadows(place_of(environment, "shadows", cluster), Path(files) if files else None)

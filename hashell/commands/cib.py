@@ -73,7 +73,7 @@ def cib_list(session: Session) -> Outcome:
     shadows, live = _shadows(session), session.live
     rows = []
     for name in shadows.names():
-        saved = shadows.find(name)
+        saved = _found(session, name)
         if saved is None:
             continue
         count = len(difference(live.cib, saved.cib))
@@ -109,11 +109,13 @@ def cib_commit(session: Session, shadow: ShadowName = "") -> Outcome:
     """Commit a shadow: it becomes the cluster's configuration in one step. The shadow is kept.
 
     Changes that others committed since the shadow was created are kept, and so is what agents have written, such as
-    promotion scores. If both changed the same objects, the commit is refused.
+    promotion scores. If both changed the same objects, the commit is refused. A shadow that `crm` or `crm_shadow` has
+    made replaces the configuration, as in Pacemaker; there, too, what agents have written is kept.
     """
     name, saved = _meant(session, shadow)
     live = session.live
-    meant, notes = with_agents_values(session, saved.original, with_members(session, saved.original, saved.cib))
+    with session.on_cluster():
+        meant, notes = with_agents_values(session, saved.original, with_members(session, saved.original, saved.cib))
     edits = difference(saved.original, meant if notes else saved.cib)
     taken, conflicts = rebase(saved.original, live.cib, edits)
     if conflicts:
@@ -122,21 +124,17 @@ def cib_commit(session: Session, shadow: ShadowName = "") -> Outcome:
             f"Changed in the cluster and in {name}: {names}. Compare with: cib diff {name}. "
             f"To discard the shadow's changes: cib reset {name}"
         )
-    after = with_members(session, live.cib, apply(live.cib, taken))
+    with session.on_cluster():
+        after = with_members(session, live.cib, apply(live.cib, taken))
     taken = difference(live.cib, after)
     if not taken:
         return Message(text=f"Nothing to commit: {name} changes nothing.", data={"changed": False}, notes=notes)
     warnings = check_change(session, live.cib, after).settle(is_forced=session.options.force)
-    before = session.shadow
-    session.use_shadow("")
-    try:
+    session.check_shadow("")
+    with session.on_cluster():
         settled = session.commit(taken, base=live.version)
-    finally:
-        session.use_shadow(before)
-    now = session.live
-    _shadows(session).put(
-        name, replace(saved, base=now.version, original=now.cib, cib=now.cib, serial=saved.serial + 1)
-    )
+    if not _shadows(session).file_of(name):
+        _renew(session, name, saved)
     warnings += (settled.warning,) if settled.warning else ()
     data: dict[str, object] = {"changed": True, "shadow": name, "version": str(settled.version)}
     return Message(text=f"Committed {name} as version {settled.version}.", data=data, warnings=warnings, notes=notes)
@@ -149,8 +147,7 @@ def cib_reset(session: Session, shadow: ShadowName = "") -> Outcome:
     live = session.live
     question = "" if saved.cib in (saved.original, live.cib) else f"Discard the changes in {name}?"
     session.intend(f"make the shadow {name} a copy of the cluster's configuration again", question=question)
-    made = replace(saved, base=live.version, original=live.cib, cib=live.cib, serial=saved.serial + 1)
-    _shadows(session).put(name, made)
+    _renew(session, name, saved)
     return Message(text=f"{name} is the same as the cluster's configuration.", data={"shadow": name})
 
 
@@ -211,10 +208,35 @@ def _meant(session: Session, name: str) -> tuple[str, SavedDraft]:
     if not wanted:
         raise Usage("Name a shadow (cib list shows them): none is in use.")
     shadows = _shadows(session)
-    saved = shadows.find(wanted)
+    saved = _found(session, wanted)
     if saved is None:
         raise NoSuch(f"There is no shadow '{wanted}'. {did_you_mean(wanted, shadows.names())}".strip())
     return wanted, saved
+
+
+def _found(session: Session, name: str) -> SavedDraft | None:
+    """A shadow. One that is a CIB file counts as made from what the cluster has now."""
+    shadows = _shadows(session)
+    saved = shadows.find(name)
+    if saved is None or not shadows.file_of(name):
+        return saved
+    from hashell.compat.pacemaker.documents import as_stored
+
+    with session.on_cluster():
+        live = session.applied()
+        return replace(saved, base=live.version, original=live.cib, cib=as_stored(session, saved.cib))
+
+
+def _renew(session: Session, name: str, saved: SavedDraft) -> None:
+    """Make a shadow a copy of the cluster's configuration."""
+    shadows = _shadows(session)
+    if shadows.file_of(name):
+        from hashell.compat.pacemaker.shadows import copy_cluster
+
+        copy_cluster(session, name)
+    else:
+        now = session.live
+        shadows.put(name, replace(saved, base=now.version, original=now.cib, cib=now.cib, serial=saved.serial + 1))
 
 
 def _make(session: Session, name: str, saved: SavedDraft) -> None:

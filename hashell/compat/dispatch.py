@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+import os
 import sys
+from collections.abc import Callable
 from typing import Final
 
-from hashell.compat.connection import session_here
-from hashell.compat.run import ERROR, Answer, BadOptions, complaint, print_answer, run_tool
+from hashell.client.variables import shadow_named
+from hashell.compat.connection import session_here, with_shadows
+from hashell.compat.run import ERROR, USAGE, Answer, BadOptions, ToolFailed, complaint, print_answer, run_tool
+from hashell.compat.run import NOT_CONNECTED as NO_CONNECTION
 from hashell.errors import HashellError, Unreachable
+from hashell.options import Options
 from hashell.session import Session
 
 
@@ -30,6 +35,8 @@ NOT_CONNECTED: Final = {
     "cman_tool": "cman_tool: Cannot open connection to cman, is it running ?",
 }
 """What the originals say if there is no cluster: scripts search for it."""
+_CHANGING: Final = ("clusvcadm", "hb_standby", "hb_takeover")
+"""These follow CIB_shadow. The others tell the state of the cluster, and their originals know no shadows."""
 
 
 def answered(name: str, words: tuple[str, ...], session: Session) -> Answer:
@@ -44,6 +51,24 @@ def answered(name: str, words: tuple[str, ...], session: Session) -> Answer:
         return complaint(name, refusal, ERROR)
 
 
+def shadow_answer(words: tuple[str, ...], connect: Callable[[], Session]) -> Answer:
+    """The answer of `crm_shadow`, with Pacemaker's exit codes."""
+    name = "crm_shadow"
+    try:
+        return run_tool(f"pacemaker.{name}", "answer", connect(), words)
+    except BadOptions as refusal:
+        return complaint(name, refusal, USAGE)
+    except ToolFailed as failure:
+        return complaint(name, failure, failure.code)
+    except HashellError as refusal:
+        return complaint(name, refusal, NO_CONNECTION if isinstance(refusal, Unreachable) else ERROR)
+
+
+def _session(name: str) -> Session:
+    shadow = shadow_named(os.environ) if name in _CHANGING else ""
+    return with_shadows(session_here(), shadow) if shadow else session_here()
+
+
 def main() -> int:
     """Print the answer and return the exit code."""
     _, name, *words = sys.argv
@@ -51,8 +76,10 @@ def main() -> int:
         from hashell.compat.crmsh import program
 
         return program.main(words)
+    if name == "crm_shadow":
+        return print_answer(shadow_answer(tuple(words), lambda: with_shadows(session_here(Options(yes=True)), "")))
     try:
-        answer = answered(name, tuple(words), session_here())
+        answer = answered(name, tuple(words), _session(name))
     except HashellError as refusal:  # The settings or the variables are wrong.
         answer = complaint(name, refusal, ERROR)
     return print_answer(answer)

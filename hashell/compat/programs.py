@@ -39,6 +39,7 @@ PROGRAMS: Final = (
     Program("cibadmin", PACEMAKER, "query and change the configuration as XML"),
     Program("attrd_updater", PACEMAKER, "attributes of nodes until they reboot or leave"),
     Program("crm_diff", PACEMAKER, "the difference of two configurations as a patch"),
+    Program("crm_shadow", PACEMAKER, "try changes in a copy of the configuration, and commit them at once"),
     Program("crm_verify", PACEMAKER, "whether a configuration is valid"),
     Program("crm_standby", PACEMAKER, "whether a node is in standby"),
     Program("crm_failcount", PACEMAKER, "how often a resource failed"),

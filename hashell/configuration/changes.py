@@ -100,12 +100,16 @@ def with_other_nodes(session: Session, before: Cib, after: Cib) -> Cib:
 def with_agents_values(session: Session, before: Cib, after: Cib, *, is_earlier: bool = False) -> tuple[Cib, Notes]:
     """Leave what agents have written as it is in `before`; with a note for the user if that makes a difference.
 
-    A CIB file has no cluster behind it, and so no agents.
+    The same holds for the properties that Pacemaker's tools only show. A CIB file has no cluster behind it, and so no
+    agents.
     """
+    from hashelld.answers.own_properties import was_shown, without_own
     from hashelld.cib.agents_values import keeping
 
-    if not session.live_client.has_cluster:
+    if not session.client.software:
         return after, ()
+    if any(map(was_shown, after.objects)):
+        after = without_own(before, after, session.status().cluster)
     kept = keeping(
         before, after, (session.live if session.shadow else session.applied()).by_agents, is_earlier=is_earlier
     )

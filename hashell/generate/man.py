@@ -108,6 +108,9 @@ the output goes to a pipe or a file, or for a job in the background.
 _ENVIRONMENT: Final = (
     ("HASHELL_SOCKET", "Socket of the daemon to talk to."),
     ("HASHELL_CLUSTER", "Kind of cluster: `hashelld`, `pacemaker`, or `auto` (default: what runs on this machine)."),
+    ("CIB_shadow", "Shadow to work on, like `--shadow`; not with `--cib`."),
+    ("CIB_shadow_dir", "Folder of the shadows that `crm` and `crm_shadow` make: see hashell-tools(7)."),
+    ("CIB_file", "CIB file to work on, like `--cib`, unless an option or CIB_shadow says what to work on."),
     ("HASHELL_EDITING", "Key bindings of the prompt: `emacs` (default) or `vi`."),
     ("HASHELL_THEME", "Colours: `default` or `colourblind`."),
     ("HASHELL_PAGER", "Program that shows output longer than the screen; `PAGER` if it is not set. Empty: no pager."),

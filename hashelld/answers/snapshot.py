@@ -10,6 +10,7 @@ from hashelld.agents.shims.declared import RESOURCE
 from hashelld.agents.shims.options import HELP, VERSION, OptionsRefused, read_options
 from hashelld.agents.shims.requests import FixedAnswer, Slot
 from hashelld.answers import cibadmin, crm_mon, crm_resource
+from hashelld.answers.own_properties import with_own
 from hashelld.answers.resource_values import value_answer
 from hashelld.answers.times import LastChange, moment
 from hashelld.cib.view import ClusterView
@@ -36,7 +37,8 @@ class TooLarge(Exception):
 class Snapshot:
     """One state of the cluster. Its methods return None for what the shell has to answer."""
 
-    def __init__(self, view: ClusterView, serial: int, change: LastChange) -> None:
+    def __init__(self, view: ClusterView, serial: int, change: LastChange, cluster: str = "") -> None:
+        self._cluster = cluster
         self.view = view
         self.serial = serial
         """The serial number of the configuration."""
@@ -105,7 +107,9 @@ class Snapshot:
         if "query" not in options:
             return None
         self._check_size()
-        root = written_view(self.view, self.serial)
+        view = self.view
+        shown = with_own(view.cib, self._cluster, has_dc=view.dc is not None, has_watchdog=bool(view.has_watchdog))
+        root = written_view(replace(view, cib=shown), self.serial)
         root.attributes["execution-date"] = _DATE
         found = cibadmin.query(root, options)
         if not any(name in options for name in ("xpath", "scope", "no-children")):

@@ -31,9 +31,11 @@ MAINTENANCE: Final = "maintenance-mode"
 NO_QUORUM_POLICY: Final = "no-quorum-policy"
 WATCHDOG_TIMEOUT: Final = "stonith-watchdog-timeout"
 ACLS: Final = "enable-acl"
-WRITTEN_BY_CLUSTER: Final = frozenset(
-    {"cluster-infrastructure", "cluster-name", "dc-version", "have-watchdog", "last-lrm-refresh"}
-)
+CLUSTER_NAME: Final = "cluster-name"
+DC_VERSION: Final = "dc-version"
+INFRASTRUCTURE: Final = "cluster-infrastructure"
+HAVE_WATCHDOG: Final = "have-watchdog"
+WRITTEN_BY_CLUSTER: Final = frozenset({INFRASTRUCTURE, CLUSTER_NAME, DC_VERSION, HAVE_WATCHDOG, "last-lrm-refresh"})
 """The properties that Pacemaker sets itself."""
 READ_WITHOUT_RULES: Final = frozenset(
     {
@@ -186,8 +188,8 @@ def read_properties(written: Mapping[str, str]) -> ClusterProperties:
     policy = _word(values, NO_QUORUM_POLICY)
     return ClusterProperties(
         values=values,
-        cluster_name=values.given("cluster-name"),
-        dc_version=values.given("dc-version"),
+        cluster_name=values.given(CLUSTER_NAME),
+        dc_version=values.given(DC_VERSION),
         is_symmetric=_flag(values, "symmetric-cluster"),
         is_in_maintenance=_flag(values, MAINTENANCE),
         stops_everything=_flag(values, "stop-all-resources"),
@@ -205,7 +207,7 @@ def read_properties(written: Mapping[str, str]) -> ClusterProperties:
         startup_fencing=_flag(values, "startup-fencing"),
         priority_fencing_delay_ms=_span_ms(values, "priority-fencing-delay"),
         panics_when_fenced=_word(values, "fence-reaction") == "panic",
-        has_watchdog=_flag(values, "have-watchdog"),
+        has_watchdog=_flag(values, HAVE_WATCHDOG),
         watchdog_timeout_ms=_signed_span_ms(values, WATCHDOG_TIMEOUT),
         pending_timeout_ms=_span_ms(values, "node-pending-timeout"),
         batch_limit=_count(values, "batch-limit"),

@@ -10,6 +10,7 @@ import os
 from collections.abc import Callable
 from typing import Final
 
+from hashell.client.variables import FILE
 from hashell.compat.pacemaker.cluster import Cluster, LiveCluster
 from hashell.compat.pacemaker.run import answered
 from hashell.compat.run import ERROR, Answer
@@ -65,14 +66,15 @@ _ORDER: Final = (
 
 def tool(session: Session, name: str, *words: str) -> Answer:
     """The answer of one of Pacemaker's commands."""
-    if session.client.software == "Pacemaker":
+    if session.client.software == "Pacemaker" and not session.shadow:
         ended = session.programs.run((name, *words), timeout_s=LIMIT_S)
         return Answer(ended.out, ended.err, ERROR if ended.code is None else ended.code)
     cluster: Cluster = LiveCluster(session)
-    if file := os.environ.get("CIB_file"):  # noqa: SIM112 - Pacemaker's own name
+    shadow = session.shadows.file_of(session.shadow) if session.shadows is not None else ""
+    if file := shadow or ("" if session.shadow else os.environ.get(FILE)):
         from hashell.compat.pacemaker.cib_file import CibFile
 
-        cluster = CibFile(file)
+        cluster = CibFile(file, is_shadow=bool(shadow))
     return answered(cluster, name, words)
 
 
@@ -188,7 +190,7 @@ def _property(session: Session, words: Words) -> Answer | None:
         return None
     from hashelld.cib.properties import properties
 
-    values = [properties(session.cib()).values.given_or_default(name) for name in names]
+    values = [properties(session.as_tools_show(session.cib())).values.given_or_default(name) for name in names]
     missing = [name for name, value in zip(names, values, strict=True) if value is None]
     if missing and len(names) == len(words):
         raise Refused(f"configure.get_property: {missing[0]}: Property not set")
@@ -201,7 +203,7 @@ def _configuration(session: Session, words: Words) -> Answer | None:
         return None
     from hashell.grammar.secrecy import masked
 
-    cib = masked(session.cib())
+    cib = masked(session.as_tools_show(session.cib()))
     return Answer(format_cib(Cib(tuple(sorted(cib.objects, key=_place))), None, is_brief=True))
 
 

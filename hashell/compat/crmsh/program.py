@@ -8,7 +8,8 @@ from pathlib import Path
 from typing import Final, NoReturn
 
 import hashell
-from hashell.compat.connection import session_here
+from hashell.client.variables import shadow_named
+from hashell.compat.connection import session_here, with_shadows
 from hashell.compat.crmsh.arguments import USAGE, Arguments, read_arguments
 from hashell.compat.crmsh.lines import finish, level_of, run
 from hashell.errors import HashellError, Usage
@@ -17,7 +18,6 @@ from hashell.grammar.pasted import script
 from hashell.grammar.words import join
 from hashell.options import Options
 from hashell.session import Session
-from hashell.settings import PACEMAKER, read
 from hashelld.model.text import COMMANDS
 
 
@@ -66,13 +66,7 @@ def _session(arguments: Arguments) -> Session:
     is_asked = sys.stdin.isatty() and "no" not in arguments.flags
     options = Options(force=forced, yes=forced, wait="wait" in arguments.flags, shows_secrets=True)
     session = session_here(options, _ask if is_asked else None)
-    if shadow := arguments.values.get("shadow"):
-        from hashell.client.shadow import shadows_of
-
-        cluster = PACEMAKER if session.client.software == "Pacemaker" else read(os.environ).socket
-        session.shadows = shadows_of(os.environ, cluster)
-        session.use_shadow(shadow)
-    return session
+    return with_shadows(session, arguments.values.get("shadow") or shadow_named(os.environ))
 
 
 def _ask(question: str) -> bool:

@@ -5,11 +5,17 @@ from __future__ import annotations
 from collections.abc import Callable
 from pathlib import Path
 
+from hashell.client.offline import OfflineClient
+from hashell.compat.pacemaker.cluster import LiveCluster
 from hashell.compat.pacemaker.documents import parsed
 from hashell.compat.run import ERROR, INVALID, NOT_CONNECTED, ToolFailed
 from hashell.files import NotWritten, write_file
+from hashell.options import Options
+from hashell.session import Session
 from hashelld.answers.times import LastChange
+from hashelld.cib.edit import Edit
 from hashelld.cib.view import ClusterView
+from hashelld.cib.xml.document import raise_epoch
 from hashelld.cib.xml.status import read_view
 from hashelld.cib.xml.tree import Element, XmlRefused, read_tree, text_of
 from hashelld.wire.client import Answer, Request
@@ -18,9 +24,15 @@ from hashelld.wire.client import Answer, Request
 class CibFile:
     """A CIB file as `cibadmin -Q` writes it. It may be a pipe, so it is read only once."""
 
-    def __init__(self, path: str) -> None:
+    def __init__(self, path: str, *, is_shadow: bool = False) -> None:
+        self._is_shadow = is_shadow
         self._path = Path(path)
         self._text: str | None = None
+
+    @property
+    def is_running(self) -> bool:
+        """A file is no cluster."""
+        return False
 
     def view(self) -> ClusterView:
         """The recorded configuration and state."""
@@ -42,8 +54,18 @@ class CibFile:
         raise ToolFailed(NOT_CONNECTED, f"{self._path} is a file: {type(request).__name__} needs a cluster")
 
     def run(self, line: str) -> None:
-        """A file is changed with hashell itself."""
-        raise ToolFailed(NOT_CONNECTED, f"{self._path} is a file: use hashell --cib {self._path} {line}")
+        """Run one of hashell's commands on the file."""
+        self._as_cluster().run(line)
+
+    def commit(self, edits: tuple[Edit, ...]) -> None:
+        """Change the file by these edits."""
+        self._as_cluster().commit(edits)
+
+    def _as_cluster(self) -> LiveCluster:
+        self._read()  # To the client, a file that does not exist would be an empty one.
+        self.forget()
+        client = OfflineClient(str(self._path), is_shadow=self._is_shadow)
+        return LiveCluster(Session(client, Options(force=True, yes=True, tells_effects=False)))
 
     def settle(self) -> None:
         """A file never has anything to do."""
@@ -59,17 +81,18 @@ class CibFile:
         except XmlRefused as refusal:
             raise ToolFailed(INVALID, f"{self._path}: {refusal}") from None
 
-    def change(self, change: Callable[[Element], None]) -> None:
-        """Change the file, and raise its epoch."""
+    def change(self, change: Callable[[Element], None], *, is_copy: bool = False) -> tuple[str, ...]:
+        """Change the file, and raise its epoch. A file has no agents."""
         tree = self.document()
         change(tree)
         parsed(tree)
-        tree.attributes |= {"epoch": str(int(tree.attributes.get("epoch") or 0) + 1), "num_updates": "0"}
+        raise_epoch(tree)
         self._text = text_of(tree)
         try:
             write_file(self._path, self._text)
         except NotWritten as failure:
             raise ToolFailed(ERROR, f"{self._path}: {failure.reason}") from None
+        return ()
 
     def _read(self) -> str:
         if self._text is None:

@@ -29,8 +29,9 @@ def answer(cluster: Cluster, options: Options) -> Answer:
     if name is None:
         raise ToolFailed(USAGE, "hashell supports only -Q, -C, -M, -R, -D and --patch")
     given = _given(options)
-    cluster.change(lambda root: _change(root, name, given, options))
-    return Answer()
+    is_copy = name == "patch" or (name == "replace" and given.tag != "nvpair")
+    notes = cluster.change(lambda root: _change(root, name, given, options), is_copy=is_copy)
+    return Answer(err="".join(f"cibadmin: {note}\n" for note in notes))
 
 
 def _given(options: Options) -> Element:

@@ -17,6 +17,7 @@ from hashelld.wire.client import Answer, GetHistory, HistoryIs, Request, StatusI
 
 
 if TYPE_CHECKING:
+    from hashelld.cib.edit import Edit
     from hashelld.cib.xml.tree import Element
 
 
@@ -28,14 +29,24 @@ _ENTRIES: Final = 100
 class Cluster(Protocol):
     """A cluster, or a file in place of one. The methods raise `ToolFailed`."""
 
+    @property
+    def is_running(self) -> bool:
+        """Is this the cluster itself, and not a file or a shadow?"""
+
     def view(self) -> ClusterView:
         """The configuration and the state."""
 
     def document(self) -> Element:
         """The same as a `<cib>`."""
 
-    def change(self, change: Callable[[Element], None]) -> None:
-        """Change the configuration as this function changes the `<cib>`."""
+    def change(self, change: Callable[[Element], None], *, is_copy: bool = False) -> tuple[str, ...]:
+        """Change the configuration as this function changes the `<cib>`. Returns notes for the user.
+
+        With `is_copy`, the change comes from an earlier copy: what agents have written stays as it is.
+        """
+
+    def commit(self, edits: tuple[Edit, ...]) -> None:
+        """Change the configuration by these edits."""
 
     def status(self) -> StatusIs | None:
         """What the daemon reports; None for a file."""
@@ -60,16 +71,21 @@ class LiveCluster:
     """The cluster that the local daemon belongs to."""
 
     def __init__(self, session: Session) -> None:
-        self._session = session
+        self.session = session
+
+    @property
+    def is_running(self) -> bool:
+        """Is this the cluster itself, and not a shadow?"""
+        return self.session.client.has_cluster
 
     def view(self) -> ClusterView:
         """The configuration and the state."""
-        view = _answered(self._session.view)
+        view = _answered(self.session.view)
         return replace(view, nodes=with_first_monitors(view.nodes, self.status().under_way))
 
     def status(self) -> StatusIs:
         """What the daemon reports."""
-        return _answered(self._session.status)
+        return _answered(self.session.status)
 
     def last_change(self) -> LastChange:
         """The newest commit. A user who may not read the history does not see it."""
@@ -82,37 +98,51 @@ class LiveCluster:
 
     def ask(self, request: Request) -> Answer:
         """Send another request to the daemon."""
-        return _answered(lambda: self._session.ask(request))
+        return _answered(lambda: self.session.ask(request))
 
     def run(self, line: str) -> None:
         """Run one of hashell's commands."""
         from hashell.run import run_line
 
-        _answered(lambda: run_line(self._session, line))
+        _answered(lambda: run_line(self.session, line))
 
     def settle(self) -> None:
         """Wait until the cluster has nothing to do."""
         from hashell.configuration.objects import settle
 
-        _answered(lambda: settle(self._session))
+        _answered(lambda: settle(self.session))
 
     def forget(self) -> None:
         """Ask the daemon again from now on."""
-        self._session.forget()
+        self.session.forget()
 
     def document(self) -> Element:
         """The configuration and the state as Pacemaker would write them."""
         from hashell.compat.pacemaker.documents import document_of  # XML is slow to import; most tools do without.
 
-        return document_of(self.view(), self._session.applied().version.serial)
+        view = self.view()
+        shown = replace(view, cib=self.session.as_tools_show(view.cib))
+        return document_of(shown, self.session.applied().version.serial)
 
-    def change(self, change: Callable[[Element], None]) -> None:
+    def change(self, change: Callable[[Element], None], *, is_copy: bool = False) -> tuple[str, ...]:
         """Commit what the function changes in the `<cib>`."""
-        from hashell.compat.pacemaker.documents import edits_of
+        from hashell.compat.pacemaker.documents import as_stored, parsed
+        from hashell.configuration.changes import with_agents_values, with_members
+        from hashelld.cib.diff import difference
 
-        edits = edits_of(self.view(), self._session.applied().version.serial, change)
-        self._session.command_line = "cibadmin"
-        _answered(lambda: self._session.commit(edits))
+        tree, session = self.document(), self.session
+        change(tree)
+        before, after = session.applied().cib, _answered(lambda: as_stored(session, parsed(tree)))
+        notes: tuple[str, ...] = ()
+        if is_copy:
+            after, notes = _answered(lambda: with_agents_values(session, before, with_members(session, before, after)))
+        self.commit(difference(before, after))
+        return notes
+
+    def commit(self, edits: tuple[Edit, ...]) -> None:
+        """Change the configuration by these edits."""
+        self.session.command_line = self.session.command_line or "cibadmin"
+        _answered(lambda: self.session.commit(edits))
 
 
 def _answered(ask: Callable[[], _T]) -> _T:

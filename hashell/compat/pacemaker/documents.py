@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from msgspec.structs import replace
 
 from hashell.compat.run import ERROR, INVALID, ToolFailed
+from hashell.draft import edited
+from hashell.session import Session
+from hashelld.answers.own_properties import without_own
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
-from hashelld.cib.edit import Edit
+from hashelld.cib.schema import VALIDATE_WITH
 from hashelld.cib.view import ClusterView
 from hashelld.cib.xml.document import read_whole
-from hashelld.cib.xml.tree import Element, XmlImpossible, XmlRefused
+from hashelld.cib.xml.tree import Element, XmlImpossible, XmlRefused, read_tree
+from hashelld.cib.xml.write import write_xml
 from hashelld.cib.xml.write_status import written_view
-from hashelld.model.node import Node
 
 
 def document_of(view: ClusterView, serial: int) -> Element:
@@ -23,18 +26,34 @@ def document_of(view: ClusterView, serial: int) -> Element:
         raise ToolFailed(ERROR, f"the configuration cannot be written as XML: {impossible}") from None
 
 
-def edits_of(view: ClusterView, serial: int, change: Callable[[Element], None]) -> tuple[Edit, ...]:
-    """What the function changes in the `<cib>`, as edits of the configuration."""
-    tree = document_of(view, serial)
-    before = parsed(tree)
-    change(tree)
-    known = {node.id for node in view.cib.nodes}
-    # The document also lists members that are not configured.
+def document_here(session: Session) -> Element:
+    """The `<cib>` of a session's cluster, with the properties that Pacemaker sets itself."""
+    applied = session.applied()
+    view = replace(session.applied_view(), cib=session.as_tools_show(applied.cib))
+    return document_of(view, applied.version.serial)
+
+
+def empty_document(schema: str | None = None) -> Element:
+    """A `<cib>` without any object."""
+    root = read_tree(write_xml(Cib()))
+    root.attributes |= {VALIDATE_WITH: schema} if schema else {}
+    return root
+
+
+def as_stored(session: Session, wanted: Cib) -> Cib:
+    """The cluster's configuration, changed as far as one that was read from XML differs from the cluster's XML.
+
+    XML has another order, numbers for all nodes, and more properties. None of that is a change.
+    """
+    stored = session.applied().cib
+    before = parsed(document_here(session))
+    unconfigured = [node for node in before.nodes if stored.node(node.id) is None]
+    cluster = session.status().cluster
     old, new = (
-        Cib(tuple(found for found in cib.objects if not isinstance(found, Node) or found.id in known))
-        for cib in (before, parsed(tree))
+        without_own(stored, Cib(tuple(found for found in cib.objects if found not in unconfigured)), cluster)
+        for cib in (before, wanted)
     )
-    return difference(old, new)
+    return edited(stored, difference(old, new))
 
 
 def parsed(tree: Element) -> Cib:

@@ -1,4 +1,4 @@
-"""Runs one of the commands against the daemon at a socket, or on a CIB file."""
+"""Runs one of the commands against the daemon at a socket, on a CIB file, or on a shadow."""
 
 from __future__ import annotations
 
@@ -6,10 +6,10 @@ import os
 import sys
 
 from hashell.client.one_shot import OneShotClient
+from hashell.client.variables import FILE, refuse_others, shadow_named
 from hashell.compat.pacemaker.cluster import Cluster, LiveCluster
-from hashell.compat.run import USAGE, Answer, BadOptions, ToolFailed, complaint, print_answer, run_tool
-from hashell.compat.variables import file_of
-from hashell.errors import Refused
+from hashell.compat.run import NOT_FOUND, USAGE, Answer, BadOptions, ToolFailed, complaint, print_answer, run_tool
+from hashell.errors import NoSuch, Refused
 from hashell.options import Options
 from hashell.session import Session
 from hashelld.agents import shims
@@ -23,11 +23,29 @@ def run(socket: str, name: str, words: tuple[str, ...], file: str = "") -> Answe
     return answered(_cluster_of(socket, file), name, words)
 
 
+def _shadow(socket: str, name: str) -> Cluster:
+    """A shadow of the daemon's cluster. Raises `NoSuch` if there is none."""
+    from hashell.client.connect import choose
+    from hashell.client.shadow import shadows_of
+    from hashell.compat.pacemaker.cib_file import CibFile
+
+    shadows = shadows_of(os.environ, choose(os.environ, socket=socket).identity)
+    if file := shadows.file_of(name):
+        return CibFile(file, is_shadow=True)
+    session = _session(socket)
+    session.shadows = shadows
+    session.use_shadow(name)
+    return LiveCluster(session)
+
+
+def _session(socket: str) -> Session:
+    return Session(OneShotClient(socket), Options(force=True, yes=True, tells_effects=False), shows_waits=True)
+
+
 def _cluster_of(socket: str, file: str = "") -> Cluster:
     """The cluster of the daemon at this socket, or the CIB file if one is given."""
     if not file:
-        options = Options(force=True, yes=True, tells_effects=False)
-        return LiveCluster(Session(OneShotClient(socket), options, shows_waits=True))
+        return LiveCluster(_session(socket))
     from hashell.compat.pacemaker.cib_file import CibFile
 
     return CibFile(file)
@@ -53,8 +71,10 @@ def _is_for_daemon(name: str, words: tuple[str, ...]) -> bool:
 
 def _of_daemon(cluster: Cluster, name: str, words: tuple[str, ...]) -> Answer:
     """Calls that the daemon answers come here if a variable had to be looked at."""
-    if cluster.status() is None:
-        raise ToolFailed(USAGE, "not offered for a file (CIB_file): use hashell --cib FILE configure.")
+    if not cluster.is_running:
+        from hashell.compat.pacemaker import attributes
+
+        return attributes.answer(cluster, name, understand((name, *words), _instance()))
     told = cluster.ask(AgentAsk(words=(name, *words), resource=_instance()))
     return Answer(told.out, told.err, told.code) if isinstance(told, AgentTold) else Answer()
 
@@ -66,8 +86,10 @@ def _instance() -> str:
 def main() -> int:
     """Print the answer and return the exit code."""
     _, socket, name, *words = sys.argv
+    shadow = shadow_named(os.environ)
     try:
-        file = file_of(os.environ)
+        refuse_others(os.environ)
+        cluster = _shadow(socket, shadow) if shadow else _cluster_of(socket, os.environ.get(FILE, ""))
     except Refused as refusal:
-        return print_answer(complaint(name, refusal, USAGE))
-    return print_answer(run(socket, name, tuple(words), file))
+        return print_answer(complaint(name, refusal, NOT_FOUND if isinstance(refusal, NoSuch) else USAGE))
+    return print_answer(answered(cluster, name, tuple(words)))

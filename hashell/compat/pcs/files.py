@@ -5,11 +5,14 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
+from msgspec.structs import replace
+
 from hashell.compat.pcs.job import Changed, Job, Reply, Shown, own
 from hashell.compat.pcs.line import pairs
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashell.configuration.files import from_xml
 from hashell.files import PRIVATE, read_file, replace_file
+from hashelld.answers.own_properties import without_own
 from hashelld.cib.diff import difference, rebase
 from hashelld.cib.document import OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Object, Properties
 from hashelld.cib.edit import apply
@@ -52,7 +55,8 @@ def _read(job: Job, known: tuple[str, ...]) -> tuple[str, str, dict[str, str]]:
 def get(job: Job) -> Reply:
     """`cluster cib [FILE] [scope=SCOPE | --config]`."""
     path, scope, _ = _read(job, ())
-    root = written_view(job.view(), job.serial)
+    view = job.view()
+    root = written_view(replace(view, cib=job.as_shown(view.cib)), job.serial)
     found = next((one for one in _all(root) if one.tag == scope), None) if scope else root
     if found is None:
         raise PcsRefused(f"unable to get cib, scope '{scope}' not present in cib")
@@ -73,7 +77,7 @@ def push(job: Job) -> Reply:
     if not path or (scope and options):
         raise PcsUsage
     if "diff-against" in options:
-        old, new = _loaded(options["diff-against"]), _loaded(path)
+        old, new = (without_own(job.cib, _loaded(one), job.cluster()) for one in (options["diff-against"], path))
         edits, conflicts = rebase(old, job.cib, difference(old, new))
         if conflicts:
             names = ", ".join(one.id for one in conflicts)
@@ -83,7 +87,7 @@ def push(job: Job) -> Reply:
         return own("configure", "load", "replace", path)
     is_there = _SECTIONS[scope]
     others = tuple(found for found in job.cib.objects if not is_there(found))
-    return Changed(Cib((*others, *(found for found in _loaded(path, scope).objects if is_there(found)))))
+    return Changed(Cib((*others, *(found for found in _loaded(path, scope).objects if is_there(found)))), is_copy=True)
 
 
 def _loaded(path: str, scope: str = "") -> Cib:

@@ -41,6 +41,8 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
     cluster: Callable[[], str] = str
     """The name of the running cluster."""
     last_change: Callable[[], LastChange] = LastChange
+    as_shown: Callable[[Cib], Cib] = lambda cib: cib
+    """Adds the properties that Pacemaker sets itself, such as `dc-version`. They are printed, but never stored."""
 
     @property
     def cluster_name(self) -> str:
@@ -67,6 +69,8 @@ class Changed(msgspec.Struct, frozen=True):
 
     cib: Cib
     notes: tuple[str, ...] = ()
+    is_copy: bool = False
+    """It comes from an earlier copy of the configuration: what agents have written since stays as it is."""
 
 
 class Own(msgspec.Struct, frozen=True):

@@ -66,10 +66,11 @@ def shown(job: Job) -> Shown:
     defaults = {option.name: option.default or "" for option in CLUSTER_PROPERTIES if not option.deprecated}
     if job.has("--defaults"):
         return _listed(defaults)
-    given = properties(job.cib).values
+    cib = job.as_shown(job.cib)
+    given = properties(cib).values
     values = {
         pair.name: given.given(pair.name) or pair.value or ""
-        for holder in reversed(job.cib.objects)
+        for holder in reversed(cib.objects)
         if isinstance(holder, Properties) and holder.kind == PROPERTY
         for pair in holder.set.pairs
     }

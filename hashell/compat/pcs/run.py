@@ -16,6 +16,7 @@ from hashell.compat.pcs.line import WAIT, Line, parse
 from hashell.compat.pcs.options import HARMLESS, admitted
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashell.compat.pcs.table import Row, find, next_words, rows
+from hashell.configuration.changes import with_agents_values
 from hashell.configuration.checks import check_change
 from hashell.configuration.lifetimes import now_of
 from hashell.errors import HashellError, Refused
@@ -107,6 +108,7 @@ def _done(session: Session, row: Row, line: Line) -> Outcome:
         serial=session.applied().version.serial,
         cluster=lambda: session.status().cluster,
         last_change=LiveCluster(session).last_change,
+        as_shown=session.as_tools_show,
     )
     match _function(row)(job):
         case Shown(text=text, language=language):
@@ -129,6 +131,9 @@ def _function(row: Row) -> Function:
 
 def _committed(session: Session, job: Job, changed: Changed) -> Message:
     """Commit what the line changes. What hashell objects to, but pcs does not, is a warning."""
+    if changed.is_copy:
+        cib, notes = with_agents_values(session, job.cib, changed.cib)
+        changed = Changed(cib, (*changed.notes, *notes))
     edits = difference(job.cib, changed.cib)
     if not edits:
         return Message(text="", data={"changed": False}, notes=changed.notes)

@@ -60,6 +60,12 @@ def read_any(root: Element) -> Cib:
     return read_whole(root) if root.tag == "cib" else read_configuration(root, is_strict=True)
 
 
+def raise_epoch(root: Element) -> None:
+    """Count one more change of the configuration in a `<cib>`."""
+    epoch = root.get("epoch") or ""
+    root.attributes |= {"epoch": str(int(epoch) + 1 if epoch.isdecimal() else 1), "num_updates": "0"}
+
+
 def write_document(document: XmlDocument) -> str:
     """Write a document as text. Reading the text gives an equal document. Raises `XmlImpossible`."""
     children = [configuration(document.cib), read_tree(document.status)]

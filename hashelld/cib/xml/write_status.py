@@ -49,7 +49,7 @@ def written_view(view: ClusterView, serial: int = 1) -> Element:
     attributes = {
         "crm_feature_set": view.feature_set or SCHEMA["crm_feature_set"],
         "validate-with": SCHEMA["validate-with"],
-        "admin_epoch": "0",
+        "admin_epoch": "1",  # Puppet takes 0 for a node that has not joined its cluster yet, and waits.
         "epoch": str(serial),
         "num_updates": "0",
         "have-quorum": str(int(view.has_quorum)),

@@ -9,7 +9,6 @@ import msgspec
 from hashelld.agents.shims.parse import understand
 from hashelld.agents.shims.requests import (
     ERROR,
-    NO_SUCH,
     NOT_FOUND,
     Ban,
     Fact,
@@ -21,15 +20,16 @@ from hashelld.agents.shims.requests import (
     Slot,
     Tell,
 )
+from hashelld.answers.crm_attribute import OF_NODES, configured_value, edit_of, no_owner, printed
+from hashelld.answers.own_properties import OWN_NAMES, with_own
 from hashelld.answers.resource_values import configured_resource
-from hashelld.cib.document import DEFAULT_SETS, OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Properties
+from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put
 from hashelld.cib.numbers import node_numbers
-from hashelld.cib.properties import properties, with_property
+from hashelld.core.fencing.watchdog import counts_on_watchdogs
 from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId, without_number
-from hashelld.model.node import Node as ConfiguredNode
-from hashelld.model.resource import AttributeSet, Bundle, Clone, Group, Primitive, value_of, with_value
+from hashelld.model.resource import Group
 from hashelld.wire.client import AgentAsk, AgentTold, MakeCommit
 from hashelld.wire.log import BY_TOOL, FOR_RESOURCE
 
@@ -38,12 +38,7 @@ if TYPE_CHECKING:
     from hashelld.core.machines import Machines
 
 
-_KINDS: Final = {Place.CRM_CONFIG: PROPERTY, Place.RSC_DEFAULTS: RSC_DEFAULTS, Place.OP_DEFAULTS: OP_DEFAULTS}
-_NODE_FIELDS: Final = {Place.NODES: "attributes", Place.NODE_UTILIZATION: "utilization"}
-_RESOURCE_FIELDS: Final = {Place.PARAMS: "params", Place.META: "meta", Place.UTILIZATION: "utilization"}
 _RESOURCE_LENGTH_MAX: Final = 200
-_Sets = tuple[AttributeSet, ...]
-_Owner = ConfiguredNode | Primitive | Group | Clone | Bundle
 
 
 class AgentCommands:
@@ -69,7 +64,7 @@ class AgentCommands:
 
     def _of_value(self, ask: AgentAsk, wish: Get | Set) -> AgentTold | MakeCommit | Get | Set:
         slot = wish.slot
-        if slot.owner and (slot.place is Place.STATUS or slot.place in _NODE_FIELDS):
+        if slot.owner and slot.place in OF_NODES:
             node = self._node_named(slot.owner)
             if node is None:
                 return AgentTold(NOT_FOUND, err=f"{ask.words[0]}: Could not map name={slot.owner} to a UUID\n")
@@ -94,34 +89,12 @@ class AgentCommands:
     # Queries.
 
     def _get(self, program: str, wish: Get) -> AgentTold:
-        slot = wish.slot
-        found = self._values(slot)
-        if not found and wish.default is not None:
-            found = {self._own: wish.default}
-        if not found:
-            return AgentTold(NOT_FOUND, err=f"{program}: Error performing operation: {NO_SUCH}\n")
-        return AgentTold(out="".join(wish.line(owner, value) for owner, value in found.items()))
-
-    def _values(self, slot: Slot) -> dict[str, str]:
-        """The values of a name by their owners."""
-        if slot.place in _KINDS:
-            value = self._property(slot)
-        elif slot.place in _NODE_FIELDS:
-            node = self._cib.node(NodeId(slot.owner) or self._own)
-            value = None if node is None else value_of(_sets(node, _NODE_FIELDS[slot.place]) or (), slot.name)
-        else:
-            found = configured_resource(self._cib, slot.owner)
-            value = None if found is None else value_of(_sets(found, _RESOURCE_FIELDS[slot.place]) or (), slot.name)
-        return {} if value is None else {slot.owner or self._own: value}
-
-    def _property(self, slot: Slot) -> str | None:
-        if not slot.owner:
-            kind = _KINDS[slot.place]
-            if kind == PROPERTY:
-                return properties(self._cib).values.given(slot.name)
-            return self._cib.property_value(slot.name, kind)
-        found = self._cib.find(slot.owner)
-        return value_of((found.set,), slot.name) if isinstance(found, Properties) else None
+        cib, state = self._cib, self._machines.state
+        if wish.slot.place is Place.CRM_CONFIG and wish.slot.name in OWN_NAMES:
+            has_dc = self._machines.role.heard is not None
+            has_watchdog = counts_on_watchdogs(cib, state.settings, state.electorate)
+            cib = with_own(cib, state.settings.cluster_name, has_dc=has_dc, has_watchdog=has_watchdog)
+        return _told(printed(program, wish, configured_value(cib, wish.slot, self._own), self._own))
 
     def _tell(self, fact: Fact, number: str) -> AgentTold:
         lines = self._lines(fact, number)
@@ -153,34 +126,10 @@ class AgentCommands:
     # Changes.
 
     def _set(self, ask: AgentAsk, slot: Slot, value: str | None) -> AgentTold | MakeCommit:
-        if self._values(slot).get(slot.owner or self._own) == value:
+        if configured_value(self._cib, slot, self._own) == value:
             return AgentTold()
-        edit = self._edit(slot, value)
-        if edit is None:
-            return AgentTold(NOT_FOUND, err=f"{ask.words[0]}: no '{slot.owner}' in the configuration: {NO_SUCH}\n")
-        return self._commit(ask, edit)
-
-    def _edit(self, slot: Slot, value: str | None) -> Edit | None:
-        """The edit that changes a permanent value; None if its owner is not configured."""
-        if slot.place in _KINDS:
-            return self._edit_option(slot, value)
-        owner: _Owner | None
-        if slot.place in _NODE_FIELDS:
-            field, owner = _NODE_FIELDS[slot.place], self._cib.node(NodeId(slot.owner) or self._own)
-        else:
-            field, owner = _RESOURCE_FIELDS[slot.place], configured_resource(self._cib, slot.owner)
-        sets = None if owner is None else _sets(owner, field)
-        if owner is None or sets is None:
-            return None
-        return Put(msgspec.structs.replace(owner, **{field: with_value(sets, slot.name, value)}))
-
-    def _edit_option(self, slot: Slot, value: str | None) -> Edit:
-        """The same for a cluster property or default, in the set that is named or in the usual one."""
-        kind = _KINDS[slot.place]
-        name = slot.owner or DEFAULT_SETS[kind]
-        found = self._cib.find(name)
-        known = found if isinstance(found, Properties) else Properties(id=name, kind=kind)
-        return Put(with_property(known, slot.name, value))
+        edit = edit_of(self._cib, slot, value, self._own)
+        return _told(no_owner(ask.words[0], slot)) if edit is None else self._commit(ask, edit)
 
     def _ban(self, ask: AgentAsk, resource: str, node: str) -> AgentTold | MakeCommit:
         found = configured_resource(self._cib, resource)
@@ -208,10 +157,8 @@ class AgentCommands:
         )
 
 
-def _sets(owner: _Owner, field: str) -> _Sets | None:
-    """The attribute sets in a field of an object; None if it has no such field."""
-    found: _Sets | None = getattr(owner, field, None)
-    return found
+def _told(found: FixedAnswer) -> AgentTold:
+    return AgentTold(found.code, found.out, found.err)
 
 
 def _cluster_map(cluster: str, numbers: dict[NodeId, str], beginning: str) -> list[str]:

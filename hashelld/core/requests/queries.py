@@ -158,7 +158,7 @@ class Queries:
         serial = state.log.acknowledged.serial
         if last is not None and last.serial == serial and last.holds_for(view):
             return last
-        self._snapshot = Snapshot(view, serial, self._last_change())
+        self._snapshot = Snapshot(view, serial, self._last_change(), state.settings.cluster_name)
         return self._snapshot
 
     def _last_change(self) -> LastChange:

@@ -14,8 +14,10 @@ from _socket import AF_UNIX, SOCK_STREAM, socket
 OK, ERROR, USAGE, DISCONNECTED = 0, 1, 64, 102
 QUERIED = ("crm_mon", "cibadmin")
 """The shell can answer every call of these commands (`shims.QUERIED`); the daemon is only the quicker way."""
-ELSEWHERE = ("CIB_shadow", "CIB_user", "CIB_server", "CIB_port")
-"""With one of these variables the call is not meant for this daemon as it is. The shell carries it out or refuses."""
+WITHOUT_CIB = ("crm_node", "corosync-cmapctl")
+"""The originals ask the cluster, whatever the variables say."""
+ELSEWHERE = ("CIB_shadow", "CIB_server", "CIB_port", "CIB_user")
+"""The shell follows these variables, or refuses the command (`hashell.client.variables`)."""
 DOCUMENT_BYTES_MAX = 900_000
 """A larger CIB does not fit into a request."""
 LIMIT_S = 10.0
@@ -171,8 +173,10 @@ def variable(name: str) -> str:
 
 
 def request_for(words: tuple[str, ...]) -> dict[str, object] | None:
-    """The request; None if the shell has to answer, because the command is for another CIB or time zone."""
+    """The request; None if the shell has to answer, as for a file, a shadow or another time zone."""
     request: dict[str, object] = {"type": "agent", "words": list(words), "resource": variable("OCF_RESOURCE_INSTANCE")}
+    if words[0] in WITHOUT_CIB:
+        return request
     if any(map(variable, ELSEWHERE)) or (words[0] in QUERIED and variable("TZ")):
         return None
     file = variable("CIB_file")

@@ -71,10 +71,11 @@ def test_a_command_for_a_file_never_reaches_the_cluster(run: Run, tmp_path: Path
     folder = tmp_path / "bin"
     run("tools", "install", str(folder), "crm_attribute")
     environment = {"PATH": "/usr/bin:/bin", "CIB_file": str(tmp_path / "cib.xml"), "HASHELL_SOCKET": "/nowhere"}
+    (tmp_path / "cib.xml").write_text("<cib><configuration/></cib>")
     command = [folder / "crm_attribute", "-n", "stonith-enabled", "-v", "false"]
     done = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=60, check=False)
-    assert done.returncode == 64
-    assert "not offered for a file" in done.stderr
+    assert done.returncode == 0
+    assert 'name="stonith-enabled" value="false"' in (tmp_path / "cib.xml").read_text()
 
 
 def test_a_file_that_does_not_exist_is_no_empty_cluster(run: Run, tmp_path: Path):

@@ -1,0 +1,66 @@
+"""`crm_attribute`, `crm_master`, `attrd_updater` and values of `crm_resource`, in a file or a shadow.
+
+In a running cluster the daemon answers these.
+"""
+
+from __future__ import annotations
+
+import os
+
+from hashell.compat.pacemaker.cluster import Cluster
+from hashell.compat.run import NOT_FOUND, USAGE, Answer, ToolFailed
+from hashell.grammar.words import join
+from hashelld.agents.shims.requests import Ban, FixedAnswer, Get, Place, Set, Slot, ToolRequest
+from hashelld.answers.crm_attribute import OF_NODES, configured_value, edit_of, no_owner, printed
+from hashelld.cib.view import ClusterView
+from hashelld.model.ids import NodeId
+
+
+def answer(cluster: Cluster, program: str, wish: ToolRequest) -> Answer:
+    """Carry out what a command line asks for."""
+    match wish:
+        case FixedAnswer():
+            found = wish
+        case Get():
+            found = _get(cluster.view(), program, wish)
+        case Set(slot=slot, value=value) if slot.place is not Place.STATUS:
+            found = _set(cluster, program, slot, value)
+        case Ban(resource=resource, node=node):
+            cluster.run(join(["resource", "ban", resource, node or os.uname().nodename]))
+            found = FixedAnswer()
+        case _:
+            raise ToolFailed(USAGE, "this needs a running cluster: unset CIB_file and CIB_shadow")
+    return Answer(found.out, found.err, found.code)
+
+
+def _get(view: ClusterView, program: str, wish: Get) -> FixedAnswer:
+    slot = wish.slot
+    if slot.place is not Place.STATUS:
+        own = _node(view, slot)
+        return printed(program, wish, configured_value(view.cib, slot, own), own)
+    values = {one.node: one.status.attributes.get(slot.name) for one in view.nodes}
+    lines = [wish.line(name, value) for name, value in values.items() if value is not None]
+    if wish.is_everywhere and lines:
+        return FixedAnswer(out="".join(lines))
+    own = _node(view, slot)
+    return printed(program, wish, values.get(own), own)
+
+
+def _set(cluster: Cluster, program: str, slot: Slot, value: str | None) -> FixedAnswer:
+    view = cluster.view()
+    own = _node(view, slot)
+    if configured_value(view.cib, slot, own) == value:
+        return FixedAnswer()
+    edit = edit_of(view.cib, slot, value, own)
+    if edit is None:
+        return no_owner(program, slot)
+    cluster.commit((edit,))
+    return FixedAnswer()
+
+
+def _node(view: ClusterView, slot: Slot) -> NodeId:
+    """The node whose attribute is meant. Without a daemon, this node has the name of the machine."""
+    name = NodeId(slot.owner or os.uname().nodename)
+    if slot.place in OF_NODES and view.cib.node(name) is None and view.node(name) is None:
+        raise ToolFailed(NOT_FOUND, f"Could not map name={name} to a UUID")
+    return name

@@ -1,0 +1,78 @@
+"""The values that `crm_attribute` and `crm_resource` keep in the configuration: where they are, and their edits."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from hashelld.agents.shims.requests import NO_SUCH, NOT_FOUND, FixedAnswer, Get, Place, Slot
+from hashelld.answers.resource_values import configured_resource
+from hashelld.cib.document import DEFAULT_SETS, OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Properties
+from hashelld.cib.edit import Edit, Put
+from hashelld.cib.properties import properties, with_property
+from hashelld.model.ids import NodeId
+from hashelld.model.node import Node
+from hashelld.model.resource import AttributeSet, Bundle, Clone, Group, Primitive, value_of, with_value
+
+
+OF_NODES: Final = frozenset({Place.STATUS, Place.NODES, Place.NODE_UTILIZATION})
+"""The places whose owner is a node."""
+_KINDS: Final = {Place.CRM_CONFIG: PROPERTY, Place.RSC_DEFAULTS: RSC_DEFAULTS, Place.OP_DEFAULTS: OP_DEFAULTS}
+_NODE_FIELDS: Final = {Place.NODES: "attributes", Place.NODE_UTILIZATION: "utilization"}
+_RESOURCE_FIELDS: Final = {Place.PARAMS: "params", Place.META: "meta", Place.UTILIZATION: "utilization"}
+_FIELDS: Final = _NODE_FIELDS | _RESOURCE_FIELDS
+_Owner = Node | Primitive | Group | Clone | Bundle
+
+
+def configured_value(cib: Cib, slot: Slot, own: NodeId) -> str | None:
+    """The value in a slot. `own` is the node that is meant if the slot names none."""
+    if slot.place in _KINDS:
+        return _property(cib, slot)
+    return value_of(_sets(_owner(cib, slot, own), slot) or (), slot.name)
+
+
+def printed(program: str, wish: Get, value: str | None, own: NodeId) -> FixedAnswer:
+    """The answer to a query."""
+    value = wish.default if value is None else value
+    if value is None:
+        return FixedAnswer(NOT_FOUND, err=f"{program}: Error performing operation: {NO_SUCH}\n")
+    return FixedAnswer(out=wish.line(wish.slot.owner or own, value))
+
+
+def edit_of(cib: Cib, slot: Slot, value: str | None, own: NodeId) -> Edit | None:
+    """The edit that sets a value, or removes it; None if its owner is not configured."""
+    if slot.place in _KINDS:
+        kind = _KINDS[slot.place]
+        name = slot.owner or DEFAULT_SETS[kind]
+        found = cib.find(name)
+        known = found if isinstance(found, Properties) else Properties(id=name, kind=kind)
+        return Put(with_property(known, slot.name, value))
+    owner = _owner(cib, slot, own)
+    sets = _sets(owner, slot)
+    if owner is None or sets is None:
+        return None
+    return Put(msgspec.structs.replace(owner, **{_FIELDS[slot.place]: with_value(sets, slot.name, value)}))
+
+
+def no_owner(program: str, slot: Slot) -> FixedAnswer:
+    """The answer if there is no edit."""
+    return FixedAnswer(NOT_FOUND, err=f"{program}: no '{slot.owner}' in the configuration: {NO_SUCH}\n")
+
+
+def _property(cib: Cib, slot: Slot) -> str | None:
+    if not slot.owner:
+        kind = _KINDS[slot.place]
+        return properties(cib).values.given(slot.name) if kind == PROPERTY else cib.property_value(slot.name, kind)
+    found = cib.find(slot.owner)
+    return value_of((found.set,), slot.name) if isinstance(found, Properties) else None
+
+
+def _owner(cib: Cib, slot: Slot, own: NodeId) -> _Owner | None:
+    return cib.node(NodeId(slot.owner) or own) if slot.place in _NODE_FIELDS else configured_resource(cib, slot.owner)
+
+
+def _sets(owner: _Owner | None, slot: Slot) -> tuple[AttributeSet, ...] | None:
+    """The attribute sets of an object for a slot; None if it has no such sets."""
+    found: tuple[AttributeSet, ...] | None = getattr(owner, _FIELDS[slot.place], None)
+    return found
