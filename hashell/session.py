@@ -487,4 +487,5 @@ def view_of(status: wire.StatusIs, cib: Cib) -> ClusterView:
         dc=status.dc,
         has_watchdog=None if status.watchdog is None else status.watchdog.fenced_after_ms is not None,
         can_unfence=True,
+        is_bare_file=not status.node,
     )

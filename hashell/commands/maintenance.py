@@ -6,7 +6,7 @@ from typing import Annotated
 
 from hashell.commands.configure.agents import PrimitiveRef
 from hashell.configuration.agents import CHECKS, made_of, meaning_of, perform
-from hashell.configuration.objects import carry_out, with_meta
+from hashell.configuration.objects import carry_out, check_runnable, with_meta
 from hashell.errors import Refused
 from hashell.grammar.kinds import ResourceRef, Wait, choice
 from hashell.grammar.registry import command
@@ -62,6 +62,7 @@ def maintenance_off(session: Session, *resources: ResourceRef, wait: Wait = Fals
 def maintenance_action(session: Session, primitive: PrimitiveRef, action: Action) -> Outcome:
     """Run an operation of an agent by hand, on this machine; operations other than checks need maintenance first."""
     cib = session.applied().cib
+    check_runnable(session, cib, primitive)
     is_harmless = action in CHECKS
     containers = (primitive, *containers_of(cib, primitive))
     is_quiet = properties(cib).is_in_maintenance or any(

@@ -99,7 +99,7 @@ def _changes(parts: list[Item]) -> Iterator[tuple[int, str, int]]:
 
 def _state(item: Item, parts: list[Item], *, is_owned: bool) -> State:
     wanted = [part for part in parts if part.target is not Stage.STOPPED]
-    if any(part.is_blocked for part in parts):
+    if any(part.is_shown_blocked for part in parts):
         return State.FAILED
     if not wanted or item.target is Stage.STOPPED:
         return State.STOPPING if is_owned else State.DISABLED

@@ -18,8 +18,9 @@ from hashelld.cib.lang.diagnostic import Diagnostic, Severity, errors, render
 from hashelld.cib.lang.lower import Resolver, default_agent, locate
 from hashelld.cib.lang.tree import Statement
 from hashelld.cib.resources import is_device
+from hashelld.cib.unsupported import UNSUPPORTED, unsupported_findings
 from hashelld.cib.verify.configuration import verify
-from hashelld.cib.verify.ignored import ignored_settings
+from hashelld.cib.verify.ignored import beyond_hashelld
 from hashelld.model.resource import Agent, Clone, Primitive, Template
 
 
@@ -47,11 +48,18 @@ class Checked:
 
     def settle(self, *, is_forced: bool, origin: Origin = TYPED) -> tuple[str, ...]:
         """The warnings as texts. Raises `Refused` with all errors and, unless forced, objections."""
-        refusing = self.errors if is_forced else [*self.errors, *self.objections]
-        if refusing:
-            advice = "" if self.errors else "\nNothing was changed. Use --force to do it anyway."
-            raise Refused(_shown(refusing, origin) + advice, line=_first_line(refusing, origin))
+        advice = "" if self.errors else "\nNothing was changed. Use --force to do it anyway."
+        self.refuse(self.errors if is_forced else [*self.errors, *self.objections], origin, advice)
         return tuple(_shown([found], origin) for found in (*self.objections, *self.warnings))
+
+    def refuse(self, refusing: Sequence[Diagnostic], origin: Origin, advice: str = "") -> None:
+        """Raise `Refused` for these findings, if there are any.
+
+        It also warns of what hashelld cannot run: to install a missing agent, for example, would not help there.
+        """
+        if refusing:
+            beside = (f"\nwarning: {_shown([one], origin)}" for one in self.warnings if one.code == UNSUPPORTED)
+            raise Refused("".join((_shown(refusing, origin), *beside, advice)), line=_first_line(refusing, origin))
 
     def apart(self, *, is_forced: bool) -> tuple[tuple[str, ...], tuple[str, ...]]:
         """The findings as texts: those that a commit would be refused for, and the others."""
@@ -100,10 +108,23 @@ def check_change(session: Session, before: Cib, after: Cib) -> Checked:
 def check_commit(session: Session, before: Cib, after: Cib) -> tuple[str, ...]:
     """The warnings about a commit; `Refused` if the cluster would refuse it. The cluster does not ask the agents."""
     checked = check_change(session, before, after)
-    own = verify(after) if checked.objections and session.client.has_cluster else []
+    own = [*verify(after), *unsupported_findings(after)] if checked.objections and session.client.has_cluster else []
     objections = [one for one in checked.objections if one in own]
     warnings = [*(one for one in checked.objections if one not in own), *checked.warnings]
     return Checked(checked.errors, objections, warnings).settle(is_forced=session.options.force)
+
+
+def check_supported(session: Session, before: Cib, after: Cib, *, is_forced: bool) -> tuple[str, ...]:
+    """The warnings about what a change brings in and hashelld cannot run; `Refused` if that needs --force.
+
+    This is for other clusters' programs, whose commits pass all other objections, as they would on Pacemaker.
+    """
+    if session.client.software != HASHELLD:
+        return ()
+    known = unsupported_findings(before)
+    new = [one for one in unsupported_findings(after) if one not in known]
+    objections, warnings = [one for one in new if one.is_objection], [one for one in new if one.is_warning]
+    return Checked([], objections, warnings).settle(is_forced=is_forced)
 
 
 def check_all(session: Session, cib: Cib) -> Checked:
@@ -121,7 +142,7 @@ def check_all(session: Session, cib: Cib) -> Checked:
 
 def _cluster_findings(session: Session, cib: Cib) -> list[Diagnostic]:
     """What depends on the cluster that runs the configuration. A CIB file does not say which software that will be."""
-    ignored = ignored_settings(cib) if session.client.software == HASHELLD else []
+    ignored = beyond_hashelld(cib) if session.client.software == HASHELLD else []
     return [*ignored, *_fencing_findings(session, cib)]
 
 

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from hashell.errors import NoSuch
+from hashell.errors import NoSuch, Refused
 from hashell.outcomes import Message
 from hashell.session import Session
+from hashell.settings import HASHELLD
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put
+from hashelld.cib.unsupported import obstacles_in
 from hashelld.model.constraint import Location
 from hashelld.model.ids import NodeId, Version
 from hashelld.model.node import Node
@@ -27,6 +29,18 @@ def resource_of(cib: Cib, name: str) -> Resource:
     if found is None:
         raise NoSuch(f"There is no resource '{name}' in this configuration.")
     return found
+
+
+def obstacles_to(session: Session, cib: Cib, name: str) -> list[str]:
+    """A sentence for the resource, or each part of it, that this cluster never runs."""
+    found = obstacles_in(cib, name) if session.client.software == HASHELLD else {}
+    return [f"{part}: {text}" for part, text in found.items()]
+
+
+def check_runnable(session: Session, cib: Cib, name: str) -> None:
+    """Raise `Refused` if this cluster never runs a resource, or a part of it. --force overrides this."""
+    if not session.options.force and (found := obstacles_to(session, cib, name)):
+        raise Refused("\n".join((*found, "Nothing was done. Use --force to do it anyway.")))
 
 
 def with_meta(cib: Cib, name: str, option: str, value: str | None) -> tuple[Edit, ...]:

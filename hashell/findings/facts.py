@@ -39,6 +39,8 @@ class Facts:
         self.view = situation.view
         """The input of the policy engine, with the applied configuration."""
         self.cib = situation.cib
+        self.obstacles = situation.obstacles
+        """Why hashelld never runs these primitives and bundles."""
         self.past = past
         """What the cluster remembers of fail-overs."""
         self.secret_flaw = secret_flaw

@@ -31,6 +31,7 @@ _SOURCES: Final[tuple[Source, ...]] = (
     resources.ignored_failures,
     resources.not_running,
     resources.idle_bundles,
+    resources.half_supported,
     resources.unpromoted,
     resources.held_back,
     protection.used_up,

@@ -17,7 +17,7 @@ LABELS: Final = {
     "STARTING": "a service is being started, moved or promoted",
     "WAITING": "a promotable clone was just started, and its agent has not set a promotion score yet",
     "UNSTABLE": "the plan is replaced again and again before it is carried out",
-    "BLOCKED": "the cluster cannot carry out an action",
+    "BLOCKED": "the cluster cannot carry out an action, or hashelld cannot run a resource",
     "SILENT": "a host answers, but its daemon does not",
     "LINK": "a node is heard over some links, but not over all",
     "OFFLINE": "a node or arbiter is not in the cluster",
@@ -31,7 +31,7 @@ LABELS: Final = {
     "PAUSED": "the cluster or a node is in maintenance, or a resource is not managed",
     "UNSAFE": "the configuration cannot prevent two active copies",
     "SECRET": "the file of a secret cannot be used on this machine",
-    "NOTICE": "the daemon has a warning",
+    "NOTICE": "the daemon has a warning, or does only a part of what is configured",
     "RISK": "something may hurt later; only cluster health and the page Health show it",
     "EARLIER": "what went wrong in the last 24 hours, and is over",
 }
@@ -63,6 +63,7 @@ KINDS: Final = {
     "unsafe": "the configuration is not safe",
     "secret": "the file of a secret cannot be used",
     "notice": "the daemon has a warning",
+    "unsupported": "hashelld does only a part of what a resource or node asks for",
     "risk": "something may hurt later",
     "earlier": "something went wrong, and is over",
 }

@@ -13,6 +13,7 @@ from hashell.planning.promotions import is_score_awaited
 from hashell.views.times import WITHOUT_YEAR, local_time, since
 from hashelld.cib.maintenance import is_in_maintenance
 from hashelld.cib.resources import kept_unpromoted, promoted_max_of, stopped_by
+from hashelld.cib.unsupported import unsupported
 from hashelld.model.ids import without_number
 from hashelld.model.incident import DOUBLE, FAILURE, IGNORED, OUTAGE, Incident
 from hashelld.model.option import parse_boolean
@@ -124,7 +125,8 @@ def not_running(facts: Facts) -> Iterator[Finding]:
             hidden.setdefault(nodes, []).append((name, missing))
         else:
             state = WARNING if _is_displaced_device(facts, missing) else CRITICAL
-            yield _about(name, missing, state, "stopped", "DOWN", _down(facts, name, missing, outage))
+            label = "BLOCKED" if missing[0].resource in facts.obstacles else "DOWN"
+            yield _about(name, missing, state, "stopped", label, _down(facts, name, missing, outage))
     for nodes, services in hidden.items():
         names = tuple(one.resource for _, missing in services for one in missing)
         whether = f"{some(name for name, _ in services)} {by_count(len(services), 'runs', 'run')}"
@@ -143,8 +145,22 @@ def idle_bundles(facts: Facts) -> Iterator[Finding]:
     for one in facts.cib.resources if facts.has_state else ():
         name = one.id
         is_meant = isinstance(one, Bundle) and one.child is None and stopped_by(facts.cib, name) is None
-        if is_meant and facts.prospects.is_wanted(name) and not facts.prospects.is_active(name):
+        if (
+            is_meant
+            and name not in facts.obstacles
+            and facts.prospects.is_wanted(name)
+            and not facts.prospects.is_active(name)
+        ):
             yield Finding(CRITICAL, "stopped", "DOWN", f"{name} is not running", name, command=f"resource why {name}")
+
+
+def half_supported(facts: Facts) -> Iterator[Finding]:
+    """Resources and nodes for which hashelld does only a part of what Pacemaker would."""
+    for key, row in unsupported(facts.cib).items() if facts.view.is_of_hashelld else ():
+        found = facts.cib.find(key)
+        if found is not None and not row.is_never_run:
+            resource = found.id if isinstance(found, Resource) else ""
+            yield Finding(WARNING, "unsupported", "NOTICE", f"{found.id}: {row.reason}", resource, advice=row.advice)
 
 
 def _is_in_doubt(facts: Facts, one: Instance) -> bool:
@@ -197,7 +213,7 @@ def _down(facts: Facts, name: str, missing: Sequence[Instance], outage: Incident
     if outage is not None:
         state = f"{by_count(many, 'has', 'have')} not worked {since(outage.at_ms)}"
     why = facts.blocked.get(first.resource) or (outage and outage.reason) or "; ".join(first.failures) or first.note
-    why = why or facts.prospects.why_stopped(first.resource)
+    why = facts.obstacles.get(first.resource) or why or facts.prospects.why_stopped(first.resource)
     if not why and (unclean := [node for node, state in facts.states.items() if state == "UNCLEAN"]):
         why = f"{listed(unclean)} {by_count(len(unclean), 'has', 'have')} to be fenced first"
     busy = next((f"; {one.activity.lower()} on {listed(one.busy_on)}" for one in missing if one.activity), "")
@@ -260,6 +276,8 @@ def held_back(facts: Facts) -> Iterator[Finding]:
     for text in facts.status.blocked:
         name, _, reason = text.partition(": ")
         name = without_number(name)
+        if name in facts.obstacles and facts.obstacles[name] == reason:
+            continue  # `not_running` tells it, for a bundle under the name of its primitive.
         if name not in told and not reason.startswith(_LIMIT) and (name, reason) not in failed:
             yield Finding(WARNING, "blocked", "BLOCKED", text, name, command=f"resource why {name}")
     for left in (one for one in facts.report.leftovers if not one.constraint.startswith((PREFER, BAN))):

@@ -12,10 +12,12 @@ from hashell.errors import Failed
 from hashell.outcomes import UNKNOWN, Instance
 from hashell.planning.failures import failures_of
 from hashell.session import Session
+from hashell.settings import HASHELLD
 from hashell.status.overview import active_nodes, instances, node_lines
 from hashell.status.roles import unmet_roles
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import members_of
+from hashelld.cib.unsupported import obstacles
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.resource import Primitive, value_of
 from hashelld.model.wording import listed
@@ -43,7 +45,12 @@ def troubles(session: Session) -> tuple[str, ...]:
     left = set(_to_leave(session)) if session.options.wait else set()
     unclean = {view.node for view in status.nodes if view.unclean}  # Without fencing, a lost node counts as off.
     found: list[str] = []
+    blocked = obstacles(cib) if session.client.software == HASHELLD else {}
     for one in shown:
+        if one.resource in blocked and not one.nodes:
+            is_wanted = one.resource in meant and not one.is_to_stop
+            found += [f"{one.resource} is not running: {blocked[one.resource]}"] if is_wanted else []
+            continue
         failed = [failure for failure in now if without_number(failure[1].resource) == one.resource]
         fresh = [failure for failure in failed if failure not in before]
         is_stuck = any(result.operation == "stop" for _, result in failed)  # Without fencing, it is then not managed.

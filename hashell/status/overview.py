@@ -16,6 +16,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.lang.quoting import format_agent
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import effective_agent, is_promotable, members_of, parents_of, stopped_by
+from hashelld.cib.unsupported import unsupported
 from hashelld.cib.view import NodeView
 from hashelld.model.history import ACTIVITIES, Role
 from hashelld.model.ids import NodeId, ResourceId, without_number
@@ -27,6 +28,7 @@ from hashelld.model.wording import listed
 
 if TYPE_CHECKING:
     from hashell.planning.failovers import Past
+    from hashelld.model.unsupported import Unsupported
     from hashelld.policy.history.report import InstanceState
     from hashelld.wire.client import StatusIs
 
@@ -171,11 +173,22 @@ def _instances(status: StatusIs, cib: Cib, known: Iterable[InstanceState]) -> tu
         found.setdefault(without_number(state.resource), []).append(state)
     shown: list[Instance] = []
     fail_counts, earlier = _fail_counts(status), _earlier_failures(status)
-    for name in _displayed(cib):
-        shown += _of_primitive(status, cib, name, found.pop(name, []), fail_counts.get(name, {}), earlier.get(name, ()))
+    rows = unsupported(cib) if view_of(status, cib).is_of_hashelld else {}
+    for name in _displayed(cib, has_bundles=bool(rows)):
+        own = _of_primitive(status, cib, name, found.pop(name, []), fail_counts.get(name, {}), earlier.get(name, ()))
+        shown += [_blocked(one, rows[name]) for one in own] if name in rows else own
+    for name in rows:  # The primitive of a bundle stands for it.
+        if not any(state.node for state in found.get(name, ())):
+            found.pop(name, None)
     for name, states in found.items():
         shown += [_instance(cib, name, states, role) for role in dict.fromkeys(state.role for state in states)]
     return tuple(_with_activity(shown, status))
+
+
+def _blocked(one: Instance, row: Unsupported) -> Instance:
+    """With a note if it is stopped because hashelld never runs it."""
+    is_blocked = row.is_never_run and not (one.nodes or one.note)
+    return replace(one, note=f"blocked: {row.reason}") if is_blocked else one
 
 
 def _with_activity(found: list[Instance], status: StatusIs) -> Iterator[Instance]:
@@ -208,15 +221,19 @@ def _unseen(status: StatusIs) -> dict[NodeId, tuple[ResourceId, ...] | None]:
     return {one.node: one.resources if one.has_history else None for one in unknown_nodes(status)}
 
 
-def _displayed(cib: Cib) -> list[str]:
-    """Primitives by themselves where they stand; members where their container stands."""
+def _displayed(cib: Cib, *, has_bundles: bool) -> list[str]:
+    """Primitives by themselves where they stand; members where their container stands.
+
+    `has_bundles`: also bundles without a primitive, because no containers are shown for them.
+    """
     inside = {m for r in cib.resources for m in members_of(cib, r.id)}
     names: list[str] = []
     for found in cib.resources:
         if found.id in inside or isinstance(found, Template):
             continue
         within = (found.id, *members_of(cib, found.id))
-        names += [n for n in within if isinstance(cib.find(n), Primitive)]
+        is_bare = has_bundles and isinstance(found, Bundle) and found.child is None
+        names += [n for n in within if is_bare or isinstance(cib.find(n), Primitive)]
     return names
 
 
@@ -264,7 +281,7 @@ def _fail_counts(status: StatusIs) -> dict[str, dict[NodeId, int]]:
 
 def _instance(cib: Cib, name: str, states: list[InstanceState], role: Role) -> Instance:
     primitive = cib.find(name)
-    is_configured = isinstance(primitive, Primitive)
+    is_configured = isinstance(primitive, Primitive | Bundle)
     note = _note(cib, name) if is_configured else _REMOVED
     parents = parents_of(cib, name)
     busy = next((state.busy for state in states if state.busy), "")
@@ -273,7 +290,7 @@ def _instance(cib: Cib, name: str, states: list[InstanceState], role: Role) -> I
     agent = effective_agent(cib, primitive) if is_configured else None
     return Instance(
         resource=name,
-        agent="" if agent is None else format_agent(agent),
+        agent=("bundle" if isinstance(primitive, Bundle) else "") if agent is None else format_agent(agent),
         group=parents[-1].id if parents else "",
         container=_container(cib, parents) if parents else "",
         clone=next((parent.id for parent in parents if isinstance(parent, Clone)), ""),

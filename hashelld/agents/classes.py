@@ -7,6 +7,7 @@ from hashelld.agents.kinds import AgentRefused, Exists, Invocation, Surroundings
 from hashelld.model.action import Action
 from hashelld.model.history import OCF_ERR_INSTALLED
 from hashelld.model.ids import NodeId
+from hashelld.model.unsupported import never_run
 
 
 STANDARDS = ("ocf", "systemd", "lsb", "service", "heartbeat", "stonith")
@@ -14,6 +15,8 @@ STANDARDS = ("ocf", "systemd", "lsb", "service", "heartbeat", "stonith")
 
 def invocation(action: Action, node: NodeId, around: Surroundings, exists: Exists = exists_nowhere) -> Invocation:
     """What to execute for an action on this node; raises AgentRefused if it cannot or must not be executed."""
+    if (row := never_run(action.agent)) is not None and _standard(action, exists) in STANDARDS:
+        raise AgentRefused(row.text, rc=OCF_ERR_INSTALLED)
     match _standard(action, exists):
         case "ocf":
             return ocf.invocation(action, node, around)

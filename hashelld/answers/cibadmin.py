@@ -30,10 +30,10 @@ CIBADMIN: Final = Known(
         "query": Command(
             ("scope", "xpath", "no-children", "path"), dict.fromkeys(("local", "node"), "all nodes have the same CIB")
         ),
-        "create": Command((*_INPUT, "scope")),
-        "modify": Command((*_INPUT, "scope", "may-create")),
-        "replace": Command(_INPUT, {"scope": "the XML names its place"}),
-        "patch": Command(_INPUT),
+        "create": Command((*_INPUT, "scope", "force")),
+        "modify": Command((*_INPUT, "scope", "may-create", "force")),
+        "replace": Command((*_INPUT, "force"), {"scope": "the XML names its place"}),
+        "patch": Command((*_INPUT, "force")),
         **dict.fromkeys(("delete", "delete-all"), Command((*_INPUT, "xpath"), {"scope": "the XML names its place"})),
     },
     harmless=VERBOSE

@@ -124,8 +124,8 @@ def _notes(situation: Situation, item: Item, shown_nodes: list[NodeId]) -> list[
     notes = {
         "UNCLEAN": node is not None and node.is_unclean and not node.is_online,
         "Monitoring": is_monitoring(item),
-        "disabled": item.target is Stage.STOPPED,
-        "blocked": item.is_blocked,
+        "disabled": item.is_disabled,
+        "blocked": item.is_shown_blocked,
         "unmanaged": not item.is_managed and not item.is_blocked,
         "failure ignored": item.is_failure_ignored,
     }

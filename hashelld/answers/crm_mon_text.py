@@ -20,6 +20,7 @@ from hashelld.answers.crm_mon_xml import DC_VERSION, bans_of, disabled_and_block
 from hashelld.answers.fence_history import ended_line, pending_line
 from hashelld.answers.times import moment
 from hashelld.cib.numbers import node_numbers
+from hashelld.cib.unsupported import unsupported_findings
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import counted
 from hashelld.policy.state.node import Node
@@ -58,6 +59,7 @@ def as_text(situation: Situation, display: Display) -> str:
     found = [_section("Cluster Summary:", _summary(situation, display, names))]
     found += [_warning(situation)] if display.has("maint-mode") else []
     found += [_section(title, lines) for name, (title, lines) in parts.items() if display.has(name)]
+    found += [_section("Not Supported by hashelld:", _unsupported(situation))] if display.has("resources") else []
     return "\n".join(filter(None, found))
 
 
@@ -72,6 +74,11 @@ def _warning(situation: Situation) -> str:
     if situation.settings.is_in_maintenance:
         return f"              {warning} not attempt to start, stop or recover services\n"
     return f"    {warning} keep all resources stopped\n" if situation.settings.stops_everything else ""
+
+
+def _unsupported(situation: Situation) -> Iterator[str]:
+    for found in unsupported_findings(situation.cib) if situation.view.is_of_hashelld else ():
+        yield f"* {found.message}; {found.hint}"
 
 
 def _title_of_resources(display: Display) -> str:

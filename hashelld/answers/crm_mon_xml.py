@@ -80,7 +80,7 @@ def _element(tag: str, attributes: dict[str, object], *children: Element) -> Ele
 def disabled_and_blocked(situation: Situation) -> tuple[int, int]:
     """How many instances may not run, and how many the cluster cannot act on."""
     primitives = list(situation.primitives())
-    return sum(one.target is Stage.STOPPED for one in primitives), sum(one.is_blocked for one in primitives)
+    return sum(one.is_disabled for one in primitives), sum(one.is_shown_blocked for one in primitives)
 
 
 def _summary(situation: Situation, numbers: dict[NodeId, str], display: Display) -> Element:
@@ -197,7 +197,7 @@ def _primitive(situation: Situation, item: Item, numbers: dict[NodeId, str]) -> 
         **({"target_role": item.meta["target-role"]} if "target-role" in item.meta else {}),
         "active": bool(item.active),
         "orphaned": item.is_removed,
-        "blocked": item.is_blocked,
+        "blocked": item.is_shown_blocked,
         "managed": item.is_managed,
         "failed": item.is_failed,
         "failure_ignored": item.is_failure_ignored,

@@ -16,7 +16,7 @@ from hashelld.model.rule import Rule
 from hashelld.model.score import INFINITY, Score, parse_score
 
 
-_UNSET: Final = "#default"
+UNSET: Final = "#default"
 """This value removes the name, even if sets with a higher score have set it."""
 _FIRST: Final = INFINITY + 1
 """The score of the main set of cluster properties, which comes before all others."""
@@ -71,7 +71,7 @@ class AttributeSets:
                 pair = written if written.id_ref is None else self._referred_pair(written)
                 if pair is None or pair.value is None:
                     continue
-                if pair.value.lower() == _UNSET:
+                if pair.value.lower() == UNSET:
                     merged.pop(pair.name, None)
                 else:
                     merged.setdefault(pair.name, pair.value)

@@ -91,13 +91,20 @@ class ClusterView(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True)
     can_reach: bool = False
     """Are remote and guest nodes supported?
 
-    If not, bundles are left alone, and a resource that would connect to a remote node is treated like any other.
+    If not, bundles are left alone, and no resource connects to a remote node.
     """
+    is_bare_file: bool = False
+    """It comes from a file without a status, which does not say what software will run it."""
     was_quorate: bool = True
     """Did this partition have quorum before? no-quorum-policy=suicide fences only then."""
 
     has_watchdog: bool | None = None
     """Do lost nodes reset themselves, so that no fencing device is needed? None: use the property have-watchdog."""
+
+    @property
+    def is_of_hashelld(self) -> bool:
+        """Is hashelld the cluster, so that what it cannot run stays stopped?"""
+        return not (self.can_reach or self.is_bare_file)
 
     def node(self, name: NodeId) -> NodeView | None:
         """The state of the node with this name."""

@@ -114,6 +114,8 @@ class _Judge:
 
     def _may_run(self, first: Item, items: list[Item], node: NodeId) -> bool:
         """May it be running on a node whose history does not say so? Yes, if it was never probed there."""
+        if first.obstacle:
+            return False
         begun = self._unseen.get(node, ())
         if begun is None or any(item.history_id in begun or item.base_id in begun for item in items):
             return True

@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Final
 
+from hashelld.cib.unsupported import unsupported
 from hashelld.cib.view import ClusterView
 from hashelld.model.history import Role
 from hashelld.model.ids import NodeId, ResourceId
@@ -76,11 +77,17 @@ class _Explainer:
             resource=self._resource,
             running_on=self._names(at for part in parts for at in part.active),
             planned_on=self._names(part.home for part in parts if self._will_run(part)),
-            summary=self._unnumbered(self._summary(item)),
+            summary=self._unnumbered(self._summary(item)) + self._cautions(parts),
             scores=tuple(sorted(self._scores(item), key=lambda score: -score.total)),
             parts=tuple(dict.fromkeys(self._part(part) for part in parts)) if item.is_collective else (),
             promotion=tuple(sorted(self._promotion(item), key=lambda score: -score.total)),
         )
+
+    def _cautions(self, parts: list[Item]) -> str:
+        """What hashelld does not do for resources that it runs, to end the summary with."""
+        rows = unsupported(self._situation.cib) if self._situation.view.is_of_hashelld else {}
+        found = (rows[part.base_id] for part in parts if part.base_id in rows and not part.obstacle)
+        return "".join(f" ({row.text})" for row in dict.fromkeys(found))
 
     def _parts(self, item: Item) -> list[Item]:
         """The primitives in it, or only the requested one if the request named a resource inside a clone."""
@@ -121,6 +128,8 @@ class _Explainer:
         if item.is_blocked:
             at = f" on {where}" if where and where not in item.block_reason else ""
             return f"is blocked{at}: {item.block_reason}"
+        if item.obstacle and not where:
+            return f"is blocked: {item.obstacle}"
         if not item.is_managed:
             reason = self._obstacles.why_unmanaged(item)
             return f"stays on {where}: {reason}" if where else f"is stopped: {item.why_stopped or reason}"

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hashell.configuration.agents import DONE, NOT_RUNNING, PROMOTED, made_of, meaning_of, perform, validate
 from hashell.configuration.changes import CONFIGURE, change_draft
-from hashell.configuration.objects import resource_of
+from hashell.configuration.objects import check_runnable, resource_of
 from hashell.errors import NEXT_ERROR, Refused
 from hashell.grammar.kinds import Kind, resource_candidates
 from hashell.grammar.registry import command
@@ -68,6 +68,8 @@ def configure_rsctest(session: Session, primitive: PrimitiveRef, *more: Primitiv
     """
     names = (primitive, *more)
     cib = session.cib()
+    for name in names:
+        check_runnable(session, cib, name)
     active = {one.resource for view in session.status().nodes for one in view.status.operations if one.rc == DONE}
     started = [name for name in names if made_of(cib, name)[0].standard != "stonith"]
     busy = [name for name in started if name in active and cib.find(name) == session.applied().cib.find(name)]

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hashell.configuration.changes import CONFIGURE
-from hashell.configuration.checks import Origin, check_all, check_change, refuse
+from hashell.configuration.checks import Origin, check_all, check_change
 from hashell.configuration.masking import shown_pair
 from hashell.grammar.kinds import ShowSecrets
 from hashell.grammar.registry import command
@@ -27,7 +27,7 @@ def configure_verify(session: Session) -> Outcome:
     cib = session.cib()
     checked = check_all(session, cib)
     origin = Origin(format_cib(cib))
-    refuse((*checked.errors, *checked.objections), origin)
+    checked.refuse((*checked.errors, *checked.objections), origin)
     warnings = checked.settle(is_forced=True, origin=origin)
     count = len(cib.objects)
     found = counted(len(warnings), "warning")

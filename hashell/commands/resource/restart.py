@@ -7,7 +7,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashell.configuration.lifetimes import end_of, until
-from hashell.configuration.objects import CLI_BAN, carry_out, resource_of, settle, with_meta
+from hashell.configuration.objects import CLI_BAN, carry_out, obstacles_to, resource_of, settle, with_meta
 from hashell.errors import Failed, Refused
 from hashell.grammar.kinds import NodeRef, ResourceRef
 from hashell.grammar.registry import command
@@ -46,6 +46,8 @@ def resource_restart(session: Session, resource: ResourceRef, node: NodeRef | No
     if not session.client.has_cluster:
         raise Refused(f"{session.client.name} is not a cluster: nothing runs there that could be restarted.")
     cib = session.applied().cib
+    if blocked := obstacles_to(session, cib, resource):
+        raise Refused("\n".join(blocked))
     if value_of(resource_of(cib, resource).meta, _ROLE) == "Stopped":
         raise Refused(f"{resource} is stopped: resource start {resource}")
     parts = (resource, *members_of(cib, resource))

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from hashell.configuration.objects import carry_out, resource_of, settle, with_meta
-from hashell.errors import Refused
+from hashell.configuration.objects import carry_out, check_runnable, obstacles_to, resource_of, settle, with_meta
+from hashell.errors import Failed, Refused
 from hashell.grammar.kinds import OnOff, ResourceRef, Wait
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
@@ -30,6 +30,7 @@ def resource_start(session: Session, resource: ResourceRef, *more: ResourceRef, 
     session.touched |= {resource, *more}
     edits: dict[str, Edit] = {}
     for name in (resource, *more):
+        check_runnable(session, cib, name)
         wanted: list[tuple[str, str | None]] = [(name, "Started")]
         wanted += [(m, None) for m in members_of(cib, name) if _meta(cib, m, TARGET_ROLE) == "Stopped"]
         for each, value in wanted:
@@ -41,6 +42,8 @@ def resource_start(session: Session, resource: ResourceRef, *more: ResourceRef, 
             advice = f" {name if more else 'It'} is part of {which}: resource start {min(stopped)}"
             break
     said = carry_out(session, tuple(edits.values()), f"Starting {listed((resource, *more))}.{advice}", wait=wait)
+    if blocked := [text for name in (resource, *more) for text in obstacles_to(session, cib, name)]:
+        raise Failed("\n".join(("The target-role is Started, but:", *blocked)))
     return _as_it_is(session, said, (resource, *more), "Started", advice)
 
 
@@ -57,6 +60,7 @@ def resource_promote(session: Session, resource: ResourceRef, *, wait: Wait = Fa
 
     Its agent decides which can be promoted. With --wait, the command fails if none is.
     """
+    check_runnable(session, session.applied().cib, resource)
     _check_promotable(session, resource)
     return _set_role(session, (resource,), "Promoted", "is to be promoted", wait=wait)
 

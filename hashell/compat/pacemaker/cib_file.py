@@ -81,7 +81,9 @@ class CibFile:
         except XmlRefused as refusal:
             raise ToolFailed(INVALID, f"{self._path}: {refusal}") from None
 
-    def change(self, change: Callable[[Element], None], *, is_copy: bool = False) -> tuple[str, ...]:
+    def change(
+        self, change: Callable[[Element], None], *, is_copy: bool = False, is_forced: bool = False
+    ) -> tuple[str, ...]:
         """Change the file, and raise its epoch. A file has no agents."""
         tree = self.document()
         change(tree)

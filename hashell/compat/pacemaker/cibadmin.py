@@ -30,7 +30,9 @@ def answer(cluster: Cluster, options: Options) -> Answer:
         raise ToolFailed(USAGE, "hashell supports only -Q, -C, -M, -R, -D and --patch")
     given = _given(options)
     is_copy = name == "patch" or (name == "replace" and given.tag != "nvpair")
-    notes = cluster.change(lambda root: _change(root, name, given, options), is_copy=is_copy)
+    notes = cluster.change(
+        lambda root: _change(root, name, given, options), is_copy=is_copy, is_forced="force" in options
+    )
     return Answer(err="".join(f"cibadmin: {note}\n" for note in notes))
 
 

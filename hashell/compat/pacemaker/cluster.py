@@ -39,10 +39,13 @@ class Cluster(Protocol):
     def document(self) -> Element:
         """The same as a `<cib>`."""
 
-    def change(self, change: Callable[[Element], None], *, is_copy: bool = False) -> tuple[str, ...]:
+    def change(
+        self, change: Callable[[Element], None], *, is_copy: bool = False, is_forced: bool = False
+    ) -> tuple[str, ...]:
         """Change the configuration as this function changes the `<cib>`. Returns notes for the user.
 
         With `is_copy`, the change comes from an earlier copy: what agents have written stays as it is.
+        With `is_forced`, it may bring in what hashelld refuses to run.
         """
 
     def commit(self, edits: tuple[Edit, ...]) -> None:
@@ -124,10 +127,13 @@ class LiveCluster:
         shown = replace(view, cib=self.session.as_tools_show(view.cib))
         return document_of(shown, self.session.applied().version.serial)
 
-    def change(self, change: Callable[[Element], None], *, is_copy: bool = False) -> tuple[str, ...]:
+    def change(
+        self, change: Callable[[Element], None], *, is_copy: bool = False, is_forced: bool = False
+    ) -> tuple[str, ...]:
         """Commit what the function changes in the `<cib>`."""
         from hashell.compat.pacemaker.documents import as_stored, parsed
         from hashell.configuration.changes import with_agents_values, with_members
+        from hashell.configuration.checks import check_supported
         from hashelld.cib.diff import difference
 
         tree, session = self.document(), self.session
@@ -136,6 +142,7 @@ class LiveCluster:
         notes: tuple[str, ...] = ()
         if is_copy:
             after, notes = _answered(lambda: with_agents_values(session, before, with_members(session, before, after)))
+        notes += _answered(lambda: check_supported(session, before, after, is_forced=is_forced))
         self.commit(difference(before, after))
         return notes
 

@@ -18,7 +18,7 @@ from hashelld.agents.shims.options import (
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import Diagnostic
 from hashelld.cib.verify.configuration import verify
-from hashelld.cib.verify.ignored import ignored_settings
+from hashelld.cib.verify.ignored import beyond_hashelld
 from hashelld.cib.xml.document import read_whole
 from hashelld.cib.xml.tree import XmlRefused, read_tree
 
@@ -40,7 +40,7 @@ def answer(cluster: Cluster, options: Options) -> Answer:
     except XmlRefused as refusal:
         return _invalid(f"error: {refusal.text}\n" if "verbose" in options else "")
     if "live" in options and "verbose" in options and _is_hashelld(cluster):
-        found += ignored_settings(cluster.view().cib)
+        found += beyond_hashelld(cluster.view().cib)
     listed = "".join(map(_line, found)) if "verbose" in options else ""
     return _invalid(listed) if any(one.is_error for one in found) else Answer(err=listed)
 

@@ -17,7 +17,7 @@ from hashell.compat.pcs.options import HARMLESS, admitted
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashell.compat.pcs.table import Row, find, next_words, rows
 from hashell.configuration.changes import with_agents_values
-from hashell.configuration.checks import check_change
+from hashell.configuration.checks import check_change, check_supported
 from hashell.configuration.lifetimes import now_of
 from hashell.errors import HashellError, Refused
 from hashell.files import read_file
@@ -130,7 +130,10 @@ def _function(row: Row) -> Function:
 
 
 def _committed(session: Session, job: Job, changed: Changed) -> Message:
-    """Commit what the line changes. What hashell objects to, but pcs does not, is a warning."""
+    """Commit what the line changes. What hashell objects to, but pcs does not, is a warning.
+
+    The exception is what hashelld refuses to run: that needs --force.
+    """
     if changed.is_copy:
         cib, notes = with_agents_values(session, job.cib, changed.cib)
         changed = Changed(cib, (*changed.notes, *notes))
@@ -138,6 +141,7 @@ def _committed(session: Session, job: Job, changed: Changed) -> Message:
     if not edits:
         return Message(text="", data={"changed": False}, notes=changed.notes)
     try:
+        check_supported(session, job.cib, changed.cib, is_forced=job.is_forced)
         warnings = check_change(session, job.cib, changed.cib).settle(is_forced=True)
     except Refused as refusal:
         raise PcsRefused(f"Unable to update cib\n{refusal}") from None

@@ -18,7 +18,7 @@ from hashell.outcomes import Message, Outcome
 from hashell.session import Session
 from hashell.settings import HASHELLD
 from hashelld.cib.document import Cib
-from hashelld.cib.verify.ignored import ignored_settings
+from hashelld.cib.verify.ignored import beyond_hashelld
 
 
 def move_cluster(session: Session, to: str, *, own: str | None, is_trial: bool) -> Outcome:
@@ -37,7 +37,7 @@ def move_cluster(session: Session, to: str, *, own: str | None, is_trial: bool) 
     cib = nodes.configuration(old)
     record = None if acts(cib) else turned(begun, to)
     record = record or Record(to=to, own=here, members=members)
-    ignored = ignored_settings(cib) if cib is not None and to == HASHELLD else []
+    ignored = beyond_hashelld(cib) if cib is not None and to == HASHELLD else []
     notices = (*target.notices, *(found.message for found in ignored))
     if is_trial:
         return msgspec.structs.replace(_plan(old, new, nodes, record, notices), notes=target.notes)

@@ -29,17 +29,16 @@ from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import errors
 from hashelld.cib.properties import properties
+from hashelld.cib.unsupported import unsupported, unsupported_findings
 from hashelld.cib.verify.configuration import verify
 from hashelld.model.ids import NodeId
-from hashelld.model.resource import Primitive, Template
 from hashelld.model.text import LINES, TOML
+from hashelld.model.unsupported import GUEST
 
 
 COROSYNC: Final = Path("/etc/corosync/corosync.conf")
 KEY: Final = Path("/etc/corosync/authkey")
 KEY_BYTES: Final = 256
-_BOUND: Final = frozenset({"controld", "clvm", "o2cb", "lvmlockd", "remote"})
-"""Agents that cannot run without the cluster software that started them."""
 
 
 class Target(Protocol):
@@ -60,11 +59,15 @@ class Target(Protocol):
 
 
 def bound_resources(cib: Cib) -> Iterator[str]:
-    """Resources that would end with the old cluster software."""
-    for found in cib.resources:
-        agent = found.agent if isinstance(found, Primitive | Template) else None
-        if agent is not None and agent.type in _BOUND and agent.standard == "ocf":
-            yield f"{found.id}: {agent} ends with the cluster software that started it, and takes others along"
+    """What would end with Pacemaker, and take others along: hashelld cannot run it, or what runs inside it."""
+    rows = unsupported(cib)
+    for found in unsupported_findings(cib):
+        if rows[found.object].is_never_run or rows[found.object] is GUEST:
+            yield f"{found.message}; {found.hint}"
+    yield from _watchdog(cib)
+
+
+def _watchdog(cib: Cib) -> Iterator[str]:
     if properties(cib).has_watchdog:
         yield "sbd or a watchdog is in use: it would reset the nodes; switch it off first"
 
@@ -169,7 +172,7 @@ class ToPacemaker:
 
     def obstacles(self, cib: Cib, nodes: Nodes) -> Iterator[str]:
         """Software that is missing, and what only runs with hashelld."""
-        yield from bound_resources(cib)
+        yield from _watchdog(cib)
         for name in own_agents(cib):
             yield f"ocf:hashell:{name} is not installed for Pacemaker: cluster export corosync DIR writes {AGENTS}"
         for name in nodes.workers:

@@ -1,6 +1,6 @@
 """Warns of settings that hashelld accepts, but does not carry out. This is only for configurations that hashelld runs.
 
-They are warnings and never errors: a configuration that comes from Pacemaker must load, and may go back there.
+They are never errors: a configuration that comes from Pacemaker must load, and may go back there.
 """
 
 from __future__ import annotations
@@ -11,6 +11,7 @@ from hashelld.cib.document import OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Obje
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.cib.properties import READ_WITHOUT_RULES
 from hashelld.cib.resources import is_device
+from hashelld.cib.unsupported import unsupported_findings
 from hashelld.model.moment import read_origin
 from hashelld.model.option import Option
 from hashelld.model.options import cluster_property, meta_attribute, operation_attribute
@@ -23,6 +24,13 @@ _LOOKUPS = {PROPERTY: cluster_property, RSC_DEFAULTS: meta_attribute, OP_DEFAULT
 def ignored_settings(cib: Cib) -> list[Diagnostic]:
     """A warning for each setting that would make a difference with Pacemaker, and makes none with hashelld."""
     return [warning for found in cib.objects for warning in _of_object(cib, found)]
+
+
+def beyond_hashelld(cib: Cib) -> list[Diagnostic]:
+    """The objects that hashelld cannot run, and then the settings that it ignores, unless that says the same again."""
+    found = unsupported_findings(cib)
+    told = {(one.object, one.word) for one in found}
+    return [*found, *(one for one in ignored_settings(cib) if (one.object, one.word) not in told)]
 
 
 def _of_object(cib: Cib, item: Object) -> Iterator[Diagnostic]:

@@ -19,6 +19,7 @@ from msgspec.structs import replace
 from hashelld.cib.document import Cib, Properties, key_of
 from hashelld.cib.edit import Edit, EditRefused, Put, apply, touched
 from hashelld.cib.rights.writing import NotPermitted
+from hashelld.cib.unsupported import unsupported_findings
 from hashelld.cib.values import changed_values, merged_values, with_values
 from hashelld.cib.verify.configuration import verify
 from hashelld.core.clients.acl import judged, rights_for, told_objections
@@ -229,8 +230,9 @@ def _merged(base: Cib, now: Cib, edit: Edit, *, prevails: bool) -> Edit | None:
 
 def _unsound(before: Cib, after: Cib, author: Author, *, is_forced: bool) -> Refused | None:
     """Refuse a commit for the errors that it causes. Errors that were there before do not block other changes."""
-    serious = [finding for finding in verify(after) if not finding.is_warning]
-    known = {(finding.code, finding.message) for finding in verify(before)} if serious else set()
+    serious = [finding for finding in (*verify(after), *unsupported_findings(after)) if not finding.is_warning]
+    earlier = (*verify(before), *unsupported_findings(before)) if serious else ()
+    known = {(finding.code, finding.message) for finding in earlier}
     new = [finding for finding in serious if (finding.code, finding.message) not in known]
     errors = [finding for finding in new if finding.is_error]
     refusing = errors or ([] if is_forced else new)

@@ -25,6 +25,7 @@ from hashelld.model.history import (
     OpStatus,
 )
 from hashelld.model.ids import NodeId
+from hashelld.model.unsupported import never_run
 
 
 MERELY_TOLD: Final = frozenset({"notify", "meta-data", "validate-all"})
@@ -108,10 +109,13 @@ def local_result(action: Action, wall_ms: int) -> ActionResult:
 def rc_without_agent(action: Action, *, is_running: bool) -> int | None:
     """Without an agent: a fencing device is stopped by not using it, and probed in memory. None: an agent has to run.
 
-    A removed resource of which nothing is remembered does not run here either.
+    A removed resource of which nothing is remembered does not run here either. An agent that hashelld never runs has
+    nothing to stop; only an older DC orders that, and would fence this node for a failure.
     """
     if action.agent is None:
         return OCF_OK if action.operation == "stop" else OCF_NOT_RUNNING
+    if action.operation == "stop" and never_run(action.agent) is not None:
+        return OCF_OK
     if action.agent.standard != "stonith":
         return None
     if action.operation == "stop":

@@ -56,7 +56,8 @@ def unknown_of(machines: Machines, nodes: tuple[NodeView, ...], summary: Summary
     """Every other node that may be running something that this node does not know of."""
     state = machines.state
     if not is_told(machines):
-        names = dict.fromkeys((*(node.id for node in state.log.cib.nodes), *state.electorate.votes))
+        configured = (node.id for node in state.log.cib.nodes if node.kind != "remote" or node.id in state.members)
+        names = dict.fromkeys((*configured, *state.electorate.votes))
         others = (name for name in names if name != state.node and not state.is_arbiter(name))
         since_ms = machines.role.untold_ms + state.wall_offset_ms
         return tuple(Unknown(node=name, since_ms=since_ms) for name in others)

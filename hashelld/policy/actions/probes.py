@@ -117,7 +117,7 @@ class Prober:
                     graph.link_all(probes, starts, Edge.SEQUENCE | Edge.SAME_NODE)
 
     def _add_primitive(self, top: Item, item: Item, nodes: list[Node]) -> None:
-        if item.is_removed or (item.container is not None and not item.is_remote_connection):
+        if item.is_removed or item.obstacle or (item.container is not None and not item.is_remote_connection):
             return
         known, is_free = item.known, not (item.discovery or item.is_exclusive or top.is_exclusive)
         op = _probe_op(self._maker.situation, item)

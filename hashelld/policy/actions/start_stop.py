@@ -290,6 +290,9 @@ class _Planner:
             if item.is_removed and tally.count and not is_old and self._situation.settings.stops_removed:
                 clear = self._maker.clear_failures(item, at, "not configured any more")
                 self._graph.link_all([clear], self._graph.find(item, "stop"), Edge.SEQUENCE)
+        for at in item.void_on:
+            if self._nodes[at].is_online and not self._nodes[at].is_unclean:
+                self._graph.add(ActionKind.FORGET, item, at, "delete", RUNNABLE).reason = "hashelld cannot run it"
         for at in item.expired_locks:
             forget = self._graph.add(ActionKind.FORGET, item, at, "lrm_delete", RUNNABLE)
             forget.reason = f"reserved for {self._nodes[at].id} too long"

@@ -19,6 +19,8 @@ _RANK: Final = {word: at for at, word in enumerate(SEVERITY)}
 
 def on_fail_of(situation: Situation, item: Item, operation: str, interval_ms: int) -> str:
     """The on-fail action for an operation of an item: one of SEVERITY."""
+    if item.obstacle:  # It starts nowhere else, so no node has to be fenced for it.
+        return "block" if operation == "stop" else "restart"
     op = situation.operation(item, operation, interval_ms)
     word = _written(item, operation, op)  # That of a disabled monitor holds for the failures on record.
     if word == "fence" and not situation.settings.has_fencing:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from hashelld.model.history import OCF_NOT_RUNNING, ActionResult, OpStatus
 from hashelld.model.ids import without_number
+from hashelld.policy.history.blocked import forgotten, is_void
 from hashelld.policy.history.consequences import conclude, note_known, stay_stopped
 from hashelld.policy.history.fail_counts import add_fillers, count_failures
 from hashelld.policy.history.match_items import item_of
@@ -63,10 +64,14 @@ def _read_node(notes: Observation, node: Node) -> None:
         judge(node, notes.situation.nodes)
         heed_state(notes.situation, node)
     outdated = () if node.view is None else node.view.outdated
-    for name, results in notes.histories[node.index].items():
+    histories = notes.histories[node.index]
+    histories.update(forgotten(notes.situation, node, histories))
+    for name, results in histories.items():
         is_idle = len(results) == 1 and _is_plain_probe(results[0])
         item = item_of(notes, name, node, is_idle=is_idle)
-        if item is not None and not _is_harmless(node, item):
+        if item is not None and is_void(item, node, results):
+            item.void_on += (node.index,)
+        elif item is not None and not _is_harmless(node, item):
             _read_item(notes, item, node, results, is_idle=is_idle)
             if name in outdated and node.index not in item.active:
                 item.known.discard(node.index)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from hashelld.cib.properties import NoQuorum
+from hashelld.cib.resources import stopped_by
 from hashelld.model.action import ActionKind
 from hashelld.model.device import FENCING_DEVICE
 from hashelld.model.history import OpStatus
@@ -129,6 +130,8 @@ class Obstacles:
             return self._under_way(item)
         if bearer.is_blocked:
             return bearer.block_reason
+        if bearer.obstacle and not bearer.active:
+            return bearer.obstacle
         if not bearer.is_managed:
             return self.why_unmanaged(bearer)
         if bearer.home is None and bearer.next is Stage.STOPPED:
@@ -173,6 +176,9 @@ class Obstacles:
             return []  # The message about the container is enough.
         if item.is_blocked:
             return [Blocked(name, None, item.block_reason or "blocked by a failure")]
+        if item.obstacle and not (item.active or item.is_removed):
+            is_unwanted = stopped_by(self._situation.cib, item.base_id) is not None
+            return [] if is_unwanted else [Blocked(name, None, item.obstacle)]
         if not item.is_managed:
             return self._of_unmanaged(item, name)
         if self._waits_for_stuck(item):

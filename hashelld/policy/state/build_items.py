@@ -10,6 +10,7 @@ from hashelld.model.ids import ResourceId
 from hashelld.model.resource import (
     Agent,
     AttributeSet,
+    Bundle,
     Clone,
     Group,
     Primitive,
@@ -17,6 +18,7 @@ from hashelld.model.resource import (
     Template,
     value_of,
 )
+from hashelld.model.unsupported import never_run
 from hashelld.policy.attributes import META_SUFFIX, UTILIZATION_SUFFIX
 from hashelld.policy.rules import Facts
 from hashelld.policy.settings import span_ms
@@ -27,7 +29,7 @@ from hashelld.policy.state.operation import Op
 from hashelld.policy.state.operations import read_operations
 from hashelld.policy.state.parameters import parameters
 from hashelld.policy.state.situation import Situation
-from hashelld.policy.state.stages import Kind, Needs
+from hashelld.policy.state.stages import Kind, Needs, Stage
 
 
 _DISTINCT: Final = frozenset({"ocf", DEVICE})
@@ -105,7 +107,19 @@ class Builder:
             self.situation.has_device = True
         if item.is_remote_connection:
             self.read_reconnect(item)
+        if source.id in self.situation.obstacles:
+            _block(item, self.situation.obstacles[source.id])
         return item
+
+    def add_blocked_bundle(self, source: Bundle) -> None:
+        """Add a bundle that never runs as one stopped primitive, so that what depends on it stays stopped, too."""
+        item = self.new(source.id, Kind.PRIMITIVE, None, self.meta_of(source.meta, None, None))
+        item.source = source
+        self.settle(item)
+        _block(item, self.situation.obstacles[source.id])
+        self.situation.top.append(item)
+        if isinstance(child := self.resources.get(source.child or ""), Primitive):
+            self.add_top(child)
 
     def add_group(self, source: Group, parent: Item | None, number: int | None = None) -> Item:
         """Add a group and its members."""
@@ -172,6 +186,8 @@ class Builder:
         self.settle(item)
         if not situation.settings.stops_removed:
             item.is_managed = False
+        if situation.view.is_of_hashelld and (row := never_run(agent)) is not None:
+            item.obstacle = row.text
         situation.top.append(item)
         return item
 
@@ -228,6 +244,8 @@ class Builder:
 
     def _counted(self) -> set[str]:
         found = {str(node.id) for node in self.situation.nodes if not node.is_remote}
+        if self.situation.view.is_of_hashelld:
+            return found.union(node.id for node in self.situation.cib.nodes if node.kind != "remote")
         found.update(node.id for node in self.situation.cib.nodes)
         for resource in self.resources.values():
             if isinstance(resource, Primitive):
@@ -281,3 +299,10 @@ class Builder:
             return False
         is_fabric = agent.type in self.situation.view.fabric and not self.situation.view.feature_set
         return is_fabric or is_unfencing(value_of(resource.meta, PROVIDES))
+
+
+def _block(item: Item, obstacle: str) -> None:
+    """Keep an item stopped. Its recurring operations go, because some would also run where it is stopped."""
+    item.obstacle = item.stays_stopped = obstacle
+    item.target = Stage.STOPPED
+    item.ops = {key: op for key, op in item.ops.items() if not op.interval_ms}

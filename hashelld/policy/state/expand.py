@@ -27,6 +27,8 @@ def expand(view: ClusterView, ledger: Ledger | None = None) -> Situation:
         if isinstance(resource, Bundle):
             if view.can_reach:
                 add_bundle(builder, resource)
+            elif view.is_of_hashelld:
+                builder.add_blocked_bundle(resource)
         else:
             builder.add_top(resource)
     if view.can_reach:

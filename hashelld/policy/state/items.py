@@ -65,6 +65,8 @@ class Item:
     allows_unhealthy: bool = False
     is_device: bool = False
     is_remote_connection: bool = False
+    obstacle: str = ""
+    """Why hashelld never runs it, with the advice. It is not started, probed or monitored, and fences no node."""
     instance_max: int = 1
     instance_node_max: int = 1
     instance_min: int = 0
@@ -190,6 +192,8 @@ class Item:
     """Recurring operations that must be scheduled again because their failure has expired, by node."""
     expired_locks: list[int]
     """Nodes whose shutdown lock has expired; their history of the item will be deleted."""
+    void_on: tuple[int, ...] = ()
+    """Nodes with a history of it that says nothing, because its agent cannot work. It will be deleted."""
     ties_with: list[ColocationPair]
     """Colocations with this item as dependent."""
     ties_of: list[ColocationPair]
@@ -277,6 +281,16 @@ class Item:
         if self.children:
             return any(child.is_stuck for child in self.children)
         return self.is_blocked and not self.is_managed
+
+    @property
+    def is_disabled(self) -> bool:
+        """Does Pacemaker's status call it disabled? What hashelld never runs is blocked instead."""
+        return self.target is Stage.STOPPED and not self.obstacle
+
+    @property
+    def is_shown_blocked(self) -> bool:
+        """Does Pacemaker's status call it blocked?"""
+        return self.is_blocked or bool(self.obstacle and not self.active)
 
     @property
     def is_anonymous(self) -> bool:

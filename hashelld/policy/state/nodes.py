@@ -43,7 +43,9 @@ def _add(
 ) -> Node:
     number = name if configured is None else configured.number or name
     is_dc = situation.view.dc == name
-    is_remote = (view is not None and view.is_remote) or (configured is not None and configured.kind == "remote")
+    # A node that runs hashelld is a member, whatever its type says: otherwise its history would not be read.
+    is_typed = configured is not None and configured.kind == "remote" and not situation.view.is_of_hashelld
+    is_remote = is_typed or (view is not None and view.is_remote)
     builtin = builtin_attributes(name, number, is_dc=is_dc, is_remote=is_remote, cluster_name=cluster)
     given: dict[str, str] = {}
     capacity: dict[str, str] = {}

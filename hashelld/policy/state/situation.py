@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 
 from hashelld.cib.properties import ClusterProperties
+from hashelld.cib.unsupported import obstacles
 from hashelld.cib.view import ClusterView
 from hashelld.model.constraint import ResourceSet
 from hashelld.model.ids import NodeId
@@ -37,6 +38,7 @@ class Situation:
         "ledger",
         "node_by_id",
         "nodes",
+        "obstacles",
         "settings",
         "tags",
         "templates",
@@ -67,6 +69,8 @@ class Situation:
         """The ids in each tag."""
         self.templates: dict[str, tuple[str, ...]] = {}
         """The ids of the primitives that use each template."""
+        self.obstacles = obstacles(view.cib) if view.is_of_hashelld else {}
+        """Why hashelld never runs these primitives and bundles."""
         self.has_device = False
         """Is any fencing device configured?"""
         self.wake_ms: int | None = None

@@ -296,3 +296,26 @@ def test_agents_share_attributes_between_older_and_newer_daemons(mixed: Mixed) -
     assert isinstance(say(new, f"crm_master -N {old} -v 5"), Committed)
     assert "crm_master" in mixed.old_shell(old, "history", "log").out
     assert "crm_master" not in mixed.shell(new, "history", "log").out
+
+
+@pytest.mark.needs("pacemaker:remote")
+def test_what_older_daemons_could_not_stop_is_forgotten_and_newer_ones_do_not_try(mixed: Mixed) -> None:
+    old = mixed.dc()
+    first, second = mixed.others(old)
+
+    def failed() -> set[tuple[str, str]]:
+        views = mixed.ask(first, GetStatus(), StatusIs).nodes
+        return {(view.node, one.operation) for view in views for one in view.status.operations if not one.finds_stopped}
+
+    for name in (first, second):
+        mixed.replace(name, ROOT)
+    text = "configure\nproperty stonith-enabled=false\nprimitive far ocf:pacemaker:remote\ncommit\n"
+    mixed.old_shell(old, "--force", "-f", "-", text=text)
+    wait_until(lambda: failed() == {(old, "monitor"), (old, "stop")}, LIMIT_S, "only the older daemon has tried")
+
+    mixed.cluster[old].tell(signal.SIGSTOP)
+    wait_until(lambda: mixed.ask(first, GetStatus(), StatusIs).dc in (first, second), LIMIT_S, "a newer DC")
+    mixed.cluster[old].tell(signal.SIGCONT)
+    mixed.await_rest()
+    wait_until(lambda: not failed(), LIMIT_S, "the failures are forgotten")
+    mixed.replace(old, ROOT)  # It ends cleanly, although its stop had failed.

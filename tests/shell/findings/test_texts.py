@@ -18,6 +18,7 @@ from hashell.views.theme import Theme
 from hashelld.cib.xml.tree import read_tree
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import ResourceId
+from hashelld.model.unsupported import BUNDLE
 from hashelld.wire.client import StatusIs
 from tests.shell.findings import situations
 from tests.shell.findings.situations import Scene
@@ -198,14 +199,14 @@ def test_the_advice_for_a_node_ends_the_finding(state: str) -> None:
         ("clone none p meta clone-max=0", ""),
         ("property stonith-enabled=false stop-all-resources=true", "p is not running: stop-all-resources is set"),
         ("bundle b podman image=x meta target-role=Stopped", ""),
-        ("bundle b podman image=x", "b is not running"),
-        ("bundle b podman image=x network control-port=3121 primitive p", "b is not running"),
+        ("bundle b podman image=x", f"b is not running: {BUNDLE.text}"),
+        ("bundle b podman image=x network control-port=3121 primitive p", f"b is not running: {BUNDLE.text}"),
     ],
 )
 def test_only_what_should_run_can_be_down(text: str, summary: str) -> None:
     fencing = "" if "stonith-enabled" in text else "property stonith-enabled=false"
     found = checked(Shell(f"node node1\nnode node2\nnode node3\nprimitive p Dummy\n{fencing}\n{text}"))
-    assert [one.text for one in found.findings if one.label == "DOWN"] == ([summary] if summary else [])
+    assert [one.text for one in found.findings if one.kind == "stopped"] == ([summary] if summary else [])
 
 
 @pytest.mark.parametrize(("feature_set", "told"), [("", "node3 left the cluster"), ("3.16.2", "node3 is offline")])

@@ -1,0 +1,101 @@
+"""Finds the objects of a configuration that hashelld cannot run, by the table in `hashelld.model.unsupported`.
+
+No rule is evaluated: a value that a parameter may have on some node, or at some time, counts always and everywhere.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Final
+
+from hashelld.cib.attribute_sets import UNSET, AttributeSets
+from hashelld.cib.document import Cib, key_of
+from hashelld.cib.lang.diagnostic import Diagnostic, Severity
+from hashelld.cib.references import META_SUFFIX, PARAMS_SUFFIX
+from hashelld.cib.resources import members_of, parents_of
+from hashelld.model.resource import AttributeSet, Bundle, Primitive, Template, pairs_of
+from hashelld.model.unsupported import BUNDLE, GUEST, REMOTE_NODE, Handling, Unsupported, rows_of
+
+
+UNSUPPORTED: Final = "unsupported"
+"""The code of the findings."""
+
+
+def unsupported(cib: Cib) -> Mapping[str, Unsupported]:
+    """The row of each primitive, bundle and node that has one, by the object's key."""
+    return cib.derived(_find)
+
+
+def obstacles(cib: Cib) -> dict[str, str]:
+    """The primitives and bundles that hashelld never runs, each with the reason and the advice."""
+    return {name: row.text for name, row in unsupported(cib).items() if row.is_never_run}
+
+
+def obstacles_in(cib: Cib, name: str) -> dict[str, str]:
+    """The same for a resource and all that is inside it, by name. A bundle stands for its primitive."""
+    found = obstacles(cib)
+    return {each: found[each] for each in ((name,) if name in found else members_of(cib, name)) if each in found}
+
+
+def unsupported_findings(cib: Cib) -> list[Diagnostic]:
+    """An objection or a warning for each such object. A bundle stands for its primitive."""
+    found = []
+    for key, row in unsupported(cib).items():
+        item = cib.find(key)
+        if item is None or (row is BUNDLE and not isinstance(item, Bundle)):
+            continue
+        severity = Severity.OBJECTION if row.handling is Handling.REFUSED else Severity.WARNING
+        word = "remote-node" if row is GUEST else ""
+        message = f"{item.id}: {row.reason}"
+        found.append(Diagnostic(severity, UNSUPPORTED, message, hint=row.advice, object=key, word=word))
+    return found
+
+
+def _find(cib: Cib) -> dict[str, Unsupported]:
+    found = {key_of(node): REMOTE_NODE for node in cib.nodes if node.kind == "remote"}
+    templates = {one.id: one for one in cib.resources if isinstance(one, Template)}
+    sets = AttributeSets(cib)
+    for one in cib.resources:
+        if isinstance(one, Bundle):
+            found.update(dict.fromkeys((one.id, *members_of(cib, one.id)), BUNDLE))
+        elif isinstance(one, Primitive) and one.id not in found:
+            template = templates.get(one.template) if one.template else None
+            if (row := next(_rows(cib, sets, one, template), None)) is not None:
+                found[one.id] = row
+    return found
+
+
+def _rows(cib: Cib, sets: AttributeSets, primitive: Primitive, template: Template | None) -> Iterator[Unsupported]:
+    """The rows that apply to a primitive. Those that keep it from running come first."""
+    for row in rows_of(primitive.agent or (None if template is None else template.agent)):
+        own = (*(template.params if template else ()), *primitive.params)
+        levels = (own, *(parent.params for parent in parents_of(cib, primitive.id)))
+        if not row.parameter or _applies(row, sets, [sets.in_order(level, PARAMS_SUFFIX) for level in levels]):
+            yield row
+    meta = (*template.meta, *primitive.meta) if template else primitive.meta
+    if meta and any(_possible(sets, [sets.in_order(meta, META_SUFFIX)], "remote-node")):
+        yield GUEST
+
+
+def _applies(row: Unsupported, sets: AttributeSets, levels: list[list[AttributeSet]]) -> bool:
+    if all(value not in row.values for value in _possible(sets, levels, row.parameter)):
+        return False
+    options = _possible(sets, levels, "options")
+    return not (row.unless_option and all(row.unless_option in each.split(",") for each in options))
+
+
+def _possible(sets: AttributeSets, levels: list[list[AttributeSet]], name: str) -> Iterator[str]:
+    """The values that a name may have: those of sets with rules, up to the first set without. Empty: it is not set.
+
+    `levels` are the sets of a resource, and then those of the resources around it, each the strongest first.
+    """
+    for level in levels:
+        # `#default` in any set may take a value away again, so that the next set or level decides.
+        written = {(pair.value or "").lower() for pair in pairs_of(tuple(level)) if pair.name == name}
+        for one in level:
+            value = sets.merge((one,)).get(name)
+            if value is not None:
+                yield value
+                if not one.rules and UNSET not in written:
+                    return
+    yield ""
