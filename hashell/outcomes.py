@@ -66,6 +66,8 @@ class Listing(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag
     language: str = "crm"
     told: str = ""
     """For people, beside the text: what the cluster would do because of a difference. Printed to standard error."""
+    exit_code: int = 0
+    """For `pcs`, which answers some questions by its exit code."""
     data: dict[str, object] = {}
     """For programs, beside the text."""
 

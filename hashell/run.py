@@ -11,7 +11,7 @@ from hashell.errors import Refused
 from hashell.grammar.bind import Call, Target, call_of
 from hashell.grammar.registry import EVERYWHERE, Command
 from hashell.options import Options
-from hashell.outcomes import Checked, Message, Outcome, Planned, Readiness, Simulation
+from hashell.outcomes import Checked, Listing, Message, Outcome, Planned, Readiness, Simulation
 from hashell.session import Session
 from hashelld.wire.client import StatusIs
 
@@ -35,6 +35,8 @@ class Ran(msgspec.Struct, frozen=True):
         """1 if the command found a problem, or could only answer in part; else 0. `check` has its own codes."""
         if isinstance(self.outcome, Checked):
             return self.outcome.state.exit_code
+        if isinstance(self.outcome, Listing):
+            return self.outcome.exit_code
         if isinstance(self.outcome, Readiness):
             return int(not self.outcome.is_ready)
         if isinstance(self.outcome, Message):

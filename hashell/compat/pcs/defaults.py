@@ -8,6 +8,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hashell.compat.pcs.constraints import rules
+from hashell.compat.pcs.constraints.expiry import remark
 from hashell.compat.pcs.constraints.show_rules import described
 from hashell.compat.pcs.job import Changed, Job, Shown, check_new_id, free_id
 from hashell.compat.pcs.line import joined, pairs, parts
@@ -103,23 +104,6 @@ def _absent(names: list[str]) -> str:
     return f"Specified options {by_count(len(names), 'set')} {listed} {by_count(len(names), 'does', 'do')} not exist"
 
 
-def _shown(job: Job, kind: str) -> Shown:
-    found = _sets(job.cib, kind)
-    return Shown("\n".join(lines(found, has_ids=job.has("--full")) if found else ["No defaults set"]))
-
-
-def lines(sets: list[Properties], *, has_ids: bool = False) -> list[str]:
-    """The sets as pcs lists them."""
-    found: list[str] = []
-    for one in sets:
-        score = f" score={one.set.score}" if one.set.score else ""
-        found.append(f"Meta Attrs: {one.id}{score}")
-        found += [f"  {pair.name}={pair.value}" for pair in one.set.pairs]
-        for rule in one.set.rules:
-            found += [f"  {line}" for line in described(rule, f"{one.id}-rule", has_ids=has_ids)]
-    return found
-
-
 class Defaults(msgspec.Struct, frozen=True):
     """The commands for one kind of defaults."""
 
@@ -141,13 +125,17 @@ class Defaults(msgspec.Struct, frozen=True):
         """Delete sets."""
         return _set_remove(job, self.kind)
 
-    def listed(self, job: Job) -> Shown:
-        """List the sets."""
-        return _shown(job, self.kind)
-
-    def shown(self, job: Job) -> Changed | Shown:
-        """List the sets; with values, set them."""
-        return _update(job, self.kind) if job.words else _shown(job, self.kind)
+    def listed(self, job: Job, now_ms: int | None) -> Shown:
+        """List the sets. With the time, their rules say if they are not in effect."""
+        found: list[str] = []
+        for one in _sets(job.cib, self.kind):
+            score = f" score={one.set.score}" if one.set.score else ""
+            found.append(f"Meta Attrs{remark(one.set.rules, now_ms)}: {one.id}{score}")
+            found += [f"  {pair.name}={pair.value}" for pair in one.set.pairs]
+            for rule in one.set.rules:
+                lines = described(rule, f"{one.id}-rule", has_ids=job.has("--full"), now_ms=now_ms)
+                found += [f"  {line}" for line in lines]
+        return Shown("\n".join(found or ["No defaults set"]))
 
 
 RESOURCE: Final = Defaults(RSC_DEFAULTS)

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import suppress
+from pathlib import Path
 from typing import Final
 
 from msgspec.structs import replace
 
 from hashell.compat.pcs.job import Changed, Job, Reply, Shown, own
 from hashell.compat.pcs.line import pairs
+from hashell.compat.pcs.new_file import began_empty
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashell.configuration.files import from_xml
 from hashell.files import PRIVATE, read_file, replace_file
@@ -83,11 +86,23 @@ def push(job: Job) -> Reply:
             names = ", ".join(one.id for one in conflicts)
             raise PcsRefused(f"unable to push cib: others changed the same objects in the meantime: {names}")
         return Changed(apply(job.cib, edits))
+    if not scope:
+        _refuse_new_file(job, path)
     if scope in ("", _CONFIGURATION):
         return own("configure", "load", "replace", path)
     is_there = _SECTIONS[scope]
     others = tuple(found for found in job.cib.objects if not is_there(found))
     return Changed(Cib((*others, *(found for found in _loaded(path, scope).objects if is_there(found)))), is_copy=True)
+
+
+def _refuse_new_file(job: Job, path: str) -> None:
+    """A mistyped name behind `-f` must not cost the cluster its resources. Pacemaker refuses such a file as too old."""
+    with suppress(XmlRefused):  # Loading says what is wrong with it.
+        if job.cib.resources and Path(path).is_file() and began_empty(read_tree(read_file(path))):
+            raise PcsRefused(
+                f"unable to push cib: {path} began empty, not as a copy of the configuration, and would delete all "
+                f"that it lacks. Begin with 'pcs cluster cib {path}', or add --config to replace everything"
+            )
 
 
 def _loaded(path: str, scope: str = "") -> Cib:

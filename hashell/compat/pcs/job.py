@@ -8,12 +8,14 @@ import msgspec
 
 from hashell.compat.pcs.refusal import PcsRefused
 from hashell.grammar.scope import AgentSource
+from hashell.session import Session
 from hashelld.answers.times import LastChange
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import ID_LENGTH_MAX, ResourceId, is_id
 from hashelld.model.resource import Bundle, Clone, Group, Primitive
+from hashelld.wire.client import StatusIs
 
 
 def _no_view() -> ClusterView:
@@ -38,8 +40,8 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
     """What runs the cluster; empty for a file."""
     serial: int = 0
     """The number of the configuration's version."""
-    cluster: Callable[[], str] = str
-    """The name of the running cluster."""
+    status: Callable[[], StatusIs | None] = lambda: None
+    """What the daemon reports."""
     last_change: Callable[[], LastChange] = LastChange
     as_shown: Callable[[Cib], Cib] = lambda cib: cib
     """Adds the properties that Pacemaker sets itself, such as `dc-version`. They are printed, but never stored."""
@@ -48,6 +50,11 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
     def cluster_name(self) -> str:
         """The name in the configuration, else that of the running cluster."""
         return properties(self.cib).cluster_name or ("" if self.is_file else self.cluster())
+
+    def cluster(self) -> str:
+        """The name of the running cluster."""
+        status = self.status()
+        return "" if status is None else status.cluster
 
     def has(self, option: str) -> bool:
         """Was this option given?"""
@@ -84,9 +91,19 @@ class Shown(msgspec.Struct, frozen=True):
 
     text: str
     language: str = "text"
+    told: str = ""
+    """Printed to standard error."""
+    code: int = 0
+    """The exit code."""
 
 
-Reply = Changed | Own | Shown
+class Asking(msgspec.Struct, frozen=True):
+    """What is shown needs more of the cluster than a job has."""
+
+    answer: Callable[[Session], Shown]
+
+
+Reply = Changed | Own | Shown | Asking
 Function = Callable[[Job], Reply]
 
 

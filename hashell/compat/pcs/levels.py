@@ -148,6 +148,12 @@ def shown(job: Job) -> Shown:
     return Shown("\n".join(lines(job.cib)))
 
 
+def lines_below_devices(cib: Cib) -> list[str]:
+    """The levels as they follow a list of devices; nothing if there are none."""
+    found = lines(cib)
+    return ["", "Fencing Levels:", *(f" {line}" for line in found)] if found else []
+
+
 def lines(cib: Cib) -> list[str]:
     """The levels, by target."""
     found: list[str] = []
@@ -155,6 +161,6 @@ def lines(cib: Cib) -> list[str]:
     for one in _levels(cib):
         by_target.setdefault(_target(one), []).append(one)
     for same in by_target.values():
-        found.append(f"Target: {_name(same[0])}")
+        found.append(f"Target{' (regexp)' if same[0].pattern else ''}: {_name(same[0])}")
         found += [f"  Level {one.index} - {','.join(one.devices)}" for one in sorted(same, key=lambda o: int(o.index))]
     return found

@@ -67,9 +67,7 @@ def _node(job: Job, name: str) -> Node:
 
 
 def attribute(job: Job) -> Reply:
-    """`node attribute [NODE [NAME=VALUE…]]`."""
-    if len(job.words) < 2:
-        return _listed(job, "attributes", "Node Attributes:")
+    """`node attribute NODE NAME=VALUE…`."""
     found = _node(job, job.words[0])
     values = pairs(job.words[1:])
     known = {pair.name for pair in pairs_of(found.attributes)}
@@ -80,17 +78,16 @@ def attribute(job: Job) -> Reply:
 
 
 def utilization(job: Job) -> Reply:
-    """`node utilization [NODE [NAME=NUMBER…]]`."""
-    if len(job.words) < 2:
-        return _listed(job, "utilization", "Node Utilization:")
+    """`node utilization NODE NAME=NUMBER…`."""
     found = _node(job, job.words[0])
     values = numbers(list(job.words[1:]))
     return Changed(put(job.cib, replace(found, utilization=with_values(found.utilization, values))))
 
 
-def _listed(job: Job, field: str, title: str) -> Shown:
+def listed(job: Job, field: str) -> Shown:
+    """The `attributes` or the `utilization` of all nodes, or of the one that is named."""
     wanted, name = job.words[:1], job.value("--name")
-    found = [title]
+    found = [f"Node {field.capitalize()}:"]
     for node in job.cib.nodes:
         sets: tuple[AttributeSet, ...] = getattr(node, field)
         values = [f"{pair.name}={pair.value}" for pair in pairs_of(sets) if name in (None, pair.name)]

@@ -42,27 +42,6 @@ def refresh(job: Job) -> Reply:
     return own("resource", "refresh", *_resource_and_node(job))
 
 
-def failcount(job: Job) -> Reply:
-    """`resource failcount [show [ID] [node=NODE]]`."""
-    words = job.words[1:] if job.words[:1] == ("show",) else job.words
-    names = [word for word in words if "=" not in word]
-    if not names:
-        return own("status", "failcounts")
-    node = next((word.partition("=")[2] for word in words if word.startswith("node=")), "")
-    return own("resource", "failcount", names[0], "show", node)
-
-
-def agents(job: Job) -> Reply:
-    """`resource list [FILTER]` and `resource agents [STANDARD[:PROVIDER]]`."""
-    standard, _, provider = (job.words[0] if job.words else "ocf").partition(":")
-    return own("ra", "list", standard, provider)
-
-
-def fence_agents(_job: Job) -> Reply:
-    """`stonith list`."""
-    return own("ra", "list", "stonith")
-
-
 def describe(job: Job) -> Reply:
     """`resource describe AGENT`."""
     return own("ra", "info", *_at_most(job, 1, 1))
@@ -125,21 +104,6 @@ def _daemons(verb: str) -> Callable[[Job], Reply]:
 start, stop, enable, disable = _daemons("start"), _daemons("stop"), _daemons("enable"), _daemons("disable")
 
 
-def cluster_status(_job: Job) -> Reply:
-    """`cluster status`."""
-    return own("cluster", "status")
-
-
-def nodes(_job: Job) -> Reply:
-    """`status nodes`."""
-    return own("node", "show")
-
-
-def quorum(_job: Job) -> Reply:
-    """`quorum status`."""
-    return own("cluster", "quorum")
-
-
 def quorum_update(job: Job) -> Reply:
     """`quorum update NAME=VALUE…`."""
     if not job.words:
@@ -152,11 +116,6 @@ def quorum_update(job: Job) -> Reply:
 def unblock(job: Job) -> Reply:
     """`quorum unblock [--force]`."""
     return own("cluster", "quorum", "force-start", "--yes" if job.is_forced else "")
-
-
-def status_json(_job: Job) -> Reply:
-    """`status xml`: hashell's form for programs is JSON."""
-    return own("status", "--json")
 
 
 def verify(_job: Job) -> Reply:

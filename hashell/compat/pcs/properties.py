@@ -82,5 +82,15 @@ def shown(job: Job) -> Shown:
     return _listed(values)
 
 
+def default_values(job: Job) -> Shown:
+    """`property defaults [NAME…]`."""
+    known = {name: option.default for name, option in _known().items() if option.default}
+    absent = [f"'{name}'" for name in job.words if name not in known]
+    if absent:
+        raise PcsRefused(f"No default value for {by_count(len(absent), 'property', 'properties')}: {', '.join(absent)}")
+    names = job.words or {option.name for option in _known().values() if option.default}
+    return Shown("\n".join(f"{name}={known[name]}" for name in sorted(names)))
+
+
 def _listed(values: dict[str, str]) -> Shown:
     return Shown("\n".join(("Cluster Properties:", *(f" {name}: {value}" for name, value in sorted(values.items())))))

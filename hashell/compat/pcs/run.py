@@ -11,16 +11,17 @@ import msgspec
 from msgspec.structs import replace
 
 from hashell.compat.pacemaker.cluster import LiveCluster
-from hashell.compat.pcs.job import Changed, Function, Job, Own, Shown
+from hashell.compat.pcs.job import Asking, Changed, Function, Job, Own, Shown
 from hashell.compat.pcs.line import WAIT, Line, parse
+from hashell.compat.pcs.new_file import existing
 from hashell.compat.pcs.options import HARMLESS, admitted
+from hashell.compat.pcs.reading.version import version_text
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashell.compat.pcs.table import Row, find, next_words, rows
 from hashell.configuration.changes import with_agents_values
 from hashell.configuration.checks import check_change, check_supported
 from hashell.configuration.lifetimes import now_of
 from hashell.errors import HashellError, Refused
-from hashell.files import read_file
 from hashell.grammar.words import join
 from hashell.outcomes import Listing, Message, Outcome
 from hashell.run import Ran, run_line
@@ -37,6 +38,8 @@ _HELP: Final = "help"
 def run(session: Session, words: tuple[str, ...]) -> Outcome:
     """Carry out a line of pcs. `-f FILE` works on a CIB file in place of the cluster."""
     line = parse(words)
+    if "--version" in line.options:
+        return Listing(text=version_text(is_full="--full" in line.options), language="text")
     if line.options.keys() & {"--help", "--fullhelp"} or _HELP in line.words[:2] or not line.words:
         return usage(tuple(word for word in line.words if word != _HELP))
     session.options.is_script = True  # pcs does not ask either.
@@ -55,7 +58,8 @@ def _carried_out(session: Session, row: Row, line: Line) -> Outcome:
     if path is None:
         return _done(session, row, line)
     notes: list[str] = []
-    outcome = _done(_on_file(session, path, notes), row, line)
+    with existing(path):
+        outcome = _done(_on_file(session, path, notes), row, line)
     return replace(outcome, warnings=(*notes, *outcome.warnings)) if isinstance(outcome, Message) else outcome
 
 
@@ -63,7 +67,6 @@ def _on_file(session: Session, path: str, notes: list[str]) -> Session:
     """A session of the same user for a CIB file; `notes` gets what was changed to read it."""
     from hashell.client.offline import OfflineClient
 
-    read_file(path)  # A file that does not exist would count as an empty one.
     client = OfflineClient(path, notes.extend)
 
     def ask(question: str) -> bool:
@@ -106,13 +109,15 @@ def _done(session: Session, row: Row, line: Line) -> Outcome:
         view=lambda: replace(session.view(), now_ms=now_of(session)),
         software=session.client.software,
         serial=session.applied().version.serial,
-        cluster=lambda: session.status().cluster,
+        status=session.status,
         last_change=LiveCluster(session).last_change,
         as_shown=session.as_tools_show,
     )
-    match _function(row)(job):
-        case Shown(text=text, language=language):
-            return Listing(text=text, language=language)
+    match function_of(row)(job):
+        case Shown() as shown:
+            return _listing(shown)
+        case Asking(answer=answer):
+            return _listing(answer(session))
         case Own(commands=commands):
             return _run_own(session, commands)
         case Changed() as changed:
@@ -120,7 +125,11 @@ def _done(session: Session, row: Row, line: Line) -> Outcome:
                 return _committed(session, job, changed)
 
 
-def _function(row: Row) -> Function:
+def _listing(shown: Shown) -> Listing:
+    return Listing(text=shown.text, language=shown.language, told=shown.told, exit_code=shown.code)
+
+
+def function_of(row: Row) -> Function:
     """The function of a row: `module:name`, or `module:TABLE.name`."""
     module, _, names = row.function.partition(":")
     found: object = import_module(f"hashell.compat.pcs.{module}")
@@ -141,7 +150,7 @@ def _committed(session: Session, job: Job, changed: Changed) -> Message:
     if not edits:
         return Message(text="", data={"changed": False}, notes=changed.notes)
     try:
-        check_supported(session, job.cib, changed.cib, is_forced=job.is_forced)
+        check_supported(session, job.cib, changed.cib, is_forced="--force" in job.given)
         warnings = check_change(session, job.cib, changed.cib).settle(is_forced=True)
     except Refused as refusal:
         raise PcsRefused(f"Unable to update cib\n{refusal}") from None

@@ -2,31 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from typing import Final
 
 from hashell.compat.pcs.constraints import locations as added
-from hashell.compat.pcs.constraints import relations
-from hashell.compat.pcs.constraints.show_rules import described
-from hashell.compat.pcs.job import Changed, Job, Shown
+from hashell.compat.pcs.constraints.expiry import remark
+from hashell.compat.pcs.constraints.show_rules import described, score_text
+from hashell.compat.pcs.job import Job, Shown
 from hashell.compat.pcs.refusal import PcsUsage
 from hashelld.cib.references import names_in
 from hashelld.model.constraint import Colocation, Constraint, Location, Order, ResourceSet, TicketConstraint
-from hashelld.model.score import INFINITY, format_score, parse_score
+from hashelld.model.score import parse_score
 
 
 Kind = type[Location] | type[Order] | type[Colocation] | type[TicketConstraint]
 
 
 _KINDS: Final[tuple[Kind, ...]] = (Colocation, Location, Order, TicketConstraint)
-
-
-def score_text(text: str | None) -> str:
-    """A score as Pacemaker writes it."""
-    score = parse_score(text or "0")
-    if score is None:
-        return text or ""
-    return format_score(score).replace("inf", "INFINITY") if abs(score) >= INFINITY else str(score)
 
 
 def everything(job: Job) -> Shown:
@@ -45,32 +37,39 @@ def _id(job: Job, name: str) -> str:
     return f" (id:{name})" if job.has("--full") else ""
 
 
-def locations(job: Job) -> Shown:
-    """`constraint location [config [resources [ID…] | nodes [NODE…]]]`."""
-    found = [one for one in _of(job, Location) if isinstance(one, Location)]
+def is_asked_for(job: Job, constraint: Constraint) -> bool:
+    """Does it pass the filter `resources [ID…]` or `nodes [NODE…]`, which only lists of locations have?"""
     by, *names = job.words or ("resources",)
     if by not in ("resources", "nodes"):
         raise PcsUsage
-    grouped: dict[str, list[Location]] = {}
+    if not names or not isinstance(constraint, Location):
+        return True
+    if by == "nodes":
+        return constraint.node in names
+    names = [name.removeprefix("resource%").removeprefix("%") for name in names]
+    return f"regexp%{constraint.pattern}" in names or not names_in(constraint).isdisjoint(names)
+
+
+def locations(job: Job) -> Shown:
+    """`constraint location [config [resources [ID…] | nodes [NODE…]]]`."""
+    found = [one for one in job.cib.constraints if isinstance(one, Location) and is_asked_for(job, one)]
+    grouped: dict[tuple[str, str], list[Location]] = {}
     for one in found:
-        key = one.resource or f"regexp%{one.pattern}"
-        grouped.setdefault((one.node or "") if by == "nodes" else key, []).append(one)
+        if job.words[:1] == ("nodes",) and one.node and not one.sets:
+            grouped.setdefault(("Node", one.node), []).append(one)
+        elif not one.sets:
+            grouped.setdefault(_subject(one), []).append(one)
     lines = ["Location Constraints:"]
-    for name in sorted(grouped):
-        if name and (not names or name in names):
-            lines.append(f"  {'Node' if by == 'nodes' else 'Resource'}: {name}")
-            lines += [f"    {line}" for line in _location_lines(job, grouped[name], is_by_node=by == "nodes")]
-    return Shown("\n".join(lines))
+    for (title, name), same in sorted(grouped.items(), key=lambda item: (item[0][0] != "Resource pattern", item[0])):
+        lines += [
+            f"  {title}: {name}",
+            *(f"    {line}" for line in _location_lines(job, same, is_by_node=title == "Node")),
+        ]
+    return Shown("\n".join((*lines, *_set_lines(job, found))))
 
 
-def location(job: Job) -> Changed | Shown:
-    """`constraint location …`; without words, the list."""
-    return added.location(job) if job.words else locations(job)
-
-
-def order(job: Job) -> Changed | Shown:
-    """`constraint order …`; without words, the list."""
-    return relations.order(job) if job.words else orders(job)
+def _subject(location: Location) -> tuple[str, str]:
+    return ("Resource", location.resource) if location.resource else ("Resource pattern", location.pattern or "")
 
 
 def _location_lines(job: Job, locations: list[Location], *, is_by_node: bool) -> list[str]:
@@ -82,14 +81,21 @@ def _location_lines(job: Job, locations: list[Location], *, is_by_node: bool) ->
         lines += [title] if same else []
         for one in same:
             role = f" (role:{one.role})" if one.role else ""
-            what = f"Resource: {one.resource or one.pattern}" if is_by_node else f"Node: {one.node}"
-            lines.append(f"  {what} (score:{score_text(one.score)}){role}{_id(job, one.id)}")
+            what = ": ".join(_subject(one)) if is_by_node else f"Node: {one.node}"
+            lines.append(
+                f"  {what} (score:{score_text(one.score)}){role}{_remarks(dict(one.options), '=')}{_id(job, one.id)}"
+            )
     for one in locations:
         if one.rules:
-            lines.append(f"Constraint: {one.id}")
+            now_ms = job.view().now_ms
+            lines.append(f"Constraint{remark(one.rules, now_ms)}: {one.id}{_remarks(dict(one.options), '=')}")
             for name, rule in added.rules_of(one):
-                lines += [f"  {line}" for line in described(rule, name, has_ids=job.has("--full"))]
+                lines += [f"  {line}" for line in described(rule, name, has_ids=job.has("--full"), now_ms=now_ms)]
     return lines
+
+
+def _remarks(options: Mapping[str, str], sign: str) -> str:
+    return "".join(f" ({name}{sign}{value})" for name, value in options.items())
 
 
 def _set(job: Job, owner: Constraint, at: int, resource_set: ResourceSet) -> str:
@@ -108,13 +114,17 @@ def _with_sets(job: Job, title: str, constraints: Iterable[Constraint], plain: C
         raise PcsUsage
     constraints = list(constraints)
     lines = [title, *(f"  {plain(one)}{_id(job, one.id)}" for one in constraints if not one.sets)]
+    return Shown("\n".join((*lines, *_set_lines(job, constraints))))
+
+
+def _set_lines(job: Job, constraints: Iterable[Constraint]) -> list[str]:
     in_sets = [one for one in constraints if one.sets]
-    lines += ["  Resource Sets:"] if in_sets else []
+    lines = ["  Resource Sets:"] if in_sets else []
     for one in in_sets:
         sets = " ".join(_set(job, one, at, each) for at, each in enumerate(one.sets))
         options = _options(one)
         lines.append(f"    {sets}{f' setoptions {options}' if options else ''}{_id(job, one.id)}")
-    return Shown("\n".join(lines))
+    return lines
 
 
 def _options(constraint: Constraint) -> str:
@@ -127,7 +137,7 @@ def _options(constraint: Constraint) -> str:
         case TicketConstraint():
             given = {"loss-policy": constraint.loss_policy, "ticket": constraint.ticket}
         case _:
-            given = {}
+            given = {"node": constraint.node, "score": constraint.score and score_text(constraint.score)}
     return " ".join(f"{name}={value}" for name, value in given.items() if value)
 
 
@@ -150,7 +160,8 @@ def colocations(job: Job) -> Shown:
         assert isinstance(one, Colocation)
         roles = f" (rsc-role:{one.role})" if one.role else ""
         roles += f" (with-rsc-role:{one.with_role})" if one.with_role else ""
-        return f"{one.resource} with {one.with_resource} (score:{score_text(one.score)}){roles}"
+        more = _remarks(dict(one.options), ":")
+        return f"{one.resource} with {one.with_resource} (score:{score_text(one.score)}){more}{roles}"
 
     return _with_sets(job, "Colocation Constraints:", _of(job, Colocation), line)
 

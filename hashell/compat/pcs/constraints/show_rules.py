@@ -2,17 +2,29 @@
 
 from __future__ import annotations
 
+from hashell.compat.pcs.constraints.expiry import remark
 from hashelld.model.rule import AttributeTest, Condition, DateSpan, DateTest, OperationTest, ResourceTest, Rule
+from hashelld.model.score import INFINITY, format_score, parse_score
 
 
-def described(rule: Rule, name: str, *, has_ids: bool) -> list[str]:
+def score_text(text: str | None) -> str:
+    """A score as Pacemaker writes it."""
+    score = parse_score(text or "0")
+    if score is None:
+        return text or ""
+    return format_score(score).replace("inf", "INFINITY") if abs(score) >= INFINITY else str(score)
+
+
+def described(rule: Rule, name: str, *, has_ids: bool, now_ms: int | None = None) -> list[str]:
     """A rule with its conditions below it."""
     words = [f"role={rule.role}" if rule.role else "", f"boolean-op={rule.operator}" if rule.operator else ""]
     words.append(
-        f"score-attribute={rule.score_attribute}" if rule.score_attribute else f"score={rule.score or 'INFINITY'}"
+        f"score-attribute={rule.score_attribute}"
+        if rule.score_attribute
+        else f"score={score_text(rule.score or 'INFINITY')}"
     )
     return [
-        f"Rule: {' '.join(filter(None, words))}{_id(rule.id or name, has_ids=has_ids)}",
+        f"Rule{remark((rule,), now_ms)}: {' '.join(filter(None, words))}{_id(rule.id or name, has_ids=has_ids)}",
         *_inside(rule, name, has_ids=has_ids),
     ]
 
@@ -42,7 +54,8 @@ def expression(condition: Condition) -> str:
         case AttributeTest(operation="defined" | "not_defined"):
             return f"{condition.operation} {condition.attribute}"
         case AttributeTest():
-            return " ".join(filter(None, (condition.attribute, condition.operation, condition.type, condition.value)))
+            value = f'"{condition.value}"' if " " in (condition.value or "") else condition.value
+            return " ".join(filter(None, (condition.attribute, condition.operation, condition.type, value)))
         case DateTest(spec=DateSpan() as spec):
             return f"date-spec {_fields(spec)}"
         case DateTest(duration=DateSpan() as duration):
@@ -58,4 +71,4 @@ def expression(condition: Condition) -> str:
 
 
 def _fields(span: DateSpan) -> str:
-    return " ".join(f"{name}={value}" for name, value in span.fields)
+    return " ".join(f"{name}={value}" for name, value in sorted(span.fields))
