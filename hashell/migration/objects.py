@@ -12,7 +12,6 @@ from hashelld.cib.document import DEFAULT_SETS, PROPERTY, Properties
 from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
 from hashelld.model.resource import Agent, AttributeSet, Clone, NvPair, Operation, Primitive
-from hashelld.model.rule import AttributeTest, Rule
 
 
 UNSAFE = (
@@ -67,13 +66,6 @@ def prefers(resource: str, node: str, score: str, names: Names) -> Location:
     verb = "avoid" if score == "-inf" else "prefer"
     name = ConstraintId(names.new(f"{verb}-{node}-{resource}"))
     return Location(id=name, resource=ResourceId(resource), node=NodeId(node), score=score)
-
-
-def depends(resource: str, attribute: str, value: str, score: str, names: Names) -> Location:
-    """`location … rule SCORE: ATTRIBUTE eq VALUE`."""
-    test = AttributeTest(attribute=attribute, operation="eq", value=value)
-    name = ConstraintId(names.new(f"{resource}-needs-{attribute}"))
-    return Location(id=name, resource=ResourceId(resource), rules=(Rule(conditions=(test,), score=score),))
 
 
 def properties(**values: str) -> Properties:

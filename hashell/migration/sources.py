@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
@@ -21,8 +21,7 @@ from hashell.migration.heartbeat.lexer import statements_of
 from hashell.migration.heartbeat.translate import HeartbeatFiles
 from hashell.migration.heartbeat.translate import read as read_heartbeat
 from hashell.migration.imported import Imported, imported
-from hashell.migration.keepalived import read_keepalived
-from hashell.migration.keepalived_syntax import parse
+from hashell.migration.keepalived.read import read_keepalived
 from hashell.migration.membership import Membership, complete, toml_of
 from hashelld.model.text import LINES, XML
 
@@ -126,9 +125,7 @@ def _cman(path: str, order: Order, findings: Account) -> tuple[Membership, str] 
 
 def _keepalived(path: str, order: Order, findings: Account) -> tuple[Membership, str] | None:
     own = order.own if order.own in order.addresses or not order.addresses else _listed(order)
-    files = {own: path, **order.files}
-    read = {node: parse(read_file(file, LINES), _name(file), _included(file), findings) for node, file in files.items()}
-    return None if findings.errors else read_keepalived(own, read, order.addresses, findings)
+    return read_keepalived(own, {own: path, **order.files}, order.addresses, findings)
 
 
 def _listed(order: Order) -> str:
@@ -144,24 +141,6 @@ _READERS: Final[dict[str, Callable[[str, Order, Account], tuple[Membership, str]
     CMAN: _cman,
     KEEPALIVED: _keepalived,
 }
-
-
-def _name(path: str) -> str:
-    return Path(path).name
-
-
-def _included(main: str) -> Callable[[str, str], Iterable[tuple[str, str]]]:
-    """Finds the files of `include`, relative to the file that names them."""
-    places = {_name(main): Path(main).parent}
-
-    def find(pattern: str, includer: str) -> Iterable[tuple[str, str]]:
-        base = places.get(includer, Path(main).parent)
-        root, relative = (Path("/"), pattern.lstrip("/")) if pattern.startswith("/") else (base, pattern)
-        for file in sorted(root.glob(relative)):
-            places[file.name] = file.parent
-            yield file.name, read_file(str(file), LINES)
-
-    return find
 
 
 def _heartbeat(order: Order, lookup: Callable[[str], str]) -> Imported:

@@ -71,5 +71,14 @@ def test_wrong_parameters_are_refused(run: Run, parameters: dict[str, str]):
 def test_metadata(run: Run):
     found = parse_metadata(run("meta-data").stdout)
     assert found.agent == "Check"
-    assert {one.name for one in found.parameters} == {"command", "attribute", "rise", "fall"}
+    assert {one.name for one in found.parameters} == {
+        "command",
+        "attribute",
+        "rise",
+        "fall",
+        "timeout",
+        "init_fail",
+        "user",
+        "default_user",
+    }
     assert run("explode").returncode == 3

@@ -34,8 +34,8 @@ Target = Annotated[
     ),
 ]
 Out = Annotated[str, path("the folder for the files; it is created if it is missing")]
-_SHARED: Final = "_daemons"
-"""A file that some of hashell's agents need beside them."""
+_SHARED: Final = ("_daemons", "_watching")
+"""Files that some of hashell's agents need beside them."""
 
 
 @command(
@@ -110,8 +110,9 @@ def _agents(origin: Origin) -> tuple[File, ...]:
     """Copies of hashell's own agents that the configuration uses."""
     source = FilePath(hashelld.__file__).parent / "agents" / "ocf" / "hashell"
     texts = {name: (source / name).read_text(encoding="utf-8") for name in own_agents(origin.cib)}
-    if any(_SHARED in text for text in texts.values()):
-        texts[_SHARED] = (source / _SHARED).read_text(encoding="utf-8")
+    for shared in _SHARED:
+        if any(f"/{shared}" in text for text in texts.values()):
+            texts[shared] = (source / shared).read_text(encoding="utf-8")
     return tuple(File(path=f"{AGENTS}/{name}", text=text, mode=0o755) for name, text in texts.items())
 
 

@@ -2,25 +2,29 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from ipaddress import ip_address
 from typing import Final
 
 import msgspec
 
 from hashell.migration.export.keepalived_checks import Checks, Track
+from hashell.migration.export.keepalived_scripts import notify_lines, preempt_line, state_of
 from hashell.migration.export.origin import HASHELLD_ALONE, File, Origin
 from hashell.migration.export.services import Ledger, Member, Service, name_details, told_scores
 from hashell.migration.findings import Findings
+from hashell.migration.keepalived.checks import Kind
+from hashell.migration.keepalived.priorities import limited
+from hashell.migration.keepalived.routers import OWNER, PRIORITY
+from hashell.migration.keepalived.scripts import DEFAULT_USER
 from hashelld.cib.properties import FENCING, properties
 from hashelld.config.values import NodeEntry
 from hashelld.model.constraint import Colocation, Location, Order
 from hashelld.model.ids import NodeId
-from hashelld.model.resource import Clone
+from hashelld.model.option import parse_boolean
+from hashelld.model.resource import Clone, Primitive
 
 
-PRIORITY_MAX: Final = 254
-"""255 is for the owner of an address."""
 _HIGHEST: Final = 150
 _STEP: Final = 10
 _FIRST_ROUTER: Final = 51
@@ -50,7 +54,7 @@ _PROPERTIES: Final = {
 
 
 class Instance(msgspec.Struct, frozen=True, kw_only=True):
-    """One VRRP instance, as all nodes see it."""
+    """One VRRP instance, as one node sees it."""
 
     service: Service
     number: int
@@ -61,21 +65,24 @@ class Instance(msgspec.Struct, frozen=True, kw_only=True):
     """Addresses of the other IP version."""
     routes: tuple[str, ...]
     tracks: tuple[Track, ...]
-    priorities: dict[NodeId, int]
+    priority: int
     is_ipv6: bool
+    state: dict[str, str]
+    """The parameters of its resource of ocf:hashell:Vrrp."""
 
 
 def keepalived_files(origin: Origin, findings: Findings) -> tuple[File, ...]:
     """`NODE/keepalived.conf` for every node."""
     origin.file.name_others(_KNOWN, findings)
     ledger = Ledger(origin.cib, findings)
-    checks = Checks(origin.cib, ledger, findings)
-    instances: list[Instance] = []
-    for service in ledger.services(entry.name for entry in origin.nodes):
-        made = _instance(service, _FIRST_ROUTER + len(instances), origin, checks, findings)
+    checks = Checks(origin.cib, ledger)
+    instances: list[dict[NodeId, Instance]] = []
+    for service in ledger.services((entry.name for entry in origin.nodes), knows_steps=True):
         ledger.take(*service.objects)
-        if made is not None:
-            instances.append(made)
+        state = state_of(service, origin.cib, ledger, findings)
+        if _is_instance(service, findings, has_scripts=state is not None):
+            router = _Router(service, _FIRST_ROUTER + len(instances), state, ledger, findings)
+            instances.append({node: router.on(node, checks, origin.interface) for node in service.scores})
     ledger.take_properties("resource-stickiness")
     if not properties(origin.cib).has_fencing:
         ledger.take_properties(FENCING)
@@ -84,43 +91,68 @@ def keepalived_files(origin: Origin, findings: Findings) -> tuple[File, ...]:
     if not instances:
         findings.error("keepalived.conf", "there is no floating address (IPaddr2) in the configuration, so it is empty")
     return tuple(
-        File(path=f"{entry.name}/keepalived.conf", text=_text(entry, origin, instances, checks), mode=0o600)
+        File(path=f"{entry.name}/keepalived.conf", text=_text(entry, origin, instances, findings), mode=0o600)
         for entry in origin.nodes
     )
 
 
-def _instance(service: Service, number: int, origin: Origin, checks: Checks, findings: Findings) -> Instance | None:
-    """The VRRP instance of a service; None if it has no address."""
-    addresses = [member for member in service.members if member.agent.type in _ADDRESSES]
+def _is_instance(service: Service, findings: Findings, *, has_scripts: bool) -> bool:
+    """Has it an address, or scripts that stand for one? All else in it is named."""
+    known = {*_ADDRESSES, _ROUTE, *(("Dummy",) if has_scripts else ())}
     for member in service.members:
-        if member not in addresses and member.agent.type != _ROUTE:
+        if member.agent.type not in known:
             text = f"{member.agent}: keepalived runs no services: start it on every node, or by a notify script"
             findings.notice(member.id, text)
-    if not addresses:
-        return None
+    if not has_scripts and not any(member.agent.type in _ADDRESSES for member in service.members):
+        return False
     name_details(service, _META, findings)
-    nics = {member.params.get("nic", "") for member in addresses}
-    interface = next(iter(nics), "") if len(nics) == 1 else ""
-    if not interface:
-        interface = origin.interface or _INTERFACE
+    return True
+
+
+class _Router(msgspec.Struct, frozen=True):
+    """A service that becomes a VRRP instance."""
+
+    service: Service
+    number: int
+    state: Primitive | None
+    ledger: Ledger
+    findings: Findings
+
+    def on(self, node: NodeId, checks: Checks, usual_interface: str) -> Instance:
+        """The instance in the file of a node."""
+        members = [self.ledger.member(one, node) for one in self.service.objects if isinstance(one, Primitive)]
+        addresses = [member for member in members if member.agent.type in _ADDRESSES]
+        tracks = tuple(checks.tracks(self.service, node))
+        interface = self._interface(addresses, tracks, usual_interface or _INTERFACE)
+        is_ipv6 = bool(addresses) and all(map(_is_ipv6, addresses))
+        lines = [(_address(member, interface, self.findings), _is_ipv6(member)) for member in addresses]
+        is_weighted = any(track.weight for track in tracks)
+        return Instance(
+            service=self.service,
+            number=self.number,
+            interface=interface,
+            addresses=tuple(line for line, version in lines if version is is_ipv6),
+            others=tuple(line for line, version in lines if version is not is_ipv6),
+            routes=tuple(_route(member, self.findings) for member in members if member.agent.type == _ROUTE),
+            tracks=tracks,
+            priority=_priority(self.service, node, self.findings, may_own=not (is_weighted or self.service.stays)),
+            is_ipv6=is_ipv6,
+            state=self.ledger.member(self.state, node).params if self.state else {},
+        )
+
+    def _interface(self, addresses: list[Member], tracks: tuple[Track, ...], usual: str) -> str:
+        nics = {member.params.get("nic", "") for member in addresses}
+        watched = [track.name for track in tracks if track.is_implied]
+        interface = next(iter(watched), "") or (next(iter(nics)) if len(nics) == 1 else "")
         missing = [member.id for member in addresses if not member.params.get("nic")]
-        if missing:
-            findings.notice(", ".join(missing), f"no interface is configured (nic): check {interface} in the file")
-    versions = {member.id: _is_ipv6(member) for member in addresses}
-    is_ipv6 = all(versions.values())
-    lines = {member.id: _address(member, interface, findings) for member in addresses}
-    routes = [_route(member, findings) for member in service.members if member.agent.type == _ROUTE]
-    return Instance(
-        service=service,
-        number=number,
-        interface=interface,
-        addresses=tuple(line for name, line in lines.items() if versions[name] is is_ipv6),
-        others=tuple(line for name, line in lines.items() if versions[name] is not is_ipv6),
-        routes=tuple(routes),
-        tracks=checks.tracks(service.id),
-        priorities=_priorities(service, findings),
-        is_ipv6=is_ipv6,
-    )
+        if not interface and (missing or not addresses):
+            where = ", ".join(missing) or self.service.id
+            self.findings.notice(where, f"no interface is configured (nic): check {usual} in the file")
+        interface = interface or usual
+        if not any(track.name == interface and not track.weight for track in tracks):
+            text = f"keepalived gives it up when {interface} is down, unless you add dont_track_primary"
+            self.findings.notice(self.service.id, text)
+        return interface
 
 
 _META: Final = {
@@ -141,6 +173,8 @@ def _address(member: Member, interface: str, findings: Findings) -> str:
     mask = params.pop("cidr_netmask", "")
     broadcast, label = params.pop("broadcast", ""), params.pop("iflabel", "")
     nic = params.pop("nic", "") or interface
+    more = ["preferred_lft", params.pop("preferred_lft")] if "preferred_lft" in params else []
+    more += ["noprefixroute"] if parse_boolean(params.pop("noprefixroute", "")) else []
     if not mask:
         mask = str(ip_address(address).max_prefixlen) if "/" not in address else ""
         findings.notice(member.id, f"no cidr_netmask is configured: keepalived takes /{mask}, the address alone")
@@ -150,7 +184,7 @@ def _address(member: Member, interface: str, findings: Findings) -> str:
     words += ["brd", broadcast] if broadcast else []
     words += ["dev", nic]
     words += ["label", f"{nic}:{label}"] if label else []
-    return " ".join(words)
+    return " ".join((*words, *more))
 
 
 _ROUTE_WORDS: Final = {"source": "src", "destination": "", "gateway": "via", "device": "dev", "table": "table"}
@@ -165,53 +199,73 @@ def _route(member: Member, findings: Findings) -> str:
     return " ".join(word.strip() for word in words)
 
 
-def _priorities(service: Service, findings: Findings) -> dict[NodeId, int]:
-    """Scores as priorities: unchanged if they fit, or else in the same order."""
-    scores = service.scores
+def _priority(service: Service, node: NodeId, findings: Findings, *, may_own: bool) -> int:
+    """A score as a priority: unchanged if all fit, or else in the same order."""
+    scores = {name: score // service.step for name, score in service.scores.items()}
     if not any(scores.values()):
-        return dict.fromkeys(scores, 100)
-    if all(0 <= score <= PRIORITY_MAX for score in scores.values()):
-        return {node: max(1, score) for node, score in scores.items()}
+        return PRIORITY
+    if all(0 <= score <= OWNER for score in scores.values()):
+        return OWNER if may_own and scores[node] == OWNER else limited(scores[node])
     ranks = sorted(set(scores.values()), reverse=True)
-    found = {node: max(1, _HIGHEST - _STEP * ranks.index(score)) for node, score in scores.items()}
-    findings.notice(service.id, f"the scores {told_scores(scores)} become the priorities {told_scores(found)}")
-    return found
+    found = {name: max(1, _HIGHEST - _STEP * ranks.index(score)) for name, score in scores.items()}
+    findings.notice(service.id, f"the scores {told_scores(service.scores)} become the priorities {told_scores(found)}")
+    return found[node]
 
 
-def _text(entry: NodeEntry, origin: Origin, instances: Iterable[Instance], checks: Checks) -> str:
-    mine = [one for one in instances if entry.name in one.priorities]
+def _text(entry: NodeEntry, origin: Origin, instances: Iterable[Mapping[NodeId, Instance]], findings: Findings) -> str:
+    mine = [one[entry.name] for one in instances if entry.name in one]
+    tracks = [track for one in mine for track in one.tracks]
     lines = ["# Exported from hashelld.toml and the configuration of the cluster."]
-    scripts = dict.fromkeys(track.script for one in mine for track in one.tracks if track.script)
-    security = ("enable_script_security", "script_user root") if scripts else ()
-    lines += _block("global_defs", (f"router_id {entry.name}", *security))
-    for name in scripts:
-        lines += _block(f"vrrp_script {name}", checks.script(name))
+    lines += _block("global_defs", (f"router_id {entry.name}", *_security(mine, findings)))
+    delays = dict.fromkeys(track.delays for track in tracks if track.delays)
+    lines += _block("interface_up_down_delays", delays) if delays else []
+    for head, inner in {track.head: track.lines for track in tracks if track.head}.items():
+        lines += _block(head, inner)
     for one in mine:
-        lines += _block(f"vrrp_instance {one.service.id}", _instance_lines(one, entry, origin.nodes))
+        name = one.state.get("name", one.service.id)
+        lines += _block(f"vrrp_instance {name}", _instance_lines(one, entry, origin.nodes))
     return "\n".join((*lines, ""))
 
 
+def _security(instances: list[Instance], findings: Findings) -> tuple[str, ...]:
+    """With this line, keepalived runs no script without a user, unless its default user exists."""
+    scripts = [track.lines for one in instances for track in one.tracks if track.kind is Kind.SCRIPT]
+    states = [one.state for one in instances if any(notify_lines(one.state))]
+    if all(lines[-1].startswith("user ") for lines in scripts) and not any("default_user" in one for one in states):
+        return ("enable_script_security",) if scripts or states else ()
+    text = f"scripts run as {DEFAULT_USER} if it exists, and else as root, as they do here"
+    findings.notice(
+        "keepalived.conf", f"{text}; keepalived -t complains until you add enable_script_security and a user"
+    )
+    return ()
+
+
 def _instance_lines(one: Instance, entry: NodeEntry, nodes: tuple[NodeEntry, ...]) -> Iterator[str]:
-    is_first = one.service.best == entry.name and not one.service.stays
-    yield f"state {'MASTER' if is_first else 'BACKUP'}"
+    service = one.service
+    waits = "nopreempt" if service.stays else preempt_line(one.state, entry.name)
+    is_first = service.best == entry.name if service.step == 1 else service.scores[entry.name] % service.step
+    yield f"state {'MASTER' if is_first and not waits else 'BACKUP'}"
     yield f"interface {one.interface}"
     yield f"virtual_router_id {one.number}"
-    yield f"priority {one.priorities[entry.name]}"
-    if one.service.stays:
-        yield "nopreempt"
-    speakers = {node.name: _speaks(node, is_ipv6=one.is_ipv6) for node in nodes if node.name in one.priorities}
+    yield f"priority {one.priority}"
+    yield from filter(None, (waits,))
+    speakers = {node.name: _speaks(node, is_ipv6=one.is_ipv6) for node in nodes if node.name in service.scores}
     if all(speakers.values()) and len(speakers) > 1:
         yield f"unicast_src_ip {speakers.pop(entry.name)}"
         yield from _block("unicast_peer", speakers.values())
-    yield from _block("virtual_ipaddress", one.addresses)
-    for word, found in (("virtual_ipaddress_excluded", one.others), ("virtual_routes", one.routes)):
+    blocks = {
+        "virtual_ipaddress": one.addresses,
+        "virtual_ipaddress_excluded": one.others,
+        "virtual_routes": one.routes,
+    }
+    used = {word for line in (one.interface, *one.addresses, *one.others, *one.routes) for word in line.split()}
+    tracks = [track for track in one.tracks if not (track.is_implied and track.name in used)]
+    for kind in Kind:
+        blocks[kind.value] = tuple(f"{track.name}{track.weight}" for track in tracks if track.kind is kind)
+    for word, found in blocks.items():
         if found:
             yield from _block(word, found)
-    scripts = [track.text for track in one.tracks if track.script]
-    links = [track.text for track in one.tracks if not track.script]
-    for word, tracked in (("track_script", scripts), ("track_interface", links)):
-        if tracked:
-            yield from _block(word, tracked)
+    yield from notify_lines(one.state)
 
 
 def _speaks(node: NodeEntry, *, is_ipv6: bool) -> str:

@@ -8,6 +8,7 @@ from typing import Final
 import msgspec
 
 from hashell.migration.findings import Findings
+from hashell.migration.keepalived.scores import STEP, TIE, UNAME
 from hashelld.cib.document import OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Object, Properties, key_of
 from hashelld.cib.properties import WRITTEN_BY_CLUSTER, names_in, properties
 from hashelld.model.constraint import Location
@@ -16,6 +17,7 @@ from hashelld.model.node import Node
 from hashelld.model.resource import Agent, Clone, Group, Primitive, Template
 from hashelld.model.score import INFINITY, Score, add, format_score, parse_score
 from hashelld.policy.attributes import META_SUFFIX, Attributes
+from hashelld.policy.rules import Facts
 
 
 STICKINESS: Final = "resource-stickiness"
@@ -39,6 +41,8 @@ class Service(msgspec.Struct, frozen=True, kw_only=True):
     """The preference for each node that may run it."""
     stays: bool
     """Does it stay where it is when a better node comes back?"""
+    step: int = 1
+    """The score for one point of priority, if an import of keepalived has multiplied the scores."""
     objects: tuple[Object, ...]
     """What it is made of in the configuration, with its preferences."""
 
@@ -70,15 +74,16 @@ class Ledger:
         """These cluster properties and defaults are carried over, or need no word."""
         self._properties.update(names)
 
-    def member(self, primitive: Primitive) -> Member:
-        """The resource with everything that its template says."""
+    def member(self, primitive: Primitive, node: str = "") -> Member:
+        """The resource with everything that its template says, and that rules say for a node."""
         template = self._cib.find(primitive.template) if primitive.template else None
         inherited = template if isinstance(template, Template) else None
         agent = primitive.agent or (inherited.agent if inherited else None) or Agent("", "", "")
         sets = (*(inherited.params if inherited else ()), *primitive.params)
-        return Member(id=primitive.id, agent=agent, params=self._attributes.resolve(sets))
+        facts = Facts(attributes={UNAME: node}) if node else None
+        return Member(id=primitive.id, agent=agent, params=self._attributes.resolve(sets, facts))
 
-    def services(self, nodes: Iterable[NodeId]) -> Iterator[Service]:
+    def services(self, nodes: Iterable[NodeId], *, knows_steps: bool = False) -> Iterator[Service]:
         """All services. Clones and fencing devices are none."""
         every = tuple(nodes)
         for found in self._cib.resources:
@@ -91,11 +96,13 @@ class Ledger:
                 continue
             places = [one for one in self._cib.constraints if isinstance(one, Location) and _is_place(one, found.id)]
             scores = self._scores(places, every)
+            is_tied = knows_steps and bool(parts) and self._breaks_ties(parts[0], scores)
             yield Service(
                 id=found.id,
                 members=members,
                 scores=scores,
-                stays=self._stays(found, parts, scores),
+                stays=not is_tied and self._stays(found, parts, scores),
+                step=STEP if is_tied else 1,
                 objects=(found, *parts, *places),
             )
 
@@ -107,6 +114,11 @@ class Ledger:
                 given = parse_score(one.score or "0") or 0
                 scores[one.node] = add(scores[one.node], given) if is_open or scores[one.node] > -INFINITY else given
         return {node: score for node, score in scores.items() if score > -INFINITY}
+
+    def _breaks_ties(self, first: Primitive, scores: Mapping[NodeId, Score]) -> bool:
+        """Does its stickiness only decide between equal priorities?"""
+        is_small = self._attributes.resolve(first.meta, kind=META_SUFFIX).get(STICKINESS) == str(TIE)
+        return is_small and all(score % STEP <= 1 for score in scores.values())
 
     def _stays(self, resource: Group | Primitive, parts: list[Primitive], scores: Mapping[NodeId, Score]) -> bool:
         """Is it worth more to stay than to move to the best node?"""

@@ -121,7 +121,7 @@ def test_an_address_that_never_runs_on_a_node_is_not_in_its_file(tmp_path: Path)
 
 @pytest.mark.needs("root", "ip", "keepalived")
 def test_keepalived_accepts_the_file(tmp_path: Path):
-    crm = convert(tmp_path, "keepalived", instance().replace("pidof haproxy", "test -e /"), *BOTH).text
+    crm = convert(tmp_path, "keepalived", instance().replace('pidof haproxy"', 'test -e /"\nuser root'), *BOTH).text
     export(tmp_path, "keepalived", CLUSTERS["a pair"], crm)
     assert accepted_by("keepalived", tmp_path / "left") == ""
 

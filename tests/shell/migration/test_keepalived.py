@@ -21,7 +21,7 @@ def test_addresses_become_a_group_that_prefers_the_master(tmp_path: Path):
     assert "params ip=192.0.2.10 cidr_netmask=24 nic=eth1 iflabel=www" in made.text
     assert "params ip=192.0.2.11 cidr_netmask=32 nic=eth0" in made.text
     assert "group one ip-192.0.2.10 ip-192.0.2.11 \\\n\tmeta resource-stickiness=0" in made.text
-    assert places(made.cib) == {"n1": "100"}
+    assert places(made.cib) == {"n1": "150", "n2": "140"}
     assert made.toml["quorum"] == {"two_node": True}
     assert "hush" not in made.text
     assert "UNSAFE" in made.notices
@@ -30,7 +30,7 @@ def test_addresses_become_a_group_that_prefers_the_master(tmp_path: Path):
 def test_a_watched_script_becomes_a_check_on_every_node(tmp_path: Path):
     made = convert(tmp_path, "keepalived", instance(), *BOTH)
     assert 'primitive up ocf:hashell:Check \\\n\tparams command="pidof haproxy" fall=3' in made.text
-    assert "rule -inf: check-up eq 0" in made.text
+    assert "rule -inf: check-up ne 1" in made.text
 
 
 def test_with_both_files_the_priorities_count(tmp_path: Path):
@@ -43,7 +43,7 @@ def test_with_both_files_the_priorities_count(tmp_path: Path):
 def test_one_file_for_both_nodes(tmp_path: Path):
     text = instance(more="").replace("    priority 150", "@n1 priority 120\n@^n1 priority 80\n@n3 priority 9")
     made = convert(tmp_path, "keepalived", text, *BOTH)
-    assert places(made.cib)["n1"] == "100"
+    assert places(made.cib) == {"n1": "120", "n2": "80"}
     assert "@n3" in made.notices
 
 
@@ -68,9 +68,9 @@ def test_files_are_included(tmp_path: Path):
 
 
 def test_what_has_no_counterpart_is_named_with_its_line(tmp_path: Path):
-    text = f"{instance(more='notify_master /bin/x')}virtual_server 192.0.2.10 80 {{\n}}\n"
+    text = f"{instance(more='notify_deleted /bin/x')}virtual_server 192.0.2.10 80 {{\n}}\n"
     notices = convert(tmp_path, "keepalived", text, *BOTH).notices
-    assert "old.conf:13: notify_master: " in notices
+    assert "old.conf:13: notify_deleted: " in notices
     assert "virtual_server 192.0.2.10" in notices
 
 

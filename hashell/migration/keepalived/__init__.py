@@ -1,0 +1,1 @@
+"""Imports keepalived.conf: addresses become resources, priorities scores, and checks node attributes."""

@@ -1,0 +1,106 @@
+"""Virtual addresses and routes of keepalived, as the parameters of resources."""
+
+from __future__ import annotations
+
+from ipaddress import ip_address, ip_network
+from typing import Final
+
+import msgspec
+
+from hashell.migration.account import Entry
+from hashell.migration.keepalived.syntax import Statement
+
+
+ADDRESS, ROUTE = "IPaddr2", "Route"
+_NO_TRACK: Final = "no_track"
+_ROUTE_WORDS: Final = {
+    "src": "source",
+    "to": "destination",
+    "via": "gateway",
+    "gw": "gateway",
+    "dev": "device",
+    "table": "table",
+}
+_ADDRESS_WORDS: Final = {
+    "dev": "nic",
+    "brd": "broadcast",
+    "broadcast": "broadcast",
+    "label": "iflabel",
+    "preferred_lft": "preferred_lft",
+}
+_WITH_VALUE: Final = frozenset({*_ADDRESS_WORDS, "scope", "peer", "metric", "proto"})
+
+
+class Member(msgspec.Struct, frozen=True, kw_only=True):
+    """An address or a route."""
+
+    agent: str
+    name: str
+    """The id that the resource should get."""
+    params: dict[str, str]
+    entry: Entry
+    link: str = ""
+    """The interface that keepalived watches for it, besides that of the instance."""
+
+
+def address_of(line: Statement, interface: str) -> Member | None:
+    """`ADDRESS[/MASK] [OPTION…]`. Without a mask, keepalived takes the host alone."""
+    text, _, mask = line.key.partition("/")
+    try:
+        address = ip_address(text)
+        prefix = ip_network(f"{text}/{mask}", strict=False).prefixlen if mask else address.max_prefixlen
+    except ValueError:
+        line.entry.lose("this is not an IP address, so no resource is made of it")
+        return None
+    line.entry.carry()
+    params = {"ip": str(address), "cidr_netmask": str(prefix), "nic": interface, "broadcast": "", "iflabel": ""}
+    words = list(line.words[1:])
+    while words:
+        word = words.pop(0)
+        _option(line.entry.enter(word), words.pop(0) if word in _WITH_VALUE and words else "", params)
+    label = params["iflabel"]
+    params["iflabel"] = label.partition(":")[2] or label
+    if label not in {"", f"{params['nic']}:{params['iflabel']}"}:
+        line.entry.notice(f"label {label} becomes {params['nic']}:{params['iflabel']}")
+    link = "" if _NO_TRACK in line.words or params["nic"] == interface else params["nic"]
+    return Member(agent=ADDRESS, name=f"ip-{address}", params=params, entry=line.entry, link=link)
+
+
+def _option(entry: Entry, value: str, params: dict[str, str]) -> None:
+    """Read an option of an address. The account names those that are not known here."""
+    if entry.word in _ADDRESS_WORDS and value:
+        params[_ADDRESS_WORDS[entry.word]] = value
+        entry.carry()
+    elif entry.word == "noprefixroute":
+        params[entry.word] = "true"
+        entry.carry()
+    elif entry.word == _NO_TRACK:
+        entry.notice("its interface is not watched, but the cluster still restores an address that is removed")
+    elif (entry.word, value) == ("scope", "global"):
+        entry.ignore("this is the default")
+    elif entry.word[:1].isdigit() or ":" in entry.word:
+        entry.lose("keepalived reads one address in a line, so this one is lost: give it a line of its own")
+
+
+def route_of(line: Statement) -> Member | None:
+    """`[src ADDRESS] [to] DESTINATION [via GATEWAY] [dev INTERFACE] [table TABLE]`; other routes are not possible."""
+    words = [word for word in line.words if word != _NO_TRACK]
+    params: dict[str, str] = {}
+    what = f"virtual_routes: '{' '.join(line.words)}'"
+    while words:
+        word = words.pop(0)
+        if word in _ROUTE_WORDS and words:
+            params[_ROUTE_WORDS[word]] = words.pop(0)
+        elif "destination" not in params and (word == "default" or word[:1].isdigit() or ":" in word):
+            params["destination"] = word
+        else:
+            line.entry.notice(f"{what} is left out: the agent Route has no counterpart of '{word}'")
+            return None
+    if "destination" not in params or not params.keys() & {"gateway", "device"}:
+        line.entry.notice(f"{what} is left out: a route needs a destination, and a gateway or a device")
+        return None
+    line.entry.notice("virtual_routes: the route becomes a resource behind the addresses")
+    link = "" if _NO_TRACK in line.words else params.get("device", "")
+    name = f"route-{params['destination'].partition('/')[0]}"
+    ordered = {key: params[key] for key in _ROUTE_WORDS.values() if key in params}
+    return Member(agent=ROUTE, name=name, params=ordered, entry=line.entry, link=link)
