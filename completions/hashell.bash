@@ -16,7 +16,6 @@ declare -gA _hashell_levels=(
 )
 declare -gA _hashell_resources=(
     ["resource ban"]=1
-    ["resource cleanup"]=1
     ["resource clear"]=1
     ["resource constraints"]=1
     ["resource demote"]=1

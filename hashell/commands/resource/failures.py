@@ -87,26 +87,6 @@ CountWord = Annotated[
 ]
 
 
-@command(
-    "resource",
-    "cleanup",
-    examples=("resource cleanup", "resource cleanup web node1"),
-    remote=True,
-)
-def resource_cleanup(
-    session: Session, resource: ResourceRef | None = None, node: NodeRef | None = None, *, wait: Wait = False
-) -> Outcome:
-    """Clear the failures of resources, and probe where they run.
-
-    Without names, clear all failures on all nodes, and probe the resources that had some.
-    """
-    done = session.expect(Cleanup(resource, node), Done)
-    if wait or session.options.wait:
-        settle(session)
-    where = f" on {node}" if node else ""
-    return Message(text=done.text or f"Cleared the failures of {resource or 'all resources'}{where}.")
-
-
 def _resources_and_nodes(scope: Scope, before: tuple[str, ...]) -> Offers:
     return (*resource_candidates(scope, before), *node_candidates(scope, before))
 
@@ -115,6 +95,35 @@ ResourceOrNode = Annotated[
     str,
     Kind(name="resource", help="a resource's id, or a node's name", offer=_resources_and_nodes, is_known_only=True),
 ]
+
+
+def _meant(session: Session, first: str | None, node: NodeId | None) -> tuple[ResourceId | None, NodeId | None]:
+    """The resource and the node; a single word that is no resource names the node."""
+    if first is not None and node is None and not isinstance(session.applied().cib.find(first), Resource):
+        return None, NodeId(first)
+    return (None if first is None else ResourceId(first)), node
+
+
+@command(
+    "resource",
+    "cleanup",
+    examples=("resource cleanup", "resource cleanup web node1"),
+    remote=True,
+)
+def resource_cleanup(
+    session: Session, resource: ResourceOrNode | None = None, node: NodeRef | None = None, *, wait: Wait = False
+) -> Outcome:
+    """Clear the failures of resources, and probe where they run.
+
+    Without names, clear all failures on all nodes, and probe the resources that had some. With only a node, do
+    that on this node.
+    """
+    meant, node = _meant(session, resource, node)
+    done = session.expect(Cleanup(meant, node), Done)
+    if wait or session.options.wait:
+        settle(session)
+    where = f" on {node}" if node else ""
+    return Message(text=done.text or f"Cleared the failures of {meant or 'all resources'}{where}.")
 
 
 @command(
@@ -133,9 +142,7 @@ def resource_refresh(
     node, probe all on that node. What runs as it should is not interrupted. With a node that is shut down, this ends
     the `shutdown-lock` of the resources that wait for it.
     """
-    meant = None if resource is None else ResourceId(resource)
-    if resource is not None and node is None and not isinstance(session.applied().cib.find(resource), Resource):
-        meant, node = None, NodeId(resource)
+    meant, node = _meant(session, resource, node)
     released = refresh(session.ask, lambda: session.applied().cib, meant, node)
     if wait or session.options.wait:
         settle(session)

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hashell.configuration.lifetimes import NodeFor, Wish, end_of, read_wish, until
 from hashell.configuration.objects import CLI_BAN, CLI_PREFER, carry_out, leftovers_of, node_of, resource_of, settle
-from hashell.errors import Refused, Usage
+from hashell.errors import Failed, Refused, Usage
 from hashell.grammar.kinds import NodeRef, ResourceRef, Wait, flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
@@ -74,7 +74,7 @@ def resource_move(
     The command waits until the resource runs there, and then deletes the constraint that moved it, unless the resource
     would go back. With --keep or without a node, the constraint stays until `resource clear`; with `for 2h`, until the
     time is over. In a CIB file or a shadow it always stays. With --dry-run nothing is changed, and you see what the
-    cluster would do.
+    cluster would do. The command fails if the resource does not arrive.
 
     Of a promotable clone that already runs on the node, the promoted role moves: that is a switchover.
     """
@@ -172,8 +172,10 @@ def _settled(session: Session, moved: _Moved, target: NodeId, said: Message) -> 
     data: dict[str, object] = {**said.data, "node": target}
     advice = f"{constraint} stays until: resource clear {moved.resource}"
     if not moved.is_on(session, target):
-        text = f"{moved} is to move to {target}; now it runs {moved.whereabouts(session)}. {advice}"
-        return Message(text=text, data={**data, "constraint": constraint}, warnings=said.warnings)
+        from hashell.status.failed_actions import troubles
+
+        text = f"{moved} has not moved to {target}; it runs {moved.whereabouts(session)}. {advice}"
+        raise Failed("\n".join((text, *troubles(session))))
     gone = (Delete(constraint),)
     from hashell.planning.preview import foresee
 

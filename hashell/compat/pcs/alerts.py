@@ -26,6 +26,8 @@ def _read(words: tuple[str, ...], known: tuple[str, ...]) -> Given:
     if unknown:
         listed = ", ".join(f"'{name}'" for name in known)
         raise PcsRefused(f"invalid option '{unknown[0]}', allowed options are: {listed}")
+    if empty := [name for name in ("path", "value") if main.get(name) == "" and "id" not in known]:
+        raise PcsRefused(f"{empty[0]} cannot be empty")
     return main, pairs(joined(given, "options")), pairs(joined(given, "meta"))
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Container, Mapping
 
 import msgspec
 
@@ -14,7 +14,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import ID_LENGTH_MAX, ResourceId, is_id
-from hashelld.model.resource import Bundle, Clone, Group, Primitive
+from hashelld.model.resource import Agent, Bundle, Clone, Group, Primitive
 from hashelld.wire.client import StatusIs
 
 
@@ -41,10 +41,14 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
     serial: int = 0
     """The number of the configuration's version."""
     status: Callable[[], StatusIs | None] = lambda: None
-    """What the daemon reports."""
+    """What the daemon reports; None if none answers."""
     last_change: Callable[[], LastChange] = LastChange
     as_shown: Callable[[Cib], Cib] = lambda cib: cib
     """Adds the properties that Pacemaker sets itself, such as `dc-version`. They are printed, but never stored."""
+    is_live: bool = False
+    """A cluster will carry out the change: it is not for a file or a shadow, and not a dry run."""
+    validate: Callable[[Agent, str, dict[str, str]], str] = lambda *_: ""
+    """Has an agent check the parameters of a resource, and returns its objection."""
 
     @property
     def cluster_name(self) -> str:
@@ -78,12 +82,18 @@ class Changed(msgspec.Struct, frozen=True):
     notes: tuple[str, ...] = ()
     is_copy: bool = False
     """It comes from an earlier copy of the configuration: what agents have written since stays as it is."""
+    expected: Mapping[str, bool] = {}
+    """Resources that have to run, or not to run, after --wait."""
 
 
 class Own(msgspec.Struct, frozen=True):
     """Commands of hashell that do what the line says, as lists of words."""
 
     commands: tuple[tuple[str, ...], ...]
+    then: Function | None = None
+    """What follows when they have succeeded; it gets the configuration as it is then."""
+    otherwise: str = ""
+    """What is said below the error if they fail."""
 
 
 class Shown(msgspec.Struct, frozen=True):
@@ -142,7 +152,11 @@ def check_new_id(cib: Cib, name: str, what: str) -> str:
 
 def free_id(cib: Cib, wanted: str) -> str:
     """The id, with a number behind it if it is in use."""
-    used = {found.id for found in cib.objects}
+    return free_name(wanted, {found.id for found in cib.objects})
+
+
+def free_name(wanted: str, used: Container[str | None]) -> str:
+    """The name, with a number behind it if it is one of those used."""
     at = 0
     while (name := f"{wanted}-{at}" if at else wanted) in used:
         at += 1

@@ -7,7 +7,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashell.compat.pcs.job import Changed, Job, Shown, is_device
+from hashell.compat.pcs.job import Changed, Job, Shown, check_new_id, free_name, is_device
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, Put, apply
@@ -61,9 +61,11 @@ def _devices(words: list[str]) -> tuple[ResourceId, ...]:
 
 def add(job: Job) -> Changed:
     """`stonith level add LEVEL TARGET DEVICE…`."""
-    if len(job.words) < 3:
+    wanted = next((word.removeprefix("id=") for word in job.words if word.startswith("id=")), "")
+    words = [word for word in job.words if word != f"id={wanted}"]
+    if len(words) < 3:
         raise PcsUsage
-    number, target, *rest = job.words
+    number, target, *rest = words
     index, aimed, devices = _index(number), _aimed(target), _devices(rest)
     wrong: list[str] = []
     if aimed.target is not None and job.cib.node(aimed.target) is None and not job.is_forced:
@@ -79,16 +81,16 @@ def add(job: Job) -> Changed:
         raise PcsRefused(
             f"Fencing level for '{_name(aimed)}' at level '{index}' with device(s) {listed} already exists"
         )
-    made = replace(aimed, index=index, devices=devices, id=_id(levels, f"fl-{_name(aimed)}-{index}"))
+    name = _id(levels, check_new_id(job.cib, wanted, "level id") if wanted else f"fl-{_name(aimed)}-{index}")
+    if wanted not in ("", name):
+        raise PcsRefused(f"'{wanted}' already exists")
+    made = replace(aimed, index=index, devices=devices, id=name)
     return Changed(_with(job.cib, (*levels, made)))
 
 
 def _id(levels: tuple[FencingLevel, ...], wanted: str) -> str:
     name = "".join(sign if sign.isalnum() or sign in "_.-" else "" for sign in wanted)
-    used, at = {one.id for one in levels}, 0
-    while (made := f"{name}-{at}" if at else name) in used:
-        at += 1
-    return made
+    return free_name(name, {one.id for one in levels})
 
 
 def remove(job: Job) -> Changed:
@@ -122,11 +124,11 @@ def clear(job: Job) -> Changed:
     levels = _levels(job.cib)
     if not job.words:
         return Changed(_with(job.cib, ()))
-    words = job.words[1:] if job.words[0] in ("target", "stonith") else job.words
-    if not words or (len(words) > 1 and words == job.words):
+    keyword, *words = job.words if job.words[0] in ("target", "stonith") else ("", *job.words)
+    if not words or (len(words) > 1 and keyword != "stonith"):
         raise PcsUsage
-    aimed = _target(_aimed(words[0]))
-    devices = _devices(list(words))
+    aimed = None if keyword == "stonith" else _target(_aimed(words[0]))
+    devices = None if keyword == "target" else _devices(words)
     kept = tuple(one for one in levels if _target(one) != aimed and one.devices != devices)
     return Changed(_with(job.cib, kept))
 

@@ -81,6 +81,8 @@ _VALUED: Final = frozenset(
         "--transport",
     ]
 )
+_KEYWORDS: Final = ("--clone", "--master")
+"""In `resource create`, pcs 0.9 reads these as keywords: what follows them belongs to the clone."""
 _SHORT: Final = {"-h": "--help", "-f": "-f", "-u": "-u", "-p": "-p"}
 _NUMBER: Final = re.compile(r"-(?:\d|INFINITY\Z)", re.IGNORECASE)
 """A negative score is a word, not an option."""
@@ -109,7 +111,9 @@ def parse(argv: Iterable[str]) -> Line:
             continue
         name, equals, value = word.partition("=") if word.startswith("--") else (word[:2], word[2:], word[2:])
         name = _SHORT.get(name, "") if len(name) == 2 else _full(name)
-        if name in _FLAGS and (not equals or name == WAIT):
+        if name in _KEYWORDS and not equals and words[:2] == ["resource", "create"]:
+            (words if words[3:] else rest).append(name.removeprefix("--"))
+        elif name in _FLAGS and (not equals or name == WAIT):
             options[name] = value
         elif name in _VALUED or name in ("-f", "-u", "-p"):
             if not equals and not rest:

@@ -66,9 +66,15 @@ def _node(job: Job, name: str) -> Node:
     return found
 
 
+def _to_change(job: Job) -> Node:
+    if job.has("--name"):
+        raise PcsRefused("--name chooses what is shown, and cannot be used with NAME=VALUE")
+    return _node(job, job.words[0])
+
+
 def attribute(job: Job) -> Reply:
     """`node attribute NODE NAME=VALUE…`."""
-    found = _node(job, job.words[0])
+    found = _to_change(job)
     values = pairs(job.words[1:])
     known = {pair.name for pair in pairs_of(found.attributes)}
     absent = [name for name, value in values.items() if not value and name not in known]
@@ -79,7 +85,7 @@ def attribute(job: Job) -> Reply:
 
 def utilization(job: Job) -> Reply:
     """`node utilization NODE NAME=NUMBER…`."""
-    found = _node(job, job.words[0])
+    found = _to_change(job)
     values = numbers(list(job.words[1:]))
     return Changed(put(job.cib, replace(found, utilization=with_values(found.utilization, values))))
 

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from hashell.compat.pcs.job import Job, Own, Reply, Shown, own
-from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
+from hashell.compat.pcs.line import pairs
+from hashell.compat.pcs.refusal import PcsUsage
 
 
 def _at_most(job: Job, count: int, least: int = 0) -> tuple[str, ...]:
@@ -15,31 +16,9 @@ def _at_most(job: Job, count: int, least: int = 0) -> tuple[str, ...]:
     return (*job.words, *("" for _ in range(count - len(job.words))))
 
 
-def _resource_and_node(job: Job) -> tuple[str, str]:
-    """`[RESOURCE] [node=NODE]`."""
-    names = [word for word in job.words if "=" not in word]
-    node = next((word.partition("=")[2] for word in job.words if word.startswith("node=")), "")
-    if len(names) > 1:
-        raise PcsUsage
-    return (names[0] if names else ""), node
-
-
 def restart(job: Job) -> Reply:
     """`resource restart ID [NODE]`."""
     return own("resource", "restart", *_at_most(job, 2, 1))
-
-
-def cleanup(job: Job) -> Reply:
-    """`resource cleanup [ID] [node=NODE]`."""
-    resource, node = _resource_and_node(job)
-    if node and not resource:
-        raise PcsRefused(f"name the resource, too: {job.words[0]} alone is not supported")
-    return own("resource", "cleanup", resource, node)
-
-
-def refresh(job: Job) -> Reply:
-    """`resource refresh [ID] [node=NODE]`."""
-    return own("resource", "refresh", *_resource_and_node(job))
 
 
 def describe(job: Job) -> Reply:
@@ -65,7 +44,7 @@ def providers(job: Job) -> Reply:
 
 def _debug(operation: str) -> Callable[[Job], Reply]:
     def run(job: Job) -> Reply:
-        return own("maintenance", "action", *_at_most(job, 1, 1), operation)
+        return own("maintenance", "action", *_at_most(job, 1, 1), operation, "--force" if job.is_forced else "")
 
     return run
 
@@ -84,9 +63,14 @@ def fence(job: Job) -> Reply:
     return own("node", "fence", *_at_most(job, 1, 1), "--off" if job.has("--off") else "--reboot", "--yes", "--wait")
 
 
+def _agreement(job: Job) -> str:
+    """pcs 0.12 has --yes where earlier ones have --force."""
+    return "--yes" if job.has("--yes") or job.is_forced else ""
+
+
 def confirm(job: Job) -> Reply:
     """`stonith confirm NODE [--force]`."""
-    return own("node", "fence", *_at_most(job, 1, 1), "--confirm", "--yes" if job.is_forced else "")
+    return own("node", "fence", *_at_most(job, 1, 1), "--confirm", _agreement(job))
 
 
 def fence_history(job: Job) -> Reply:
@@ -94,28 +78,17 @@ def fence_history(job: Job) -> Reply:
     return own("node", "fence-history", *_at_most(job, 1))
 
 
-def _daemons(verb: str) -> Callable[[Job], Reply]:
-    def run(job: Job) -> Reply:
-        return own("cluster", verb, *job.words, "--all" if job.has("--all") else "")
-
-    return run
-
-
-start, stop, enable, disable = _daemons("start"), _daemons("stop"), _daemons("enable"), _daemons("disable")
-
-
 def quorum_update(job: Job) -> Reply:
     """`quorum update NAME=VALUE…`."""
     if not job.words:
         raise PcsUsage
-    values = [word.partition("=") for word in job.words]
-    words = {"1": "on", "0": "off"}
-    return Own(tuple(("cluster", "quorum", "set", name, words.get(value, value)) for name, _, value in values))
+    values, words = pairs(job.words), {"1": "on", "0": "off"}
+    return Own(tuple(("cluster", "quorum", "set", name, words.get(value, value)) for name, value in values.items()))
 
 
 def unblock(job: Job) -> Reply:
     """`quorum unblock [--force]`."""
-    return own("cluster", "quorum", "force-start", "--yes" if job.is_forced else "")
+    return own("cluster", "quorum", "force-start", _agreement(job))
 
 
 def verify(_job: Job) -> Reply:
@@ -125,7 +98,7 @@ def verify(_job: Job) -> Reply:
 
 def report(job: Job) -> Reply:
     """`cluster report [FILE]`."""
-    return own("report", *_at_most(job, 1))
+    return own("report", *_at_most(job, 1), "--force" if job.has("--overwrite") or job.is_forced else "")
 
 
 def edit(_job: Job) -> Reply:

@@ -12,19 +12,21 @@ from hashelld.model.wording import by_count
 
 
 HARMLESS: Final = {
-    "--agent-validation": "Parameters are checked against the agent's metadata. Its own check runs at the start.",
     "--all": "Nothing is left out without it.",
     "--autodelete": "The constraint of a move is deleted without it.",
+    "--config": "There is only the configuration to edit.",
     "--debug": "It only adds the calls of other programs to the output.",
     "--force": "The command has no check that it could override.",
+    "--from": "A report has the whole history, and the newest part of the log.",
     "--full": "It only adds details to the output.",
+    "--future": "The command has only one meaning.",
     "--no-expire-check": "Rules are shown whether they have expired or not.",
     "--nodesc": "It only shortens the output.",
     "--request-timeout": "It limits requests to pcsd, and there is no pcsd.",
     "--show-secrets": "Values are shown as they stand in the configuration.",
     "--skip-offline": "It is about files that pcsd copies, and there is no pcsd.",
-    "--strict": "The command does no more than it would do with it.",
-    "--wait": "The command changes nothing that the cluster has to carry out, or waits by itself.",
+    "--to": "A report has the whole history, and the newest part of the log.",
+    "--wait": "The command waits by itself.",
     "--yes": "The command does not ask.",
 }
 """Why an option may be ignored. A row names it in parentheses; those of `EVERYWHERE` need not be named."""

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import partial
 from importlib import import_module
 from typing import Final, cast
 
-import msgspec
 from msgspec.structs import replace
 
 from hashell.compat.pacemaker.cluster import LiveCluster
@@ -21,18 +21,25 @@ from hashell.compat.pcs.table import Row, find, next_words, rows
 from hashell.configuration.changes import with_agents_values
 from hashell.configuration.checks import check_change, check_supported
 from hashell.configuration.lifetimes import now_of
-from hashell.errors import HashellError, Refused
+from hashell.configuration.objects import settle
+from hashell.errors import Failed, HashellError, Refused, TimedOut, Unreachable
 from hashell.grammar.words import join
 from hashell.outcomes import Listing, Message, Outcome
 from hashell.run import Ran, run_line
 from hashell.session import Session
 from hashelld.cib.diff import difference
+from hashelld.cib.document import Cib
 from hashelld.cib.edit import EditRefused
 from hashelld.model.duration import parse_duration
+from hashelld.model.ids import NO_VERSION
+from hashelld.model.resource import Agent
+from hashelld.wire.client import CibIs, StatusIs
 
 
 OWN: Final = "hashell's own command: "
 _HELP: Final = "help"
+_WITHOUT_DAEMON: Final = ("daemons:",)
+"""The functions that also work while no daemon answers."""
 
 
 def run(session: Session, words: tuple[str, ...]) -> Outcome:
@@ -48,7 +55,8 @@ def run(session: Session, words: tuple[str, ...]) -> Outcome:
         raise PcsRefused(f"there is no command 'pcs {' '.join(line.words[:2])}'\n{usage(line.words[:1]).text}")
     row, rest = found
     if not row.function:
-        raise PcsRefused(f"hashell has no counterpart for 'pcs {row.path}'. Instead: {row.own}")
+        typed = " ".join(line.words[: len(line.words) - len(rest)])
+        raise PcsRefused(f"hashell has no counterpart for 'pcs {typed}'. Instead: {row.own}")
     with _advised(row):
         return _carried_out(session, row, Line(rest, admitted(row, rest, line.options)))
 
@@ -99,30 +107,62 @@ def _advice(row: Row) -> str:
 
 
 def _done(session: Session, row: Row, line: Line) -> Outcome:
-    job = Job(
+    _set_wait(session, line)
+    function: Function | None = function_of(row)
+    outcome: Outcome = Message(text="")
+    while function is not None:
+        job = _job(session, row, line)
+        reply, function = function(job), None
+        match reply:
+            case Shown():
+                outcome = _listing(reply)
+            case Asking(answer=answer):
+                outcome = _listing(answer(session))
+            case Own():
+                outcome, function = _run_own(session, reply), reply.then
+            case Changed():
+                outcome = _committed(session, job, reply)
+                _await(session, job, reply)
+    return outcome
+
+
+def _job(session: Session, row: Row, line: Line) -> Job:
+    try:
+        applied = session.applied()
+    except Unreachable:
+        if not row.function.startswith(_WITHOUT_DAEMON):
+            raise
+        applied = CibIs(NO_VERSION, "", Cib())
+    return Job(
         words=line.words,
         given=line.options,
         declared=row.carried_out,
-        cib=session.applied().cib,
+        cib=applied.cib,
         agents=session.agents,
         is_file=not session.client.has_cluster and not session.shadow,
         view=lambda: replace(session.view(), now_ms=now_of(session)),
         software=session.client.software,
-        serial=session.applied().version.serial,
-        status=session.status,
-        last_change=LiveCluster(session).last_change,
+        serial=applied.version.serial,
         as_shown=session.as_tools_show,
+        last_change=LiveCluster(session).last_change,
+        is_live=session.client.has_cluster and not session.options.dry_run,
+        status=partial(_status, session),
+        validate=partial(_objection, session),
     )
-    match function_of(row)(job):
-        case Shown() as shown:
-            return _listing(shown)
-        case Asking(answer=answer):
-            return _listing(answer(session))
-        case Own(commands=commands):
-            return _run_own(session, commands)
-        case Changed() as changed:
-            with _waiting(session, line):
-                return _committed(session, job, changed)
+
+
+def _status(session: Session) -> StatusIs | None:
+    try:
+        return session.status()
+    except Unreachable:
+        return None
+
+
+def _objection(session: Session, agent: Agent, resource: str, parameters: dict[str, str]) -> str:
+    from hashell.configuration.agents import meaning_of, perform
+
+    code, said = perform(session, agent, "validate-all", resource, parameters)
+    return "" if code == 0 else said or meaning_of(code)
 
 
 def _listing(shown: Shown) -> Listing:
@@ -168,14 +208,16 @@ def _committed(session: Session, job: Job, changed: Changed) -> Message:
     )
 
 
-def _run_own(session: Session, commands: tuple[tuple[str, ...], ...]) -> Outcome:
+def _run_own(session: Session, own: Own) -> Outcome:
     """Run commands of hashell; the last one's answer is the answer."""
-    lines = [join(list(command)) for command in commands]
+    lines = [join(list(command)) for command in own.commands]
     ran = Ran()
     for line in lines:
         try:
             ran = run_line(session, line)
         except HashellError as error:
+            if own.otherwise and isinstance(error, Failed | TimedOut):
+                raise type(error)(f"{error}\n{own.otherwise}") from None
             raise type(error)(f"{error}\n{OWN}{line}") if type(error) is Refused else error from None
     outcome = ran.outcome or Message(text="")
     if isinstance(outcome, Message):
@@ -183,18 +225,27 @@ def _run_own(session: Session, commands: tuple[tuple[str, ...], ...]) -> Outcome
     return outcome
 
 
-@contextmanager
-def _waiting(session: Session, line: Line) -> Iterator[None]:
+def _set_wait(session: Session, line: Line) -> None:
     """`--wait[=SECONDS]`: after the change, wait until the cluster is idle."""
     if WAIT in line.options:
-        given = line.options[WAIT]
-        limit_ms = parse_duration(given) if given else None
-        if given and not limit_ms:
-            raise PcsRefused(f"'{given}' is not a valid number of seconds to wait")
-        session.options = msgspec.structs.replace(
-            session.options, wait=True, wait_ms=limit_ms or session.options.wait_ms
-        )
-    yield
+        limit_ms = parse_duration(line.options[WAIT] or "0")
+        if limit_ms is None:
+            raise PcsRefused(f"'{line.options[WAIT]}' is not a valid number of seconds to wait")
+        session.options = replace(session.options, wait=True, wait_ms=limit_ms or session.options.wait_ms)
+
+
+def _await(session: Session, job: Job, changed: Changed) -> None:
+    """With --wait, fail unless the cluster has done what the line says, even if an earlier line made the change."""
+    if not (session.options.wait and job.is_live) or (changed.cib is job.cib and not changed.expected):
+        return
+    from hashell.status.failed_actions import complain
+    from hashell.status.overview import active_nodes, whereabouts
+
+    session.before = session.before or session.status()
+    session.touched |= changed.expected.keys()
+    settle(session, session.committed)
+    unmet = (name for name, is_wanted in changed.expected.items() if bool(active_nodes(session, name)) != is_wanted)
+    complain(session, *(f"resource '{name}' is running {whereabouts(session, name)}" for name in unmet))
 
 
 def usage(words: tuple[str, ...]) -> Listing:

@@ -50,6 +50,10 @@ def update(job: Job) -> Changed:
         raise PcsRefused(f"tag '{names[0]}' does not exist")
     _check_members(job, added)
     beside = job.value("--before") or job.value("--after")
+    if job.has("--before") and job.has("--after"):
+        raise PcsRefused("Cannot specify both --before and --after")
+    if beside is not None and not added:
+        raise PcsRefused("Cannot specify --before or --after without 'add'")
     strangers = [f"'{one}'" for one in gone if one not in found.members]
     known = [f"'{one}'" for one in added if one in found.members]
     if strangers:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from itertools import count
+from itertools import count, takewhile
 from typing import Final
 
 from msgspec.structs import replace
@@ -65,6 +65,17 @@ def score_of(text: str) -> str:
     return text
 
 
+def role_of(text: str | None) -> str | None:
+    """A role by today's name."""
+    if text is None:
+        return None
+    role = ROLES.get(text.lower())
+    if role is None:
+        raise PcsRefused(f"invalid role value '{text}', allowed values are: 'Master', 'Promoted', 'Slave', 'Started', "
+                         "'Stopped', 'Unpromoted'")  # fmt: skip
+    return role
+
+
 def location(job: Job) -> Changed:
     """`constraint location RESOURCE prefers|avoids NODE[=SCORE]…` and `… rule …`."""
     if len(job.words) < 3:
@@ -78,6 +89,8 @@ def location(job: Job) -> Changed:
     wanted: dict[str, str] = {}
     for word in nodes:
         node, equals, given = word.partition("=")
+        if equals and node in _OPTIONS and job.cib.node(NodeId(node)) is None:
+            raise PcsRefused(f"'{node}' is not a node: write NODE=SCORE, or use 'pcs constraint location add'")
         score = score_of(given if equals else INFINITY)
         if verb == "avoids":
             score = score[1:] if score.startswith("-") else f"-{score.lstrip('+')}"
@@ -114,19 +127,21 @@ def _without_same(cib: Cib, resource: ResourceId | None, pattern: str | None, no
 
 
 def add(job: Job) -> Changed:
-    """`constraint location add ID RESOURCE NODE SCORE [resource-discovery=…]`."""
+    """`constraint location add ID RESOURCE NODE [score=]SCORE [resource-discovery=…]`."""
     if len(job.words) < 4:
         raise PcsUsage
-    name, target, node, score, *more = job.words
-    options = pairs(more)
-    unknown = [one for one in options if one != _DISCOVERY]
-    if unknown and not job.is_forced:
-        raise PcsRefused(f"bad option '{unknown[0]}', use --force to override")
+    name, target, node, *more = job.words
+    options = pairs(word if "=" in word or at else f"score={word}" for at, word in enumerate(more))
+    if unknown := sorted(options.keys() - {_DISCOVERY, "role", "score"}):
+        raise PcsRefused(f"bad option '{unknown[0]}'")
+    if "role" in options and not job.is_forced:
+        raise PcsRefused("bad option 'role', use --force to override")
     resource, pattern = _target(job, target)
     old = job.cib.find(name)
     if not isinstance(old, Location):
         check_new_id(job.cib, name, "constraint id")
-    made = _made(name, resource, pattern, node, score_of(score), _discovery(options))
+    made = _made(name, resource, pattern, node, score_of(options.get("score", INFINITY)), _discovery(options))
+    made = replace(made, role=role_of(options.get("role")))
     base = job.cib if old is None else apply(job.cib, (Delete(name),))
     return Changed(_put(_without_same(base, resource, pattern, node), made))
 
@@ -139,20 +154,18 @@ def _discovery(options: dict[str, str]) -> str | None:
 
 
 def remove(job: Job) -> Changed:
-    """`constraint location remove ID`."""
-    if len(job.words) != 1:
+    """`constraint location remove ID…`."""
+    if not job.words:
         raise PcsUsage
-    if not isinstance(job.cib.find(job.words[0]), Location):
-        raise PcsRefused(f"resource location id: {job.words[0]} not found.")
-    return Changed(apply(job.cib, (Delete(job.words[0]),)))
+    if absent := [name for name in job.words if not isinstance(job.cib.find(name), Location)]:
+        raise PcsRefused(f"resource location id: {absent[0]} not found.")
+    return Changed(apply(job.cib, tuple(Delete(name) for name in dict.fromkeys(job.words))))
 
 
 def _read_rule(words: list[str]) -> tuple[dict[str, str], Rule]:
     """The options before a rule, and the rule with its score and role."""
-    options: dict[str, str] = {}
-    while words and words[0].partition("=")[0] in _OPTIONS and "=" in words[0]:
-        options |= pairs(words[:1])
-        words = words[1:]
+    before = list(takewhile(lambda word: "=" in word and word.partition("=")[0] in _OPTIONS, words))
+    options, words = pairs(before), words[len(before) :]
     if not words:
         raise PcsUsage
     if "score" in options and "score-attribute" in options:
@@ -223,7 +236,9 @@ def rule_add(job: Job) -> Changed:
     found = job.cib.find(name)
     if not isinstance(found, Location):
         raise PcsRefused(f"Unable to find constraint: {name}")
-    _, rule = _read_rule(words)
+    options, rule = _read_rule(words)
+    if misplaced := sorted(options.keys() & {"constraint-id", _DISCOVERY}):
+        raise PcsRefused(f"'{misplaced[0]}' belongs to the constraint, and cannot be given for another rule of it")
     known = [rule_id for rule_id, _ in rules_of(found)]
     if rule.id is not None:
         _refuse_used(job.cib, rule.id)

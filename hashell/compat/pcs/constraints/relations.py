@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable
 from typing import Final
 
-from hashell.compat.pcs.constraints.locations import INFINITY, constrained, score_of, without_rule
+from hashell.compat.pcs.constraints.locations import INFINITY, constrained, role_of, score_of, without_rule
 from hashell.compat.pcs.job import Changed, Job, check_new_id, free_id
 from hashell.compat.pcs.line import pairs
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
@@ -23,7 +23,8 @@ KINDS: Final = ("Optional", "Mandatory", "Serialize")
 LOSS: Final = ("fence", "stop", "freeze", "demote")
 _SCORE_WORD: Final = re.compile(r"[+-]?(?:\d+|INFINITY)\Z")
 _TICKET: Final = re.compile(r"[A-Za-z0-9-]{1,63}\Z")
-_ORDER_OPTIONS: Final = ("id", "kind", "require-all", "symmetrical")
+_ORDER_OPTIONS: Final = ("id", "kind", "require-all", "score", "symmetrical")
+_SYMMETRY: Final = {"symmetrical": "symmetrical=true", "nonsymmetrical": "symmetrical=false"}
 _COLOCATION_OPTIONS: Final = ("id", "influence", "node-attribute", "rsc-role", "score", "with-rsc-role")
 
 
@@ -40,16 +41,25 @@ def given(options: dict[str, str], known: Iterable[str], kind: str) -> dict[str,
 def one_of(options: dict[str, str], name: str, values: Iterable[str]) -> str | None:
     """The value of an option that only has these values."""
     value = options.get(name)
-    values = tuple(values)
-    if value is not None and value not in values:
-        raise PcsRefused(f"'{value}' is not a valid {name} value, use {', '.join(f'{one!r}' for one in values)}")
-    return value
+    known = {one.lower(): one for one in values}
+    if value is not None and value.lower() not in known:
+        raise PcsRefused(f"'{value}' is not a valid {name} value, use {', '.join(map(repr, known.values()))}")
+    return None if value is None else known[value.lower()]
 
 
 def truth(options: dict[str, str], name: str) -> bool | None:
     """The value of an option that is true or false."""
     text = one_of(options, name, ("false", "true"))
     return None if text is None else text == "true"
+
+
+def kind_of(options: dict[str, str]) -> str | None:
+    """The kind of an order. Old lines have a score in its place, where 0 means that the order is optional."""
+    if "score" not in options:
+        return one_of(options, "kind", KINDS)
+    if "kind" in options:
+        raise PcsRefused("you cannot specify both kind and score")
+    return "Mandatory" if score_of(options["score"]).strip("+-0") else "Optional"
 
 
 def put_new(job: Job, made: Constraint, is_same: Iterable[Constraint]) -> Changed:
@@ -68,7 +78,7 @@ def name_for(job: Job, options: dict[str, str], generated: str) -> ConstraintId:
 
 def order(job: Job) -> Changed:
     """`constraint order [ACTION] A then [ACTION] B [kind=…]`."""
-    words = list(job.words)
+    words = [_SYMMETRY.get(word, word) if job.cib.find(word) is None else word for word in job.words]
     if words.count("then") > 1:
         raise PcsUsage(
             "Multiple 'then's cannot be specified. Use 'pcs constraint order set' for more than two resources."
@@ -80,16 +90,16 @@ def order(job: Job) -> Changed:
     first_action, first = _acting(words[:at])
     then_action, then = _acting(words[at + 1 : end])
     options = given(pairs(words[end:]), _ORDER_OPTIONS, "order")
-    kind = one_of(options, "kind", KINDS)
+    kind, score = kind_of(options), options.get("score")
     made = Order(
-        id=name_for(job, options, f"order-{first}-{then}-{kind or 'mandatory'}"),
+        id=name_for(job, options, f"order-{first}-{then}-{score or kind or 'mandatory'}"),
         first=constrained(job, first),
         then=constrained(job, then),
         first_action=first_action,
         then_action=then_action,
         kind=kind,
         symmetrical=truth(options, "symmetrical"),
-        options=(("require-all", options["require-all"]),) if truth(options, "require-all") is not None else (),
+        options=(("require-all", options["require-all"].lower()),) if truth(options, "require-all") is not None else (),
     )
 
     def meaning(one: Order) -> tuple[object, ...]:
@@ -145,7 +155,10 @@ def colocation(job: Job) -> Changed:
     # Only a score that stands alone shows in the id.
     typed = score_of(words.pop(0)) if words and "=" not in words[0] else None
     options = given(pairs(words), _COLOCATION_OPTIONS, "colocation")
-    roles = [_role(options.get(name)) for name in ("rsc-role", "with-rsc-role")]
+    roles = [role_of(options.get(name)) for name in ("rsc-role", "with-rsc-role")]
+    for word, option in ((role, roles[0]), (with_role, roles[1]), (typed, options.get("score"))):
+        if word and option and word != option:
+            raise PcsRefused(f"'{word}' and '{option}' contradict each other")
     more = tuple((name, options[name]) for name in ("node-attribute", "influence") if name in options)
     made = Colocation(
         id=name_for(job, options, f"colocation-{resource}-{other}-{typed or INFINITY}"),
@@ -165,16 +178,6 @@ def colocation(job: Job) -> Changed:
         if isinstance(one, Colocation) and one.resource and meaning(one) == meaning(made)
     )  # fmt: skip
     return put_new(job, made, same)
-
-
-def _role(text: str | None) -> str | None:
-    if text is None:
-        return None
-    role = ROLES.get(text.lower())
-    if role is None:
-        raise PcsRefused(f"invalid role value '{text}', allowed values are: 'Master', 'Promoted', 'Slave', 'Started', "
-                         "'Stopped', 'Unpromoted'")  # fmt: skip
-    return role
 
 
 def colocation_remove(job: Job) -> Changed:

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
+from msgspec.structs import replace
+
 from hashell.compat.pcs.constraints.locations import constrained, score_of
 from hashell.compat.pcs.constraints.relations import (
     ACTIONS,
@@ -59,8 +61,8 @@ def _set(job: Job, words: tuple[str, ...]) -> ResourceSet:
     )
 
 
-def _plain(sets: tuple[ResourceSet, ...]) -> list[tuple[str, ...]]:
-    return [tuple(one.members) for one in sets]
+def _plain(sets: tuple[ResourceSet, ...]) -> list[ResourceSet]:
+    return [replace(one, id=None, role=one.role and ROLES.get(one.role.lower())) for one in sets]
 
 
 def order(job: Job) -> Changed:

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Sequence
 from itertools import pairwise
 from typing import Final
 
+from hashell.compat.pcs.job import free_name
 from hashell.compat.pcs.line import pairs
 from hashell.compat.pcs.refusal import PcsRefused
 from hashelld.cib.document import Cib
@@ -26,7 +27,7 @@ OPTIONS: Final = (
     "record-pending", "role", "start-delay", "timeout",
 )  # fmt: skip
 _ON_FAIL: Final = ("block", "demote", "fence", "ignore", "restart", "restart-container", "standby", "stop")
-_LEVEL: Final = "OCF_CHECK_LEVEL"
+LEVEL: Final = "OCF_CHECK_LEVEL"
 
 Options = dict[str, str]
 
@@ -130,7 +131,7 @@ def _as_options(action: AdvisedAction) -> Options:
     advised = {"name": action.name, "interval": interval, "timeout": action.timeout}
     advised["start-delay"] = action.start_delay
     if action.depth not in ("", "0"):
-        advised[_LEVEL] = action.depth
+        advised[LEVEL] = action.depth
     role = ROLES.get(action.role.lower(), action.role)
     return {name: value for name, value in {**advised, "role": role}.items() if value}
 
@@ -159,15 +160,15 @@ def operation(resource: str, options: Options, taken: Iterable[str] = ()) -> Ope
     """An operation with the id that pcs gives it."""
     interval = options.get("interval") or interval_of(options["name"])
     chosen = options.get("id") or f"{resource}-{options['name']}-interval-{interval}"
-    used, at = set(taken), 0
-    while (name := f"{chosen}-{at}" if at else chosen) in used:
-        at += 1
-    kept = {key: value for key, value in options.items() if key not in ("name", "id", _LEVEL) and value}
-    level = options.get(_LEVEL)
+    name = free_name(chosen, set(taken))
+    if options.get("id") not in (None, "", name):
+        raise PcsRefused(f"id '{chosen}' is already in use, please specify another one")
+    kept = {key: value for key, value in options.items() if key not in ("name", "id", LEVEL) and value}
+    level = options.get(LEVEL)
     return Operation(
         name=options["name"],
         options=tuple(NvPair(key, value) for key, value in {"interval": interval, **kept}.items()),
-        params=(AttributeSet((NvPair(_LEVEL, level),)),) if level else (),
+        params=(AttributeSet((NvPair(LEVEL, level),)),) if level else (),
         id=name,
     )
 

@@ -9,7 +9,7 @@ from hashell.compat.pcs.job import Job
 from hashell.compat.pcs.refusal import PcsRefused
 from hashell.compat.pcs.resources.actions import unknown_options
 from hashelld.model.metadata import AdvisedAction, Metadata
-from hashelld.model.resource import Agent
+from hashelld.model.resource import Agent, Primitive, pairs_of
 from hashelld.model.wording import by_count
 
 
@@ -108,6 +108,18 @@ def check_parameters(job: Job, known: Metadata | None, given: Mapping[str, str],
         wrong.append(f"required {kind} {options} {listed} {verb} missing, use --force to override")
     if wrong:
         raise PcsRefused(*wrong)
+
+
+def validated(job: Job, resource: Primitive, known: Metadata | None) -> tuple[str, ...]:
+    """`--agent-validation`: refuse what the agent's own check objects to. With --force, return it as a warning."""
+    can_check = known is not None and any(one.name == "validate-all" for one in known.actions)
+    if not (job.has("--agent-validation") and can_check) or resource.agent is None:
+        return ()
+    values = {one.name: one.value or "" for one in pairs_of(resource.params)}
+    objection = job.validate(resource.agent, resource.id, values)
+    if objection and not job.is_forced:
+        raise PcsRefused(f"Validation result from agent (use --force to override):\n  {objection}")
+    return (f"Validation result from agent: {objection}",) if objection else ()
 
 
 def _current(known: Metadata) -> list[str]:

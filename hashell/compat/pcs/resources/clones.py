@@ -5,9 +5,8 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from hashell.compat.pcs.job import Changed, Job, as_id, check_new_id, free_id, is_device, resource_in
-from hashell.compat.pcs.line import pairs
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
-from hashell.compat.pcs.resources.creating import attributes, clone_meta, suffix
+from hashell.compat.pcs.resources.creating import attributes, read_clone, suffix
 from hashell.compat.pcs.resources.removing import without
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.edit import Put, apply
@@ -29,7 +28,7 @@ def promotable(job: Job) -> Changed:
 def master(job: Job) -> Changed:
     """`resource master [CLONE] ID [NAME=VALUE…]`, as in pcs 0.9: the name of the clone comes first."""
     words = job.words
-    has_name = len(words) > 1 and "=" not in words[1]
+    has_name = len(words) > 1 and "=" not in words[1] and words[1] != "meta"
     return _cloned(replace(job, words=(words[1], words[0], *words[2:])) if has_name else job, "master")
 
 
@@ -37,8 +36,7 @@ def _cloned(job: Job, keyword: str) -> Changed:
     if not job.words:
         raise PcsUsage
     name, *rest = job.words
-    wanted = rest.pop(0) if rest and "=" not in rest[0] and rest[0] != "meta" else ""
-    meta = clone_meta(pairs(rest[1:] if rest[:1] == ["meta"] else rest), keyword)
+    wanted, meta = read_clone(rest, keyword)
     found, owner = resource_in(job.cib, name), job.cib.parent_of(name)
     if found is None:
         raise PcsRefused(f"unable to find group or resource: {name}")

@@ -13,12 +13,11 @@ from hashelld.cib.references import referrers
 from hashelld.model.resource import Bundle, Clone, Group, Primitive
 
 
-def into_group(cib: Cib, name: str, members: tuple[str, ...], job: Job) -> Cib:
-    """Put resources into a group, which is created if it does not exist; `--before` and `--after` say where."""
+def into_group(cib: Cib, name: str, members: tuple[str, ...], before: str | None, after: str | None) -> Cib:
+    """Put resources into a group, which is created if it does not exist; `before` or `after` says where."""
     found = cib.find(name)
     if found is not None and not isinstance(found, Group):
         raise PcsRefused(f"'{name}' is not a group")
-    before, after = job.value("--before"), job.value("--after")
     if before is not None and after is not None:
         raise PcsRefused("you cannot specify both --before and --after")
     beside = before if before is not None else after
@@ -62,7 +61,8 @@ def add(job: Job) -> Changed:
         wrong.append(f"Resources specified more than once: {', '.join(twice)}")
     if wrong:
         raise PcsRefused(*wrong)
-    return Changed(into_group(_taken_out(job.cib, name, frozenset(members)), name, tuple(members), job))
+    cib = _taken_out(job.cib, name, frozenset(members))
+    return Changed(into_group(cib, name, tuple(members), job.value("--before"), job.value("--after")))
 
 
 def _taken_out(cib: Cib, target: str, members: frozenset[str]) -> Cib:

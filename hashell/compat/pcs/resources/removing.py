@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from hashell.compat.pcs.job import Changed, Job, resource_in
+from hashell.compat.pcs.job import Changed, Job, Own, Reply, resource_in
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashelld.cib.document import Cib, Object, key_of
 from hashelld.cib.references import children_of
@@ -91,17 +91,38 @@ def doomed_with(cib: Cib, name: str) -> Gone:
     return frozenset(gone)
 
 
-def delete(job: Job) -> Changed:
-    """`resource delete ID` and `stonith delete ID`."""
-    if len(job.words) != 1:
+def delete(job: Job) -> Reply:
+    """`resource delete ID…` and `stonith delete ID…`.
+
+    What runs is stopped first: without its configuration, the cluster would not know in which order to stop it.
+    """
+    deleted = _deleted(job)
+    if not job.is_live or job.is_forced or job.has("--no-stop"):
+        return deleted
+    running = _running(job)
+    advice = f"Unable to stop: {', '.join(running)} before deleting (re-run with --force to force deletion)"
+    return Own((("resource", "stop", *running, "--wait"),), then=_deleted, otherwise=advice) if running else deleted
+
+
+def _running(job: Job) -> list[str]:
+    """The resources of the line that the cluster has to stop."""
+    from hashell.compat.pcs.resources.foresight import nodes_of
+
+    return [name for name in dict.fromkeys(job.words) if nodes_of(job.view(), name)]
+
+
+def _deleted(job: Job) -> Changed:
+    if not job.words:
         raise PcsUsage
-    name = job.words[0]
-    if resource_in(job.cib, name) is None:
-        raise PcsRefused(f"Resource '{name}' does not exist.")
-    gone = doomed_with(job.cib, name)
-    tags = [one.id for one in job.cib.objects if isinstance(one, Tag) and gone & set(one.members)]
-    if tags:
-        listed = ", ".join(f"'{tag}'" for tag in tags)
-        which = by_count(len(tags), "tag")
-        raise PcsRefused(f"Unable to remove resource '{name}' because it is referenced in the {which}: {listed}")
-    return Changed(without(job.cib, gone))
+    if absent := [f"Resource '{name}' does not exist." for name in job.words if resource_in(job.cib, name) is None]:
+        raise PcsRefused(*absent)
+    cib = job.cib
+    for name in job.words:
+        gone = doomed_with(cib, name)
+        tags = [one.id for one in cib.objects if isinstance(one, Tag) and gone & set(one.members)]
+        if tags:
+            listed = ", ".join(f"'{tag}'" for tag in tags)
+            which = by_count(len(tags), "tag")
+            raise PcsRefused(f"Unable to remove resource '{name}' because it is referenced in the {which}: {listed}")
+        cib = without(cib, gone)
+    return Changed(cib)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from hashell.compat.pcs.job import AnyResource, Changed, Job, resource_in
+from hashell.compat.pcs.job import AnyResource, Changed, Job, Reply, Shown, own, resource_in
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashell.compat.pcs.resources.values import members, put, with_values
 from hashelld.cib.document import Cib
@@ -39,15 +39,61 @@ def _with_meta(cib: Cib, names: list[str], name: str, value: str) -> Cib:
     return cib
 
 
-def disable(job: Job) -> Changed:
-    """`resource disable ID…`."""
-    return Changed(_with_meta(job.cib, [found.id for found in _named(job)], _ROLE, "Stopped"))
+def disable(job: Job) -> Reply:
+    """`resource disable ID… [--safe [--no-strict] | --simulate] [--brief]`."""
+    if job.has("--safe") and job.has("--simulate"):
+        raise PcsRefused("'--simulate' cannot be used with '--safe'")
+    if job.has("--safe") or job.has("--no-strict") or job.has("--simulate"):
+        return _foreseen(job)
+    if job.has("--brief"):
+        raise PcsRefused("'--brief' cannot be used without '--simulate' or '--safe'")
+    return stop(job)
+
+
+def safe_disable(job: Job) -> Reply:
+    """`resource safe-disable ID…`: `disable --safe`, unless --force is given."""
+    if not job.is_forced:
+        return _foreseen(job)
+    if job.has("--no-strict") or job.has("--simulate"):
+        raise PcsRefused("'--force' cannot be used with '--no-strict', '--simulate'")
+    return stop(job)
+
+
+def stop(job: Job) -> Changed:
+    """`stonith disable ID…`, and `resource disable ID…` without options."""
+    names = [found.id for found in _named(job)]
+    return Changed(_with_meta(job.cib, [*names], _ROLE, "Stopped"), expected=dict.fromkeys(names, False))
+
+
+def _foreseen(job: Job) -> Reply:
+    """Show what a stop would do; or stop, if it affects no other resource."""
+    from hashell.compat.pcs.resources.foresight import effect_of, with_members
+
+    if job.is_file:
+        raise PcsRefused("'--safe', '--no-strict' and '--simulate' need a cluster: they cannot be used with '-f'")
+    if job.has("--simulate") and job.has("--wait"):
+        raise PcsRefused("Only one of '--simulate', '--wait' can be used")
+    stopped = stop(job)
+    preview = ("resource", "stop", *stopped.expected, "--dry-run")
+    if job.has("--simulate") and not job.has("--brief"):
+        return own(*preview)
+    effect = effect_of(job.view(), stopped.cib)
+    affected = effect.lost if job.has("--no-strict") else effect.touched
+    others = sorted(affected - with_members(job.cib, stopped.expected))
+    if job.has("--simulate"):
+        return Shown("\n".join(others))
+    if others:
+        advice = "" if job.has("--brief") else f"\nTo see it: hashell {' '.join(preview)}"
+        names = ", ".join(map(repr, others))
+        raise PcsRefused(f"Disabling specified resources would have an effect on these resources: {names}{advice}")
+    return stopped
 
 
 def enable(job: Job) -> Changed:
     """`resource enable ID…`: also what contains the resource, or is the only thing in it, may start again."""
-    names = [name for found in _named(job) for name in _to_enable(job.cib, found)]
-    return Changed(_with_meta(job.cib, names, _ROLE, ""))
+    named = _named(job)
+    names = [name for found in named for name in _to_enable(job.cib, found)]
+    return Changed(_with_meta(job.cib, names, _ROLE, ""), expected={found.id: True for found in named})
 
 
 def _to_enable(cib: Cib, resource: AnyResource) -> list[str]:

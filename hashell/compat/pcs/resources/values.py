@@ -16,7 +16,7 @@ from hashelld.cib.document import Cib, Object
 from hashelld.cib.edit import Delete, Put, apply
 from hashelld.model.administration import Alert
 from hashelld.model.metadata import Metadata
-from hashelld.model.resource import AttributeSet, Group, Operation, Primitive, Tag, pairs_of, with_value
+from hashelld.model.resource import AttributeSet, Group, Operation, Primitive, Tag, pairs_of, value_of, with_value
 
 
 _WHOLE: Final = re.compile(r"-?\d+\Z")
@@ -57,9 +57,12 @@ def update(job: Job) -> Changed:
     if isinstance(found, Group):
         raise PcsRefused(f"Unable to find resource: {name} (it is a group: use 'pcs resource meta')")
     if not isinstance(found, Primitive):
+        if "op" in given:
+            raise PcsRefused("op settings must be changed on base resource, not the clone")
         # What is given for a clone or a bundle are its meta attributes.
         return Changed(put(job.cib, replace(found, meta=with_values(found.meta, {**params, **meta}))))
     kind = "stonith" if is_device(found) else "resource"
+    known = None
     if found.agent is not None and params:
         known, _ = agents.described(job, found.agent) if job.is_forced else (job.agents.metadata(found.agent), ())
         set_ = {name: value for name, value in params.items() if value}
@@ -77,7 +80,7 @@ def update(job: Job) -> Changed:
         meta=with_values(found.meta, meta),
         operations=_operations(found, typed),
     )
-    return Changed(put(job.cib, changed))
+    return Changed(put(job.cib, changed), agents.validated(job, changed, known))
 
 
 def _refuse_emptied(job: Job, known: Metadata | None, primitive: Primitive, emptied: list[str], kind: str) -> None:
@@ -163,7 +166,9 @@ def operation_add(job: Job) -> Changed:
     found = job.cib.find(name)
     if not isinstance(found, Primitive):
         raise PcsRefused(f"Unable to find resource: {name}")
-    wanted = actions.check([{**pairs(rest), "name": action}], None, is_forced=job.is_forced)[0]
+    if "=" in action:
+        raise PcsRefused(f"{action} does not appear to be a valid operation action")
+    wanted = actions.check([pairs((*rest, f"name={action}"))], None, is_forced=job.is_forced)[0]
     taken = [actions.id_of(name, one) for one in found.operations]
     made = actions.operation(name, wanted, taken)
     _refuse_second(job, found, made)
@@ -183,12 +188,20 @@ def _refuse_equal(primitive: Primitive, others: Iterable[Operation], made: Opera
 
 def _refuse_second(job: Job, primitive: Primitive, made: Operation) -> None:
     _refuse_equal(primitive, primitive.operations, made)
-    same = [one for one in primitive.operations if (one.name, one.option("role")) == (made.name, made.option("role"))]
+    same = [one for one in primitive.operations if _purpose(one) == _purpose(made)]
     if same and not job.is_forced:
         listed = "\n".join(_described(one) for one in same)
         raise PcsRefused(
             f"operation {made.name} already specified for {primitive.id}, use --force to override:\n{listed}"
         )
+
+
+def _purpose(operation: Operation) -> tuple[str | None, ...]:
+    """Monitors are not the same if they differ in their role or in how deep they check."""
+    if operation.name != actions.MONITOR:
+        return (operation.name,)
+    role = (operation.option("role") or "Started").lower()
+    return operation.name, actions.ROLES.get(role), value_of(operation.params, actions.LEVEL)
 
 
 def _described(operation: Operation) -> str:
@@ -219,7 +232,8 @@ def operation_remove(job: Job) -> Changed:
 
 
 def _has(operation: Operation, wanted: Mapping[str, str]) -> bool:
-    return all(operation.option(name) == value for name, value in wanted.items())
+    known = {one.name: one.value for one in (*operation.options, *pairs_of(operation.params))}
+    return all(known.get(name) == value for name, value in wanted.items())
 
 
 def members(cib: Cib, resource: AnyResource) -> list[Primitive]:

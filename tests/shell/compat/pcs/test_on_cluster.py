@@ -20,7 +20,7 @@ OWN = "hashell's own command: "
     ("line", "own"),
     [
         ("resource ban web node1", "resource ban web node1"),
-        ("resource move web node2", "resource move web node2"),
+        ("resource move web node2", "resource move web node2 --wait"),
         ("resource move-with-constraint web node2", "resource move web node2 --keep"),
         ("resource cleanup web node=node1", "resource cleanup web node1"),
         ("resource refresh", "resource refresh"),
