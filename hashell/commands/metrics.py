@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Iterator
 from importlib.resources import files
 from typing import Annotated, Final
@@ -51,7 +52,7 @@ def metrics(session: Session, *, listen: Address = "", rules: Rules = False, das
     if not session.client.has_cluster:
         raise Refused("metrics needs a running cluster, not a file")
     if not listen:
-        return Listing(text=exposition(_all(session)).rstrip("\n"), language="text")
+        return Listing(text=exposition(_all(session, time.monotonic())).rstrip("\n"), language="text")
     from hashell.monitoring.exporter import parse_address, serve
 
     serve(parse_address(listen), lambda: current(session))
@@ -64,15 +65,16 @@ def _file(name: str) -> Outcome:
 
 def current(session: Session) -> str:
     """The metrics; without an answer from the cluster, only that it is down."""
+    began_s = time.monotonic()
     session.forget()
     try:
         session.ask(GetStatus(), _PATIENCE_MS)
-        return exposition(_all(session))
+        return exposition(_all(session, began_s))
     except HashellError:
-        return exposition([up(is_up=False), _scraped(is_done=False)])
+        return exposition([up(is_up=False), *_scraped(began_s, is_done=False)])
 
 
-def _all(session: Session) -> Iterator[Metric]:
+def _all(session: Session, began_s: float) -> Iterator[Metric]:
     found, cib = report(session, is_thorough=True), session.applied().cib
     history = session.expect(GetHistory(limit=_NEWEST, with_incidents=True), HistoryIs)
     changed_ms = _changed_ms(history) or _changed_ms(session.expect(GetHistory(limit=_ALL), HistoryIs))
@@ -80,7 +82,7 @@ def _all(session: Session) -> Iterator[Metric]:
     yield from own_metrics(found)
     yield from finding_metrics(found.findings)
     yield from incident_metrics(history.incidents or ())
-    yield _scraped(is_done=True)
+    yield from _scraped(began_s, is_done=True)
 
 
 def _changed_ms(history: HistoryIs) -> int:
@@ -88,6 +90,11 @@ def _changed_ms(history: HistoryIs) -> int:
     return max((entry.at_ms for entry in history.entries if entry.kind == "commit"), default=0)
 
 
-def _scraped(*, is_done: bool) -> Metric:
-    samples = tuple(({"collector": name}, is_done) for name in ("pacemaker", "corosync"))
-    return Metric("ha_cluster_scrape_success", "Did the cluster answer?", samples)
+def _scraped(began_s: float, *, is_done: bool) -> Iterator[Metric]:
+    """One look at the cluster serves both collectors of ha_cluster_exporter, so both have the same figures."""
+    for name, help_, value in (
+        ("success", "Did the cluster answer?", is_done),
+        ("duration_seconds", "How long it took to ask the cluster", round(time.monotonic() - began_s, 6)),
+    ):
+        samples = tuple(({"collector": collector}, value) for collector in ("pacemaker", "corosync"))
+        yield Metric(f"ha_cluster_scrape_{name}", help_, samples)

@@ -101,6 +101,7 @@
     clearTimeout(timer);
     if (document.documentElement.classList.contains("live")) return;
     document.documentElement.classList.add("live");
+    if (find("live").textContent) say("The page is current again."); // It is empty until the first answer.
     find("live").textContent = "live";
   }
 

@@ -95,6 +95,7 @@ def test_resources_have_their_states_and_those_that_make_sense_come_first():
 
 
 def test_a_rule_begins_with_a_condition():
+    assert first("location l web ru", 2) == ["rule"]
     assert first("location l web rule 100: ", 5) == ["#uname", "defined", "not_defined", "date", "rack"]
     assert first("location l web rule 100: #uname eq ", 3) == ["node1", "node2", "node3"]
 

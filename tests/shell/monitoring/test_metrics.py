@@ -226,3 +226,11 @@ def test_without_a_daemon_the_metrics_say_so():
     found = samples(current(Session(Gone(), patience=Hasty())))
     assert value(found, "hashell_up") == 0
     assert value(found, "ha_cluster_scrape_success", collector="pacemaker") == 0
+    assert value(found, "ha_cluster_scrape_duration_seconds", collector="pacemaker") > 0
+
+
+@pytest.mark.parametrize("collector", ["pacemaker", "corosync"])
+def test_each_collector_tells_its_success_and_duration(collector: str):
+    found = measured(Shell())
+    assert value(found, "ha_cluster_scrape_success", collector=collector) == 1
+    assert value(found, "ha_cluster_scrape_duration_seconds", collector=collector) > 0

@@ -256,3 +256,6 @@ def test_a_page_says_since_when_it_is_not_current(window: Window, cluster: DemoC
     page.get_by_text("as node2 sees it").first.wait_for()  # The page of a demo goes on while any daemon answers.
     cluster.kill(cluster.nodes[1])
     page.locator("#live", has_text="NOT CURRENT since").wait_for()
+    page.locator("#told[role=status]", has_text="NOT CURRENT since").wait_for(state="attached")
+    cluster.boot(cluster.nodes[1])
+    page.locator("#told[role=status]", has_text="The page is current again.").wait_for(state="attached")
