@@ -32,8 +32,15 @@ def absent(facts: Facts) -> Iterator[Finding]:
             text = f"{node.node} {state}. {_wait(takeover, facts.status.wall_ms)}"
             label = "SILENT" if takeover.waits_for == RESTART_GRACE else "LOST"
             yield Finding(WARNING, "node", label, text, node=node.node, advice=_UNHEARD)
-        elif node.state in _ABSENT:
+        elif node.state in _ABSENT and not _is_unused(facts, node):
             yield _absent(facts, node, links.get(node.node))
+
+
+def _is_unused(facts: Facts, node: NodeLine) -> bool:
+    """Is it a remote node that hashelld does not know? Another finding tells that."""
+    found = facts.cib.node(node.node)
+    is_known = any(link.node == node.node for link in facts.status.links)
+    return facts.view.is_of_hashelld and found is not None and found.kind == "remote" and not is_known
 
 
 def _lost(node: NodeLine) -> str:

@@ -169,7 +169,16 @@ def _quorum(report: StatusReport, cib: Cib) -> Iterator[Metric]:
         ),
     )
     silent = sum(link.presence in ("suspect", "lost") for link in status.links)
-    yield Metric(f"{_PREFIX}_corosync_ring_errors", "Nodes that are not heard", (({}, silent),))
+    links = () if status.setup is None else status.setup.links
+    silent += sum(bool(link.silent) for link in links)
+    help_ = "Nodes that are not heard, and links over which a node is not heard"
+    yield Metric(f"{_PREFIX}_corosync_ring_errors", help_, (({}, silent),))
+    ring = {"ring_id": str(status.epoch), "node_id": node_numbers(cib, own)[own]} if links else {}
+    yield Metric(
+        f"{_PREFIX}_corosync_rings",
+        "The links of this node; always 1",
+        tuple(({**ring, "number": str(at), "address": link.address}, 1) for at, link in enumerate(links)),
+    )
     disks = (mode.removeprefix(_DISK_MODE).split()[0] for mode in quorum.modes if mode.startswith(_DISK_MODE))
     state = "unhealthy" if quorum.disk else "healthy"
     yield Metric(

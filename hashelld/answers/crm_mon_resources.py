@@ -11,6 +11,7 @@ from hashelld.answers.crm_mon_display import Display
 from hashelld.answers.crm_mon_xml import format_agent, is_there
 from hashelld.answers.roles import failed_role, is_monitoring, shown_role
 from hashelld.model.ids import NodeId
+from hashelld.model.resource import Bundle
 from hashelld.model.wording import counted
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
@@ -115,7 +116,8 @@ def _primitive(situation: Situation, item: Item, *, names_nodes: bool) -> str:
     where = f" {nodes[0]}" if len(nodes) == 1 else f" {bracketed(nodes)}" if nodes else ""
     name = item.base_id if item.is_anonymous else item.id
     state = f"{'ORPHANED ' if item.is_removed else ''}{role}{where}{in_brackets(_notes(situation, item, nodes))}"
-    return f"{name}\t({format_agent(item.agent)}):\t {state}"
+    agent = "bundle" if isinstance(item.source, Bundle) else format_agent(item.agent)
+    return f"{name}\t({agent}):\t {state}"
 
 
 def _notes(situation: Situation, item: Item, shown_nodes: list[NodeId]) -> list[str]:

@@ -8,7 +8,16 @@ import msgspec
 from msgspec.structs import replace
 
 from hashell.configuration.lifetimes import NodeFor, Wish, end_of, read_wish, until
-from hashell.configuration.objects import CLI_BAN, CLI_PREFER, carry_out, leftovers_of, node_of, resource_of, settle
+from hashell.configuration.objects import (
+    CLI_BAN,
+    CLI_PREFER,
+    carry_out,
+    check_runnable,
+    leftovers_of,
+    node_of,
+    resource_of,
+    settle,
+)
 from hashell.errors import Failed, Refused, Usage
 from hashell.grammar.kinds import NodeRef, ResourceRef, Wait, flag
 from hashell.grammar.registry import command
@@ -18,6 +27,7 @@ from hashell.status.overview import active_nodes, whereabouts
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, Edit, Put, apply
 from hashelld.cib.resources import promoted_max_of
+from hashelld.cib.unsupported import obstacles
 from hashelld.model.constraint import Location
 from hashelld.model.history import Role
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
@@ -80,6 +90,8 @@ def resource_move(
     """
     cib = session.applied().cib
     resource_of(cib, resource)
+    if resource in obstacles(cib):
+        check_runnable(session, cib, resource)
     wish = _one(session, node)
     moved = _Moved(resource, Role.PROMOTED if _is_switchover(session, resource, wish) else None)
     if not wish.nodes:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from hashelld.cib.document import RSC_DEFAULTS
+from hashelld.cib.unsupported import unsupported
 from hashelld.model.device import FENCING_DEVICE, PROVIDES, is_unfencing
 from hashelld.model.ids import ResourceId
 from hashelld.model.resource import (
@@ -18,7 +19,7 @@ from hashelld.model.resource import (
     Template,
     value_of,
 )
-from hashelld.model.unsupported import never_run
+from hashelld.model.unsupported import Unsupported, never_run
 from hashelld.policy.attributes import META_SUFFIX, UTILIZATION_SUFFIX
 from hashelld.policy.rules import Facts
 from hashelld.policy.settings import span_ms
@@ -108,7 +109,7 @@ class Builder:
         if item.is_remote_connection:
             self.read_reconnect(item)
         if source.id in self.situation.obstacles:
-            _block(item, self.situation.obstacles[source.id])
+            _block(item, unsupported(self.situation.cib)[source.id])
         return item
 
     def add_blocked_bundle(self, source: Bundle) -> None:
@@ -116,7 +117,7 @@ class Builder:
         item = self.new(source.id, Kind.PRIMITIVE, None, self.meta_of(source.meta, None, None))
         item.source = source
         self.settle(item)
-        _block(item, self.situation.obstacles[source.id])
+        _block(item, unsupported(self.situation.cib)[source.id])
         self.situation.top.append(item)
         if isinstance(child := self.resources.get(source.child or ""), Primitive):
             self.add_top(child)
@@ -244,8 +245,6 @@ class Builder:
 
     def _counted(self) -> set[str]:
         found = {str(node.id) for node in self.situation.nodes if not node.is_remote}
-        if self.situation.view.is_of_hashelld:
-            return found.union(node.id for node in self.situation.cib.nodes if node.kind != "remote")
         found.update(node.id for node in self.situation.cib.nodes)
         for resource in self.resources.values():
             if isinstance(resource, Primitive):
@@ -301,8 +300,8 @@ class Builder:
         return is_fabric or is_unfencing(value_of(resource.meta, PROVIDES))
 
 
-def _block(item: Item, obstacle: str) -> None:
+def _block(item: Item, row: Unsupported) -> None:
     """Keep an item stopped. Its recurring operations go, because some would also run where it is stopped."""
-    item.obstacle = item.stays_stopped = obstacle
+    item.obstacle, item.stays_stopped = row.text, row.reason
     item.target = Stage.STOPPED
     item.ops = {key: op for key, op in item.ops.items() if not op.interval_ms}

@@ -15,6 +15,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from hashell.commands.metrics import current
 from hashell.errors import Unreachable, Usage
@@ -26,6 +27,8 @@ from hashell.session import Session
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import Incident
 from hashelld.wire import client as wire
+from hashelld.wire.log import Electorate
+from hashelld.wire.setup import Link, Setup, Timers
 from tests.shell.memory import MemoryClient, Shell
 from tests.shell.patience import Hasty
 
@@ -234,3 +237,13 @@ def test_each_collector_tells_its_success_and_duration(collector: str):
     found = measured(Shell())
     assert value(found, "ha_cluster_scrape_success", collector=collector) == 1
     assert value(found, "ha_cluster_scrape_duration_seconds", collector=collector) > 0
+
+
+def test_links_are_rings_and_a_broken_one_is_an_error():
+    shell = Shell()
+    links = (Link(address="10.0.0.1"), Link(address="10.0.1.1", silent=(NodeId("node2"),)))
+    setup = Setup(electorate=Electorate(votes={}), timers=Timers(deadtime_ms=600, election_ms=100), links=links)
+    shell.client.status = replace(shell.client.status, setup=setup)
+    found = measured(shell)
+    assert value(found, "ha_cluster_corosync_rings", number="1", address="10.0.1.1", node_id="1") == 1
+    assert value(found, "ha_cluster_corosync_ring_errors") == 1

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import pytest
 
 from hashell.compat.pacemaker.cluster import LiveCluster
@@ -54,6 +56,7 @@ def test_every_row_is_harmless_and_explained(row: Unsupported, text: str) -> Non
     for line in ("verify", "status", "cluster health", "check", *(("resource why it",) * (row is not REMOTE_NODE))):
         assert row.reason in told(trial, line), line
     assert row.text in answered(LiveCluster(session_on(trial)), "crm_mon", ("-1",)).out
+    assert "OFFLINE" not in told(trial, "status")
     assert "Unknown" not in told(trial, "resource status")
     assert session_on(trial).status().phase == "idle"
 
@@ -92,7 +95,9 @@ def test_a_cloned_stack_for_gfs2_runs_nothing_but_what_comes_before_it() -> None
     assert "the lock manager DLM" in told(trial, "resource why stacks")
 
 
-@pytest.mark.parametrize("line", ["resource start it", "resource start it --wait", "resource restart it"])
+@pytest.mark.parametrize(
+    "line", ["resource start it", "resource start it --wait", "resource restart it", "resource move it n1"]
+)
 @pytest.mark.parametrize("text", [REMOTE, INSIDE])
 def test_it_cannot_be_started(text: str, line: str) -> None:
     trial = bringing(text)
@@ -107,6 +112,39 @@ def test_its_agent_is_not_run_by_hand(line: str) -> None:
 def test_a_commit_that_waits_does_not_end_well() -> None:
     with pytest.raises(Failed, match="dlm is not running: hashelld cannot run the lock manager"):
         run_line(session_on(Trial(), force=True), "configure primitive dlm ocf:pacemaker:controld --wait")
+
+
+XML = '<primitive id="it" class="ocf" provider="pacemaker" type="remote"/>'
+
+
+@pytest.mark.parametrize(
+    "words", [("--create", "--scope", "resources"), ("--modify", "--allow-create", "-o", "resources")]
+)
+def test_cibadmin_needs_force_for_it(words: tuple[str, ...]) -> None:
+    trial = Trial()
+    line = (*words, "--xml-text", XML)
+    refused = answered(LiveCluster(session_on(trial, force=True)), "cibadmin", line)
+    assert (refused.code != 0, CONNECTION.reason in refused.err) == (True, True)
+    assert session_on(trial).cib().find("it") is None
+    forced = answered(LiveCluster(session_on(trial, force=True)), "cibadmin", (*line, "--force"))
+    assert (forced.code, CONNECTION.reason in forced.err) == (0, True)
+    assert session_on(trial).cib().find("it") is not None
+
+
+def test_pcs_and_load_need_force_for_it(tmp_path: Path) -> None:
+    trial, file = Trial(), tmp_path / "cib.xml"
+    document = answered(LiveCluster(session_on(trial)), "cibadmin", ("--query",)).out
+    file.write_text(document.replace("</resources>", f"{XML}</resources>"))
+    for line in (
+        f"pcs cluster cib-push {file}",
+        f"configure load update {file}",
+        f"configure load replace {file} --dry-run",
+    ):
+        answer = told(trial, line)
+        assert (answer.startswith("error"), CONNECTION.reason in answer) == (True, True), answer
+    assert session_on(trial).cib().find("it") is None
+    assert CONNECTION.reason in told(trial, f"pcs cluster cib-push {file} --force")
+    assert session_on(trial).cib().find("it") is not None
 
 
 def test_a_preview_tells_the_reason() -> None:
