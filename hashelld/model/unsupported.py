@@ -60,7 +60,7 @@ CONNECTION: Final = Unsupported(
     advice=_JOIN,
 )
 BUNDLE: Final = Unsupported(
-    handling=Handling.REFUSED,
+    handling=Handling.BLOCKED,
     reason="hashelld cannot run a bundle or the resource inside it",
     advice="use ocf:heartbeat:podman or ocf:heartbeat:docker for the container",
 )

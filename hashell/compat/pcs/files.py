@@ -89,7 +89,7 @@ def push(job: Job) -> Reply:
     if not scope:
         _refuse_new_file(job, path)
     if scope in ("", _CONFIGURATION):
-        return own("configure", "load", "replace", path)
+        return own("configure", "load", "replace", path, "--force" if job.is_forced else "")
     is_there = _SECTIONS[scope]
     others = tuple(found for found in job.cib.objects if not is_there(found))
     return Changed(Cib((*others, *(found for found in _loaded(path, scope).objects if is_there(found)))), is_copy=True)

@@ -276,7 +276,7 @@ _CLUSTER: Final = (
     ("disable", "[NODE…]", "daemons:disable", "cluster disable NODE", "--all"),
     ("status", "", "reading.status:cluster", "cluster status", "-f"),
     ("cib-push", "FILE [diff-against=FILE] [scope=SCOPE]", "files:push", "configure load replace FILE",
-     "-f --wait --config"),
+     "-f --force --wait --config"),
     ("cib-upgrade", "", "on_cluster:cib_upgrade", "configure upgrade", "-f"),
     ("cib", "[FILE] [scope=SCOPE]", "files:get", "configure show xml; configure save xml FILE", "-f --config"),
     ("edit", "", "on_cluster:edit", "configure edit", "-f --wait (--config)"),

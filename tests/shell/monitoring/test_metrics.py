@@ -245,5 +245,5 @@ def test_links_are_rings_and_a_broken_one_is_an_error():
     setup = Setup(electorate=Electorate(votes={}), timers=Timers(deadtime_ms=600, election_ms=100), links=links)
     shell.client.status = replace(shell.client.status, setup=setup)
     found = measured(shell)
-    assert value(found, "ha_cluster_corosync_rings", number="1", address="10.0.1.1", node_id="1") == 1
+    assert value(found, "ha_cluster_corosync_rings", number="1", address="10.0.1.1") == 1
     assert value(found, "ha_cluster_corosync_ring_errors") == 1

@@ -179,6 +179,14 @@ def test_wrong_lines_are_refused_with_the_words_of_the_shell(line: str) -> None:
     assert done.result.text
 
 
+@pytest.mark.parametrize("before", [(), ("resource stop web",)])
+def test_what_hashelld_cannot_run_is_refused(before: tuple[str, ...]) -> None:
+    client = MemoryClient()
+    done = run(client, *before, "configure primitive far ocf:pacemaker:remote")
+    assert (done.result.is_done, client.cib.find("far")) == (False, None)
+    assert "hashelld cannot run a connection" in done.result.text
+
+
 def test_a_command_that_takes_paths_is_never_remote() -> None:
     def takes_paths(found: Command) -> bool:
         return any(one.kind.is_path for one in found.parameters)
