@@ -120,7 +120,8 @@ class _Router(msgspec.Struct, frozen=True):
 
     def on(self, node: NodeId, checks: Checks, usual_interface: str) -> Instance:
         """The instance in the file of a node."""
-        members = [self.ledger.member(one, node) for one in self.service.objects if isinstance(one, Primitive)]
+        parts = {one.id: one for one in self.service.objects if isinstance(one, Primitive)}
+        members = [self.ledger.member(one, node) for one in parts.values()]
         addresses = [member for member in members if member.agent.type in _ADDRESSES]
         tracks = tuple(checks.tracks(self.service, node))
         interface = self._interface(addresses, tracks, usual_interface or _INTERFACE)
@@ -243,7 +244,10 @@ def _security(instances: list[Instance], findings: Findings) -> tuple[str, ...]:
 def _instance_lines(one: Instance, entry: NodeEntry, nodes: tuple[NodeEntry, ...]) -> Iterator[str]:
     service = one.service
     waits = "nopreempt" if service.stays else preempt_line(one.state, entry.name)
-    is_first = service.best == entry.name if service.step == 1 else service.scores[entry.name] % service.step
+    ranks = [score % service.step for score in service.scores.values()]
+    is_first = (
+        service.best == entry.name if service.step == 1 else service.scores[entry.name] % service.step == max(ranks) > 0
+    )
     yield f"state {'MASTER' if is_first and not waits else 'BACKUP'}"
     yield f"interface {one.interface}"
     yield f"virtual_router_id {one.number}"

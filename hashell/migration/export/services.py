@@ -8,6 +8,7 @@ from typing import Final
 import msgspec
 
 from hashell.migration.findings import Findings
+from hashell.migration.keepalived.routers import OWNER
 from hashell.migration.keepalived.scores import STEP, TIE, UNAME
 from hashelld.cib.document import OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Object, Properties, key_of
 from hashelld.cib.properties import WRITTEN_BY_CLUSTER, names_in, properties
@@ -96,13 +97,16 @@ class Ledger:
                 continue
             places = [one for one in self._cib.constraints if isinstance(one, Location) and _is_place(one, found.id)]
             scores = self._scores(places, every)
-            is_tied = knows_steps and bool(parts) and self._breaks_ties(parts[0], scores)
+            has_steps = knows_steps and bool(parts) and all(score % STEP < TIE for score in scores.values())
+            is_tied = has_steps and self._own_stickiness(parts[0]) == str(TIE)
+            stays = not is_tied and self._stays(found, parts, scores)
+            is_ranked = has_steps and stays and any(score > OWNER and score % STEP for score in scores.values())
             yield Service(
                 id=found.id,
                 members=members,
                 scores=scores,
-                stays=not is_tied and self._stays(found, parts, scores),
-                step=STEP if is_tied else 1,
+                stays=stays,
+                step=STEP if is_tied or is_ranked else 1,
                 objects=(found, *parts, *places),
             )
 
@@ -115,14 +119,12 @@ class Ledger:
                 scores[one.node] = add(scores[one.node], given) if is_open or scores[one.node] > -INFINITY else given
         return {node: score for node, score in scores.items() if score > -INFINITY}
 
-    def _breaks_ties(self, first: Primitive, scores: Mapping[NodeId, Score]) -> bool:
-        """Does its stickiness only decide between equal priorities?"""
-        is_small = self._attributes.resolve(first.meta, kind=META_SUFFIX).get(STICKINESS) == str(TIE)
-        return is_small and all(score % STEP <= 1 for score in scores.values())
+    def _own_stickiness(self, resource: Group | Primitive) -> str | None:
+        return self._attributes.resolve(resource.meta, kind=META_SUFFIX).get(STICKINESS)
 
     def _stays(self, resource: Group | Primitive, parts: list[Primitive], scores: Mapping[NodeId, Score]) -> bool:
         """Is it worth more to stay than to move to the best node?"""
-        own = self._attributes.resolve(resource.meta, kind=META_SUFFIX).get(STICKINESS)
+        own = self._own_stickiness(resource)
         default = self._attributes.cluster(RSC_DEFAULTS).get(STICKINESS, "0")
         each = parse_score(own or default) or 0
         ranked = sorted(scores.values(), reverse=True)

@@ -17,6 +17,7 @@ from hashell.migration.keepalived.routers import OWNER, PRIORITY, Router
 
 
 _USUAL_GAP: Final = 10
+_RANKS: Final = 5
 Views = Mapping[str, Router]
 """The same router on each node that has it."""
 
@@ -63,6 +64,13 @@ def excesses(router: Router) -> Iterator[tuple[tuple[bool, ...], int]]:
 def can_tie(views: Views) -> bool:
     """Can two nodes have the same priority?"""
     return any(possible(one) & possible(other) for one, other in permutations(views.values(), 2))
+
+
+def ranks(views: Views) -> dict[str, int]:
+    """Who wins among equal priorities when nobody has the address, from 0 to 4: a MASTER, else the higher address."""
+    keys = {node: (router.master is not None, router.source) for node, router in views.items()}
+    best = sorted(set(keys.values()))[-_RANKS:]
+    return {node: best.index(key) if key in best else 0 for node, key in keys.items()}
 
 
 def challengers(views: Views) -> list[Router]:

@@ -38,7 +38,8 @@ def read_keepalived(
     if not any(top.all("vrrp_instance") for top in files.values()):
         account.error(source, "there is no vrrp_instance in this file, so there is nothing to take over")
     found = Membership(source=source, peers=_peers(files, nodes, given), two_node=len(nodes) == 2)
-    services = services_of({node: routers_of(top) for node, top in files.items()}, nodes)
+    addresses = {peer.name: next(iter(peer.addresses), "") for peer in found.peers}
+    services = services_of({node: routers_of(top, addresses[node]) for node, top in files.items()}, nodes)
     made = (*(Node(id=NodeId(node)) for node in nodes), *objects_of(services, nodes))
     for top in files.values():
         account_for_the_rest(top)

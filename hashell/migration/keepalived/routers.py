@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from ipaddress import ip_address
 from typing import Final
 
 import msgspec
@@ -12,6 +13,7 @@ from hashell.migration.keepalived.addresses import Member, address_of, route_of
 from hashell.migration.keepalived.checks import Checks, Kind, Track
 from hashell.migration.keepalived.scripts import notify_params, user_of
 from hashell.migration.keepalived.syntax import Statement
+from hashelld.model.address import is_address
 
 
 PRIORITY: Final = 100
@@ -37,6 +39,8 @@ class Router(msgspec.Struct, frozen=True, kw_only=True):
     priority: int
     master: Entry | None
     """Its line `state MASTER`. With it, a node wins among equal priorities at the start."""
+    source: int = 0
+    """The node's own address, as a number."""
     delay_ms: int | None
     """How long it waits before it takes over from a lower priority; None means that it never does."""
     members: tuple[Member, ...]
@@ -45,14 +49,26 @@ class Router(msgspec.Struct, frozen=True, kw_only=True):
     """One for each instance, with or without commands; then that of the group."""
 
 
-def routers_of(top: Statement) -> list[Router]:
-    """The routers of a file, in its order; sync groups come first."""
+def routers_of(top: Statement, address: str) -> list[Router]:
+    """The routers in the file of the node with this address, in their order; sync groups come first."""
     user = user_of(_setting(top, "script_user"))
     checks = Checks(top, user)
     instances = {name: _instance(block, top, checks, user) for name, block in _named(top, "vrrp_instance").items()}
     groups = [_group(block, instances, checks, user) for block in _named(top, "vrrp_sync_group").values()]
     checks.name_unused()
-    return [*filter(None, groups), *(_as_owner(router) for router in instances.values())]
+    source = int(ip_address(address.partition("%")[0])) if is_address(address) else 0
+    routers = (*filter(None, groups), *map(_as_owner, instances.values()))
+    return [msgspec.structs.replace(router, source=source, members=_once(router.members)) for router in routers]
+
+
+def _once(members: tuple[Member, ...]) -> tuple[Member, ...]:
+    found: list[Member] = []
+    for member in members:
+        if any(other.params == member.params for other in found):
+            member.entry.notice("it stands twice, and becomes one resource")
+        else:
+            found.append(member)
+    return tuple(found)
 
 
 def _setting(top: Statement, key: str) -> Statement | None:

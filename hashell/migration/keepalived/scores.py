@@ -2,7 +2,8 @@
 
 The score of a node is its priority. A node with a negative score runs nothing, so rules bring every sum back between 1
 and 254. Among equal scores the cluster would choose by load, while keepalived leaves the address where it is; so where
-priorities can be equal, all scores are multiplied, and a stickiness of half a step decides.
+priorities can be equal, all scores are multiplied, and a stickiness of half a step decides. Less than
+that is added for the node that would win among equals when nobody has the address.
 
 A check without a result counts as failed. Otherwise a returning node would get the address before its first check.
 """
@@ -12,10 +13,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Final
 
+import msgspec
+
 from hashell.migration import objects
 from hashell.migration.heartbeat.primitives import Names
 from hashell.migration.keepalived.checks import Kind, Track
-from hashell.migration.keepalived.priorities import Views, can_tie, challengers, excesses, points, weighted
+from hashell.migration.keepalived.priorities import Views, can_tie, challengers, excesses, points, ranks, weighted
 from hashell.migration.keepalived.routers import OWNER
 from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, ResourceId
@@ -47,8 +50,9 @@ class Scores:
         self.is_computed = any(self._needs_agent(node) for node in views)
         """Rules cannot express the sum: an agent tells it."""
         is_tied = can_tie(views)
-        self._step = STEP if self.is_computed or (is_tied and not self.stays) else 1
         self._breaks_ties = is_tied and not self.stays
+        self._ranks = ranks(views) if is_tied else {}
+        self._step = STEP if self.is_computed or self._breaks_ties or any(self._ranks.values()) else 1
 
     def _needs_agent(self, node: str) -> bool:
         tracks = weighted(self._views[node])
@@ -66,11 +70,11 @@ class Scores:
         self, resource: str, attribute_of: Callable[[Track], str], state: str, names: Names
     ) -> Iterator[Location]:
         """All constraints. `state` is the resource of ocf:hashell:Vrrp, if there is one."""
-        scores = {node: router.priority * self._step for node, router in self._views.items()}
-        for node, router in self._views.items():
-            if router.master is not None and self._breaks_ties:
+        scores = {node: one.priority * self._step + self._ranks.get(node, 0) for node, one in self._views.items()}
+        for node, router in self._views.items() if self._ranks else ():
+            plain = {**self._views, node: msgspec.structs.replace(router, master=None)}
+            if router.master is not None and ranks(plain) != self._ranks:
                 router.master.carry()
-                scores[node] += 1
         if len(set(scores.values())) > 1 or state or any(map(weighted, self._views.values())):
             yield from (objects.prefers(resource, node, str(score), names) for node, score in scores.items())
         for name, rule in (*self._of_tracks(attribute_of), *self._of_limits(attribute_of), *self._of_agent(state)):

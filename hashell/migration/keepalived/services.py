@@ -75,18 +75,17 @@ def _guess(service: Service, unknown: list[str]) -> None:
 
 
 def _warn_of_weights(service: Service) -> None:
-    tracks = [(node, track) for node, router in service.items() for track in weighted(router)]
-    useful = {track.key for node, track in tracks if can_move(track, node, service)}
+    """A weight is there to move the address away from the best node that tracks the check."""
     priorities = listed([f"{router.priority} on {node}" for node, router in service.items()])
-    for node, track in tracks:
-        if track.key in useful or len(service) == 1:
-            continue
-        stays = all(router.delay_ms is None for name, router in service.items() if name != node)
-        why = (
-            "with nopreempt, no node takes over from a lower priority" if stays else f"the priorities are {priorities}"
-        )
-        text = f"{track.check.kind.value} {track.check.name}: weight {track.weight} can never move anything"
-        track.entry.notice(f"{text}, here as in keepalived: {why}. Without a weight, a failure moves the address")
+    seen = set()
+    for node, router in sorted(service.items(), key=lambda item: -item[1].priority) if len(service) > 1 else ():
+        for track in weighted(router):
+            if track.key not in seen and not can_move(track, node, service):
+                stays = all(other.delay_ms is None for name, other in service.items() if name != node)
+                why = "no node takes over with nopreempt" if stays else f"the priorities are {priorities}"
+                text = f"weight {track.weight} can never move anything away from {node}, here as in keepalived: {why}"
+                track.entry.notice(f"{text}. Without a weight, a failure moves the address")
+            seen.add(track.key)
 
 
 def _does_something(service: Service) -> bool:

@@ -6,6 +6,7 @@ import re
 from typing import Final
 
 from hashell.migration.account import Fate
+from hashell.migration.keepalived.checks import Kind
 from hashell.migration.keepalived.syntax import Statement
 
 
@@ -14,7 +15,10 @@ _ON_INTERFACE: Final = (
     "the address stands on the interface itself, so clients see another hardware address after a move"
 )
 _OF_SYSTEM: Final = "this belongs into the network configuration of the system"
-_BALANCING: Final = "load balancing is not taken over: let keepalived -C go on with a file of these blocks alone"
+_BALANCING: Final = (
+    "load balancing is not taken over, and ends with keepalived. To keep it, do not disable keepalived:"
+    " restart it with -C and a file of these blocks alone"
+)
 _NOT_CALLED: Final = "the script is not called; an alert is told of every change"
 
 _NO_EFFECT: Final = {
@@ -49,17 +53,23 @@ _NOTICES: Final = {
     "a node takes part as soon as it has joined the cluster": "vrrp_startup_delay",
     "BFD is not spoken here": "bfd_instance",
 }
-_PROTECTING: Final = re.compile(r"vrrp_instance|virtual_ipaddress(_excluded)?|track_(script|process|interface|file)")
+_SERVING: Final = ("vrrp_instance", "virtual_ipaddress", "virtual_ipaddress_excluded")
+_TRACKING: Final = tuple(kind.value for kind in Kind)
 
 
 def account_for_the_rest(top: Statement) -> None:
     """Mark what the importer has not read. The account itself names the words that are not known here either."""
+    _lose_unread(top, _SERVING)  # First: a block that is not closed may have swallowed them.
     for block in (top, *top.all("global_defs", "vrrp_instance", "vrrp_sync_group")):
         for line in block.inner:
             if line.entry.fate is Fate.UNREAD:
                 _mark(line)
+    _lose_unread(top, _TRACKING)
+
+
+def _lose_unread(top: Statement, keys: tuple[str, ...]) -> None:
     for line in top.walk():
-        if _PROTECTING.fullmatch(line.key) and all(entry.fate is Fate.UNREAD for entry in line.entry.walk()):
+        if line.key in keys and all(entry.fate is Fate.UNREAD for entry in line.entry.walk()):
             line.entry.lose("it is not read in this place or form, so it is lost: look at the braces around it")
 
 

@@ -24,6 +24,8 @@ from hashelld.model.address import is_address
 SAMPLES = Path(__file__).parents[2] / "cases" / "import"
 UNKNOWN, SECRET = "never_heard_of", "s3cret"
 _WORDS = "words"
+_HIDDEN = "authentication"
+"""In this block, the account does not repeat an unknown word: it could be a password."""
 _ALTERNATIVES = (
     ("0", "1"),
     ("on", "off"),
@@ -111,11 +113,11 @@ class Trial:
 
     def _differs(self, found: Imported) -> bool:
         same = (found.toml, found.configuration) == (self.original.toml, self.original.configuration)
-        return not same and not found.errors
+        return not same and not found.errors and len(found.losses) <= len(self.original.losses)
 
     def _is_noticed(self, name: str, line: int, found: Imported) -> bool:
         """It is refused, told, or passed on as it is; or it stands in a block that the account has as a whole."""
-        fates = {fate for word, fate in _entries(found, name, line) if word == UNKNOWN}
+        fates = {fate for word, fate in _entries(found, name, line) if word in (UNKNOWN, _HIDDEN)}
         is_named = UNKNOWN in found.toml + found.configuration + "".join((*found.notices, *found.losses))
         return bool(found.errors or is_named or fates - {Fate.CARRIED})
 
