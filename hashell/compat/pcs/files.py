@@ -50,6 +50,8 @@ def _read(job: Job, known: tuple[str, ...]) -> tuple[str, str, dict[str, str]]:
     if len(names) > 1 or not options.keys() <= {"scope", *known}:
         raise PcsUsage
     scope = options.pop("scope", _CONFIGURATION if job.has("--config") else "")
+    if job.has("--config") and scope != _CONFIGURATION:
+        raise PcsUsage("--config is scope=configuration: give only one scope")
     if scope not in ("", _CONFIGURATION, *_SECTIONS):
         raise PcsRefused(f"invalid CIB scope '{scope}'")
     return (names[0] if names else ""), scope, options

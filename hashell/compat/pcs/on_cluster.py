@@ -44,7 +44,8 @@ def providers(job: Job) -> Reply:
 
 def _debug(operation: str) -> Callable[[Job], Reply]:
     def run(job: Job) -> Reply:
-        return own("maintenance", "action", *_at_most(job, 1, 1), operation, "--force" if job.is_forced else "")
+        force = "--force" if operation != "monitor" and job.is_forced else ""
+        return own("maintenance", "action", *_at_most(job, 1, 1), operation, force)
 
     return run
 
@@ -64,8 +65,8 @@ def fence(job: Job) -> Reply:
 
 
 def _agreement(job: Job) -> str:
-    """pcs 0.12 has --yes where earlier ones have --force."""
-    return "--yes" if job.has("--yes") or job.is_forced else ""
+    """--force answers the question. pcs 0.12 has --yes for it, which the shell has taken as its own already."""
+    return "--yes" if job.is_forced else ""
 
 
 def confirm(job: Job) -> Reply:

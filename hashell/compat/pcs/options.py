@@ -20,7 +20,7 @@ HARMLESS: Final = {
     "--from": "A report has the whole history, and the newest part of the log.",
     "--full": "It only adds details to the output.",
     "--future": "The command has only one meaning.",
-    "--no-expire-check": "Rules are shown whether they have expired or not.",
+    "--no-default-ops": "A device gets only its monitor without it, too.",
     "--nodesc": "It only shortens the output.",
     "--request-timeout": "It limits requests to pcsd, and there is no pcsd.",
     "--show-secrets": "Values are shown as they stand in the configuration.",

@@ -252,6 +252,7 @@ def fencing_levels(job: Job) -> Shown:
 def everything(job: Job) -> Shown:
     """`config [show]`: all of it, as text."""
     now_ms = job.view().now_ms
+    job = replace(job, declared=job.declared | {_FULL, "--defaults"})  # Its parts ask for these.
     current = job if job.has(_ALL) else replace(job, cib=_current(job))
     members = " ".join(one.node for one in job.view().nodes if not one.is_remote)
     parts = (

@@ -124,17 +124,13 @@ def create_device(job: Job) -> Changed:
                          "use the 'stonith:' prefix.")  # fmt: skip
     given = parts(rest, ("op", "meta"), FIRST)
     agent = Agent("stonith", "", type_)
-    whole, told = agents.described(job, agent)
-    known = whole
-    if known is not None:
-        if any(one.name == "on" and one.automatic and one.on_target for one in known.actions):
-            given.setdefault("meta", []).insert(0, (_UNFENCING,))
-        # Only the monitor is written for a device: the fencer calls the agent for everything else.
-        known = replace(known, actions=tuple(one for one in known.actions if one.name == "monitor"))
+    known, told = agents.described(job, agent)
+    if known is not None and any(one.name == "on" and one.automatic and one.on_target for one in known.actions):
+        given.setdefault("meta", []).insert(0, (_UNFENCING,))
     made = primitive(job, name, agent, known, given, "stonith")
     cib = apply(job.cib, (Put(_disabled(made) if job.has("--disabled") else made),))
     cib = _in_group(job, cib, name)
-    return Changed(cib, (*told, *agents.validated(job, made, whole)), expected=_expected(cib, name))
+    return Changed(cib, (*told, *agents.validated(job, made, known)), expected=_expected(cib, name))
 
 
 def primitive(
@@ -149,7 +145,8 @@ def primitive(
     agents.check_parameters(job, known, params, kind, is_new=True)
     check_new_id(job.cib, name, f"{kind if kind == 'stonith' else 'resource'} name")
     advised = () if known is None else known.actions
-    wanted = actions.complete(typed, advised, only_monitor=job.has("--no-default-ops"))
+    # Only the monitor is written for a device: the fencer calls the agent for everything else.
+    wanted = actions.complete(typed, advised, only_monitor=kind == "stonith" or job.has("--no-default-ops"))
     return Primitive(
         id=as_id(name),
         agent=agent,
