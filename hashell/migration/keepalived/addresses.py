@@ -86,7 +86,7 @@ def route_of(line: Statement) -> Member | None:
     """`[src ADDRESS] [to] DESTINATION [via GATEWAY] [dev INTERFACE] [table TABLE]`; other routes are not possible."""
     words = [word for word in line.words if word != _NO_TRACK]
     params: dict[str, str] = {}
-    what = f"virtual_routes: '{' '.join(line.words)}'"
+    what = f"'{' '.join(line.words)}'"
     while words:
         word = words.pop(0)
         if word in _ROUTE_WORDS and words:
@@ -99,7 +99,7 @@ def route_of(line: Statement) -> Member | None:
     if "destination" not in params or not params.keys() & {"gateway", "device"}:
         line.entry.notice(f"{what} is left out: a route needs a destination, and a gateway or a device")
         return None
-    line.entry.notice("virtual_routes: the route becomes a resource behind the addresses")
+    line.entry.notice("the route becomes a resource behind the addresses")
     link = "" if _NO_TRACK in line.words else params.get("device", "")
     name = f"route-{params['destination'].partition('/')[0]}"
     ordered = {key: params[key] for key in _ROUTE_WORDS.values() if key in params}

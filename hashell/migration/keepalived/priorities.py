@@ -96,5 +96,5 @@ def guessed(router: Router) -> Router:
     if router.priority == OWNER:
         return msgspec.structs.replace(router, priority=PRIORITY, master=None)
     gaps = [abs(track.weight) // 2 for track in weighted(router)]
-    gap = min([_USUAL_GAP, *gaps]) if router.master else 0
+    gap = min([_USUAL_GAP, router.priority // 2, *gaps]) if router.master else 0
     return msgspec.structs.replace(router, priority=limited(router.priority - gap), master=None)

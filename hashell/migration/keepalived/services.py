@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from ipaddress import ip_address
 from typing import Final
 
 from hashell.migration.keepalived.addresses import ADDRESS, Member
@@ -16,7 +17,9 @@ Service = dict[str, Router]
 
 
 def _addresses(router: Router) -> set[str]:
-    return {member.name for member in router.members if member.agent == ADDRESS}
+    """Without link-local addresses: each network may have the same one."""
+    found = (member.params["ip"] for member in router.members if member.agent == ADDRESS)
+    return {address for address in found if not ip_address(address).is_link_local}
 
 
 _SIGNS: Final[tuple[Callable[[Router, Router], bool], ...]] = (
@@ -71,7 +74,8 @@ def _guess(service: Service, unknown: list[str]) -> None:
     service.update(dict.fromkeys(unknown, other))
     text = f"{known.entry.word} {known.name}: priority {other.priority} for {listed(unknown)} is a guess"
     why = ", so that a failed check moves the address" if weighted(known) and other.delay_ms is not None else ""
-    known.entry.notice(f"{text}{why}. For the real one, add that node's file: {unknown[0]}=FILE")
+    same = "interfaces, checks and scripts are assumed to be the same there"
+    known.entry.notice(f"{text}{why}; {same}. Better add that node's file: {unknown[0]}=FILE")
 
 
 def _warn_of_weights(service: Service) -> None:

@@ -18,7 +18,16 @@ _TAKES_THE_REST: Final = re.compile(r"script|notify(_(master|backup|fault|stop))
 _SECONDS: Final = re.compile(r"\d{1,7}(\.\d*)?|\.\d+")
 _AUTHENTICATION: Final = "authentication"
 _LISTS: Final = frozenset(
-    {"track_script", "track_process", "track_file", "track_interface", "virtual_ipaddress", "unicast_peer", "group"}
+    {
+        "track_script",
+        "track_process",
+        "track_file",
+        "track_interface",
+        "virtual_ipaddress",
+        "virtual_routes",
+        "unicast_peer",
+        "group",
+    }
 )
 """Their lines begin with a name or an address, so messages call them by the block."""
 

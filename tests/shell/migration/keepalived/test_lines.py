@@ -61,6 +61,11 @@ def test_excluded_addresses_and_routes_join_the_group():
     assert told(made).count("is left out") == 2
 
 
+def test_each_network_may_have_the_same_link_local_address():
+    made = imported(instance(addresses="fe80::1/64") + instance(name="two", addresses="fe80::1/64 dev eth1"))
+    assert [params(made, name)["nic"] for name in ("ip-fe80--1", "ip-fe80--1-2")] == ["eth0", "eth1"]
+
+
 def test_instances_are_the_same_by_their_addresses_whatever_they_are_called():
     first = instance("priority 150", "a") + instance("priority 50", "b", "192.0.2.20")
     second = instance("priority 140", "a", "192.0.2.20") + instance("priority 60", "b")

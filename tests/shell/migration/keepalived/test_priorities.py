@@ -64,6 +64,7 @@ def test_the_address_follows_the_priorities(first: str, second: str, weight: str
         ("state MASTER; priority 101", "2", "1211121"),
         ("state MASTER; priority 110", "-20", "1211121"),
         ("state MASTER; priority 110; nopreempt", "-5", "1211121"),
+        ("state MASTER; priority 6", "-20", "1221121"),
         ("state MASTER; priority 100", "1", "1221122"),
         ("state BACKUP; priority 100", "-20", "1221122"),
     ],
