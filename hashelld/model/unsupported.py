@@ -31,7 +31,7 @@ class Unsupported(msgspec.Struct, frozen=True, kw_only=True):
     reason: str
     advice: str
     agents: tuple[str, ...] = ()
-    """`ocf:TYPE` of any provider, `ocf:PROVIDER:TYPE`, `service:NAME` for a unit or init script, or a whole class."""
+    """`ocf:TYPE` of any provider, a full name, `service:NAME` for a unit or init script, or a whole class."""
     parameter: str = ""
     """If given, the row applies only where this parameter has one of the `values`."""
     values: tuple[str, ...] = ()
@@ -134,6 +134,12 @@ TABLE: Final = (
         agents=("ocf:pacemaker:booth-site",),
         reason="hashelld cannot run a site of booth, because it cannot grant tickets",
         advice=_KEEP,
+    ),
+    Unsupported(
+        handling=Handling.WARNED,
+        agents=("stonith:fence_watchdog",),
+        reason="this device fails whenever hashelld calls it, because only Pacemaker's fencer gives it a meaning",
+        advice="delete it, and use [watchdog] in hashelld.toml with stonith-watchdog-timeout",
     ),
 )
 

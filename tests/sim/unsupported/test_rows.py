@@ -52,7 +52,7 @@ def test_every_row_is_harmless_and_explained(row: Unsupported, text: str) -> Non
 
     assert (trial.fenced(), trial.changes("web"), trial.places("web")) == ([], "", "n2")
     is_called = any(call.resource != "web" for call in trial.calls)
-    assert is_called == (not row.is_never_run and row is not REMOTE_NODE)
+    assert is_called == (not row.is_never_run and text.startswith("primitive") and "stonith:" not in text)
     for line in ("verify", "status", "cluster health", "check", *(("resource why it",) * (row is not REMOTE_NODE))):
         assert row.reason in told(trial, line), line
     assert row.text in answered(LiveCluster(session_on(trial)), "crm_mon", ("-1",)).out
