@@ -20,6 +20,7 @@ from tests.sim.options.trial import REST_MS, Trial
 
 BUNDLE_TEXT = "bundle it podman image=web replicas=2"
 INSIDE = f"primitive inner Dummy\n{BUNDLE_TEXT} network control-port=3121 primitive inner"
+_WHERE_STOPPED = " op monitor interval=2s role=Stopped on-fail=fence"
 _FORMS = {
     BUNDLE: (BUNDLE_TEXT, INSIDE),
     GUEST: ("primitive it VirtualDomain params config=/a.xml meta remote-node=guest",),
@@ -31,7 +32,7 @@ def examples() -> Iterator[tuple[Unsupported, str]]:
     """For each agent and value of each row, a configuration in which the object is called `it`."""
     for row in TABLE:
         texts = _FORMS.get(row) or [
-            f"primitive it {agent}{params} op monitor interval=1s op monitor interval=2s role=Stopped on-fail=fence"
+            f"primitive it {agent}{params} op monitor interval=1s{_WHERE_STOPPED * row.is_never_run}"
             for name in row.agents
             for agent in _agents(name)
             for params in [f" params {row.parameter}={value}" for value in row.values] or [""]

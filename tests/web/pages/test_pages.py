@@ -183,3 +183,10 @@ def test_the_newest_event_comes_first_also_within_a_second():
     shell.run("resource start web")
     text = read(shell, "/history").text
     assert text.index("3.node1:3") < text.index("3.node1:2")
+
+
+@pytest.mark.parametrize("address", ["/", "/resource/box", "/resource/box/why", "/health"])
+def test_a_bundle_is_shown_with_the_reason_why_it_does_not_run(address: str) -> None:
+    shell = Shell()
+    shell.run("configure bundle box podman image=web")
+    assert "hashelld cannot run a bundle" in read(shell, address).text

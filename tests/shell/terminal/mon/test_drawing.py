@@ -14,7 +14,7 @@ from hashell.views.findings import render_findings
 from hashell.views.theme import Theme
 from hashelld.model.ids import NodeId
 from hashelld.wire.work import UnderWay
-from tests.shell.memory import NOON_MS
+from tests.shell.memory import NOON_MS, WEB
 from tests.shell.terminal.mon.desk import Desk, many
 
 
@@ -133,3 +133,9 @@ def test_every_screen_fits_every_size(keys, is_fancy):
         if not is_fancy:
             assert desk.text().isascii()
             assert set(re.findall(r"\x1b\[([\d;]*)m", "".join(lines))) <= {"0", "7"}
+
+
+def test_a_bundle_is_listed_with_the_reason_why_it_does_not_run():
+    desk = Desk(f"{WEB}\nbundle box podman image=web")
+    assert "box" in names(desk)
+    assert "box is not running: hashelld cannot run a bundle" in desk.text()
