@@ -46,6 +46,8 @@ class Line(msgspec.Struct, frozen=True, kw_only=True):
     word: str
     fate: Fate
     reason: str = ""
+    is_inherited: bool = False
+    """It has the fate and the reason of the block in which it stands."""
 
 
 class Entry:
@@ -152,7 +154,7 @@ def without_effect(lines: tuple[Line, ...]) -> tuple[str, ...]:
     """Under a heading, one short line for each reason: the words that have no effect here, and the first place."""
     places: dict[tuple[str, str], dict[str, int]] = {}
     for line in lines:
-        if line.fate is Fate.NO_EFFECT and line.reason:
+        if line.fate is Fate.NO_EFFECT and line.reason and not line.is_inherited:
             places.setdefault((line.file, line.reason), {}).setdefault(line.word, line.line)
     reasons = (
         one_line(f"{file}:{min(words.values())}: {shortened(words, _INNER_WORDS_MAX)}: {reason}")
@@ -171,4 +173,7 @@ def _inherit(entry: Entry) -> None:
 
 def _line(entry: Entry) -> Line:
     file, _, number = entry.where.rpartition(":")
-    return Line(file=file, line=int(number), word=entry.word, fate=entry.fate, reason=entry.reason)
+    is_inherited = bool(entry.reason) and entry.outer is not None and entry.outer.reason == entry.reason
+    return Line(
+        file=file, line=int(number), word=entry.word, fate=entry.fate, reason=entry.reason, is_inherited=is_inherited
+    )

@@ -8,17 +8,8 @@ from typing import Final
 from hashell.migration.account import Account
 from hashell.migration.corosync_quorum import read_quorum
 from hashell.migration.corosync_syntax import Section, parse
-from hashell.migration.membership import (
-    LOGS,
-    NEW_KEY,
-    TOTEM_TUNING,
-    TUNING,
-    UNICAST,
-    Membership,
-    Peer,
-    keep_port,
-    keep_token,
-)
+from hashell.migration.membership import Membership, Peer, keep_port, keep_token
+from hashell.migration.reasons import LOGS, NEW_KEY, TOTEM_TUNING, TUNING, UNICAST
 from hashelld.config.limits import LINKS_MAX
 from hashelld.model.address import is_address
 
@@ -54,6 +45,8 @@ _NO_COUNTERPART: Final = {
 def read_corosync(text: str, name: str, given: Mapping[str, tuple[str, ...]], account: Account) -> Membership | None:
     """The membership; None if the file has errors. `given` are nodes with their addresses, as the user named them."""
     top = parse(text, name, account)
+    if not (top.all("totem") or top.all("nodelist") or account.errors):
+        account.error(name, "there is neither a section totem nor a nodelist: this is not a corosync.conf")
     if account.errors:
         return None
     totem = top.first("totem")
@@ -165,10 +158,10 @@ def _links(totem: Section, membership: Membership, account: Account) -> None:
 def _rest(top: Section) -> None:
     """What hashelld does in its own way."""
     totem = top.first("totem")
+    text = "Proxmox VE writes this. If this is its cluster, do not stop corosync: /etc/pve and its own HA need it"
+    totem.notice("config_version", text)
     totem.ignore(NEW_KEY, *_KEYS)
-    totem.ignore(
-        "hashelld has its own marks for the cluster and its versions", "version", "config_version", "cluster_uuid"
-    )
+    totem.ignore("hashelld has its own marks for the cluster and its versions", "version", "cluster_uuid")
     totem.ignore("nodes are known by their names", "nodeid", "clear_node_high_bit")
     top.ignore(LOGS, "logging")
     top.ignore("this concerns corosync's own process", "system", "qb", "amf", "aisexec", "compatibility", "event")

@@ -98,8 +98,8 @@ def parse(text: str, name: str, account: Account) -> Section:
         elif outer is top:
             account.error(where, "'}' closes no section")
             return top
-        else:
-            open_sections.pop()
+        elif (closed := open_sections.pop().entry) and not closed.inner:
+            closed.ignore("it is empty")
     if len(open_sections) > 1:
         account.error(open_sections[-1].where, f"the section {open_sections[-1].name} has no end: '}}' is missing")
     return top

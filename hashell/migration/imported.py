@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Final
+
 import msgspec
 
 from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, addresses_in
@@ -9,6 +11,9 @@ from hashell.migration.account import Account, Line
 from hashelld.config.file import parse
 from hashelld.config.problems import ConfigError
 from hashelld.model.address import is_address
+
+
+_URGENT: Final = ("UNSAFE", "DOES NOT RUN")
 
 
 class Imported(msgspec.Struct, frozen=True, kw_only=True):
@@ -26,12 +31,12 @@ class Imported(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def imported(toml: str, configuration: str, account: Account) -> Imported:
-    """Close the account. Warnings of an unsafe cluster come first, and statements that nobody knows last."""
+    """Close the account. Urgent notices come first, and statements that nobody knows last."""
     _check(toml, account)
     if account.errors:
         return Imported(errors=account.errors)
     lines = account.close()
-    notices = tuple(sorted(account.notices, key=lambda notice: "UNSAFE" not in notice))
+    notices = tuple(sorted(account.notices, key=lambda notice: not any(mark in notice for mark in _URGENT)))
     return Imported(toml=toml, configuration=configuration, notices=notices, losses=account.losses, lines=lines)
 
 

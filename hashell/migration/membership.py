@@ -19,16 +19,6 @@ _INITDEAD_MS: Final = 10_000
 _DEADTIME_FACTOR: Final = 6
 """By default, deadtime is six times keepalive and twice warntime."""
 
-LOGS: Final = "logs go to the journal"
-NEW_KEY: Final = "all messages are encrypted with a new key"
-UNICAST: Final = "hashelld uses unicast on all links at once"
-TUNING: Final = "this tunes corosync's own protocol"
-TOTEM_TUNING: Final = (
-    *("consensus", "join", "send_join", "hold", "merge", "downcheck", "fail_recv_const", "seqno_unchanged_const"),
-    *("token_retransmit", "token_retransmits_before_loss_const", "token_warning", "max_messages", "window_size"),
-    *("heartbeat_failures_allowed", "max_network_delay", "miss_count_const", "vsftype", "threads"),
-    "cancel_token_hold_on_retransmit",
-)
 PINGS: Final = (
     "becomes a ping node: a node that has lost the others and cannot reach it does not take over. As long as the nodes"
     " hear each other, a failing ping moves nothing"

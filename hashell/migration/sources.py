@@ -13,11 +13,11 @@ from hashell.cluster.host_names import reachable_address_of
 from hashell.errors import Refused
 from hashell.files import read_file
 from hashell.migration.account import Account
-from hashell.migration.cman import read_cman
+from hashell.migration.cman.cluster import read_cman
 from hashell.migration.corosync import CIB, read_corosync
 from hashell.migration.heartbeat.hacf import own_of
 from hashell.migration.heartbeat.instances import FOLDER as INSTANCES
-from hashell.migration.heartbeat.lexer import statements_of
+from hashell.migration.heartbeat.lexer import HA_CF, statements_of
 from hashell.migration.heartbeat.translate import HeartbeatFiles
 from hashell.migration.heartbeat.translate import read as read_heartbeat
 from hashell.migration.imported import Imported, imported
@@ -83,12 +83,12 @@ def convert(kind: str, order: Order, lookup: Callable[[str], str] = reachable_ad
 
     `lookup` gives the address of a host name; an empty text if it has none.
     """
-    if kind == HEARTBEAT:
-        return _heartbeat(order, lookup)
     place = Path(order.path)
-    path = str(place / _FILES[kind]) if place.is_dir() else order.path
+    path = str(place / _FILES.get(kind, HA_CF)) if place.is_dir() else order.path
     findings = Account(is_trial=order.is_trial)
     findings.notice(Path(path).name, f"never run both clusters at once. On every node, first: {STOP[kind]}")
+    if kind == HEARTBEAT:
+        return _heartbeat(order, lookup, findings)
     found = _READERS[kind](path, order, findings)
     if found is None:
         return Imported(errors=findings.errors)
@@ -119,8 +119,7 @@ def _corosync(path: str, order: Order, findings: Account) -> tuple[Membership, s
 
 
 def _cman(path: str, order: Order, findings: Account) -> tuple[Membership, str] | None:
-    assert order.path
-    return read_cman(read_file(path, XML), Path(path).name, findings)
+    return read_cman(read_file(path, XML), Path(path).name, order.addresses, os.path.exists, findings)
 
 
 def _keepalived(path: str, order: Order, findings: Account) -> tuple[Membership, str] | None:
@@ -143,7 +142,7 @@ _READERS: Final[dict[str, Callable[[str, Order, Account], tuple[Membership, str]
 }
 
 
-def _heartbeat(order: Order, lookup: Callable[[str], str]) -> Imported:
+def _heartbeat(order: Order, lookup: Callable[[str], str], findings: Account) -> Imported:
     folder = Path(order.path) if Path(order.path).is_dir() else Path(order.path).parent
     files = HeartbeatFiles(
         ha_cf=_optional(folder / "ha.cf"),
@@ -161,7 +160,7 @@ def _heartbeat(order: Order, lookup: Callable[[str], str]) -> Imported:
     resolved = {name: address for name in names if name not in order.addresses and (address := lookup(name))}
     nodes = [name.lower() for name in names or order.addresses]
     is_elsewhere = order.is_trial and not order.is_named and nodes and own_of(order.own, nodes) not in nodes
-    return read_heartbeat(files, nodes[0] if is_elsewhere else order.own, resolved, order.addresses)
+    return read_heartbeat(files, nodes[0] if is_elsewhere else order.own, resolved, order.addresses, findings)
 
 
 def _optional(path: Path) -> str | None:

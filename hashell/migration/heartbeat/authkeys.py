@@ -5,7 +5,8 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from hashell.migration.findings import Findings
+from hashell.migration.account import Account
+from hashell.migration.reasons import NEW_KEY
 
 
 AUTHKEYS: Final = "authkeys"
@@ -16,13 +17,13 @@ _ID_MAX: Final = 15
 _OTHERS_MAY: Final = 0o077
 
 
-def check_authkeys(text: str | None, mode: int, findings: Findings) -> None:
+def check_authkeys(text: str | None, mode: int, findings: Account) -> None:
     """Report what heartbeat would refuse, and that a new key replaces these."""
     if text is None:
-        findings.error(AUTHKEYS, "Cannot open keyfile; it must exist and be readable, with mode 0600")
+        findings.missing(AUTHKEYS, "Cannot open keyfile; it must exist and be readable, with mode 0600")
         return
     if mode & _OTHERS_MAY:
-        findings.error(
+        findings.missing(
             AUTHKEYS,
             f"Bad permissions on keyfile [{AUTHKEYS}] ({mode & 0o777:04o}), 600 recommended; run chmod 600 on it",
         )
@@ -36,7 +37,7 @@ def check_authkeys(text: str | None, mode: int, findings: Findings) -> None:
     findings.notice(AUTHKEYS, f"the keys are not imported{reason}: a new random cluster key is created")
 
 
-def _parse(text: str, findings: Findings) -> tuple[int | None, dict[int, str]]:
+def _parse(text: str, findings: Account) -> tuple[int | None, dict[int, str]]:
     """Read the number of the active key, and the method of each key."""
     active: int | None = None
     methods: dict[int, str] = {}
@@ -44,6 +45,7 @@ def _parse(text: str, findings: Findings) -> tuple[int | None, dict[int, str]]:
         body, where = line.strip(), f"{AUTHKEYS}:{number}"
         if not body or body.startswith("#"):
             continue
+        findings.enter("auth" if body.startswith("a") else "key", where).ignore(NEW_KEY)
         if body.startswith("a"):
             auth = _AUTH.match(line)
             if auth is None:
@@ -59,7 +61,7 @@ def _parse(text: str, findings: Findings) -> tuple[int | None, dict[int, str]]:
 
 
 def _check_key(
-    number: int, method: str, secret: str | None, where: str, findings: Findings, methods: dict[int, str]
+    number: int, method: str, secret: str | None, where: str, findings: Account, methods: dict[int, str]
 ) -> None:
     needs_secret = _NEEDS_SECRET.get(method)
     if number > _ID_MAX:
@@ -67,7 +69,8 @@ def _check_key(
     if number in methods:
         findings.error(where, f"key {number} is defined twice; each key needs a different number")
     if needs_secret is None:
-        findings.error(where, f"Invalid authtype [{method}]; use crc, md5 or sha1")
+        shown = f" [{method}]" if secret else ""  # A single word may be the key.
+        findings.error(where, f"Invalid authtype{shown}; use crc, md5 or sha1")
     elif needs_secret and secret is None:
         findings.error(where, f"Auth method [{method}] requires a key")
     elif not needs_secret and secret is not None:

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from hashell.migration.findings import Findings
+from hashell.migration import objects as shared
+from hashell.migration.account import Account, Fate
 from hashell.migration.heartbeat.hacf import FenceLine, HaCf
 from hashell.migration.heartbeat.haresources import HARESOURCES, GroupLine
 from hashell.migration.heartbeat.instances import Instance
@@ -18,25 +19,37 @@ from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
 from hashelld.model.node import Node
 from hashelld.model.resource import Agent, AttributeSet, Group, NvPair, Primitive
+from hashelld.model.rule import AttributeTest, Rule
 
 
 HOME_SCORE: Final = "100"
 """A group's preference for the node in its line: enough to move it back, but weaker than other constraints."""
+_PING_INTERVAL_S, _PING_FAILURES_MIN = 2, 2
+_STAYS_SCORE, _PING_SCORE = "200", "50000"
+"""With ipfail, a group stays where it is rather than go home, but follows a ping node rather than stay."""
 
 
 def configuration_of(
-    ha: HaCf, lines: tuple[GroupLine, ...], instances: Mapping[str, Instance], findings: Findings
+    ha: HaCf, lines: tuple[GroupLine, ...], instances: Mapping[str, Instance], findings: Account
 ) -> str:
     """The configuration as statements, which are to be loaded into an empty configuration."""
     names = Names()
     objects: list[Object] = [Node(id=NodeId(node)) for node in ha.nodes]
     for number, line in enumerate(lines, start=1):
         objects += _group(number, line, instances, names, findings)
+    for instance in instances.values():
+        if instance.entry.fate is Fate.UNREAD:
+            instance.entry.ignore("haresources does not name it", whole=True)
+    if ha.follows_pings:
+        objects += _ping_checks(ha, [found.id for found in objects if isinstance(found, Group)], names)
     objects += _fencing(ha, names, findings)
-    objects.append(_setting(PROPERTY, "stonith-enabled", "true" if ha.fencing else "false"))
-    objects.append(_setting(RSC_DEFAULTS, "resource-stickiness", "0" if ha.returns_home else "INFINITY"))
+    objects.append(_setting(PROPERTY, "stonith-enabled", "true" if ha.has_fencing else "false"))
+    stickiness = "0" if ha.returns_home else _STAYS_SCORE if ha.follows_pings else "INFINITY"
+    objects.append(_setting(RSC_DEFAULTS, "resource-stickiness", stickiness))
     if lines:
         findings.notice(HARESOURCES, "every resource gets timeouts and a monitor every 10s; heartbeat had neither")
+    else:
+        findings.notice(HARESOURCES, "it has no resource, so the new cluster runs nothing")
     return format_cib(Cib(tuple(objects)))
 
 
@@ -45,9 +58,9 @@ def _setting(kind: str, name: str, value: str) -> Properties:
 
 
 def _group(
-    number: int, line: GroupLine, instances: Mapping[str, Instance], names: Names, findings: Findings
+    number: int, line: GroupLine, instances: Mapping[str, Instance], names: Names, findings: Account
 ) -> Iterator[Object]:
-    found = [primitive_of(word, line, instances, names, findings) for word in line.words]
+    found = [primitive_of(word, instances, names, findings) for word in line.words]
     members = [member for member in found if member is not None]
     yield from members
     group = ResourceId(names.new(f"group{number}"))
@@ -55,15 +68,31 @@ def _group(
     yield _location(f"prefer-{line.node}-{group}", group, HOME_SCORE, line.node)
 
 
+def _ping_checks(ha: HaCf, groups: list[ResourceId], names: Names) -> Iterator[Object]:
+    """What ipfail did. Each ping node adds a score, so a ping node that no node reaches moves nothing."""
+    for name, addresses in ({address: (address,) for address in ha.pings} | ha.ping_groups).items():
+        command = " || ".join(f"ping -c 1 -W 1 {address}" for address in addresses)
+        failures = max(_PING_FAILURES_MIN, (ha.deadping_ms or ha.timers.deadtime_ms) // (_PING_INTERVAL_S * 1000))
+        params = {"command": command, "fall": str(failures)}
+        agent = Agent("ocf", "hashell", "Check")
+        check = shared.primitive(names.new(f"ping-{name}"), agent, params, interval=f"{_PING_INTERVAL_S}s")
+        yield from (check, shared.clone(check, names))
+        rule = Rule(
+            conditions=(AttributeTest(attribute=f"check-{check.id}", operation="eq", value="1"),), score=_PING_SCORE
+        )
+        for group in groups:
+            yield Location(id=ConstraintId(names.new(f"{group}-follows-{check.id}")), resource=group, rules=(rule,))
+
+
 def _location(name: str, resource: ResourceId, score: str, node: str) -> Location:
     return Location(id=ConstraintId(name), resource=resource, node=NodeId(node), score=score)
 
 
-def _fencing(ha: HaCf, names: Names, findings: Findings) -> list[Object]:
+def _fencing(ha: HaCf, names: Names, findings: Account) -> list[Object]:
     """The fencing devices. In heartbeat each node used the last line that applied to it, so a device is banned from all
     other nodes.
     """
-    if not ha.fencing:
+    if not ha.has_fencing:
         findings.notice(
             HA_CF,
             "UNSAFE: ha.cf has no stonith line, so stonith-enabled is set to false. As with heartbeat, both nodes run"
@@ -77,8 +106,8 @@ def _fencing(ha: HaCf, names: Names, findings: Findings) -> list[Object]:
             others = [node for node in ha.nodes if chosen[node] != line]
             objects += _device(line, others, names, findings)
         else:
-            findings.notice(line.where, "not imported, because a later stonith_host line replaces this one")
-    for node in (node for node, line in chosen.items() if line is None):
+            line.entry.notice("not imported, because a later stonith_host line replaces this one")
+    for node in (node for node, line in chosen.items() if line is None and ha.fencing):
         findings.notice(HA_CF, f"no stonith_host line applies to {node}, so this node cannot fence others")
     return objects
 
@@ -87,23 +116,21 @@ def _line_of(node: str, lines: tuple[FenceLine, ...]) -> FenceLine | None:
     return next((line for line in reversed(lines) if line.host in ("*", node)), None)
 
 
-def _device(line: FenceLine, others: list[str], names: Names, findings: Findings) -> list[Object]:
+def _device(line: FenceLine, others: list[str], names: Names, findings: Account) -> list[Object]:
     known = STONITH_PARAMETERS.get(line.type)
     if known is None:
-        findings.error(
-            line.where,
-            f"the stonith device '{line.type}' is not supported; remove the line to import without fencing, and"
-            " configure a fencing agent afterwards",
+        line.entry.lose(
+            f"the stonith device '{line.type}' is not supported; configure a fencing agent instead, for nothing starts"
+            " without one (hashelld-fencing(7))"
         )
         return []
+    line.entry.carry()
     params = _device_params(known, line, findings)
     hosts = dict(params).get("hostlist")
     if hosts:
         params = (*params, ("pcmk_host_list", hosts))
     if line.type in TESTING_DEVICES:
-        findings.notice(
-            line.where, f"UNSAFE: stonith:{line.type} is only for tests; it cannot guarantee that a node is off"
-        )
+        line.entry.notice(f"UNSAFE: stonith:{line.type} is only for tests; it cannot guarantee that a node is off")
     device = ResourceId(names.new(f"fence-{line.type.rpartition('/')[2]}"))
     primitive = Primitive(
         id=device,
@@ -114,10 +141,10 @@ def _device(line: FenceLine, others: list[str], names: Names, findings: Findings
     return [primitive, *(_location(f"{device}-not-on-{node}", device, "-inf", node) for node in others)]
 
 
-def _device_params(known: tuple[str, ...], line: FenceLine, findings: Findings) -> Pairs:
+def _device_params(known: tuple[str, ...], line: FenceLine, findings: Account) -> Pairs:
     """Map the values to parameter names by position. As in cluster-glue, the last one is the rest of the line."""
     last = len(known) - 1
     values = (*line.values[:last], *([" ".join(line.values[last:])] if len(line.values) > last else []))
     if len(values) < len(known):
-        findings.error(line.where, f"parameters of {line.type} are missing: {', '.join(known[len(values) :])}")
+        findings.error(line.entry.where, f"parameters of {line.type} are missing: {', '.join(known[len(values) :])}")
     return tuple(zip(known, values, strict=False))

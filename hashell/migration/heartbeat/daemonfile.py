@@ -3,26 +3,32 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from math import ceil
 from pathlib import Path
+from typing import Final
 
 from hashell.cluster.config_files import DEFAULT_DIR, DEFAULT_PORT, Member, config_text
-from hashell.migration.findings import Findings
+from hashell.migration.account import Account
 from hashell.migration.heartbeat.hacf import HaCf
 from hashell.migration.heartbeat.lexer import HA_CF
 from hashelld.model.duration import format_duration
 
 
-def addresses_of(ha: HaCf, known: Mapping[str, str], findings: Findings) -> dict[str, str]:
+_WATCHDOG_S_MIN: Final = 5
+
+
+def addresses_of(ha: HaCf, known: Mapping[str, str], findings: Account) -> dict[str, str]:
     """Each node's address: from the resolver or, if only one node is left, the remaining `ucast` address."""
     found = {node: known[node] for node in ha.nodes if node in known}
     left = [address for address in ha.peers if address not in found.values()]
     unknown = [node for node in ha.nodes if node not in found]
     if len(unknown) == 1 and len(left) == 1 and ha.peers:
         found[unknown[0]] = left[0]
-        findings.notice(HA_CF, f"{unknown[0]} gets the address {left[0]}, the only remaining ucast address")
+        ha.peers[left[0]].notice(f"{unknown[0]} gets the address {left[0]}, the only remaining ucast address")
         unknown = []
     for node in unknown:
-        findings.error(
+        found[node] = node
+        findings.missing(
             HA_CF,
             f"the address of node '{node}' is unknown: add {node}=ADDRESS to the command"
             " (ha.cf does not contain the nodes' addresses)",
@@ -33,8 +39,9 @@ def addresses_of(ha: HaCf, known: Mapping[str, str], findings: Findings) -> dict
     return {node: found[node] for node in ha.nodes if node in found}
 
 
-def daemon_file_of(ha: HaCf, host: str, addresses: Mapping[str, tuple[str, ...]], findings: Findings) -> str:
+def daemon_file_of(ha: HaCf, host: str, addresses: Mapping[str, tuple[str, ...]], findings: Account) -> str:
     """The content of hashelld.toml for `host`. On other nodes, only the name in [node] differs."""
+    _tell_changes(ha, addresses, findings)
     timers = {
         "keepalive": format_duration(ha.timers.keepalive_ms),
         "warntime": format_duration(ha.timers.warntime_ms),
@@ -50,13 +57,34 @@ def daemon_file_of(ha: HaCf, host: str, addresses: Mapping[str, tuple[str, ...]]
         settings={
             "cluster": timers,
             "quorum": {"ping": _pings(ha, addresses, findings)},
+            "watchdog": _watchdog(ha),
             "log": {"file": ha.log_file or None},
         },
         imported_from="heartbeat's ha.cf",
     )
 
 
-def _pings(ha: HaCf, members: Mapping[str, tuple[str, ...]], findings: Findings) -> dict[str, object]:
+def _tell_changes(ha: HaCf, addresses: Mapping[str, tuple[str, ...]], findings: Account) -> None:
+    """Links that are left out, and quorum, of which heartbeat had none without crm."""
+    for address, entry in ha.peers.items():
+        if not any(address in links for links in addresses.values()):
+            entry.notice(
+                f"no node has the address {address}; to keep this link, add NAME=ADDRESS,ADDRESS for each node"
+            )
+    if len(ha.nodes) == 2:
+        findings.notice(HA_CF, "two_node is set: as before, either node goes on alone when the other one is lost")
+    elif len(ha.nodes) > 2 and not ha.is_crm:
+        findings.notice(HA_CF, f"quorum: resources run only where more than half of the {len(ha.nodes)} nodes are")
+
+
+def _watchdog(ha: HaCf) -> dict[str, object]:
+    if not ha.watchdog:
+        return {}
+    timeout_s = max(_WATCHDOG_S_MIN, ceil(2 * ha.timers.deadtime_ms / 1000))
+    return {"mode": "device", "device": ha.watchdog, "timeout": f"{timeout_s}s"}
+
+
+def _pings(ha: HaCf, members: Mapping[str, tuple[str, ...]], findings: Account) -> dict[str, object]:
     """The table [quorum.ping]. Cluster nodes are left out, as a node would otherwise ping itself."""
     own = {address for links in members.values() for address in links}
     for address in sorted(own.intersection({*ha.pings, *(a for group in ha.ping_groups.values() for a in group)})):

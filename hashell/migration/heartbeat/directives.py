@@ -1,4 +1,4 @@
-"""All directives of ha.cf, with notices for those that hashelld handles differently or not at all."""
+"""All directives of ha.cf, with reasons for those that hashelld handles differently or not at all."""
 
 from __future__ import annotations
 
@@ -6,11 +6,11 @@ from types import MappingProxyType
 from typing import Final
 
 
-_UNICAST: Final = "not imported; heartbeats are sent by UDP unicast between the nodes' addresses"
-_LOGS: Final = "not imported; hashelld logs to standard error, which systemd writes to the journal"
-_SCHEDULING: Final = "not needed; hashelld uses real-time priority and locks its memory if the system allows it"
-_WIRE: Final = "not imported; this belongs to heartbeat's own protocol"
-_CRM: Final = "not imported; this belongs to the daemons of heartbeat 2; hashelld is a single process"
+UNICAST: Final = "heartbeats are sent by UDP unicast between the nodes' addresses"
+DAEMONS: Final = "this belongs to the daemons of heartbeat 2; hashelld is a single process"
+_LOGS: Final = "hashelld logs to standard error, which systemd writes to the journal"
+_SCHEDULING: Final = "hashelld uses real-time priority and locks its memory if the system allows it"
+_WIRE: Final = "this belongs to heartbeat's own protocol"
 
 HONOURED: Final = frozenset(
     {"node", "keepalive", "warntime", "deadtime", "initdead", "udpport", "auto_failback", "cluster"}
@@ -19,57 +19,48 @@ HONOURED: Final = frozenset(
 
 EXPLAINED: Final = frozenset(
     {"ucast", "ucast6", "ping", "ping_group", "nice_failback", "stonith", "stonith_host", "pacemaker", "crm"}
-    | {"autojoin", "deadping", "logfile"}
+    | {"autojoin", "deadping", "logfile", "respawn", "failfast", "watchdog"}
 )
 """Imported by code that creates its own notices."""
 
-ACCEPTED: Final = MappingProxyType(
+WITHOUT_EFFECT: Final = MappingProxyType(
     {
-        "bcast": _UNICAST,
-        "udp": _UNICAST,
-        "mcast": _UNICAST,
-        "mcast6": _UNICAST,
-        "serial": "serial links are not supported; give each node a second address as a redundant link",
-        "baud": "serial links are not supported; the line is ignored",
-        "tipc": _WIRE,
-        "rds": _WIRE,
-        "hbaping": "hashelld does not support this medium; the line is ignored",
-        "debugfile": _LOGS,
-        "logfacility": _LOGS,
-        "use_logd": _LOGS,
-        "conn_logd_time": _LOGS,
-        "syslogmsgfmt": _LOGS,
-        "debug": "not imported; set the log level with hashelld's own options",
-        "respawn": "hashelld does not start other programs; [quorum.ping] replaces ipfail",
-        "failfast": "hashelld does not start other programs; let systemd supervise the program",
-        "apiauth": "not imported; access depends on the system user who connects to the daemon's socket",
-        "watchdog": "not imported; set up [watchdog] in hashelld.toml, especially if there is no fencing device",
-        "compression": "not needed; messages are small and not compressed",
-        "compression_threshold": "not needed; messages are small and not compressed",
-        "traditional_compression": "not needed; messages are small and not compressed",
-        "hbgenmethod": "not needed; hashelld has no generation file",
-        "uuidfrom": "not needed; nodes are identified by their names, not by UUIDs",
-        "realtime": _SCHEDULING,
-        "rtprio": _SCHEDULING,
-        "memreserve": _SCHEDULING,
-        "coredumps": "not imported; the system's settings for core dumps apply",
-        "coreroot": "not imported; the system's settings for core dumps apply",
-        "msgfmt": _WIRE,
-        "hopfudge": _WIRE,
-        "max_rexmit_delay": _WIRE,
-        "log_badpack": "not needed; datagrams that fail authentication are always counted and reported",
-        "quorum_server": "quorum servers are not supported; add a third node instead, which need not run resources",
-        "env": "not imported; add variables for agents to environment in the section [agents] of hashelld.toml",
+        **dict.fromkeys(("bcast", "udp", "mcast", "mcast6"), UNICAST),
+        **dict.fromkeys(("debugfile", "logfacility", "use_logd", "conn_logd_time", "syslogmsgfmt", "debug"), _LOGS),
+        **dict.fromkeys(("realtime", "rtprio", "memreserve"), _SCHEDULING),
+        **dict.fromkeys(("msgfmt", "hopfudge", "max_rexmit_delay", "hbgenmethod", "uuidfrom", "normalpoll"), _WIRE),
+        **dict.fromkeys(("compression", "compression_threshold", "traditional_compression", "baud"), _WIRE),
+        **dict.fromkeys(("crm_daemon_dir", "crmd_spawns_pengine", "record_pengine_inputs"), DAEMONS),
+        **dict.fromkeys(("coredumps", "coreroot"), "the system's settings for core dumps apply"),
+        "apiauth": "access depends on the system user who connects to the daemon's socket",
+        "log_badpack": "datagrams that fail authentication are always counted and reported",
         "use_apphbd": "there is no application heartbeat daemon; resources are monitored instead",
-        "crm_daemon_dir": _CRM,
-        "crmd_spawns_pengine": _CRM,
-        "record_config_changes": "not needed; the history always records every change",
-        "record_pengine_inputs": _CRM,
-        "enable_config_writes": "not needed; the configuration is always written to disk",
-        "normalpoll": "this has had no effect for a long time; the line is ignored",
+        "record_config_changes": "the history always records every change",
+        "enable_config_writes": "the configuration is always written to disk",
     }
 )
-"""Directives that are accepted but not imported, with the notice that explains why."""
+"""Directives that have no effect in hashelld, with the reason."""
+
+NO_COUNTERPART: Final = MappingProxyType(
+    {
+        "serial": "serial links are not supported; give each node a second address as a redundant link",
+        **dict.fromkeys(("tipc", "rds", "hbaping"), "hashelld does not support this medium; the line is ignored"),
+        "quorum_server": "quorum servers are not supported; add an arbiter instead (hashelld-quorum(7))",
+        "env": "not imported; add variables for agents to environment in the section [agents] of hashelld.toml",
+    }
+)
+"""Directives that are not imported, with the notice that says what to do."""
+
+OWN_DAEMONS: Final = frozenset({"ccm", "cib", "crmd", "lrmd", "stonithd", "attrd", "pengine", "mgmtd", "cibmon"})
+"""Programs of `respawn` lines whose work hashelld does itself."""
+
+LOST_PROGRAMS: Final = MappingProxyType(
+    {
+        "dopd": "DRBD no longer outdates its peer; use fencing, or ocf:linbit:drbd with crm-fence-peer.sh",
+        "pingd": "nothing sets its node attribute; add a clone of ocf:pacemaker:ping",
+    }
+)
+"""Programs of `respawn` lines that protected something, with what to do instead."""
 
 BOOLEANS: Final = frozenset(
     {"use_logd", "syslogmsgfmt", "nice_failback", "traditional_compression", "realtime", "coredumps", "log_badpack"}
@@ -84,4 +75,4 @@ TIMES: Final = ("keepalive", "warntime", "deadtime", "initdead", "deadping", "co
 MEDIA: Final = frozenset({"bcast", "udp", "mcast", "mcast6", "ucast", "ucast6", "serial", "tipc", "rds", "hbaping"})
 """At least one of these must be given."""
 
-KNOWN: Final = HONOURED | EXPLAINED | frozenset(ACCEPTED)
+KNOWN: Final = HONOURED | EXPLAINED | frozenset(WITHOUT_EFFECT) | frozenset(NO_COUNTERPART)

@@ -3,12 +3,25 @@
 from __future__ import annotations
 
 from collections.abc import Collection
+from pathlib import PurePath
 from typing import Final
 
 import msgspec
 
-from hashell.migration.findings import Findings
-from hashell.migration.heartbeat.directives import ACCEPTED, BOOLEANS, KNOWN, MEDIA, TIMES
+from hashell.cluster.config_files import DEFAULT_PORT
+from hashell.migration.account import Account, Entry
+from hashell.migration.heartbeat.directives import (
+    BOOLEANS,
+    DAEMONS,
+    KNOWN,
+    LOST_PROGRAMS,
+    MEDIA,
+    NO_COUNTERPART,
+    OWN_DAEMONS,
+    TIMES,
+    UNICAST,
+    WITHOUT_EFFECT,
+)
 from hashell.migration.heartbeat.lexer import HA_CF, Statement, parse_boolean, parse_time, statements_of
 from hashell.migration.heartbeat.timers import Timers, timers_of
 from hashelld.cib.lang.diagnostic import suggest
@@ -30,7 +43,7 @@ class FenceLine(msgspec.Struct, frozen=True):
     host: str
     type: str
     values: tuple[str, ...]
-    where: str
+    entry: Entry
 
 
 class HaCf(msgspec.Struct, frozen=True, kw_only=True):
@@ -44,7 +57,7 @@ class HaCf(msgspec.Struct, frozen=True, kw_only=True):
     """auto_failback: resources return to the node that is named in their line of haresources."""
     is_crm: bool
     """The resources are in a CIB, so haresources is not read."""
-    peers: tuple[str, ...]
+    peers: dict[str, Entry]
     """The addresses in `ucast` lines. The file does not say to which nodes they belong."""
     pings: tuple[str, ...]
     """The addresses of ping nodes."""
@@ -52,17 +65,24 @@ class HaCf(msgspec.Struct, frozen=True, kw_only=True):
     """The addresses in each ping group. One address per group must answer."""
     deadping_ms: int | None
     fencing: tuple[FenceLine, ...]
+    has_fencing: bool
+    """Also if its lines are not in `fencing`, since they cannot be imported."""
     log_file: str
+    watchdog: str
+    """The device; empty if there is none."""
+    follows_pings: bool
+    """ipfail ran: resources move to the node that reaches more ping nodes."""
 
 
 class _Reading:
     """Looks up the statements of the file by name."""
 
-    __slots__ = ("findings", "statements")
+    __slots__ = ("entries", "findings", "statements")
 
-    def __init__(self, statements: tuple[Statement, ...], findings: Findings) -> None:
+    def __init__(self, statements: tuple[Statement, ...], findings: Account) -> None:
         self.statements = statements
         self.findings = findings
+        self.entries = {one.where: findings.enter(one.name, one.where) for one in statements}
 
     def named(self, *names: str) -> tuple[Statement, ...]:
         return tuple(s for s in self.statements if s.name in names)
@@ -73,10 +93,27 @@ class _Reading:
 
     def last(self, *names: str) -> tuple[str, str] | None:
         """The last value, which is the one that counts."""
+        for statement in self.named(*names)[:-1]:
+            self.entries[statement.where].ignore("a later line replaces it")
         return next(reversed(self.values(*names)), None)
 
+    def take(self, *names: str) -> tuple[str, str] | None:
+        """The last value, which is carried over."""
+        last = self.last(*names)
+        if last is not None:
+            self.entries[last[1]].carry()
+        return last
 
-def read_ha_cf(text: str, host: str, findings: Findings, given: tuple[str, ...] = ()) -> HaCf:
+    def notice(self, where: str, text: str) -> None:
+        """Tell the user about the statement at this place."""
+        self.entries[where].notice(text)
+
+    def ignore(self, reason: str, *names: str) -> None:
+        for statement in self.named(*names):
+            self.entries[statement.where].ignore(reason)
+
+
+def read_ha_cf(text: str, host: str, findings: Account, given: tuple[str, ...] = ()) -> HaCf:
     """Read ha.cf. If there are errors in `findings`, the result is only useful for finding further errors.
 
     `given` are the nodes on the command line; they count if the file has no `node` line, or lets nodes join.
@@ -86,12 +123,17 @@ def read_ha_cf(text: str, host: str, findings: Findings, given: tuple[str, ...] 
     _check_booleans(reading)
     if not reading.named(*MEDIA):
         findings.error(HA_CF, "No heartbeat media defined; add a bcast, mcast or ucast line")
-    for statement in reading.named(*ACCEPTED):
-        findings.notice(statement.where, f"{statement.name}: {ACCEPTED[statement.name]}")
+    for statement in reading.named(*NO_COUNTERPART):
+        reading.notice(statement.where, NO_COUNTERPART[statement.name])
+    for name, reason in WITHOUT_EFFECT.items():
+        reading.ignore(reason, name)
     is_crm = _is_crm(reading)
     nodes = _nodes(reading, host, given, is_crm=is_crm)
-    cluster = reading.last("cluster")
-    pings, groups = _pings(reading)
+    cluster = reading.take("cluster")
+    follows_pings = _programs(reading, is_crm=is_crm)
+    pings, groups = _pings(reading, follows_pings=follows_pings)
+    if is_crm:
+        reading.ignore("with crm, the CIB decides this", "auto_failback", "nice_failback")
     return HaCf(
         nodes=nodes,
         timers=timers_of({name: _time(reading, name) for name in TIMES}, findings),
@@ -104,6 +146,9 @@ def read_ha_cf(text: str, host: str, findings: Findings, given: tuple[str, ...] 
         ping_groups=groups,
         deadping_ms=_deadping(reading),
         fencing=_fencing(reading, nodes),
+        has_fencing=bool(reading.named("stonith", "stonith_host")),
+        watchdog=_watchdog(reading),
+        follows_pings=follows_pings,
         log_file=_log_file(reading),
     )
 
@@ -133,6 +178,8 @@ def _check_booleans(reading: _Reading) -> None:
 
 def _time(reading: _Reading, name: str) -> int | None:
     last: int | None = None
+    if name not in (*WITHOUT_EFFECT, "deadping"):
+        reading.take(name)
     for value, where in reading.values(name):
         last = parse_time(value)
         if last is None:
@@ -145,12 +192,13 @@ def _time(reading: _Reading, name: str) -> int | None:
 def _port(reading: _Reading) -> int | None:
     last = reading.last("udpport")
     if last is None:
+        reading.findings.notice(HA_CF, f"udpport: hashelld uses port {DEFAULT_PORT}, not 694; open it for UDP and TCP")
         return None
     value, where = last
     if not (value.isascii() and value.isdigit() and 0 < int(value) <= PORT_MAX):
         reading.findings.error(where, f"udpport '{value}' is not a port; write a number from 1 to {PORT_MAX}")
         return None
-    reading.findings.notice(where, f"port {value} is used for both UDP (heartbeats) and TCP (messages)")
+    reading.notice(where, f"port {value} is used for both UDP (heartbeats) and TCP (messages)")
     return int(value)
 
 
@@ -158,7 +206,7 @@ def _is_crm(reading: _Reading) -> bool:
     statements = reading.named("pacemaker", "crm")
     for extra in statements[1:]:
         reading.findings.error(extra.where, f"{extra.name} may be given only once; remove one of the lines")
-    last = reading.last("pacemaker", "crm")
+    last = reading.take("pacemaker", "crm")
     if last is None:
         return False
     value, where = last
@@ -174,9 +222,10 @@ def _nodes(reading: _Reading, host: str, given: tuple[str, ...], *, is_crm: bool
     for value, where in reading.values("node"):
         name = value.lower()
         if name in nodes:
-            findings.notice(where, f"node {name} is listed twice")
+            reading.notice(where, f"node {name} is listed twice")
         elif not is_id(name):
             findings.error(where, f"'{value}' is not a valid node name; use letters, digits, '-', '_' and '.'")
+        reading.entries[where].carry()
         nodes.setdefault(name, where)
     is_open = _is_open(reading, is_crm=is_crm)
     more = [name for name in given if name not in nodes]
@@ -207,13 +256,12 @@ def _is_open(reading: _Reading, *, is_crm: bool) -> bool:
         reading.findings.error(where, f"autojoin '{value}' is unknown; write none, other or any")
         return False
     if value.lower() == "none":
+        reading.ignore("nodes never join by themselves", "autojoin")
         return False
     if not is_crm:
         reading.findings.error(where, "R1 style resource management conflicts with  autojoin set; write autojoin none")
         return False
-    reading.findings.notice(
-        where, "nodes cannot join automatically: name the other nodes on the command line, as NAME=ADDRESS"
-    )
+    reading.notice(where, "nodes cannot join automatically: name the other nodes on the command line, as NAME=ADDRESS")
     return value.lower() == "any"
 
 
@@ -223,31 +271,35 @@ def _log_file(reading: _Reading) -> str:
     if last is None:
         return ""
     path, where = last
+    reading.take("use_logd")
     if logd is not None and parse_boolean(logd[0]):
-        reading.findings.notice(where, "logfile: not imported, because use_logd is on; see [log] in hashelld.toml(5)")
+        reading.notice(where, "logfile: not imported, because use_logd is on; see [log] in hashelld.toml(5)")
         return ""
     if not path.startswith("/"):
-        reading.findings.notice(where, f"logfile: not imported, because '{path}' is not an absolute path")
+        reading.notice(where, f"logfile: not imported, because '{path}' is not an absolute path")
         return ""
+    reading.take("logfile")
     return path
 
 
 def _returns_home(reading: _Reading) -> bool:
     findings = reading.findings
-    last = reading.last("auto_failback")
+    last = reading.take("auto_failback")
     nice = reading.last("nice_failback")
     if last is None and nice is not None:
         is_nice = parse_boolean(nice[0]) is True
-        findings.notice(
+        reading.notice(
             nice[1],
             f"nice_failback {nice[0]} has been strictly interpreted as 'auto_failback legacy' by heartbeat 3.0.6;"
             f" hashelld uses its original meaning, 'auto_failback {'off' if is_nice else 'on'}'",
         )
         return not is_nice
+    reading.ignore("auto_failback counts", "nice_failback")
     value, where = last or ("legacy", HA_CF)
     if value.lower() == "legacy":
         findings.notice(
-            where, "Deprecated 'legacy' auto_failback option selected. Resources return home, as with auto_failback on"
+            where,
+            "auto_failback: Deprecated 'legacy' auto_failback option selected. Resources return home, as with on",
         )
         return True
     boolean = parse_boolean(value)
@@ -256,20 +308,44 @@ def _returns_home(reading: _Reading) -> bool:
     return boolean is not False
 
 
-def _peers(reading: _Reading) -> tuple[str, ...]:
-    addresses = []
+def _peers(reading: _Reading) -> dict[str, Entry]:
+    addresses: dict[str, Entry] = {}
     for statement in reading.named("ucast", "ucast6"):
         if len(statement.values) != 2 or not is_address(statement.values[-1].partition("%")[0]):
             reading.findings.error(statement.where, f"write {statement.name} INTERFACE ADDRESS")
             continue
-        addresses.append(statement.values[1])
-        reading.findings.notice(
-            statement.where, "heartbeats are sent by UDP unicast; the routing table selects the interface"
-        )
-    return tuple(dict.fromkeys(addresses))
+        addresses[statement.values[1]] = reading.entries[statement.where]
+    reading.ignore(UNICAST, "ucast", "ucast6")
+    return addresses
 
 
-def _pings(reading: _Reading) -> tuple[tuple[str, ...], dict[str, tuple[str, ...]]]:
+def _programs(reading: _Reading, *, is_crm: bool) -> bool:
+    """The programs that heartbeat kept running. Returns whether ipfail is carried over."""
+    follows_pings = False
+    for statement in reading.named("respawn", "failfast"):
+        entry, program = reading.entries[statement.where], PurePath("".join(statement.values[1:2])).name
+        if program == "ipfail" and not is_crm and reading.named("ping", "ping_group"):
+            follows_pings = True
+            entry.notice("ipfail becomes checks on each node: resources move to the one that reaches more ping nodes")
+        elif program == "ipfail":
+            entry.ignore("ipfail did nothing without ping nodes, or with crm")
+        elif program in OWN_DAEMONS:
+            entry.ignore(DAEMONS)
+        else:
+            advice = LOST_PROGRAMS.get(program, "make a systemd unit of it, with Restart=always")
+            entry.lose(f"hashelld does not start {program}: {advice}")
+    return follows_pings
+
+
+def _watchdog(reading: _Reading) -> str:
+    last = reading.last("watchdog")
+    if last is None:
+        return ""
+    reading.notice(last[1], f"{last[0]} resets a node whose daemon hangs, as before, but only after twice deadtime")
+    return last[0]
+
+
+def _pings(reading: _Reading, *, follows_pings: bool) -> tuple[tuple[str, ...], dict[str, tuple[str, ...]]]:
     """Read the ping nodes and ping groups. An address that is in a group is not used as a single ping node."""
     single: list[str] = []
     groups: dict[str, tuple[str, ...]] = {}
@@ -287,10 +363,11 @@ def _pings(reading: _Reading) -> tuple[tuple[str, ...], dict[str, tuple[str, ...
             groups[statement.values[0]] = tuple(dict.fromkeys(given))
         else:
             single.extend(given)
-        reading.findings.notice(
+        stays = "" if follows_pings else ", and resources do not leave a node that cannot reach them"
+        reading.notice(
             statement.where,
             f"{statement.name} becomes [quorum.ping]: a node that reaches none of these addresses does not take over"
-            " from a lost peer. Ping nodes have no vote, and resources do not leave a node that cannot reach them",
+            f" from a lost peer. Ping nodes have no vote{stays}",
         )
     grouped = {address for addresses in groups.values() for address in addresses}
     return tuple(address for address in dict.fromkeys(single) if address not in grouped), groups
@@ -299,7 +376,7 @@ def _pings(reading: _Reading) -> tuple[tuple[str, ...], dict[str, tuple[str, ...
 def _deadping(reading: _Reading) -> int | None:
     for statement in reading.named("deadping"):
         text = "deadping becomes the timeout in [quorum.ping]: how long a node that lost its peer waits for an answer"
-        reading.findings.notice(statement.where, text)
+        reading.notice(statement.where, text)
     last = reading.last("deadping")
     return parse_time(last[0]) if last is not None else None
 
@@ -308,10 +385,9 @@ def _fencing(reading: _Reading, nodes: tuple[str, ...]) -> tuple[FenceLine, ...]
     found = []
     for statement in reading.named("stonith", "stonith_host"):
         if statement.name == "stonith":
-            reading.findings.error(
-                statement.where,
+            reading.entries[statement.where].lose(
                 "the parameters of 'stonith TYPE FILE' are in another file;"
-                " write them into a line 'stonith_host * TYPE PARAMETERS' and import again",
+                " write them into a line 'stonith_host * TYPE PARAMETERS' and import again"
             )
             continue
         if len(statement.values) < 2:
@@ -322,5 +398,5 @@ def _fencing(reading: _Reading, nodes: tuple[str, ...]) -> tuple[FenceLine, ...]
             reading.findings.error(
                 statement.where, f"'{host}' in stonith_host is not a node; add a 'node' line or correct the name"
             )
-        found.append(FenceLine(host, statement.values[1], statement.values[2:], statement.where))
+        found.append(FenceLine(host, statement.values[1], statement.values[2:], reading.entries[statement.where]))
     return tuple(found)

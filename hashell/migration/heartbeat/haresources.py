@@ -6,61 +6,55 @@ from typing import Final
 
 import msgspec
 
-from hashell.migration.findings import Findings
+from hashell.migration.account import Account, Entry
 
 
 HARESOURCES: Final = "haresources"
 _CONTINUES: Final = "\\"
 
 
+class Word(msgspec.Struct, frozen=True):
+    """A resource with its arguments, and its entry in the account."""
+
+    text: str
+    entry: Entry
+
+
 class GroupLine(msgspec.Struct, frozen=True):
     """A logical line: resources that run on the same node, in order, preferably on `node`."""
 
     node: str
-    words: tuple[str, ...]
-    line: int
-
-    @property
-    def where(self) -> str:
-        """`haresources:LINE`."""
-        return f"{HARESOURCES}:{self.line}"
+    words: tuple[Word, ...]
 
 
-def read_haresources(text: str, nodes: tuple[str, ...], findings: Findings) -> tuple[GroupLine, ...]:
+def read_haresources(text: str, nodes: tuple[str, ...], findings: Account) -> tuple[GroupLine, ...]:
     """Read the groups in order, and report errors as heartbeat does."""
     groups: list[GroupLine] = []
     keys: dict[str, int] = {}
-    for number, line in _logical_lines(text):
-        node, *words = line.split()
-        group = GroupLine(node.lower(), tuple(words), number)
-        if nodes and group.node not in nodes:
-            findings.error(group.where, f"Bad nodename in {HARESOURCES} [{node}]; the nodes are {', '.join(nodes)}")
+    for (number, node), *words in _logical_lines(text):
+        where = f"{HARESOURCES}:{number}"
+        if nodes and node.lower() not in nodes:
+            findings.error(where, f"Bad nodename in {HARESOURCES} [{node}]; the nodes are {', '.join(nodes)}")
         if not words:
-            findings.error(group.where, "the line has no resource; write NODE RESOURCE…")
+            findings.error(where, "the line has no resource; write NODE RESOURCE…")
             continue
-        if words[0] in keys:
-            findings.error(
-                group.where, f"{words[0]} is also the first resource of line {keys[words[0]]}; use different ones"
-            )
-        keys.setdefault(words[0], number)
-        groups.append(group)
+        first = words[0][1]
+        if first in keys:
+            findings.error(where, f"{first} is also the first resource of line {keys[first]}; use different ones")
+        keys.setdefault(first, number)
+        entry = findings.enter(node, where)
+        entry.carry()
+        found = (Word(word, entry.enter(word.partition("::")[0], f"{HARESOURCES}:{at}")) for at, word in words)
+        groups.append(GroupLine(node.lower(), tuple(found)))
     return tuple(groups)
 
 
-def _logical_lines(text: str) -> list[tuple[int, str]]:
-    """The lines without comments, with continuation lines joined, and the number of the first line of each."""
-    found: list[tuple[int, str]] = []
-    begun: tuple[int, str] | None = None
+def _logical_lines(text: str) -> list[list[tuple[int, str]]]:
+    """The words of each line and of its continuation lines, without comments; each with the number of its line."""
+    found: list[list[tuple[int, str]]] = [[]]
     for number, physical in enumerate(text.splitlines(), start=1):
         body = physical.split("#", 1)[0].rstrip()
-        first, joined = begun or (number, "")
-        joined = f"{joined} {body.removesuffix(_CONTINUES)}"
-        if body.endswith(_CONTINUES):
-            begun = (first, joined)
-            continue
-        begun = None
-        if joined.strip():
-            found.append((first, joined))
-    if begun is not None and begun[1].strip():
-        found.append(begun)
-    return found
+        found[-1] += [(number, word) for word in body.removesuffix(_CONTINUES).split()]
+        if not body.endswith(_CONTINUES):
+            found.append([])
+    return [words for words in found if words]

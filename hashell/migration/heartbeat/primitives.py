@@ -7,8 +7,9 @@ from collections.abc import Mapping
 from ipaddress import AddressValueError, IPv4Address, IPv6Address, NetmaskValueError, ip_network
 from typing import Final
 
+from hashell.migration.account import Entry
 from hashell.migration.findings import Findings
-from hashell.migration.heartbeat.haresources import GroupLine
+from hashell.migration.heartbeat.haresources import Word
 from hashell.migration.heartbeat.instances import Instance, path_of
 from hashell.migration.heartbeat.parameters import ADDRESS_SCRIPTS, SLOW, TWINS
 from hashelld.model.ids import ResourceId
@@ -73,73 +74,71 @@ class Names:
 
 
 def primitive_of(
-    word: str, line: GroupLine, instances: Mapping[str, Instance], names: Names, findings: Findings
+    written: Word, instances: Mapping[str, Instance], names: Names, findings: Findings
 ) -> Primitive | None:
     """The primitive for a resource of haresources; None if there is an error. `instances` are the files in conf/OCF."""
+    word, entry = written.text, written.entry
+    entry.carry()
     if _LOOKS_LIKE_ADDRESS.match(word):
-        return _address(word, line, names, findings, has_alias=True)
+        return _address(word, entry, names, findings, has_alias=True)
     script, *arguments = word.split("::")
     if not script or "/" in script:
-        findings.error(line.where, f"'{word}' is not a resource; write ADDRESS/…, SCRIPT or SCRIPT::ARGUMENT…")
+        findings.error(entry.where, f"'{script}' is not a resource; write ADDRESS/…, SCRIPT or SCRIPT::ARGUMENT…")
         return None
     if script in ADDRESS_SCRIPTS:
         if len(arguments) != 1:
-            findings.error(line.where, f"{script} takes one argument, {script}::ADDRESS/MASK/INTERFACE/BROADCAST")
+            findings.error(entry.where, f"{script} takes one argument, {script}::ADDRESS/MASK/INTERFACE/BROADCAST")
             return None
-        findings.notice(
-            line.where, f"{script} becomes ocf:heartbeat:IPaddr2, which does the same but does not need ifconfig"
-        )
-        return _address(arguments[0], line, names, findings, has_alias=script == "IPaddr")
+        entry.notice(f"{script} becomes ocf:heartbeat:IPaddr2, which does the same but does not need ifconfig")
+        return _address(arguments[0], entry, names, findings, has_alias=script == "IPaddr")
     if script == "OCF":
-        return _ocf(arguments, line, instances, names, findings)
+        return _ocf(arguments, entry, instances, names, findings)
     if script in TWINS:
-        return _twin(script, arguments, line, names, findings)
+        return _twin(script, arguments, entry, names, findings)
     if not arguments:
-        findings.notice(
-            line.where,
+        entry.notice(
             f"{script} becomes lsb:{script}; if the script is in resource.d, change it to heartbeat:{script}",
         )
         return resource(names.new(script), Agent("lsb", "", script))
-    findings.notice(
-        line.where,
+    entry.notice(
         f"{script} becomes heartbeat:{script}, a script in resource.d, with the arguments as parameters 1, 2…",
     )
     numbered = tuple((str(at), value) for at, value in enumerate(arguments, start=1))
     return resource(names.new(script), Agent("heartbeat", "", script), numbered)
 
 
-def _address(word: str, line: GroupLine, names: Names, findings: Findings, *, has_alias: bool) -> Primitive | None:
+def _address(word: str, entry: Entry, names: Names, findings: Findings, *, has_alias: bool) -> Primitive | None:
     """An address. IPaddr, which also sets a bare address, made an alias such as eth0:0; `ifconfig` shows no others."""
     text, *rest = word.split("/")
     try:
         address = IPv6Address(text) if ":" in text else IPv4Address(text)
     except AddressValueError:
-        findings.error(line.where, f"'{text}' is not an IP address")
+        findings.error(entry.where, f"'{text}' is not an IP address")
         return None
     mask = rest.pop(0) if rest else ""
     is_broadcast = bool(rest) and rest[0][:1].isdigit()
     interface = rest.pop(0) if rest and not is_broadcast else ""
     broadcast = rest.pop(0) if rest else ""
     if rest:
-        findings.error(line.where, f"'{word}' has too many parts; write ADDRESS/MASK/INTERFACE/BROADCAST")
+        findings.error(entry.where, f"'{word}' has too many parts; write ADDRESS/MASK/INTERFACE/BROADCAST")
         return None
-    prefix = _prefix(address, mask, line, findings)
+    prefix = _prefix(address, mask, entry, findings)
     if broadcast and not _is_ipv4(broadcast):
-        findings.error(line.where, f"'{broadcast}' is not a broadcast address")
+        findings.error(entry.where, f"'{broadcast}' is not a broadcast address")
     given = (("ip", str(address)), ("cidr_netmask", prefix), ("nic", interface), ("broadcast", broadcast))
-    label = _label(interface, line, names, findings) if has_alias and address.version == 4 else ""
+    label = _label(interface, entry, names) if has_alias and address.version == 4 else ""
     params = tuple((name, value) for name, value in (*given, ("iflabel", label)) if value)
     return resource(names.new(f"ip-{address}"), _ocf_agent("IPaddr2"), params)
 
 
-def _label(interface: str, line: GroupLine, names: Names, findings: Findings) -> str:
+def _label(interface: str, entry: Entry, names: Names) -> str:
     """The number of the alias; empty if the interface names one itself, or if its name leaves no room."""
     if ":" in interface:
         return ""
     label = str(names.new_alias(interface))
     if len(f"{interface}:{label}") <= _LABEL_LENGTH_MAX:
         return label
-    findings.notice(line.where, f"{interface} is too long for an alias: ifconfig will not show the address")
+    entry.notice(f"{interface} is too long for an alias: ifconfig will not show the address")
     return ""
 
 
@@ -151,40 +150,42 @@ def _is_ipv4(text: str) -> bool:
     return True
 
 
-def _prefix(address: IPv4Address | IPv6Address, mask: str, line: GroupLine, findings: Findings) -> str:
+def _prefix(address: IPv4Address | IPv6Address, mask: str, entry: Entry, findings: Findings) -> str:
     """The prefix length for `24` or `255.255.255.0`; empty if no netmask is given."""
     if not mask:
         return ""
     try:
         return str(ip_network(f"{address}/{mask}", strict=False).prefixlen)
     except (NetmaskValueError, ValueError):
-        findings.error(line.where, f"'{mask}' is not a netmask; write a prefix length such as 24")
+        findings.error(entry.where, f"'{mask}' is not a netmask; write a prefix length such as 24")
         return ""
 
 
 def _ocf(
-    arguments: list[str], line: GroupLine, instances: Mapping[str, Instance], names: Names, findings: Findings
+    arguments: list[str], entry: Entry, instances: Mapping[str, Instance], names: Names, findings: Findings
 ) -> Primitive | None:
     if len(arguments) != 2 or not all(arguments):
-        findings.error(line.where, "OCF takes two arguments, OCF::TYPE::INSTANCE")
+        findings.error(entry.where, "OCF takes two arguments, OCF::TYPE::INSTANCE")
         return None
     agent_type, instance = arguments
     path = path_of(agent_type, instance)
     found = instances.get(path)
     if found is None:
-        findings.notice(line.where, f"add the parameters in {path} to the resource '{instance}'")
-        found = Instance({})
+        entry.notice(f"add the parameters in {path} to the resource '{instance}'")
+        found = Instance({}, "", entry, ())
+    for setting in (found.entry, *found.settings):
+        setting.carry()
     agent = Agent("ocf", found.provider or "heartbeat", agent_type)
     return resource(names.new(instance), agent, tuple(found.params.items()), _timeout(agent_type))
 
 
-def _twin(script: str, arguments: list[str], line: GroupLine, names: Names, findings: Findings) -> Primitive | None:
+def _twin(script: str, arguments: list[str], entry: Entry, names: Names, findings: Findings) -> Primitive | None:
     known = TWINS[script]
     if len(arguments) > len(known):
-        findings.error(line.where, f"{script} takes at most {len(known)} arguments ({', '.join(known)})")
+        findings.error(entry.where, f"{script} takes at most {len(known)} arguments ({', '.join(known)})")
         return None
     params = tuple((name, value) for name, value in zip(known, arguments, strict=False) if value)
-    findings.notice(line.where, f"{script} becomes ocf:heartbeat:{script}, the agent that this script calls")
+    entry.notice(f"{script} becomes ocf:heartbeat:{script}, the agent that this script calls")
     return resource(names.new(script), _ocf_agent(script), params, _timeout(script))
 
 

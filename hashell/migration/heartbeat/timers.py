@@ -10,6 +10,7 @@ import msgspec
 from hashell.migration.findings import Findings
 from hashell.migration.heartbeat.lexer import HA_CF
 from hashelld.model.duration import format_duration
+from hashelld.model.wording import listed
 
 
 KEEPALIVE_DEFAULT_MS: Final = 1_000
@@ -46,6 +47,9 @@ def timers_of(given: Mapping[str, int | None], findings: Findings) -> Timers:
     if findings.errors:
         return Timers(keepalive_ms=keepalive, warntime_ms=deadtime // 2, deadtime_ms=deadtime, initdead_ms=initdead)
     warntime = _or_default(given["warntime"], deadtime // 2)
+    usual = {"keepalive": keepalive, "warntime": warntime, "initdead": initdead}
+    if missing := [f"{name} {format_duration(span)}" for name, span in usual.items() if given[name] is None]:
+        findings.notice(HA_CF, f"{listed(missing)}: heartbeat's defaults are used for what the file does not set")
     keepalive, warntime = _fitted(keepalive, warntime, deadtime, findings)
     return Timers(keepalive_ms=keepalive, warntime_ms=warntime, deadtime_ms=deadtime, initdead_ms=initdead)
 

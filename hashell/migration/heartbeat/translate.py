@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Final
 
 import msgspec
 
 from hashell.migration.account import Account
-from hashell.migration.findings import Findings
 from hashell.migration.heartbeat.authkeys import check_authkeys
+from hashell.migration.heartbeat.cib import configuration_in
 from hashell.migration.heartbeat.configuration import configuration_of
 from hashell.migration.heartbeat.daemonfile import addresses_of, daemon_file_of
 from hashell.migration.heartbeat.hacf import HaCf, own_of, read_ha_cf
@@ -17,13 +16,6 @@ from hashell.migration.heartbeat.haresources import HARESOURCES, read_haresource
 from hashell.migration.heartbeat.instances import read_instances
 from hashell.migration.heartbeat.lexer import HA_CF
 from hashell.migration.imported import Imported, imported
-from hashelld.cib.lang.format import format_cib
-from hashelld.cib.opening import opened
-from hashelld.cib.xml.document import read_any
-from hashelld.cib.xml.tree import XmlRefused
-
-
-CIB: Final = "cib.xml"
 
 
 class HeartbeatFiles(msgspec.Struct, frozen=True, kw_only=True):
@@ -40,13 +32,17 @@ class HeartbeatFiles(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def read(
-    files: HeartbeatFiles, host: str, addresses: Mapping[str, str], given: Mapping[str, tuple[str, ...]] | None = None
+    files: HeartbeatFiles,
+    host: str,
+    addresses: Mapping[str, str],
+    given: Mapping[str, tuple[str, ...]] | None = None,
+    account: Account | None = None,
 ) -> Imported:
     """Translate the files of the node `host`. `addresses` has the nodes' addresses according to the resolver.
 
     `given` are the nodes and addresses on the command line. Like heartbeat, this compares names in lower case.
     """
-    findings = Account()
+    findings = account or Account()
     named = {node.lower(): links for node, links in (given or {}).items()}
     ha = _ha(files, host, tuple(named), findings)
     check_authkeys(files.authkeys, files.authkeys_mode, findings)
@@ -62,38 +58,34 @@ def read(
     return imported(toml, configuration, findings)
 
 
-def _ha(files: HeartbeatFiles, host: str, given: tuple[str, ...], findings: Findings) -> HaCf | None:
+def _ha(files: HeartbeatFiles, host: str, given: tuple[str, ...], findings: Account) -> HaCf | None:
     if files.ha_cf is None:
         findings.error(HA_CF, f"Cannot open config file [{HA_CF}]; it must exist in the folder and be readable")
         return None
     return read_ha_cf(files.ha_cf, host, findings, given)
 
 
-def _configuration(ha: HaCf, files: HeartbeatFiles, findings: Findings) -> str:
+def _configuration(ha: HaCf, files: HeartbeatFiles, findings: Account) -> str:
     haresources = files.haresources
     if ha.is_crm:
-        return _from_cib(files.cib, findings)
+        return _from_cib(ha, files.cib, findings)
     if haresources is None:
         findings.error(HARESOURCES, f"Cannot open resources file [{HARESOURCES}]; it must exist, even if it is empty")
         return ""
     lines = read_haresources(haresources, ha.nodes, findings)
-    return configuration_of(ha, lines, read_instances(files.instances), findings)
+    return configuration_of(ha, lines, read_instances(files.instances, findings), findings)
 
 
-def _from_cib(text: str | None, findings: Findings) -> str:
-    """The resources of a cluster with `crm yes` (ha.cf): they are in a CIB."""
-    if text is None:
-        findings.notice(
-            HARESOURCES,
-            "is not read, as ha.cf has crm or pacemaker: the resources are in /var/lib/heartbeat/crm/cib.xml. Copy that"
-            " file beside ha.cf and import again, or load its XML with 'configure load'",
-        )
-        return ""
-    try:
-        found = opened(text, read_any)
-    except XmlRefused as refused:
-        findings.error(f"{CIB}:{refused.line}", refused.text)
-        return ""
-    for note in found.notes:
-        findings.notice(CIB, note)
-    return format_cib(found.cib)
+def _from_cib(ha: HaCf, text: str | None, findings: Account) -> str:
+    """The resources of a cluster with `crm yes` (ha.cf): they are in a CIB, and so are its fencing devices."""
+    for line in ha.fencing:
+        line.entry.notice("it is left out: with crm, the fencing devices are resources in the CIB")
+    if text is not None:
+        findings.notice(HARESOURCES, "is not read, as ha.cf has crm or pacemaker: the resources are in cib.xml")
+        return configuration_in(text, findings)
+    findings.notice(
+        HARESOURCES,
+        "is not read, as ha.cf has crm or pacemaker: the resources are in /var/lib/heartbeat/crm/cib.xml. Copy that"
+        " file beside ha.cf and import again, or load its XML with 'configure load'",
+    )
+    return ""

@@ -24,8 +24,8 @@ from hashelld.model.address import is_address
 SAMPLES = Path(__file__).parents[2] / "cases" / "import"
 UNKNOWN, SECRET = "never_heard_of", "s3cret"
 _WORDS = "words"
-_HIDDEN = "authentication"
-"""In this block, the account does not repeat an unknown word: it could be a password."""
+_HIDDEN = ("authentication", "command")
+"""The account has these in the place of an unknown word that could be a password."""
 _ALTERNATIVES = (
     ("0", "1"),
     ("on", "off"),
@@ -101,6 +101,8 @@ class Trial:
         fates = {fate for word, fate in _entries(self.original, name, piece.line) if piece.word in ("", word)}
         if fates & {Fate.NOTICE, Fate.LOST, Fate.UNREAD}:
             return ""  # The user is told. A notice of a block stands for its lines, too.
+        if piece.word and len(fates) > 1:
+            return ""  # The word stands twice in its line, and the account does not tell which is which.
         without = self._imported(name, piece.without)
         if fates == {Fate.NO_EFFECT}:
             return "it has an effect, but the account denies that" if self._differs(without) else ""
@@ -117,8 +119,9 @@ class Trial:
 
     def _is_noticed(self, name: str, line: int, found: Imported) -> bool:
         """It is refused, told, or passed on as it is; or it stands in a block that the account has as a whole."""
-        fates = {fate for word, fate in _entries(found, name, line) if word in (UNKNOWN, _HIDDEN)}
-        is_named = UNKNOWN in found.toml + found.configuration + "".join((*found.notices, *found.losses))
+        fates = {fate for word, fate in _entries(found, name, line) if word in (UNKNOWN, *_HIDDEN)}
+        everything = found.toml + found.configuration + "".join((*found.notices, *found.losses))
+        is_named = UNKNOWN in everything.replace("-", "_")
         return bool(found.errors or is_named or fates - {Fate.CARRIED})
 
     def _line_pieces(self, name: str, text: str) -> Iterator[Piece]:

@@ -25,6 +25,11 @@ class Made(msgspec.Struct, frozen=True):
     text: str
     """The configuration as statements."""
 
+    @property
+    def words(self) -> str:
+        """The same in one line."""
+        return " ".join(self.text.replace("\\\n", " ").split())
+
 
 def convert(folder: Path, kind: str, text: str, *words: str, own: str = "n1") -> Made:
     """Import the text, and check that hashelld and hashell accept what was written."""

@@ -38,7 +38,7 @@ def test_what_has_no_effect_is_listed_once_for_each_reason() -> None:
     block = account.enter("logging", "a.conf:4")
     block.enter("debug", "a.conf:5")
     block.ignore("logs go to the journal", whole=True)
-    assert without_effect(account.close())[1:] == ("  a.conf:4: logging and debug: logs go to the journal",)
+    assert without_effect(account.close())[1:] == ("  a.conf:4: logging: logs go to the journal",)
     assert not account.notices
 
 

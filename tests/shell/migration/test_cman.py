@@ -90,10 +90,10 @@ def test_several_methods_become_levels(tmp_path: Path):
 
 
 def test_what_cannot_be_taken_over_is_named(tmp_path: Path):
-    rm = """<service name="s" domain="none"><ip address="10.0.0.1"/><oddity name="x"/><ip ref="10.9.9.9"/>
+    rm = """<service name="s" domain="none"><ip address="10.0.0.1"/><ip ref="10.9.9.9"/>
     <script name="y" file="/opt/y"/></service>"""
     notices = cluster(tmp_path, rm).notices
-    for part in ("no failoverdomain 'none'", "oddity x: no agent", "no ip '10.9.9.9'", "script /opt/y"):
+    for part in ("no failoverdomain 'none'", "no ip '10.9.9.9'", "script /opt/y"):
         assert part in notices
 
 
@@ -102,3 +102,95 @@ def test_files_that_are_no_cluster_conf(tmp_path: Path):
         convert(tmp_path, "cman", "<cib/>")
     with pytest.raises(Refused, match=r"old.conf:1"):
         convert(tmp_path, "cman", "<cluster>")
+
+
+def pair(tmp_path: Path, elements: str, fencing: str = "") -> Made:
+    return convert(tmp_path, "cman", f"<cluster>{elements}{fencing or fenced(*PORTS)}</cluster>", *TWO)
+
+
+def test_a_pair_gets_two_node_and_the_default_token_and_is_told_so(tmp_path: Path):
+    made = pair(tmp_path, "")
+    assert (made.toml["quorum"], made.toml["cluster"]["deadtime"]) == ({"two_node": True}, "10s")
+    assert "two_node is set, although the file does not have it" in made.notices
+    assert "token: a node counts as lost after 10000 ms (deadtime), the default" in made.notices
+
+
+def test_name_port_token_votes_and_links(tmp_path: Path):
+    nodes = '<clusternode name="n1" votes="2"/><clusternode name="n2"><altname name="10.1.0.2"/></clusternode>'
+    text = f'<cluster name="c"><cman port="7"/><totem token="30000"/><clusternodes>{nodes}</clusternodes></cluster>'
+    made = convert(tmp_path, "cman", f'\n  <?xml version="1.0"?>{text}', *TWO)
+    assert {"name": "c", "port": 7, "deadtime": "30s"}.items() <= made.toml["cluster"].items()
+    assert made.toml["nodes"][0]["votes"] == 2
+    assert "n1 has the majority" in made.notices
+    assert "old.conf:2: name: this link (altname) is left out" in made.notices
+
+
+PINGS = '<heuristic program="ping -c1 10.0.0.253" interval="2"/><heuristic program="ping 10.0.0.254 -c1"/>'
+
+
+def test_a_quorum_disk_votes_instead_of_two_node(tmp_path: Path):
+    disk = f'<quorumd device="/dev/q" interval="2" tko="9" min_score="2">{PINGS}<heuristic program="x"/></quorumd>'
+    made = pair(tmp_path, f'<cman expected_votes="3"/>{disk}')
+    assert made.toml["quorum"] == {
+        "disk": {"path": "/dev/q", "interval": "2s", "tko": 9},
+        "ping": {"addresses": ["10.0.0.253", "10.0.0.254"], "require": 2, "interval": "2s"},
+    }
+    assert "cluster qdisk create" in made.notices
+    assert "only a ping of one address" in made.notices
+
+
+def test_the_label_of_a_quorum_disk_does_not_tell_its_path(tmp_path: Path):
+    made = pair(tmp_path, '<quorumd label="q"/>')
+    assert "REPLACE" in made.toml["quorum"]["disk"]["path"]
+    assert "label: this does not tell the device" in made.notices
+
+
+def test_two_node_excludes_a_quorum_disk(tmp_path: Path):
+    made = pair(tmp_path, '<cman two_node="1"/><quorumd device="/dev/q"/>')
+    assert made.toml["quorum"] == {"two_node": True}
+    assert "an arbiter is safer" in made.notices
+
+
+@pytest.mark.parametrize(
+    ("devices", "written"),
+    [
+        ('<device name="pdu" {} action="off"/>', 'pcmk_reboot_action=off pcmk_host_map="n1:1;n2:2"'),
+        ('<device name="pdu" {0} option="off"/><device name="pdu" {0} option="on"/>', "password=b pcmk_host_map"),
+        ('<device name="pdu" {}/><device name="ilo"/>', "fencing_topology n1: pdu,ilo n2: pdu,ilo"),
+    ],
+)
+def test_the_devices_of_a_method(tmp_path: Path, devices: str, written: str):
+    assert written in pair(tmp_path, "", fenced(*PORTS, method=f"<method>{devices}</method>")).words
+
+
+@pytest.mark.parametrize(
+    ("second", "written"),
+    [
+        ("", "plug=1 pcmk_host_list=n1"),
+        ('port="my vm"', 'plug="my vm" pcmk_host_list=n2'),
+        ('port="2" delay="5"', "delay=5 plug=2 pcmk_host_list=n2"),
+    ],
+)
+def test_nodes_that_differ_in_more_than_a_plain_plug_get_a_device_each(tmp_path: Path, second: str, written: str):
+    made = pair(tmp_path, "", fenced('port="1"', second))
+    assert written in made.words
+    assert "ilo" not in made.words
+
+
+def test_unfencing_and_a_clean_start(tmp_path: Path):
+    fencing = fenced(*PORTS).replace("</fence>", '</fence><unfence><device name="pdu" action="on"/></unfence>')
+    made = pair(tmp_path, '<fence_daemon clean_start="1"/>', fencing)
+    assert "meta provides=unfencing" in made.words
+    assert "startup-fencing=false" in made.words
+    assert made.notices.startswith("old.conf:1: clean_start: UNSAFE")
+
+
+@pytest.mark.parametrize(
+    ("agent", "told", "devices"), [("fence_pcmk", "its CIB has the devices", 0), ("fence_manual", "--confirm", 1)]
+)
+def test_fencing_without_a_device_is_not_switched_off(tmp_path: Path, agent: str, told: str, devices: int):
+    made = pair(tmp_path, "", fenced(*PORTS).replace("fence_apc", agent))
+    assert "stonith-enabled=true" in made.words
+    assert made.words.count("stonith:") == devices
+    assert told in made.notices
+    assert "had no fencing" not in made.notices

@@ -131,3 +131,102 @@ def test_a_trial_works_on_any_machine_and_finds_the_kind_itself(tmp_path: Path):
     assert isinstance(listing, Listing)
     assert "the address of n1 (a.invalid) is not known: add n1=ADDRESS" in listing.text
     assert 'name = "web"' in listing.text
+
+
+def nodes(count: int, more: str = "") -> str:
+    node = "node {{\nname: n{0}\nnodeid: {0}\nring0_addr: 10.0.0.{0}\n" + more + "}}\n"
+    return f"nodelist {{\n{''.join(node.format(at) for at in range(1, count + 1))}}}\n"
+
+
+def test_without_token_the_default_of_corosync_is_kept_and_told(tmp_path: Path):
+    made = convert(tmp_path, "corosync", f"totem {{\nversion: 2\n}}\n{nodes(4)}")
+    assert made.toml["cluster"]["deadtime"] == "3s"
+    assert "old.conf:1: token: a node counts as lost after 3000 ms (deadtime), the default" in made.notices
+    assert "for 4 nodes, corosync waited 1300 ms longer" in made.notices
+
+
+def test_a_pair_gets_two_node_and_is_told_so(tmp_path: Path):
+    made = convert(tmp_path, "corosync", nodes(2))
+    assert made.toml["quorum"] == {"two_node": True}
+    assert "two_node is set, although the file does not have it" in made.notices
+
+
+def test_a_stray_line_is_only_a_notice(tmp_path: Path):
+    made = convert(tmp_path, "corosync", f"written by hand\nc2VjcmV0+a2V5==\n{nodes(3)}")
+    assert "old.conf:1: written: this line is neither KEY: VALUE" in made.notices
+    assert "c2VjcmV0" not in made.notices
+
+
+@pytest.mark.parametrize(
+    ("lines", "modes", "told"),
+    [
+        ("two_node: 1", {}, "two_node is left out"),
+        ("expected_votes: 2", {}, "expected_votes: 2 made a part of the cluster quorate"),
+        ("expected_votes: 5", {}, "expected_votes: 5 is more than the nodes have"),
+        ("allow_downscale: 1", {}, "allow_downscale: votes of nodes that leave are kept"),
+        ("expected_votes_tracking: 1", {}, "expected_votes_tracking: the votes are those"),
+        ("wait_for_all: 1", {"wait_for_all": True}, ""),
+        ("auto_tie_breaker: 1\nauto_tie_breaker_node: highest", {"auto_tie_breaker": "highest"}, ""),
+        (
+            "last_man_standing: 1\nlast_man_standing_window: 20000\ndevice {\nmodel: net\nnet {\nhost: 10.0.9.3\n}\n}",
+            {"last_man_standing": True, "last_man_standing_window": "20s"},
+            "device: the quorum device is left out",
+        ),
+    ],
+)
+def test_the_quorum_of_three_nodes(tmp_path: Path, lines: str, modes: dict[str, object], told: str):
+    made = convert(tmp_path, "corosync", f"{nodes(3)}quorum {{\n{lines}\n}}\n")
+    assert (made.toml.get("quorum", {}), len(made.toml["nodes"])) == (modes, 3)
+    assert told in made.notices
+
+
+@pytest.mark.parametrize("line", ["wait_for_all: 0", "last_man_standing: 1", "auto_tie_breaker: 1"])
+def test_what_contradicts_two_node_is_told(tmp_path: Path, line: str):
+    made = convert(tmp_path, "corosync", quorum(f"two_node: 1\n{line}"))
+    assert made.toml["quorum"] == {"two_node": True}
+    assert f"old.conf:24: {line.partition(':')[0]}" in made.notices
+
+
+def test_heuristics_that_ping_become_ping_nodes(tmp_path: Path):
+    heuristics = "heuristics {\nmode: sync\nexec_a: /bin/ping -c 1 10.0.0.254\nexec_b: /bin/true\n}"
+    device = f"device {{\nmodel: net\nnet {{\nhost: 10.0.9.3\ntie_breaker: lowest\n}}\n{heuristics}\n}}"
+    made = convert(tmp_path, "corosync", quorum(device))
+    assert made.toml["quorum"] == {"ping": {"addresses": ["10.0.0.254"]}}
+    assert "exec_b: of the heuristics, only a ping" in made.notices
+    assert "tie_breaker: the arbiter prefers no node" in made.notices
+
+
+@pytest.mark.parametrize(
+    ("lines", "told"),
+    [
+        ("totem {\nlink_mode: passive\n}", "old.conf:2: link_mode: all links"),
+        ("totem {\ninterface {\nknet_link_priority: 5\n}\n}", "old.conf:3: knet_link_priority: all links"),
+        ("totem {\ninterface {\nmcastport: 7\n}\ninterface {\nmcastport: 9\n}\n}", "6: mcastport: all links use"),
+        ("totem {\nsecauth: off\n}", "messages were not encrypted"),
+        ("totem {\nconfig_version: 4\n}", "Proxmox VE"),
+        ("totem {\ntoken: soon\nversion: 2\n}", "old.conf:2: token (in totem) is not carried over"),
+        ("uidgid {\nuid: 7\n}", "old.conf:1: uidgid: "),
+        ("nozzle {\nname: n\n}", "old.conf:1: nozzle: "),
+        ("service {\nname: other\n}", "old.conf:1: service is not carried over"),
+    ],
+)
+def test_what_has_no_counterpart_is_named(tmp_path: Path, lines: str, told: str):
+    assert told in convert(tmp_path, "corosync", f"{lines}\n{nodes(3)}").notices
+
+
+def test_equal_ids_and_too_many_links_are_notices(tmp_path: Path):
+    rings = "".join(f"ring{ring}_addr: 10.{ring}.0.{{0}}\n" for ring in range(1, 5))
+    made = convert(tmp_path, "corosync", nodes(3, f"{rings}nodeid: 1\n").replace("\n", "\r\n"))
+    assert len(made.toml["nodes"][0]["addresses"]) == 4
+    assert "ring4_addr: a node has at most 4 links" in made.notices
+    assert "nodeid: n1 has the same id as n2" in made.notices
+
+
+def test_what_hashelld_would_refuse_is_not_written(tmp_path: Path):
+    with pytest.raises(Refused, match="hashelld would refuse this"):
+        convert(tmp_path, "corosync", f"totem {{\ntoken: 20\n}}\n{nodes(3)}")
+
+
+def test_another_file_is_not_taken_for_one_without_nodes(tmp_path: Path):
+    with pytest.raises(Refused, match=r"this is not a corosync\.conf"):
+        convert(tmp_path, "corosync", "", "n1=10.0.0.1")

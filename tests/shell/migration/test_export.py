@@ -7,6 +7,7 @@ import tomllib
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from hashell.errors import Refused
 from hashell.migration.heartbeat.translate import HeartbeatFiles
@@ -94,6 +95,13 @@ def test_what_corosync_does_not_know_is_named_with_its_line(tmp_path: Path):
     assert "db: fencing-device=f has no effect" in told
 
 
+def test_a_quorum_disk_and_short_timers_have_no_counterpart_in_corosync(tmp_path: Path):
+    timers = 'keepalive = "50ms"\nwarntime = "150ms"\ndeadtime = "300ms"'
+    said = export(tmp_path, "corosync", cluster(more='[quorum.disk]\npath = "/dev/q"', timers=timers), NODES)
+    assert "disk: install sbd" in "\n".join(said.warnings)
+    assert "token: 1000" in (tmp_path / "left" / "corosync.conf").read_text()
+
+
 def test_keepalived_conf_is_imported_again_without_loss(tmp_path: Path):
     (tmp_path / "n2.conf").write_text(instance("BACKUP", 90))
     before = convert(tmp_path, "keepalived", instance(), *BOTH, f"n2={tmp_path}/n2.conf")
@@ -151,7 +159,8 @@ property stonith-enabled=true
 
 @pytest.mark.parametrize("files", [SHARED_FOLDER, UNICAST, FENCED], ids=["folder", "unicast", "fenced"])
 def test_heartbeats_files_are_imported_again_without_loss(tmp_path: Path, files: HeartbeatFiles):
-    before = imported(files, {"node1": "10.0.0.1", "node2": "10.0.0.2"})
+    without_ipfail = replace(files, ha_cf=(files.ha_cf or "").replace("respawn", "# respawn"))
+    before = imported(without_ipfail, {"node1": "10.0.0.1", "node2": "10.0.0.2"})
     export(tmp_path, "heartbeat", before.toml, before.configuration)
     toml, text = imported_again(tmp_path, "heartbeat", "", "node1=10.0.0.1", "node2=10.0.0.2", own="node1")
     assert text == before.configuration

@@ -184,13 +184,19 @@ def _disable_fencing(configuration: Element, changes: Changes) -> None:
 def _is_property(pair: Element, changes: Changes) -> bool:
     """Give a property its name of today; False if there is none."""
     old = pair.get("name") or ""
+    name = property_of_today(old, pair.get("value"))
+    if name is None:
+        changes.add(pair.line, f"the property '{old}' is unknown today, and is left out")
+        return False
+    pair.attributes["name"] = name
+    return True
+
+
+def property_of_today(old: str, value: str | None) -> str | None:
+    """The name that a property of Heartbeat 2 has today; None if there is no such property."""
     hyphenated = old.replace("_", "-")
     name = _PROPERTY_NAMES.get(hyphenated, hyphenated)
-    pair.attributes["name"] = name
-    is_known = name == _FAILURES or is_obsolete(name, pair.get("value")) or cluster_property(name) is not None
-    if not is_known:
-        changes.add(pair.line, f"the property '{old}' is unknown today, and is left out")
-    return is_known
+    return name if name == _FAILURES or is_obsolete(name, value) or cluster_property(name) is not None else None
 
 
 def _replace_property(section: Element, threshold: str) -> None:

@@ -3,15 +3,20 @@
 from __future__ import annotations
 
 import tomllib
+from textwrap import indent
 
 import msgspec
 import pytest
 
+from hashell.migration.account import Fate
 from hashell.migration.heartbeat.translate import HeartbeatFiles, read
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.configuration import verify
 from hashelld.config.file import parse, to_settings
+from hashelld.policy.plan import plan
+from tests.build import cluster
+from tests.policy.render import render
 from tests.shell.migration.heartbeat.clusters import ADDRESSES, FENCED, MANAGED, SHARED_FOLDER, UNICAST, imported, small
 
 
@@ -109,13 +114,12 @@ def test_two_groups_with_arguments_and_a_continuation():
     assert "group group2 ip-192.0.2.22 Filesystem d1\n" in text
     assert 'params device="/dev/vg0/ldap" directory="/srv/ldap" fstype=ext4 options=noatime' in text
     assert "primitive d1 Dummy" in text
-    assert "\tresource-stickiness=INFINITY\n" in text
 
 
 def test_timers_and_port_are_imported():
-    cluster = tomllib.loads(imported(UNICAST, {"node1": "192.0.2.11", "node2": "192.0.2.12"}).toml)["cluster"]
-    assert cluster["port"] == 6940
-    assert [cluster[name] for name in ("keepalive", "warntime", "deadtime", "initdead")] == [
+    table = tomllib.loads(imported(UNICAST, {"node1": "192.0.2.11", "node2": "192.0.2.12"}).toml)["cluster"]
+    assert table["port"] == 6940
+    assert [table[name] for name in ("keepalive", "warntime", "deadtime", "initdead")] == [
         "250ms",
         "1500ms",
         "3s",
@@ -171,9 +175,50 @@ def test_resources_in_a_cib_beside_ha_cf_are_upgraded():
 
 def test_lines_of_ha_cf_that_are_not_imported_cause_notices():
     found = imported(UNICAST, {"node1": "192.0.2.11", "node2": "192.0.2.12"})
-    for name in ("use_logd", "logfacility", "udpport", "ucast", "ping_group", "deadping", "respawn", "apiauth"):
+    for name in ("udpport", "ping_group", "deadping", "respawn"):
         line = next(n for n, text in enumerate((UNICAST.ha_cf or "").splitlines(), 1) if text.startswith(name))
         assert any(notice.startswith(f"ha.cf:{line}:") for notice in found.notices), name
+    without_effect = {line.word for line in found.lines if line.fate is Fate.NO_EFFECT and line.file == "ha.cf"}
+    assert without_effect == {"use_logd", "logfacility", "ucast", "apiauth"}
+
+
+def test_without_auto_failback_resources_stay():
+    files = msgspec.structs.replace(SHARED_FOLDER, ha_cf=f"{SHARED_FOLDER.ha_cf}auto_failback off\n")
+    assert "\tresource-stickiness=INFINITY\n" in imported(files).configuration
+
+
+@pytest.mark.parametrize(
+    ("line", "loss"),
+    [
+        ("stonith external/ipmi /etc/ha.d/ipmi.conf", "write them into a line 'stonith_host * TYPE PARAMETERS'"),
+        ("stonith_host * vacuum 1", "stonith_host: the stonith device 'vacuum' is not supported"),
+        ("respawn hacluster /usr/lib/heartbeat/dopd", "respawn: hashelld does not start dopd: DRBD"),
+        ("failfast root /opt/guard --key k", "failfast: hashelld does not start guard: make a systemd unit"),
+    ],
+)
+def test_fencing_and_programs_that_are_left_out_are_losses(line: str, loss: str):
+    found = small(f"{line}\n")
+    assert len(found.losses) == 1
+    assert found.losses[0].startswith("ha.cf:4: ")
+    assert loss in found.losses[0]
+    assert ("stonith-enabled=true" in found.configuration) is line.startswith("stonith")
+
+
+def test_the_watchdog_is_kept():
+    assert tomllib.loads(small("watchdog /dev/watchdog1\ndeadtime 8\n").toml)["watchdog"] == {
+        "mode": "device",
+        "device": "/dev/watchdog1",
+        "timeout": "16s",
+    }
+
+
+def test_defaults_and_changed_quorum_are_told():
+    told = "\n".join(small().notices)
+    assert "keepalive 1s, warntime 15s and initdead 30s: heartbeat's defaults" in told
+    assert "udpport: hashelld uses port 5409, not 694" in told
+    assert "two_node is set" in told
+    files = msgspec.structs.replace(SHARED_FOLDER, ha_cf=f"{SHARED_FOLDER.ha_cf}node node3\n")
+    assert "more than half of the 3 nodes" in "".join(imported(files, {**ADDRESSES, "node3": "10.211.55.47"}).notices)
 
 
 def test_the_old_keys_appear_nowhere():
@@ -217,3 +262,13 @@ def test_the_last_applicable_stonith_host_line_wins():
     assert "stonith:ssh" not in found.configuration
     assert "primitive fence-meatware stonith:meatware" in found.configuration
     assert any("a later stonith_host line replaces this one" in notice for notice in found.notices)
+
+
+@pytest.mark.parametrize(("first", "second", "place"), [(1, 0, "node1"), (1, 1, "node2"), (0, 0, "node2")])
+def test_with_ipfail_a_group_follows_the_ping_node_and_otherwise_stays(first: int, second: int, place: str):
+    lines = "auto_failback off\nping 10.0.0.254\nrespawn hacluster /usr/lib/heartbeat/ipfail\n"
+    text = small(lines, haresources="node1 web\n").configuration.replace("\\\n", "")
+    for node, value in (("node1", first), ("node2", second)):
+        text = text.replace(f"node {node}\n", f"node {node} attributes check-ping-10.0.0.254={value}\n")
+    view = cluster(f"cluster nodes=node1,node2\n{indent(text, '  ')}active web on node2\n")
+    assert f"web@{place}" in render(plan(view), view.now_ms).splitlines()[-1]

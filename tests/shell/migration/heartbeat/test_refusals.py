@@ -105,10 +105,8 @@ def test_nice_failback_has_its_original_meaning():
         ("ping_group gateways", "ping_group has no address to ping"),
         ("ping gateway", "ping 'gateway' is not an IP address"),
         ("node 1st", "'1st' is not a valid node name"),
-        ("stonith external/ipmi /etc/ha.d/ipmi.conf", "write them into a line 'stonith_host * TYPE PARAMETERS'"),
         ("stonith_host *", "write stonith_host HOST TYPE PARAMETERS"),
         ("stonith_host node7 ssh node1", "'node7' in stonith_host is not a node"),
-        ("stonith_host * vacuum 1", "the stonith device 'vacuum' is not supported"),
         ("stonith_host * apcmaster 10.0.0.2 admin", "parameters of apcmaster are missing: password"),
     ],
 )

@@ -1,0 +1,1 @@
+"""Converts cluster.conf of cman and rgmanager."""
