@@ -60,11 +60,11 @@ SELECTION_HELP: Final = "an id, a pattern (web*), type:TYPE, tag:TAG, related:ID
 Selector = Annotated[str, Kind(name="selection", help=SELECTION_HELP, offer=_offered)]
 
 
-def selected(session: Session, words: tuple[str, ...]) -> frozenset[str] | None:
-    """The ids in the draft that words select; None (everything) without words. `Refused` for unknown objects."""
+def selected(session: Session, words: tuple[str, ...], cib: Cib | None = None) -> frozenset[str] | None:
+    """The ids in the draft, or in `cib`, that words select; None (all) without words. `Refused` for unknown objects."""
     if not words:
         return None
-    cib = session.cib()
+    cib = session.cib() if cib is None else cib
     return frozenset(one for word in words for one in _one(session, cib, word))
 
 

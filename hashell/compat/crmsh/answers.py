@@ -11,22 +11,25 @@ from collections.abc import Callable
 from typing import Final
 
 from hashell.client.variables import FILE
+from hashell.compat.crmsh.declared import Call, Reply
 from hashell.compat.pacemaker.cluster import Cluster, LiveCluster
 from hashell.compat.pacemaker.run import answered
 from hashell.compat.run import ERROR, Answer
 from hashell.configuration.objects import resource_of
-from hashell.errors import Refused, Usage
+from hashell.errors import NoSuch, Refused, Usage
+from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.syntax import type_of
 from hashell.session import Session
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.numbers import node_numbers
-from hashelld.model.ids import NodeId
+from hashelld.cib.resources import members_of
+from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.node import Node
-from hashelld.model.resource import value_of
+from hashelld.model.option import parse_boolean
+from hashelld.model.resource import Primitive, value_of
 
 
-Words = list[str]
 LIMIT_S: Final = 30.0
 STATUS: Final = {
     "bynode": "-n",
@@ -36,6 +39,7 @@ STATUS: Final = {
     "failcounts": "-f",
     "verbose": "-V",
     "quiet": "-Q",
+    "html": "--output-as=html",
     "xml": "-X",
     "simple": "-s",
     "tickets": "-c",
@@ -78,24 +82,27 @@ def tool(session: Session, name: str, *words: str) -> Answer:
     return answered(cluster, name, words)
 
 
-def _status(session: Session, words: Words) -> Answer:
-    unknown = [word for word in words if word not in STATUS and not word.startswith("-")]
+def status(session: Session, call: Call) -> Answer:
+    """What crm_mon prints. It also takes its options."""
+    unknown = [word for word in call.names if word not in STATUS and not word.startswith("-")]
     if unknown:
         raise Usage(f"status: '{unknown[0]}' is not one of {', '.join(STATUS)}")
-    found = tool(session, "crm_mon", "-1", *([STATUS.get(word, word) for word in words] or ["-r"]))
+    found = tool(session, "crm_mon", "-1", *([STATUS.get(word, word) for word in call.names] or ["-r"]))
     return Answer(f"{found.out}\n" if found.out else "", found.err, int(found.code != 0))
 
 
-def _places(session: Session, words: Words) -> Answer:
-    if not words:
+def places(session: Session, call: Call) -> Answer:
+    """Where the named resources run, or the list of all."""
+    if not call.names:
         return _short(tool(session, "crm_resource", "--list"))
-    return _joined([tool(session, "crm_resource", "--locate", "--resource", name) for name in words])
+    return _joined([tool(session, "crm_resource", "--locate", "--resource", name) for name in call.names])
 
 
-def _located(session: Session, words: Words) -> Answer:
-    if not words:
+def located(session: Session, call: Call) -> Answer:
+    """Where the named resources run."""
+    if not call.names:
         raise Usage("resource.locate: Expected at least one resource as argument")
-    return _places(session, words)
+    return places(session, call)
 
 
 def _joined(answers: list[Answer]) -> Answer:
@@ -108,35 +115,49 @@ def _short(answer: Answer) -> Answer:
     return Answer(answer.out, answer.err, int(answer.code != 0))
 
 
-def _operations(session: Session, words: Words) -> Answer:
-    options = [part for option, word in zip(("-r", "-N"), words, strict=False) for part in (option, word)]
+def operations(session: Session, call: Call) -> Answer:
+    """The active operations, also of one resource on one node."""
+    options = [part for option, word in zip(("-r", "-N"), call.names, strict=False) for part in (option, word)]
     return _short(tool(session, "crm_resource", "-O", *options))
 
 
-def _scores(session: Session, _words: Words) -> Answer:
-    return _short(tool(session, "crm_simulate", "-sL"))
+def scores(session: Session, call: Call) -> Answer | None:
+    """The scores of all resources."""
+    return None if call.names else _short(tool(session, "crm_simulate", "-sL"))
 
 
-def _resource_value(field: str) -> Callable[[Session, Words], Answer | None]:
+def ticket(session: Session, call: Call) -> Reply:
+    """`site ticket ACTION TICKET`."""
+    action, name = [*call.names, "", ""][:2]
+    asked = {"show": ("-G", "granted"), "time": ("-G", "last-granted"), "delete": ("-D", "granted")}.get(action)
+    if asked is None or not name:
+        return [["cluster", "ticket", *([] if call.names == ["show"] else call.names)]]
+    found = _short(tool(session, "crm_ticket", "-t", name, *asked, *(["--force"] if session.options.force else [])))
+    if action != "show" or found.code:
+        return found
+    return Answer(f"ticket {name} is {'granted' if found.out.strip() == 'true' else 'revoked'}\n")
+
+
+def resource_value(field: str) -> Callable[[Session, Call], Answer | None]:
     """`param web show port`: the bare value."""
 
-    def show(session: Session, words: Words) -> Answer | None:
-        if len(words) != 3 or words[1] not in ("show", "get"):
+    def show(session: Session, call: Call) -> Answer | None:
+        if len(call.names) != 3 or call.names[1] not in ("show", "get"):
             return None
-        name, _, wanted = words
+        name, _, wanted = call.names
         value = value_of(getattr(resource_of(session.cib(), name), field, ()), wanted)
         return Answer(err=f"Attribute '{wanted}' not found for '{name}'\n") if value is None else Answer(f"{value}\n")
 
     return show
 
 
-def _node_value(field: str, scope: str) -> Callable[[Session, Words], Answer | None]:
+def node_value(field: str, scope: str) -> Callable[[Session, Call], Answer | None]:
     """`attribute node1 show standby`: in the form of crm_attribute."""
 
-    def show(session: Session, words: Words) -> Answer | None:
-        if len(words) != 3 or words[1] not in ("show", "get"):
+    def show(session: Session, call: Call) -> Answer | None:
+        if len(call.names) != 3 or call.names[1] not in ("show", "get"):
             return None
-        name, _, wanted = words
+        name, _, wanted = call.names
         value = _of_node(session, name, field, wanted)
         if value is None:
             return Answer(err="crm_attribute: Error performing operation: No such device or address\n", code=ERROR)
@@ -153,25 +174,27 @@ def _of_node(session: Session, name: str, field: str, wanted: str) -> str | None
     return None if node is None else value_of(getattr(node, field), wanted)
 
 
-def _fail_count(session: Session, words: Words) -> Answer | None:
-    if len(words) != 3 or words[1] not in ("show", "get"):
+def fail_count(session: Session, call: Call) -> Answer | None:
+    """`failcount web show node1`: in the form of crm_failcount."""
+    if len(call.names) != 3 or call.names[1] not in ("show", "get"):
         return None
-    name, _, node = words
+    name, _, node = call.names
     resource_of(session.cib(), name)
     view = next((view for view in session.view().nodes if view.node == node), None)
     if view is None:
         raise Refused(f"resource.failcount: Node {node} not in this cluster")
-    count = sum(one.count for one in view.status.failures if one.resource == name)
+    wanted = {name, *members_of(session.cib(), ResourceId(name))}
+    count = sum(one.count for one in view.status.failures if without_number(one.resource) in wanted)
     return Answer(f"scope=status  name=fail-count-{name} value={'INFINITY' if count >= 1_000_000 else count}\n")
 
 
-def _nodes(session: Session, words: Words) -> Answer:
+def nodes(session: Session, call: Call) -> Answer:
     """`node1(1): member`, with the attributes below."""
     cib, views = session.cib(), {view.node: view for view in session.view().nodes}
     numbers = node_numbers(cib, *views)
     lines = []
     for name in sorted(numbers):
-        if words and name not in words:
+        if call.names and name not in call.names:
             continue
         view, node = views.get(name), cib.node(name)
         kind = "remote" if view is not None and view.is_remote else "member"
@@ -183,56 +206,64 @@ def _nodes(session: Session, words: Words) -> Answer:
     return Answer("".join(f"{line}\n" for line in lines))
 
 
-def _property(session: Session, words: Words) -> Answer | None:
-    """The bare values of cluster properties, or their defaults."""
-    names = [word for word in words if word not in ("-t", "--true")]
-    if not names:
+def servers(session: Session, call: Call) -> Answer:
+    """The names of the nodes, one on each line; of a remote node, its server."""
+    cib, known = session.cib(), session.node_names()
+    if unknown := [name for name in call.names if name not in known]:
+        raise Refused(f"node.server: Node {unknown[0]} not in this cluster")
+    lines = []
+    for name in call.names or known:
+        found = cib.find(name)
+        is_remote = isinstance(found, Primitive) and found.agent is not None and found.agent.type == "remote"
+        lines.append((value_of(getattr(found, "params", ()), "server") if is_remote else None) or name)
+    return Answer("".join(f"{line}\n" for line in lines))
+
+
+def cluster_properties(session: Session, call: Call) -> Answer | None:
+    """The bare values of cluster properties, or their defaults. With `--true`, each is `true` or `false`."""
+    if not call.names:
         return None
     from hashelld.cib.properties import properties
 
-    values = [properties(session.as_tools_show(session.cib())).values.given_or_default(name) for name in names]
-    missing = [name for name, value in zip(names, values, strict=True) if value is None]
-    if missing and len(names) == len(words):
-        raise Refused(f"configure.get_property: {missing[0]}: Property not set")
-    return Answer("".join(f"{value or 'false'}\n" for value in values))
+    given = properties(session.as_tools_show(session.cib())).values
+    values = [given.given_or_default(name) for name in call.names]
+    if call.keywords:
+        values = [str(bool(parse_boolean(value or ""))).lower() for value in values]
+    if None in values:
+        raise Refused(f"configure.get_property: {call.names[values.index(None)]}: Property not set")
+    return Answer("".join(f"{value}\n" for value in values))
 
 
-def _configuration(session: Session, words: Words) -> Answer | None:
-    """All statements, in crmsh's order and with masked passwords."""
-    if words:
-        return None
-    from hashell.grammar.secrecy import masked
+def configuration(session: Session, call: Call) -> Answer:
+    """The selected statements, or their XML. All of them come in crmsh's order, and with masked passwords."""
+    from hashell.configuration.selection import part, patterns_in
+    from hashell.grammar.secrecy import masked, obscured
 
-    cib = masked(session.as_tools_show(session.cib()))
-    return Answer(format_cib(Cib(tuple(sorted(cib.objects, key=_place))), None, is_brief=True))
+    cib = session.as_tools_show(session.cib())
+    words, patterns = patterns_in(tuple(call.names))
+    chosen = _selected(session, cib, words)
+    cib = obscured(cib, patterns) if call.names else masked(cib)
+    if "xml" in call.names:
+        from hashell.configuration.files import as_xml
+
+        return Answer(as_xml(part(cib, chosen)))
+    if os.environ.get("HASHELL_SORT", "off" if call.names else "on") == "on":
+        cib = Cib(tuple(sorted(cib.objects, key=_place)))
+    return Answer(format_cib(cib, chosen, is_brief=True))
+
+
+def _selected(session: Session, cib: Cib, words: tuple[str, ...]) -> frozenset[str] | None:
+    """Callers tell a missing object from other errors by crmsh's words."""
+    from hashell.configuration.selection import selected
+
+    for word in words:
+        if not any(sign in word for sign in ":*?[") and word != "changed" and cib.find(word) is None:
+            hint = did_you_mean(word, [found.id for found in cib.objects])
+            raise NoSuch(f"object {word} does not exist. {hint}".strip())
+    return selected(session, words, cib)
 
 
 def _place(item: Object) -> tuple[int, str]:
     kind = type_of(item)
     at = next((at for at, kinds in enumerate(_ORDER) if kind in kinds), len(_ORDER))
     return at, (item.number or item.id) if isinstance(item, Node) else item.id
-
-
-ANSWERS: Final[dict[tuple[str, str], Callable[[Session, Words], Answer | None]]] = {
-    ("", "status"): _status,
-    ("resource", "status"): _places,
-    ("resource", "show"): _places,
-    ("resource", "list"): _places,
-    ("resource", "locate"): _located,
-    ("resource", "operations"): _operations,
-    ("resource", "scores"): _scores,
-    ("resource", "param"): _resource_value("params"),
-    ("resource", "meta"): _resource_value("meta"),
-    ("resource", "utilization"): _resource_value("utilization"),
-    ("resource", "failcount"): _fail_count,
-    ("node", "show"): _nodes,
-    ("node", "list"): _nodes,
-    ("node", "status"): _nodes,
-    ("node", "attribute"): _node_value("attributes", "nodes"),
-    ("node", "utilization"): _node_value("utilization", "nodes"),
-    ("node", "status-attr"): _node_value("status", "status"),
-    ("configure", "get-property"): _property,
-    ("configure", "get_property"): _property,
-    ("configure", "show"): _configuration,
-}
-"""None from a function: hashell's own command answers."""

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import sys
+from collections.abc import Mapping
 from typing import Final
 
-from hashell.compat.crmsh.answers import ANSWERS
-from hashell.compat.crmsh.translation import translated
+from hashell.compat.crmsh.declared import Row, Words, divided, taken
+from hashell.compat.crmsh.table import INSTEAD, ROWS
 from hashell.compat.run import Answer
-from hashell.errors import HashellError
+from hashell.errors import HashellError, Refused
+from hashell.grammar.bind import resolve
 from hashell.grammar.registry import EVERYWHERE, LEVELS
 from hashell.grammar.words import join, split
 from hashell.outcomes import Message
@@ -19,6 +21,10 @@ from hashell.views.render import show
 
 CONFIGURE: Final = "configure"
 _OTHER_LEVELS: Final = frozenset({"site", "corosync", "cibstatus", "template", "assist"})
+_IN_CONFIGURE: Final = ("cib", "ra", "history")
+"""crmsh has these levels inside `configure`, too."""
+_TO_SHADOW: Final = ("cib new", "cib use", "cib import")
+"""If one of these fails, the script ends: its next lines are meant for a shadow, and would change the cluster."""
 _LEAVE: Final = frozenset({"quit", "exit", "bye", "up", "end", "back", "..", "cd"})
 _LEVELS: Final = {name: name for name in LEVELS if name not in ("", EVERYWHERE)} | {
     alias: name for name, level in LEVELS.items() for alias in level.aliases
@@ -26,12 +32,12 @@ _LEVELS: Final = {name: name for name in LEVELS if name not in ("", EVERYWHERE)}
 _ABBREVIATED_MIN: Final = 3
 
 
-def run(session: Session, line: str, place: str = "") -> bool:
+def run(session: Session, line: str, place: str = "", rows: Mapping[str, Row] = ROWS) -> bool:
     """Run a line, and print its result. Returns whether it succeeded; `place` stands before its error."""
     if not line.strip() or line.lstrip().startswith("#"):
         return True
     try:
-        answer = _answered(session, line)
+        answer = _answered(session, line, rows)
     except HashellError as error:
         sys.stdout.flush()
         sys.stderr.write(f"ERROR: {place}{str(error).replace('add --yes', 'use crm -F')}\n")
@@ -55,29 +61,56 @@ def level_of(word: str) -> str:
     return _LEVELS.get(word) or (found.pop() if len(found) == 1 else "")
 
 
-def _answered(session: Session, line: str) -> Answer:
+def _answered(session: Session, line: str, rows: Mapping[str, Row]) -> Answer:
     words = [word.text for word in split(line)]
     if words[0] in _LEAVE and session.level == CONFIGURE and not finish(session):
         session.discard()  # As crmsh does: the script goes on without these changes.
         run_line(session, line)
         return Answer(code=1)
-    level, rest = session.level, words
-    if not level and (named := level_of(words[0])):
-        level, rest = named, words[1:]
-        if not rest:
-            session.enter(level)
-            return Answer()
-    command, *arguments = rest
-    if (answer := ANSWERS.get((level, command))) is not None:
-        session.begin(line.strip())
-        found = answer(session, arguments)
-        if found is not None:
-            return found
-    changed = translated(level, command, arguments)
-    if changed == [level, *rest] or (not level and changed == rest):
+    if level_of(words[0]) == CONFIGURE and words[1:2] and words[1] in _IN_CONFIGURE:
+        return _answered(session, join(words[1:]), rows)
+    if len(words) == 1 and not session.level and (level := level_of(words[0])) in LEVELS and level:
+        session.enter(level)
+        return Answer()
+    path, arguments = _command_of(session, line, words)
+    row = rows.get(path)
+    if row is None:
         return _shown(run_line(session, line))  # As typed: quotes and rules stay as they are.
-    inside = changed[1:] if changed[0] == session.level else changed
-    return _shown(run_line(session, join(inside)))
+    session.begin(line.strip())
+    try:
+        return _carried_out(session, row, path, taken(row, path, arguments))
+    except HashellError:
+        session.is_finished = path in _TO_SHADOW
+        raise
+
+
+def _command_of(session: Session, line: str, words: Words) -> tuple[str, Words]:
+    """The full name of a line's command, however it is abbreviated, and the words behind it."""
+    named = "" if session.level else level_of(words[0])
+    level, rest = (named, words[1:]) if named else (session.level, words)
+    path = f"{level} {''.join(rest[:1]).replace('-', '_')}".strip()
+    for key in (level, path):
+        if key in INSTEAD:
+            raise Refused(f"{key} is not offered: use hashell {INSTEAD[key]}.")
+    if path == "site ticket":
+        return path, rest[1:]
+    target = resolve(line, split(line), session.level)
+    return "" if target.command is None else target.command.path, words[target.used :]
+
+
+def _carried_out(session: Session, row: Row, path: str, words: Words) -> Answer:
+    own = [[*path.split(), *words]]
+    call, options = divided(row, path, words)
+    reply = None if row.function is None or (row.answers and options) else row.function(session, call)
+    if isinstance(reply, Answer):
+        return reply
+    answer = Answer()
+    for command in own if reply is None else [[*one, *options] for one in reply]:
+        sys.stderr.write(answer.err)
+        answer = _shown(run_line(session, join(["hashell", *command] if session.level else command)))
+        if answer.code:
+            break
+    return answer
 
 
 def _shown(ran: Ran) -> Answer:

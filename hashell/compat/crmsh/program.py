@@ -12,6 +12,7 @@ from hashell.client.variables import shadow_named
 from hashell.compat.connection import session_here, with_shadows
 from hashell.compat.crmsh.arguments import USAGE, Arguments, read_arguments
 from hashell.compat.crmsh.lines import finish, level_of, run
+from hashell.compat.crmsh.shadows import LIVE
 from hashell.errors import HashellError, Usage
 from hashell.files import name_of, read_file
 from hashell.grammar.pasted import script
@@ -28,7 +29,7 @@ WRONG_USAGE: Final = 2
 def main(words: list[str]) -> int:
     """Run the program; crmsh's exit codes are 0, 1, and 2 for a wrong command line."""
     try:
-        arguments = read_arguments(words)
+        arguments = read_arguments(words, os.environ)
         return _run(arguments)
     except Usage as error:
         sys.stderr.write(f"{USAGE}crm: error: {error}\n")
@@ -51,14 +52,24 @@ def _run(arguments: Arguments) -> int:
         _start_prompt(arguments)
     if file not in (None, "-") and not Path(file or "").is_file():
         raise Usage(f"{file}: no such file")
+    if file is not None and arguments.words and not is_level:
+        raise Usage("give a command or a file (-f), not both")
     session = _session(arguments)
     try:
         is_good = not arguments.words or run(session, join(arguments.words))
-        if not is_level and arguments.words:
+        _tell_commit(session, arguments)
+        if arguments.words and not (is_level and is_good):
             return int(not is_good)
-        return int(not (_script(session, file or "-") and is_good))
+        return int(not _script(session, arguments, file or "-"))
     finally:
         session.client.close()
+
+
+def _tell_commit(session: Session, arguments: Arguments) -> None:
+    """With -d, say that a line has committed something: programs tell by this whether anything has changed."""
+    if session.committed is not None and "debug" in arguments.flags:
+        sys.stdout.write(f"DEBUG: CIB commit successful at version {session.committed}\n")
+    session.committed = None
 
 
 def _session(arguments: Arguments) -> Session:
@@ -66,7 +77,8 @@ def _session(arguments: Arguments) -> Session:
     is_asked = sys.stdin.isatty() and "no" not in arguments.flags
     options = Options(force=forced, yes=forced, wait="wait" in arguments.flags, shows_secrets=True)
     session = session_here(options, _ask if is_asked else None)
-    return with_shadows(session, arguments.values.get("shadow") or shadow_named(os.environ))
+    shadow = arguments.values.get("shadow") or shadow_named(os.environ)
+    return with_shadows(session, "" if shadow == LIVE else shadow)
 
 
 def _ask(question: str) -> bool:
@@ -75,21 +87,24 @@ def _ask(question: str) -> bool:
     return sys.stdin.readline().strip().lower().startswith("y")
 
 
-def _script(session: Session, path: str) -> bool:
+def _script(session: Session, arguments: Arguments, path: str) -> bool:
     """Run all lines of a file. Returns whether all of them succeeded."""
     is_good = True
     for number, statement in script(name_of(path), read_file(path, COMMANDS)):
         is_good = run(session, statement, f"{number}: ") and is_good
+        _tell_commit(session, arguments)
         if session.is_finished:
             return is_good
-    return finish(session) and is_good
+    is_good = finish(session) and is_good
+    _tell_commit(session, arguments)
+    return is_good
 
 
 def _start_prompt(arguments: Arguments) -> NoReturn:
     """Become hashell, with the same options."""
     options = [f"--{name}" for name in ("force", "wait") if name in arguments.flags]
     if shadow := arguments.values.get("shadow"):
-        options += ["--shadow", shadow]
+        options += ["--shadow", "" if shadow == LIVE else shadow]
     command = [sys.executable, "-P", "-m", "hashell", *options, *map(level_of, arguments.words)]
     packages = str(Path(hashell.__file__).parents[1])
     os.execve(command[0], command, {**os.environ, "PYTHONPATH": packages})  # noqa: S606 - our own program

@@ -2,116 +2,107 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+import os
+import re
 from typing import Final
 
+from hashell.compat.crmsh.declared import Call, Reply, Words
+from hashell.compat.run import Answer
 from hashell.errors import Refused
+from hashell.session import Session
+from hashell.settings import KNOWN
+from hashell.status.overview import active_nodes
+from hashelld.model.ids import ResourceId
 
 
-Words = list[str]
-INSTEAD: Final = {
-    "corosync": "cluster quorum, cluster links, and cluster add or remove",
-    "cibstatus": "simulate",
-    "template": "script list",
-    "assist": "configure",
-    "configure schema": "configure upgrade",
-    "configure template": "script list",
-    "configure assist": "configure colocation and order",
-    "configure cibstatus": "simulate",
-    "cib cibstatus": "simulate",
-    "cluster rename": "cluster init on new nodes: the name is part of the keys of a running cluster",
-    "cluster geo_init": "one cluster for each site",
-    "cluster geo_join": "one cluster for each site",
-    "cluster geo_init_arbitrator": "cluster init --arbiter",
-    "options colorscheme": "options set theme",
-    "options check-frequency": "configure verify",
-    "options check-mode": "configure verify",
-    "options skill-level": "configure role and acl_target",
-    "options manage-children": "resource meta",
-    "options add-quotes": "quotes where a value has blanks",
-}
-"""What is not offered, with hashell's command to use instead."""
+_LIFETIME: Final = re.compile(r"P[\dT]")
 
 
-def translated(level: str, command: str, words: Words) -> Words:
-    """The same command for hashell: its level, name and words. `Refused` if hashell has another way."""
-    for key in (level, f"{level} {command}".strip()):
-        if key in INSTEAD:
-            raise Refused(f"{key} is not offered: use hashell {INSTEAD[key]}.")
-    change = _CHANGES.get((level, command))
-    given = [level, command, *words] if level else [command, *words]
-    return given if change is None else change(words)
+def move(session: Session, call: Call) -> list[Words]:
+    """crmsh does not wait, and the constraint stays until it is cleared. `force` also bans the node that is left."""
+    where, span = _with_lifetime(session, call.names)
+    is_forced = "force" in call.keywords
+    if len(where) < 2 and not (is_forced or session.options.force):
+        raise Refused("No target node: move requires either a target node or 'force'")
+    if len(where) < 2:
+        return [["resource", "move", *where, *span]]
+    running = active_nodes(session, ResourceId(where[0])) if is_forced else ()
+    left = running if len(running) == 1 and where[1] not in running else ()
+    return [["resource", "move", *where, *span, "--keep"], *(["resource", "ban", where[0], one, *span] for one in left)]
 
 
-def _without(words: Words, *left_out: str) -> Words:
-    return [word for word in words if word not in left_out]
+def ban(session: Session, call: Call) -> list[Words]:
+    """The lifetime is an ISO 8601 duration."""
+    where, span = _with_lifetime(session, call.names)
+    return [["resource", "ban", *where, *span]]
 
 
-def _moved(verb: str) -> Callable[[Words], Words]:
-    """crmsh does not wait, and what moved the resource stays until it is cleared."""
-
-    def change(words: Words) -> Words:
-        name, *rest = _without(words, "force") or [""]
-        nodes = [word for word in rest if not word.startswith("P")]
-        span = [word for word in rest if word.startswith("P")]
-        if not nodes and "force" not in words:
-            raise Refused(f"No target node: {verb} requires either a target node or 'force'")
-        keeps = ["--keep"] if verb == "move" and nodes else []
-        return ["resource", verb, name, *nodes, *(["for", span[0]] if span else []), *keeps]
-
-    return change
+def _with_lifetime(session: Session, names: Words) -> tuple[Words, Words]:
+    """The resource and the node, and the lifetime in hashell's words."""
+    if "for" in names[1:]:
+        at = names.index("for", 1)
+        return names[:at], names[at:]
+    if len(names) > 1 and _LIFETIME.match(names[-1]) and names[-1] not in session.node_names():
+        return names[:-1], ["for", names[-1]]
+    return names, []
 
 
-def _standby(words: Words) -> Words:
-    """A lifetime: until the next reboot, or for ever."""
-    passing = ["for", "reboot"] if "reboot" in words else []
-    return ["node", "standby", *_without(words, "reboot", "forever"), *passing]
+def restart(_session: Session, call: Call) -> list[Words]:
+    """Several resources all stop before one starts again."""
+    if len(call.names) < 2:
+        return [["resource", "restart", *call.names]]
+    return [["resource", "stop", *call.names, "--wait"], ["resource", "start", *call.names]]
 
 
-def _commit(words: Words) -> Words:
-    return ["configure", "commit", *(["--force"] if "force" in words else [])]
-
-
-def _load(words: Words) -> Words:
-    return ["configure", "load", *(words[1:] if words[:1] == ["xml"] else words)]
-
-
-def _save(words: Words) -> Words:
-    return ["configure", "save", *([words[1], "xml", *words[2:]] if words[:1] == ["xml"] and words[1:] else words)]
-
-
-def _cleanup(words: Words) -> Words:
-    return ["resource", "cleanup", *_without(words, "force")]
-
-
-def _refresh(words: Words) -> Words:
-    return ["resource", "refresh", *_without(words, "force")]
-
-
-def _maintenance(words: Words) -> Words:
+def maintenance(_session: Session, call: Call) -> list[Words]:
+    """crmsh also takes true and false."""
     switch = {"true": "on", "false": "off"}
-    return ["resource", "maintenance", *(switch.get(word, word) for word in words)]
+    states = [switch.get(word.lower(), word.lower()) for word in call.names[1:]]
+    return [["resource", "maintenance", *call.names[:1], *states]]
 
 
-def _ticket(words: Words) -> Words:
-    return ["cluster", "ticket", *_without(words, "show")]
+def standby(_session: Session, call: Call) -> list[Words]:
+    """A standby until the next reboot."""
+    names = call.names[:-1] if call.names[-1:] == ["for"] and call.keywords else call.names
+    return [["node", "standby", *names, *(["for", "reboot"] if "reboot" in call.keywords else [])]]
 
 
-_CHANGES: Final[dict[tuple[str, str], Callable[[Words], Words]]] = {
-    ("resource", "move"): _moved("move"),
-    ("resource", "migrate"): _moved("move"),
-    ("resource", "ban"): _moved("ban"),
-    ("resource", "cleanup"): _cleanup,
-    ("resource", "refresh"): _refresh,
-    ("resource", "reprobe"): _refresh,
-    ("resource", "maintenance"): _maintenance,
-    ("node", "standby"): _standby,
-    ("configure", "commit"): _commit,
-    ("configure", "load"): _load,
-    ("configure", "save"): _save,
-    ("configure", "erase"): lambda words: ["configure", "erase", *(["--nodes"] if "nodes" in words else [])],
-    ("configure", "upgrade"): lambda _words: ["configure", "upgrade"],
-    ("configure", "ptest"): lambda _words: ["configure", "preview"],
-    ("configure", "simulate"): lambda _words: ["configure", "preview"],
-    ("site", "ticket"): _ticket,
-}
+def waiting(session: Session, call: Call) -> Reply:
+    """`options wait yes`: it holds until the script ends. hashell's own command would save it."""
+    if call.names not in (["yes"], ["no"]):
+        return None
+    session.lasting_options.wait = call.names == ["yes"]
+    return Answer()
+
+
+def sorting(_session: Session, call: Call) -> Reply:
+    """`options sort-elements no`, in the same way."""
+    if call.names not in (["yes"], ["no"]):
+        return None
+    os.environ[KNOWN["sort-elements"].variable] = "on" if call.names == ["yes"] else "off"
+    return Answer()
+
+
+def save(session: Session, call: Call) -> list[Words]:
+    """crmsh has the file behind the selection, hashell before it. Both are understood."""
+    names = call.names
+    first = names[0] if names else ""
+    if first == "changed" or first.startswith(("type:", "tag:", "related:")) or session.cib().find(first):
+        names = [names[-1], *names[:-1]]
+    return [["configure", "save", *names, *call.keywords]] if names else [["configure", "save"]]
+
+
+def preview(_session: Session, call: Call) -> list[Words]:
+    """`ptest`, also with the scores."""
+    return [["configure", "preview"], *([["resource", "scores"]] if "scores" in call.keywords else [])]
+
+
+def graph(_session: Session, call: Call) -> list[Words]:
+    """`graph dot FILE FORMAT`. In hashell the name of the file tells the format."""
+    names = call.names
+    if names[:1] != ["dot"]:
+        return [["configure", "graph", *names]]
+    form = names[2] if len(names) > 2 else "dot"
+    if len(names) > 1 and not names[1].endswith(f".{form}"):
+        raise Refused(f"configure graph: the name of the file tells its format: use {names[1]}.{form}")
+    return [["configure", "graph", *names[1:2]]]

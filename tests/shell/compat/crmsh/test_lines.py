@@ -6,7 +6,7 @@ import pytest
 
 from hashell.compat.crmsh.arguments import read_arguments
 from hashell.compat.crmsh.lines import finish, run
-from hashell.compat.crmsh.translation import INSTEAD
+from hashell.compat.crmsh.table import INSTEAD
 from hashell.errors import Usage
 from hashell.options import Options
 from hashell.session import Session
@@ -92,7 +92,7 @@ WRONG = {
     "resource status nobody": "Resource 'nobody' not found",
     "resource stop nobody": "no resource 'nobody'",
     "node attribute node1 show rack": "No such device or address",
-    "configure show nobody": "There is no object 'nobody'",
+    "configure show nobody": "object nobody does not exist",
     "configure get_property nonsense": "Property not set",
     "status everything": "'everything' is not one of",
     "node fence node2": "use crm -F",
