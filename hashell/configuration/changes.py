@@ -106,7 +106,7 @@ def with_agents_values(session: Session, before: Cib, after: Cib, *, is_earlier:
     from hashelld.answers.own_properties import was_shown, without_own
     from hashelld.cib.agents_values import keeping
 
-    if not session.client.software:
+    if not session.live_client.has_cluster or not session.client.software:
         return after, ()
     if any(map(was_shown, after.objects)):
         after = without_own(before, after, session.status().cluster)

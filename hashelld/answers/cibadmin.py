@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Final
 
 from hashelld.agents.shims.declared import COMMON, VERBOSE
 from hashelld.agents.shims.options import (
+    NOT_READ,
+    SILENT,
     Command,
     Known,
     Options,
@@ -18,36 +20,48 @@ from hashelld.cib.xml.tree import Element, text_of
 
 
 _INPUT: Final = ("text", "file", "pipe")
+_SECTIONS: Final = (
+    *("crm_config", "nodes", "resources", "constraints", "rsc_defaults", "op_defaults"),
+    *("acls", "fencing-topology", "tags", "alerts"),
+)
 CIBADMIN: Final = Known(
     flags=COMMON
     | {"query": "--query -Q", "create": "--create -C", "modify": "--modify -M", "replace": "--replace -R"}
-    | {"delete": "--delete -D", "patch": "--patch -P", "delete-all": "--delete-all -d"}
+    | {"delete": "--delete -D", "patch": "--patch -P", "delete-all": "--delete-all -d", "empty": "--empty -a"}
     | {"may-create": "--allow-create -c", "pipe": "--xml-pipe -p", "no-children": "--no-children -n"}
     | {"path": "--node-path -e", "local": "--local -l", "sync": "--sync-call -s", "force": "--force -f"},
     valued={"text": "--xml-text -X", "file": "--xml-file -x", "scope": "--scope -o", "xpath": "--xpath -A"}
     | {"timeout": "--timeout -t", "node": "--node -N"},
     commands={
-        "query": Command(
-            ("scope", "xpath", "no-children", "path"), dict.fromkeys(("local", "node"), "all nodes have the same CIB")
-        ),
+        "query": Command(("scope", "xpath", "no-children", "path")),
+        "empty": Command(words=1),
         "create": Command((*_INPUT, "scope", "force")),
-        "modify": Command((*_INPUT, "scope", "may-create", "force")),
-        "replace": Command((*_INPUT, "force"), {"scope": "the XML names its place"}),
-        "patch": Command((*_INPUT, "force")),
-        **dict.fromkeys(("delete", "delete-all"), Command((*_INPUT, "xpath"), {"scope": "the XML names its place"})),
+        "modify": Command((*_INPUT, "scope", "xpath", "may-create", "force")),
+        "replace": Command((*_INPUT, "scope", "xpath", "force"), {"may-create": NOT_READ}),
+        "patch": Command((*_INPUT, "force"), {"scope": "a patch names its places"}),
+        **dict.fromkeys(("delete", "delete-all"), Command((*_INPUT, "scope", "xpath"))),
     },
     harmless=VERBOSE
+    | dict.fromkeys(("local", "node"), "all nodes have the same configuration")
+    | dict.fromkeys(("no-children", "path"), SILENT)
     | {"sync": "every call waits", "force": "nothing asks for it", "timeout": "every call has a limit"},
-    not_offered={"--user -U": "run the command as that user"},
+    not_offered={
+        "--user -U --show-access -S": "run the command as that user",
+        "--erase -E": "use hashell configure erase",
+        "--upgrade -u": "use hashell configure upgrade",
+        "--bump -B": "each commit raises the version by itself",
+        "--md5-sum -5 --md5-sum-versioned -6": "compare configurations with crm_diff",
+    },
 )
+Select = Callable[[Element, str], list[tuple[Element, ...]]]
 
 
-def query(root: Element, options: Options) -> FixedAnswer:
+def query(root: Element, options: Options, select: Select | None = None) -> FixedAnswer:
     """The `<cib>`, or the parts of it that the options select. Raises `OptionsRefused`."""
     xpath, scope = options.value("xpath"), options.value("scope") or ""
     if xpath is None:
         return FixedAnswer(out=text_of(_shown(section(root, scope), options)))
-    chains = selected(root, xpath)
+    chains = (select or selected)(root, xpath)
     if not chains:
         return FixedAnswer(NOT_FOUND, err=f"cibadmin: Call failed: {NO_SUCH}\n")
     if "path" in options:
@@ -66,7 +80,7 @@ def _path(chain: tuple[Element, ...]) -> str:
 
 
 def selected(root: Element, xpath: str) -> list[tuple[Element, ...]]:
-    """The elements that an XPath selects, each with those around it, the root first."""
+    """The elements that a simple XPath selects, each with those around it, the root first."""
     try:
         paths = parse_xpath(xpath)
     except XPathRefused as refusal:
@@ -87,6 +101,8 @@ def section(root: Element, name: str) -> Element:
         return root
     if name == "status":
         return _child(root, name)
+    if name not in ("configuration", *_SECTIONS):
+        raise OptionsRefused(f"'{name}' is not a section: use configuration, status, {', '.join(_SECTIONS)}")
     whole = _child(root, "configuration")
     return whole if name == "configuration" else _child(whole, name)
 

@@ -82,6 +82,7 @@ THIRD_PARTIES: dict[str, tuple[str, ...]] = {
     "pygments": ("hashell.terminal", "hashell.views"),
     "rich": ("hashell.terminal", "hashell.views"),
     "tomlkit": ("hashell.cluster.config_files",),
+    "lxml": ("hashell.compat.pacemaker.xpath",),
     "tornado": ("hashell.web.server",),
 }
 """Each library, and the parts that may import it."""

@@ -3,75 +3,71 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Final
 
 from hashell.compat.run import EXISTS, NOT_FOUND, OLD, USAGE, ToolFailed
-from hashelld.answers.cibadmin import chains_of, section
+from hashelld.answers.cibadmin import chains_of
 from hashelld.cib.xml.tree import Element, text_of
 
 
 _STEP: Final = re.compile(r"/([\w.-]+)(?:\[@id='([^']*)'\])?")
+_OBJECT_DEPTH: Final = 3
+"""The children of `/cib/configuration/SECTION` are objects."""
 
 
 def _append(parent: Element, *children: Element) -> None:
     parent.children = [*parent.children, *children]
 
 
-def _found(root: Element, wanted: Element) -> tuple[Element, ...] | None:
-    """The element with the same tag and id; without an id, that with the same tag."""
+def found_in(place: Element, wanted: Element) -> tuple[Element, ...]:
+    """The element with the same tag and id, with those around it; without an id, that with the same tag. Or empty."""
     name = wanted.get("id")
-    return next((c for c in chains_of((root,)) if c[-1].tag == wanted.tag and c[-1].get("id") == name), None)
+    return next((c for c in chains_of((place,)) if c[-1].tag == wanted.tag and name in (None, c[-1].get("id"))), ())
 
 
-def create(root: Element, scope: str, wanted: Element) -> None:
-    """Add an object to a section."""
-    if _found(root, wanted) is not None:
-        raise ToolFailed(EXISTS, "Call failed: File exists")
-    _append(section(root, scope), wanted)
+def create(root: Element, place: Element, wanted: Element) -> None:
+    """Add an object to a section; or all objects in an element that has the tag of the section."""
+    if place is root:
+        raise ToolFailed(USAGE, "name the section of the new object with --scope")
+    for one in wanted.children if wanted.tag == place.tag else (wanted,):
+        if found_in(root, one):
+            raise ToolFailed(EXISTS, "Call failed: File exists")
+        _append(place, one)
 
 
-def modify(root: Element, scope: str, wanted: Element, *, may_create: bool) -> None:
-    """Change the attributes and children that are given, and leave all others."""
-    found = _found(root, wanted)
-    if found is not None:
-        _merge(found[-1], wanted)
-    elif may_create:
-        _append(section(root, scope), wanted)
-    else:
-        raise ToolFailed(NOT_FOUND, "Call failed: No such device or address")
-
-
-def _merge(known: Element, wanted: Element) -> None:
-    known.attributes |= wanted.attributes
+def merge(known: Element, wanted: Element) -> None:
+    """Change the attributes and children that are given, and leave all others. `name++` counts an attribute up."""
+    for name, value in wanted.attributes.items():
+        counted = re.fullmatch(rf"{re.escape(name)}\+(?:\+|=(-?\d+))", value)
+        old = known.get(name) or ""
+        number = int(old) if old.removeprefix("-").isdecimal() else 0
+        known.attributes[name] = value if counted is None else str(number + int(counted[1] or 1))
     for child in wanted.children:
         same = [c for c in known.children if c.tag == child.tag and c.get("id") == child.get("id")]
         if same:
-            _merge(same[0], child)
+            merge(same[0], child)
         else:
             _append(known, child)
 
 
-def replace(root: Element, wanted: Element) -> None:
-    """Replace an object, a section or the whole document."""
-    found = _found(root, wanted) if wanted.tag != root.tag else (root,)
-    if found is None:
-        raise ToolFailed(NOT_FOUND, "Call failed: No such device or address")
-    known = found[-1]
-    known.attributes, known.children, known.comments = wanted.attributes, wanted.children, wanted.comments
-
-
-def delete(root: Element, wanted: Element) -> None:
+def delete(place: Element, wanted: Element) -> None:
     """Delete the first element with this tag and these attributes. That there is none is not an error."""
-    for chain in chains_of((root,)):
+    if wanted.tag == place.tag:
+        for child in wanted.children:
+            delete(place, child)
+        return
+    for chain in chains_of((place,)):
         known = chain[-1]
-        if known.tag == wanted.tag and wanted.attributes.items() <= known.attributes.items() and len(chain) > 1:
+        if known.tag == wanted.tag and wanted.attributes.items() <= known.attributes.items():
             remove(chain)
             return
 
 
 def remove(chain: Sequence[Element]) -> None:
     """Remove the last element of a chain from the one around it."""
+    if len(chain) == 1:
+        raise ToolFailed(USAGE, "<cib> itself cannot be deleted")
     *_, parent, last = chain
     parent.children = [child for child in parent.children if child is not last]
 
@@ -80,18 +76,12 @@ def remove(chain: Sequence[Element]) -> None:
 
 
 def difference_of(old: Element, new: Element) -> Element | None:
-    """The patch (format 2) from one CIB to another, object by object; None if the configurations are the same."""
-    before, after = _objects(old), _objects(new)
-    changes = [
-        Element("change", {"operation": "delete", "path": f"{place}/{_step(known)}"})
-        for (place, _, _), known in before.items()
-        if text_of(known) != _text(after.get(_key(place, known)))
-    ]
-    for (place, tag, name), wanted in after.items():
-        if text_of(wanted) != _text(before.get((place, tag, name))):
-            at = [child.get("id") for child in _section_at(new, place).children].index(wanted.get("id"))
-            given = {"operation": "create", "path": place, "position": str(at)}
-            changes.append(Element("change", given, children=[wanted]))
+    """The patch (format 2) from one CIB to another; None if the configurations are the same.
+
+    It names single values where it can, so that it leaves alone what others have changed in the same object.
+    """
+    before, after = (root.child("configuration") or Element("configuration", {}) for root in (old, new))
+    changes = sorted(_changes(before, after, "/cib/configuration"), key=lambda one: one.get("operation") != "delete")
     if not changes:
         return None
     names = ("admin_epoch", "epoch", "num_updates")
@@ -102,30 +92,48 @@ def difference_of(old: Element, new: Element) -> Element | None:
     return Element("diff", {"format": "2"}, children=[Element("version", {}, children=versions), *changes])
 
 
-_Key = tuple[str, str, str]
+def _changes(old: Element, new: Element, path: str) -> Iterator[Element]:
+    """The changes of two versions of an element. A child that cannot be changed in place is made anew."""
+    if old.attributes != new.attributes:
+        yield _modified(old, new, path)
+    before, after = ({_step(child): child for child in one.children} for one in (old, new))
+    is_section = path.count("/") < _OBJECT_DEPTH
+    kept = {step for step in before if step in after and _is_alike(before[step], after[step], is_section=is_section)}
+    for step in before:
+        if step not in kept:
+            yield Element("change", {"operation": "delete", "path": f"{path}/{step}"})
+    for at, (step, child) in enumerate(after.items()):
+        if step in kept:
+            yield from _changes(before[step], child, f"{path}/{step}")
+        else:
+            yield Element("change", {"operation": "create", "path": path, "position": str(at)}, children=[child])
 
 
-def _objects(root: Element) -> dict[_Key, Element]:
-    """The objects in the sections of the configuration, by section, tag and id."""
-    whole = root.child("configuration") or Element("configuration", {})
-    places = {f"/cib/configuration/{part.tag}": part for part in whole.children}
-    return {_key(place, found): found for place, part in places.items() for found in part.children}
+def _is_alike(old: Element, new: Element, *, is_section: bool) -> bool:
+    """Does each child have a path of its own, and its old place among the others? In a section, no place counts."""
+    before, after = ([_step(child) for child in one.children] for one in (old, new))
+    if is_section or text_of(old) == text_of(new):
+        return True
+    is_unique = len(set(before)) == len(before) and len(set(after)) == len(after)
+    is_in_order = [step for step in before if step in after] == [step for step in after if step in before]
+    return is_unique and is_in_order and list(old.comments) == list(new.comments)
 
 
-def _key(place: str, element: Element) -> _Key:
-    return place, element.tag, element.get("id") or ""
-
-
-def _text(element: Element | None) -> str:
-    return "" if element is None else text_of(element)
+def _modified(old: Element, new: Element, path: str) -> Element:
+    changed = [
+        {"name": name, "operation": "set", "value": value}
+        for name, value in new.attributes.items()
+        if old.get(name) != value
+    ]
+    changed += [{"name": name, "operation": "unset"} for name in old.attributes if name not in new.attributes]
+    listed = Element("change-list", {}, children=[Element("change-attr", one) for one in changed])
+    result = Element("change-result", {}, children=[Element(new.tag, new.attributes)])
+    return Element("change", {"operation": "modify", "path": path}, children=[listed, result])
 
 
 def _step(element: Element) -> str:
-    return f"{element.tag}[@id='{element.get('id') or ''}']"
-
-
-def _section_at(root: Element, path: str) -> Element:
-    return section(root, path.rpartition("/")[2])
+    name = element.get("id")
+    return element.tag if name is None else f"{element.tag}[@id='{name}']"
 
 
 def patch(root: Element, diff: Element) -> None:
@@ -147,6 +155,8 @@ def _apply(root: Element, change: Element) -> None:
     known = chain[-1]
     match change.get("operation"):
         case "create":
+            if {_step(one) for one in change.children if one.get("id")} & {_step(one) for one in known.children}:
+                raise ToolFailed(EXISTS, "Call failed: Application of update diff failed: File exists")
             at = int(change.get("position") or len(known.children))
             known.children = [*known.children[:at], *change.children, *known.children[at:]]
         case "delete":

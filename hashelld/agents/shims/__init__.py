@@ -16,7 +16,7 @@ ASKED: Final = ("crm_attribute", "crm_master", "attrd_updater", "crm_node", "crm
 """Commands that the daemon answers."""
 SHOWN: Final = (
     *("crm_mon", "cibadmin", "crm_diff", "crm_verify", "crm_simulate", "crmadmin", "stonith_admin"),
-    *("crm_standby", "crm_failcount"),
+    *("crm_standby", "crm_failcount", "crm_ticket", "crm_rule", "crm_error"),
 )
 """Commands that the shell answers (`hashell.compat.pacemaker`)."""
 QUERIED: Final = ("crm_mon", "cibadmin")

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import pytest
 
+from hashell.client.shadow import FileShadows
 from hashell.compat.crmsh.arguments import read_arguments
 from hashell.compat.crmsh.lines import finish, run
 from hashell.compat.crmsh.table import INSTEAD
@@ -11,6 +14,7 @@ from hashell.errors import Usage
 from hashell.options import Options
 from hashell.session import Session
 from hashelld.model.constraint import Location
+from hashelld.model.resource import value_of
 from tests.shell.memory import MemoryClient, TestAgents
 
 
@@ -60,6 +64,8 @@ ANSWERS = {
     "configure get-property -t nonsense": "false\n",
     "configure show web": "primitive web ocf:test:Web \\\n\tparams port=80 \\\n\top monitor interval=10s timeout=20s\n",
     "conf show type:group": "group apps cache queue\n",
+    "configure get_property --true no-quorum-policy symmetric-cluster": "false\ntrue\n",
+    "node server": "node1\nnode2\nnode3\n",
     "status simple": "CLUSTER OK: 3 nodes online, 3 resource instances configured\n\n",
 }
 
@@ -114,6 +120,98 @@ def test_what_is_not_offered_names_the_command_of_hashell(
 ):
     assert not call(cluster, f"{name} x")[0]
     assert f"{name} is not offered: use hashell {INSTEAD[name]}." in capsys.readouterr().err
+
+
+UNCHANGED = {
+    "configure erase nodes": "use node delete",
+    "resource restart web node1": "no resource 'node1'",
+    "resource move web node2 reboot": "reboot",
+    "resource operations web node1 node2": "too many arguments",
+    "cluster init sbd": "is not offered",
+    "options user hacluster": "is not offered",
+    "configure graph dot picture png": "use picture.png",
+}
+
+
+@pytest.mark.parametrize("line", UNCHANGED)
+def test_what_hashell_would_take_for_something_else_is_refused(
+    cluster: MemoryClient, capsys: pytest.CaptureFixture[str], line: str
+):
+    assert not call(cluster, line, force=True)[0]
+    assert UNCHANGED[line] in capsys.readouterr().err
+    assert cluster.serial == 1
+
+
+def test_a_dry_run_of_a_commit_commits_nothing(cluster: MemoryClient):
+    session = Session(cluster, Options(), agents=TestAgents())
+    assert all(run(session, line) for line in ("configure", "primitive a ocf:test:Dummy", "commit force --dry-run"))
+    assert "a" not in names(cluster)
+
+
+@pytest.mark.parametrize(
+    "lines", [["res migrate web node2"], ["rsc MOVE web node2"], ["node", "resource move web node2"]], ids=str
+)
+def test_any_spelling_of_a_command_is_translated(cluster: MemoryClient, lines: list[str]):
+    assert all(call(cluster, "configure delete web-prefers-node1", *lines))
+    assert "cli-prefer-web" in names(cluster)
+
+
+def test_a_forced_move_bans_the_node_that_is_left_for_the_same_time(cluster: MemoryClient):
+    assert all(call(cluster, "resource move web node2 PT1H force"))
+    assert all(cluster.cib.find(name).rules for name in ("cli-prefer-web", "cli-ban-web-on-node1"))
+
+
+def test_several_resources_stop_before_one_starts_again(cluster: MemoryClient):
+    assert all(call(cluster, "resource restart web apps"))
+    roles = [
+        [value_of(cib.find(name).meta, "target-role") for name in ("web", "apps")]
+        for cib in (cluster.earlier[2], cluster.cib)
+    ]
+    assert roles == [["Stopped", "Stopped"], ["Started", "Started"]]
+
+
+@pytest.mark.parametrize("line", ["save web {}", "save {} web", "save xml web {}", "save xml {} web"])
+def test_the_file_of_save_stands_last_or_first(cluster: MemoryClient, tmp_path: Path, line: str):
+    assert all(call(cluster, f"configure {line.format(tmp_path / 'saved')}"))
+    saved = (tmp_path / "saved").read_text()
+    assert ("port" in saved, "queue" in saved, "<primitive" in saved) == (True, False, "xml" in line)
+
+
+def test_the_level_cib(cluster: MemoryClient, tmp_path: Path, capsys: pytest.CaptureFixture[str]):
+    session = Session(cluster, Options(), agents=TestAgents(), shadows=FileShadows(tmp_path / "own", tmp_path))
+    lines = ("configure", "cib new 1st", "primitive a ocf:test:Dummy", "commit", "cib list", "cib diff")
+    assert all(run(session, line) for line in lines)
+    assert capsys.readouterr().out.startswith("1st\n--- cluster")
+    assert "a" not in names(cluster)
+    assert not run(session, "cib delete 1st")
+    assert all(run(session, line) for line in ("cib commit", "delete a", "commit", "cib reset 1st", "cib use live"))
+    assert "a" in names(cluster)
+    assert 'id="a"' in (tmp_path / "shadow.1st").read_text()
+    assert run(session, "cib delete 1st")
+    assert not (tmp_path / "shadow.1st").exists()
+
+
+def test_a_script_ends_if_it_cannot_get_to_its_shadow(cluster: MemoryClient, tmp_path: Path):
+    session = Session(cluster, Options(), agents=TestAgents(), shadows=FileShadows(tmp_path / "own", tmp_path))
+    assert not run(session, "cib use absent")
+    assert session.is_finished
+
+
+def test_quotes_inside_an_argument_are_quotes():
+    given = ["uri='qemu:///system'", '$id="options"', "text='a b'", "password=it's"]
+    assert read_arguments(given).words == ["uri=qemu:///system", "$id=options", *given[2:]]
+
+
+def test_the_settings():
+    assert read_arguments(["-o", "core.force=yes", "-ocore.wait=on", "-o", "color.style=plain"]).flags == {
+        "force",
+        "wait",
+    }
+    for words in (["-o", "core.user=eve"], ["-o", "core.wait=soon"], ["-X", "x"], ["-D", "uppercase"], ["--force=no"]):
+        with pytest.raises(Usage):
+            read_arguments(words)
+    with pytest.raises(Usage, match="CRM_CONFIG_FILE"):
+        read_arguments([], {"CRM_CONFIG_FILE": "crm.conf"})
 
 
 def test_the_options():

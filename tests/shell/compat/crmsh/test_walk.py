@@ -19,8 +19,9 @@ from tests.shell.compat.crmsh.walk import faults, outcome
 
 SHADOW = ("cib new s", "configure set web.port 81", "cib use")
 CHANGED = ("configure set web.port 81", "resource stop cache")
+PROMOTABLE = "configure ms spares spare --force"
 STATEMENTS = {
-    "acl_target": "eve",
+    "acl_target": "eve reader",
     "alert": "mail /bin/true",
     "bundle": "box docker image=web",
     "clone": "spares spare",
@@ -47,6 +48,8 @@ USES: dict[str, tuple[str, ...]] = {
     **{f"configure {name}": (words,) for name, words in STATEMENTS.items()},
     "configure fencing_topology": ("configure primitive fence stonith:fence_test --force", "node1: fence"),
     "configure bundle": ("box docker image=web --force",),
+    "configure acl_target": ("configure role reader read cib", "eve reader"),
+    "configure ms": ("spares spare --force",),
     "cib commit": (*SHADOW, "s"),
     "cib delete": (*SHADOW, "s"),
     "cib diff": (*SHADOW[:2], ""),
@@ -71,7 +74,7 @@ USES: dict[str, tuple[str, ...]] = {
     "configure modgroup": ("apps add spare",),
     "configure ptest": ("configure", "primitive more ocf:test:Dummy", ""),
     "configure rename": ("spare other",),
-    "configure rsctest": ("spare",),
+    "configure rsctest": ("spare --dry-run",),
     "configure save": ("all.out",),
     "configure set": ("web.port 81",),
     "configure validate-all": ("web",),
@@ -80,6 +83,8 @@ USES: dict[str, tuple[str, ...]] = {
         for name in ("events", "latest", "log", "peinputs", "transition", "transitions")
     },
     **{f"history {name}": (*CHANGED, "-1") for name in ("diff", "wdiff", "show")},
+    "history exclude": ("history exclude monitor", ""),
+    "maintenance off": ("maintenance on idle", ""),
     "history node": (*CHANGED, "node1"),
     "history resource": (*CHANGED, "web"),
     "maintenance action": ("web monitor",),
@@ -105,13 +110,13 @@ USES: dict[str, tuple[str, ...]] = {
     **{f"resource {name}": ("web",) for name in ("ban", "cleanup", "constraints", "locate", "maintenance", "refresh")},
     **{f"resource {name}": ("web",) for name in ("restart", "stop", "trace", "unmanage")},
     "resource clear": ("resource ban web node1", "web"),
-    "resource demote": ("dbs",),
+    "resource demote": (PROMOTABLE, "spares"),
     "resource failcount": ("web show node1",),
     "resource manage": ("resource unmanage web idle", "web"),
     "resource meta": ("spare show owner",),
     "resource move": ("web node3",),
     "resource param": ("web set port 81",),
-    "resource promote": ("dbs",),
+    "resource promote": (PROMOTABLE, "spares"),
     "resource secret": ("web stash port",),
     "resource start": ("spare",),
     "resource untrace": ("resource trace web", "web"),
@@ -122,6 +127,23 @@ USES: dict[str, tuple[str, ...]] = {
     "site ticket": ("grant site",),
 }
 """For a command, the lines that prepare it, and its arguments. The others work without either."""
+NEEDED = {
+    "cib new": ("cib new t", "cib use", "t"),
+    "configure commit": ("configure", "primitive more ocf:test:Dummy params unknown=1", ""),
+    "configure delete": ("web",),
+}
+"""Second uses, which are refused without `force`."""
+THE_SAME = {
+    "--yes -y": "the walk agrees to all questions",
+    "cluster remove --force -F": "nothing stands against the removal",
+    "cluster wait_for_startup PT1H 7": "the cluster is up, within any time",
+    "configure graph dot": "that is the default",
+    "history node PT1H 7 surplus": "the history may name what is gone, but has nothing of these",
+    "history resource PT1H 7 surplus": "the history may name what is gone, but has nothing of these",
+    "resource maintenance on true": "that is the default",
+    "status inactive": "that is the default",
+}
+"""Words that are carried out, and why the outcome is the same as without them."""
 ALWAYS_REFUSED = {
     "cluster crash_test": "it takes other tests",
     "cluster join": "it needs the token of a cluster",
@@ -137,15 +159,27 @@ def crmsh() -> dict:
     return json.loads(subprocess.run(command, capture_output=True, text=True, timeout=300, check=True).stdout)
 
 
-def lines_of(path: str) -> tuple[str, ...]:
-    *before, arguments = USES.get(path) or USES.get(path.removeprefix("configure "), ("",))
+def lines_of(path: str, uses: dict[str, tuple[str, ...]] = USES) -> tuple[str, ...]:
+    *before, arguments = uses.get(path) or uses.get(path.removeprefix("configure "), ("",))
     return (*before, f"{path} {arguments}".strip())
+
+
+def faults_of(path: str, words: list[str], folder: Path) -> list[str]:
+    """The faults of a command, without words that have a reason, or an effect where they are needed."""
+    fine = {word for key in THE_SAME if key.startswith((f"{path} ", "-")) for word in key.removeprefix(path).split()}
+    if path in NEEDED:
+        *before, line = lines_of(path, NEEDED)
+        assert not outcome([*before, line], folder).is_good, line
+        fine |= {word for word in words if "force" in word and outcome([*before, f"{line} {word}"], folder).is_good}
+    excused = tuple(f"'{word}' has no effect" for word in fine)
+    return [fault for fault in faults(path, lines_of(path), words, folder) if not fault.endswith(excused)]
 
 
 def is_offered(path: str) -> bool:
     return not any(f" {name} " in f" {path.replace('-', '_')} " for name in INSTEAD)
 
 
+@pytest.mark.seeds
 @pytest.mark.needs("crm")
 def test_every_command_with_every_word(crmsh: dict, tmp_path: Path):
     wrong, folder = [], tmp_path / "walk"
@@ -157,8 +191,8 @@ def test_every_command_with_every_word(crmsh: dict, tmp_path: Path):
             wrong.append(f"{lines[-1]}: {plain.printed}")
         if not is_offered(path) or (path.startswith("configure ") and path.count(" ") == 2):
             continue  # The levels inside `configure` are those of the top.
-        words = () if path.removeprefix("configure ") in STATEMENTS else command["words"]
-        wrong += faults(path, lines, words, folder)
+        words = [] if path.removeprefix("configure ") in STATEMENTS else command["words"]
+        wrong += faults_of(path, words, folder)
         for alias in command["aliases"]:
             other = f"{path.rpartition(' ')[0]} {alias}{lines[-1].removeprefix(path)}"
             if outcome([*lines[:-1], other], folder).state != plain.state:
@@ -166,6 +200,7 @@ def test_every_command_with_every_word(crmsh: dict, tmp_path: Path):
     assert not wrong, "\n".join(wrong)
 
 
+@pytest.mark.seeds
 @pytest.mark.needs("crm")
 def test_every_option_of_the_program(crmsh: dict):
     harmless = {"-R", "--regression-tests", "-D", "--display"}

@@ -20,13 +20,11 @@ from hashell.grammar.bind import resolve
 from hashell.grammar.words import split
 from hashell.intent import is_change
 from hashell.options import Options
-from hashelld.wire.client import MakeCommit
+from hashelld.wire.client import MakeCommit, SetTicket
 from tests.shell.memory import WEB, Shell
 
 
 CLUSTER: Final = f"""{WEB}
-primitive db ocf:test:Dummy meta target-role=Stopped
-clone dbs db meta promotable=true
 primitive spare ocf:test:Dummy meta target-role=Stopped owner=me
 primitive idle ocf:test:Dummy meta target-role=Stopped
 """
@@ -50,14 +48,15 @@ def outcome(lines: Iterable[str], folder: Path, rows: Mapping[str, Row] = ROWS) 
     (folder / "more.crm").write_text("primitive more ocf:test:Dummy\n")
     shadows = FileShadows(folder / "own", folder / "files")
     shell = Shell(CLUSTER, options=Options(yes=True, is_script=True, tells_effects=False), shadows=shadows)
+    shell.programs.filters["cat"] = lambda text: print(text) or text
     environment, out, err = dict(os.environ), io.StringIO(), io.StringIO()
     os.environ["XDG_CONFIG_HOME"] = str(folder)
     try:
         with chdir(folder), redirect_stdout(out), redirect_stderr(err):
             assert all(run(shell.session, line) for line in before), err.getvalue()
             start = out.tell()
-            is_good = run(shell.session, last, rows=rows) and finish(shell.session)
-        changes = [one for one in shell.client.asked if is_change(one) and not isinstance(one, MakeCommit)]
+            is_good = all([run(shell.session, last, rows=rows), finish(shell.session)])
+        changes = [one for one in shell.client.asked if is_change(one) and not isinstance(one, MakeCommit | SetTicket)]
         files = sorted(str(path) for path in folder.rglob("*") if path.is_file())
         texts = [path.read_text() for path in sorted(folder.rglob("*")) if path.suffix in (".crm", ".s", ".t", ".out")]
         session = shell.session
