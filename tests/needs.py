@@ -43,6 +43,7 @@ PACKAGES = {
     "pacemakerd": "pacemaker",
     "corosync": "corosync",
     "keepalived": "keepalived",
+    "killall": "psmisc",
     "ha_cluster_exporter": "prometheus-hacluster-exporter",
     "crm_verify": "pacemaker-cli-utils",
     "promtool": "prometheus",

@@ -25,6 +25,7 @@ FENCING = "primitive power stonith:fence_dummy\nproperty stonith-enabled=true\n"
 
 class Hashelld(Stack):
     name = "hashelld"
+    log_level = "info"
 
     def is_running(self, name: str) -> bool:
         return bool(self._pid(name))
@@ -61,16 +62,22 @@ class Hashelld(Stack):
         except (AssertionError, OSError):
             return 0
 
-    def _install(self) -> None:
+    def _timers(self) -> dict[str, str]:
         dead_s = self.setup.deadtime_s
         timers = {"keepalive": "500ms", "warntime": f"{dead_s * 500}ms", "deadtime": f"{dead_s}s", "initdead": "120s"}
-        timers["restart_grace"] = f"{max(self.setup.restart_grace_s, dead_s)}s"
+        return timers | {"restart_grace": f"{max(self.setup.restart_grace_s, dead_s)}s"}
+
+    def _install(self) -> None:
         key = self.folder / "cluster.key"
         run_program("hashelld", "keygen", str(key)).ok()
         quorum = "two_node = true" if len(self.names) == 2 else ""
         for host in self.network.hosts.values():
-            host.write("/etc/hashell/hashelld.toml", file_of(host, self.network.hosts, quorum, timers))
+            host.write("/etc/hashell/hashelld.toml", file_of(host, self.network.hosts, quorum, self._timers()))
             host.write("/etc/hashell/cluster.key", key.read_text(), 0o600)
+        self._hide_pacemaker()
+
+    def _hide_pacemaker(self) -> None:
+        for host in self.network.hosts.values():
             for command in (path for pattern in PACEMAKERS_COMMANDS for path in Path("/usr/sbin").glob(pattern)):
                 os.mknod(host.path(str(command)), stat.S_IFCHR, 0)  # In an overlay, this device hides the file.
 
@@ -79,7 +86,7 @@ class Hashelld(Stack):
         self.configure(FENCING)
 
     def _start(self, host: Host) -> None:
-        host.start_daemon()
+        host.start_daemon(f"run --level {self.log_level}")
         wait_until(lambda: self.is_running(host.name), LIMIT_S, f"hashelld runs on {host.name}", LOOK_S)
 
     def _ask_to_end(self, host: Host) -> None:

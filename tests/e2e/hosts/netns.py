@@ -240,7 +240,7 @@ class Network:
     def _build(self) -> None:
         for folder in map(Path, self.shared_folders):
             if not folder.exists():
-                folder.mkdir(parents=True)
+                folder.mkdir(parents=True, exist_ok=True)  # Another network may be quicker.
                 self._made.append(folder)
             self._keeper(folder).touch()
         for namespace in self._namespaces():
