@@ -9,6 +9,7 @@ from hashell.migration import objects
 from hashell.migration.account import Account
 from hashell.migration.keepalived.configuration import objects_of
 from hashell.migration.keepalived.files import read_files
+from hashell.migration.keepalived.meddling import tell_of_meddling
 from hashell.migration.keepalived.routers import routers_of
 from hashell.migration.keepalived.services import services_of
 from hashell.migration.keepalived.syntax import Statement
@@ -43,7 +44,16 @@ def read_keepalived(
     made = (*(Node(id=NodeId(node)) for node in nodes), *objects_of(services, nodes))
     for top in files.values():
         account_for_the_rest(top)
+        tell_of_meddling(top)
+    if len(nodes) > 1:
+        account.notice(source, f"VRRP has no quorum, but a cluster has: {_quorum(len(nodes))} (hashelld-quorum(7))")
     return found, format_cib(Cib((*made, objects.without_fencing(source, account))))
+
+
+def _quorum(count: int) -> str:
+    if count == 2:
+        return "a node goes on when the other is lost; one that starts waits for the other, unless it ran alone before"
+    return f"the addresses are only up while {count // 2 + 1} of the {count} nodes are"
 
 
 def _peers(files: Mapping[str, Statement], nodes: Sequence[str], given: Addresses) -> list[Peer]:
