@@ -1,6 +1,7 @@
 """Imported clusters behave as the old software did: who is preferred, who takes over, and whether the service returns.
 
 Their own agents are replaced by small daemons, and fencing is left out: these daemons are processes of one machine.
+tests/vrrp/ does the same for keepalived, with real agents and beside the original.
 """
 
 from __future__ import annotations
@@ -33,17 +34,11 @@ SERVICE = """<rm><failoverdomains><failoverdomain name="d" ordered="1" nofailbac
 <failoverdomainnode name="node2" priority="1"/><failoverdomainnode name="node1" priority="2"/>
 </failoverdomain></failoverdomains><service name="web" domain="d" recovery="relocate">
 <ip address="10.0.0.50"/><script name="httpd" file="/etc/init.d/httpd"/></service></rm>"""
-VRRP = """vrrp_instance vip {{ state {} interface eth0 priority 150 {}
-virtual_ipaddress {{ 10.0.0.50/24 }} }}"""
 
 
 def cman(folder: Path, nofailback: str) -> Cib:
     head = '<cluster name="shop"><cman two_node="1" expected_votes="1"/>'
     return convert(folder, "cman", f"{head}{NODES}{SERVICE.format(nofailback)}</cluster>", *BOTH, own="node1").cib
-
-
-def keepalived(folder: Path, state: str, more: str = "") -> Cib:
-    return convert(folder, "keepalived", VRRP.format(state, more), *BOTH, own="node1").cib
 
 
 def heartbeat(files: object) -> Cib:
@@ -55,8 +50,6 @@ CLUSTERS: dict[str, tuple[Callable[[Path], Cib], str, bool]] = {
     "heartbeat-without-failback": (lambda _: heartbeat(UNICAST), "node1", False),
     "rgmanager-failback": (lambda folder: cman(folder, "0"), "node2", True),
     "rgmanager-nofailback": (lambda folder: cman(folder, "1"), "node2", False),
-    "keepalived-master": (lambda folder: keepalived(folder, "MASTER"), "node1", True),
-    "keepalived-nopreempt": (lambda folder: keepalived(folder, "BACKUP", "nopreempt"), "node1", False),
 }
 """How each is imported, which node is preferred, and whether the service returns to it."""
 

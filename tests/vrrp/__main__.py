@@ -10,6 +10,7 @@ import argparse
 import contextlib
 import io
 import shutil
+import signal
 import sys
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
@@ -33,6 +34,7 @@ def main(argv: list[str]) -> int:
         print(*lacking, sep="\n", file=sys.stderr)
         return 1
     habits = [habit.read(name) for name in options.habits or habit.names()]
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # The set-ups that have begun end, and remove their hosts.
     with contextlib.redirect_stdout(io.StringIO()), ThreadPoolExecutor(options.jobs) as pool:  # No ends of logs.
         verdicts = list(pool.map(lambda one: _judge(one, keeps=options.keep), habits))
     print(table(verdicts))

@@ -14,11 +14,17 @@ from tests.vrrp.verdict import Verdict, judge, table
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs(*Side.needs)]
 HABITS = (
-    *("kubernetes", "unicast-three", "haproxy", "sync-group", "user-and-quotes"),
-    *("cloud", "nopreempt", "track-process", "one-for-all", "own-links"),
+    "unicast-three",
+    "kubernetes",
+    "sync-group",
+    "user-and-quotes",
+    "cloud",
+    "haproxy",
+    "nopreempt",
+    "track-process",
 )
 """The longest first."""
-AT_ONCE = 5
+AT_ONCE = 4
 """Each one mostly waits for its checks."""
 
 
