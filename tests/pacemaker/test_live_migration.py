@@ -97,6 +97,8 @@ def test_to_hashelld_and_on_after_a_failure(machines: Machines):
         machines.break_start("node2", is_broken=False)
         ran = machines.move("import", "pacemaker")
         assert ran.code == 0, ran.out
+        assert "Without effect here:" in ran.out
+        assert "token: a node counts as lost after" in ran.out
         assert machines.json("node1", "version")["data"]["cluster"] == "hashelld"
         assert web_server(machines) == before
     assert guard.seen == [(True, False), (False, False), (False, True)]

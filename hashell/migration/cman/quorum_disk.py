@@ -32,7 +32,6 @@ def read_disk(disk: Tag, membership: Membership, *, is_pair: bool) -> None:
             f"this does not tell the device: set the path in quorum.disk of hashelld.toml (mkqdisk -f {label} finds it)"
         )
         disk.notice("label", text)
-    disk.entry.notice("the quorum disk is made anew before the first start: hashell cluster qdisk create DEVICE")
     if disk.get("votes") != "1":
         disk.notice("votes", "the quorum disk has one vote, so it does not keep a single node of many quorate")
     disk.ignore("the quorum disk has one vote, and either node can get it", "votes", "master_wins")
@@ -40,6 +39,9 @@ def read_disk(disk: Tag, membership: Membership, *, is_pair: bool) -> None:
     if tko is not None and not TKO_MIN <= tko <= TKO_MAX:
         tko = min(max(tko, TKO_MIN), TKO_MAX)
         disk.notice("tko", f"it becomes {tko}: hashelld needs {TKO_MIN} to {TKO_MAX}")
+    timers = (f" --interval {interval_s}s" if interval_s else "") + (f" --tko {tko}" if tko else "")
+    command = f"hashell cluster qdisk create {path or 'DEVICE'} --cluster {membership.cluster}{timers}"
+    disk.entry.notice(f"when the old cluster has stopped, make the quorum disk anew: {command}")
     membership.disk = Disk(
         path=disk.take("device") or _UNKNOWN_PATH + Names().new(label),
         interval_ms=interval_s * 1000 if interval_s else None,

@@ -67,6 +67,8 @@ class _Writer:
         self._services, self._names, self._exists, self._account = services, names, exists, account
         tags = [member.tag for service in services for member in service.members]
         self._fsids = {tag.get("mountpoint"): tag.get("fsid") for tag in tags if tag.get("fsid")}
+        self._groups = {service: names.new(service.name) for service in services if not service.is_single}
+        """Services get their names first: clusvcadm and its users know these, and a resource is often called alike."""
         self._ids: dict[Service, str] = {}
         self._clones: dict[str, str] = {}
         """What several services share, by the id that it would like to have."""
@@ -142,7 +144,8 @@ class _Writer:
         main = None if None in roots else steps[0][0]
         steps = [*((main, server) for server in self._nfs_server(service, needed)), *steps]
         members = [one for root, one in steps if root is main]
-        name = self._grouped(members, "" if service.is_single and len(members) == 1 else service.name, meta)
+        group = self._groups.get(service) or (self._names.new(service.name) if len(members) > 1 else "")
+        name = self._grouped(members, group, meta)
         service.tag.take("name")
         subtrees = [self._subtree(root, steps, name, meta) for root in roots if root is not None and root is not main]
         self._keep_order(steps, main)
@@ -156,11 +159,11 @@ class _Writer:
         return msgspec.structs.replace(primitive, id=ResourceId(self._names.new(primitive.id)))
 
     def _grouped(self, members: list[Primitive], name: str, meta: Meta) -> str:
-        """Add a group of this name or, without a name, the one primitive."""
+        """Add a group with this id or, without an id, the one primitive."""
         if not name:
             self.objects.append(objects.with_meta(members[0], meta))
             return members[0].id
-        group, ids = ResourceId(self._names.new(name)), tuple(member.id for member in members)
+        group, ids = ResourceId(name), tuple(member.id for member in members)
         self.objects += [*members, Group(id=group, members=ids, meta=attributes(tuple(meta.items())))]
         return group
 
@@ -170,7 +173,7 @@ class _Writer:
         own = _restarts(root, "__max_restarts", "__restart_expire_time")
         own = own if root.take(_SUBTREE) == "1" else {"critical": "false", "migration-threshold": "1"} | own
         own |= {key: value for key, value in meta.items() if key == "target-role"}
-        name = self._grouped(members, f"{service}-{members[0].id}" if len(members) > 1 else "", own)
+        name = self._grouped(members, self._names.new(f"{service}-{members[0].id}") if len(members) > 1 else "", own)
         self._colocate(name, service)
         return name
 

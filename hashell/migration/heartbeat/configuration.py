@@ -15,7 +15,7 @@ from hashell.migration.heartbeat.parameters import STONITH_PARAMETERS, TESTING_D
 from hashell.migration.heartbeat.primitives import Names, Pairs, attributes, operation, primitive_of
 from hashelld.cib.document import DEFAULT_SETS, PROPERTY, RSC_DEFAULTS, Cib, Object, Properties
 from hashelld.cib.lang.format import format_cib
-from hashelld.model.constraint import Location
+from hashelld.model.constraint import Location, Order
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
 from hashelld.model.node import Node
 from hashelld.model.resource import Agent, AttributeSet, Group, NvPair, Primitive
@@ -69,19 +69,25 @@ def _group(
 
 
 def _ping_checks(ha: HaCf, groups: list[ResourceId], names: Names) -> Iterator[Object]:
-    """What ipfail did. Each ping node adds a score, so a ping node that no node reaches moves nothing."""
+    """What ipfail did. Each ping node adds a score, so a ping node that no node reaches moves nothing.
+
+    Groups start after the checks: otherwise they would move to whichever node has its result first.
+    """
     for name, addresses in ({address: (address,) for address in ha.pings} | ha.ping_groups).items():
         command = " || ".join(f"ping -c 1 -W 1 {address}" for address in addresses)
         failures = max(_PING_FAILURES_MIN, (ha.deadping_ms or ha.timers.deadtime_ms) // (_PING_INTERVAL_S * 1000))
         params = {"command": command, "fall": str(failures)}
         agent = Agent("ocf", "hashell", "Check")
         check = shared.primitive(names.new(f"ping-{name}"), agent, params, interval=f"{_PING_INTERVAL_S}s")
-        yield from (check, shared.clone(check, names))
+        clone = shared.clone(check, names)
+        yield from (check, clone)
         rule = Rule(
             conditions=(AttributeTest(attribute=f"check-{check.id}", operation="eq", value="1"),), score=_PING_SCORE
         )
         for group in groups:
             yield Location(id=ConstraintId(names.new(f"{group}-follows-{check.id}")), resource=group, rules=(rule,))
+            order = ConstraintId(names.new(f"{check.id}-before-{group}"))
+            yield Order(id=order, first=clone.id, then=group, kind="Optional", symmetrical=False)
 
 
 def _location(name: str, resource: ResourceId, score: str, node: str) -> Location:

@@ -135,7 +135,7 @@ def test_a_quorum_disk_votes_instead_of_two_node(tmp_path: Path):
         "disk": {"path": "/dev/q", "interval": "2s", "tko": 9},
         "ping": {"addresses": ["10.0.0.253", "10.0.0.254"], "require": 2, "interval": "2s"},
     }
-    assert "cluster qdisk create" in made.notices
+    assert "cluster qdisk create /dev/q --cluster hashell --interval 2s --tko 9" in made.notices
     assert "only a ping of one address" in made.notices
 
 

@@ -174,3 +174,8 @@ def test_a_subtree_that_is_not_critical_does_not_move_its_service(tmp_path: Path
     made = imported(tmp_path, f'<service name="s">{FS.format("", script)}</service>')
     after = planned(made, "active d on n1\nactive a on n1\nfailed a monitor on n1 rc=1\n")
     assert after.splitlines()[-1] == "runs d@n1"
+
+
+def test_a_service_keeps_its_name_if_a_resource_has_the_same(tmp_path: Path) -> None:
+    made = imported(tmp_path, '<service name="db"><script name="db" file="/etc/init.d/db"/></service>')
+    assert "group db db-2 " in made.words
