@@ -7,6 +7,7 @@ import grp
 import os
 import shutil
 import subprocess
+import sys
 from functools import cache
 from pathlib import Path
 
@@ -64,8 +65,11 @@ PACKAGES = {
     "losetup": "mount",
     "modprobe": "kmod",
     "exportfs": "nfs-kernel-server",
+    "ansible-playbook": "'.[ansible]'",
 }
-"""What a test may need (`needs`), and the Debian package that provides it."""
+"""What a test may need (`needs`), and the Debian package that provides it, or the extra of this project."""
+EXTRA_PROGRAMS = Path(sys.executable).parent
+"""Where the programs of extras are. Debian's Ansible does not count: it is too old to have modules for pcs."""
 SYSTEM_PATH = os.pathsep.join([os.environ.get("PATH", ""), "/usr/local/sbin", "/usr/sbin", "/sbin"])
 
 
@@ -73,6 +77,8 @@ def missing(thing: str) -> str:
     """Why a test that needs this cannot run here; empty if it can."""
     if thing == "root":
         return "" if os.geteuid() == 0 else "needs root"
+    if is_known(thing) and package_of(thing).startswith("'.["):
+        return "" if (EXTRA_PROGRAMS / thing).is_file() else f"needs {thing}: pip install {package_of(thing)}"
     return "" if is_here(thing) else f"needs {thing}: apt-get install {package_of(thing)}"
 
 

@@ -22,7 +22,40 @@ _ABOUT: Final = """
 changes the configuration as pcs does, with the same ids and the same messages, and then says what hashell's own command
 is. It works with hashelld, with Pacemaker, and with a CIB file (`-f FILE`).
 """
+_OUTPUT: Final = """
+Lists and states have the forms of pcs 0.11.5, and `pcs --version` prints this number. `--version --full` adds a line
+with capabilities. [hashell-tools(7)](hashell-tools.7.md) says which clients work.
+"""
+_OUTPUT_OPTIONS: Final = (
+    ("`--output-format=json`", "The fields of pcs 0.11, also for the commands to which later versions have added it."),
+    (
+        "`--output-format=cmd`",
+        "The lines that create the same again. If pcs has no words for a part, such as a template or parameters with "
+        "a rule, the objects are named and the exit code is 1.",
+    ),
+    ("`--all`", "Also lists locations and defaults whose rules have expired."),
+    (
+        "`-f FILE`",
+        "Creates the file if it is missing. `cluster cib-push` takes such a file only with `--config`, a `scope` or "
+        "`diff-against`, unless the cluster has no resources.",
+    ),
+)
+_QUESTIONS: Final = (
+    ("`exists`, `is-stonith`", "True or False."),
+    ("`is-type TYPE [unique] [promotable]`", "The types are `primitive`, `group`, `clone` and `bundle`."),
+    (
+        "`is-state STATE [on-node NODE] [members WHICH] [instances WHICH]`",
+        "A role such as `started` or `promoting`; or `active`, `blocked`, `disabled`, `enabled`, `failed`, "
+        "`failure_ignored`, `locked_to [NODE]`, `maintenance`, `managed`, `monitoring`, `orphaned`, `pending`, "
+        "`unmanaged`. WHICH is `all`, `any` or `none`. Default: all members of a group, any instance of a clone.",
+    ),
+    ("`is-in-group [ID]`, `is-in-clone [ID]`, `is-in-bundle [ID]`", "True or False, and below it what it is in."),
+    ("`get-type`, `get-members`, `get-nodes`, `get-index-in-group`", "The values, one in a line."),
+)
 _DIFFERENCES: Final = (
+    ("`cluster status`", "There is no line `Last updated`, so two calls differ only if the cluster has changed."),
+    ("`cluster config`", "Shows the nodes, `deadtime` as `token`, and the quorum modes. The format `cmd` is refused."),
+    ("`describe`, `relations`, `stonith history`", "They print what hashell's own commands print."),
     ("`resource status`, `status`", "The state has the form of `crm_mon`. There are no lines about pcsd and corosync."),
     ("`resource move`", "On a cluster, hashell's own command does it: it waits until the resource has arrived."),
     ("`resource create … master`, `resource master`", "Creates a promotable clone, as the old master/slave resources."),
@@ -62,6 +95,11 @@ def pcs_page() -> str:
         "A command carries out the options that are shown with it below. It refuses other options and surplus words\n"
         "before anything changes. Only these are ignored:",
         table(("Option", "Where", "Why"), [(code(name), _where(name), why) for name, why in HARMLESS.items()]),
+        "## OUTPUT",
+        _OUTPUT.strip(),
+        table(("Option", "Effect"), _OUTPUT_OPTIONS),
+        "`pcs status query resource ID QUESTION` prints `True` with exit code 0, or `False` with 2. An error has 1.",
+        table(("Question", "Answer"), _QUESTIONS),
         "## DIFFERENCES",
         table(("In pcs", "In hashell"), _DIFFERENCES),
         *(part for title, found in by_title.items() for part in (f"## {title}", table(("pcs", "hashell"), found))),

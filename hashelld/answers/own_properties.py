@@ -32,8 +32,12 @@ def with_own(cib: Cib, cluster: str, *, has_dc: bool, has_watchdog: bool) -> Cib
     }
     if cluster and properties(cib).cluster_name is None:
         values[CLUSTER_NAME] = cluster
+    stored = {pair.name for pair in holder.set.pairs}
     for name, value in values.items():
         holder = with_property(holder, name, value)
+    # They come first, as in Pacemaker: a client that deletes all others and sets them again must get the same XML.
+    pairs = sorted(holder.set.pairs, key=lambda pair: pair.name in stored)
+    holder = replace(holder, set=replace(holder.set, pairs=tuple(pairs)))
     return Cib((*cib.objects, holder) if found is None else tuple(holder if o is found else o for o in cib.objects))
 
 

@@ -62,6 +62,8 @@ def get(job: Job) -> Reply:
     path, scope, _ = _read(job, ())
     view = job.view()
     root = written_view(replace(view, cib=job.as_shown(view.cib)), job.serial)
+    if not job.is_file:
+        del root.attributes["execution-date"]  # Salt takes a copy that differs from the last one for a change.
     found = next((one for one in _all(root) if one.tag == scope), None) if scope else root
     if found is None:
         raise PcsRefused(f"unable to get cib, scope '{scope}' not present in cib")

@@ -15,9 +15,9 @@ from hashell.compat.pcs.job import Asking, Changed, Function, Job, Own, Shown
 from hashell.compat.pcs.line import WAIT, Line, parse
 from hashell.compat.pcs.new_file import existing
 from hashell.compat.pcs.options import HARMLESS, admitted
-from hashell.compat.pcs.reading.version import version_text
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashell.compat.pcs.table import Row, find, next_words, rows
+from hashell.compat.pcs.version import version_text
 from hashell.configuration.changes import with_agents_values
 from hashell.configuration.checks import check_change, check_supported
 from hashell.configuration.lifetimes import now_of

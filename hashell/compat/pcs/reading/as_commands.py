@@ -6,9 +6,11 @@ pcs has no words for some things, such as parameters with rules. They are left o
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Final
 
 import msgspec
+from msgspec.structs import asdict
 
 from hashell.compat.pcs.alerts import named_recipients
 from hashell.compat.pcs.constraints.show_rules import expression, score_text
@@ -19,11 +21,12 @@ from hashelld.cib.properties import WRITTEN_BY_CLUSTER
 from hashelld.model.administration import Alert, FencingLevel, Recipient, Topology
 from hashelld.model.constraint import Colocation, Location, Order, TicketConstraint
 from hashelld.model.node import Node
-from hashelld.model.resource import AttributeSet, Clone, Group, Operation, Primitive, Tag, pairs_of
+from hashelld.model.resource import AttributeSet, Bundle, Clone, Group, Operation, Primitive, Tag, pairs_of
 from hashelld.model.rule import Rule
 
 
 Words = tuple[str, ...]
+_TURNS: Final[dict[type, int]] = {Bundle: -1, Group: 1, Clone: 2}
 
 
 class Command(msgspec.Struct, frozen=True):
@@ -60,11 +63,20 @@ def _values(sets: tuple[AttributeSet, ...], keyword: str = "") -> Words:
     return (keyword, *words) if words else ()
 
 
-def commands_for(item: Object) -> Iterator[Command]:
-    """The lines that create an object, once everything that it names exists."""
+def commands_for(objects: Sequence[Object]) -> Iterator[Command]:
+    """The lines that create these objects, each after those that it needs."""
+    bundles = {one.child: one.id for one in objects if isinstance(one, Bundle)}
+    for one in sorted(objects, key=lambda one: _TURNS.get(type(one), 0)):
+        if isinstance(one, Primitive):
+            yield from _primitive(one, bundles.get(one.id))
+        else:
+            yield from _other(one)
+
+
+def _other(item: Object) -> Iterator[Command]:
     match item:
-        case Primitive():
-            yield from _primitive(item)
+        case Bundle():
+            yield _bundle(item)
         case Group() | Clone():
             yield from _container(item)
         case Location() if not item.sets:
@@ -106,13 +118,14 @@ def _aim(level: FencingLevel) -> str:
     return level.target or (f"regexp%{level.pattern}" if level.pattern else f"attrib%{level.attribute}={level.value}")
 
 
-def _primitive(item: Primitive) -> Iterator[Command]:
+def _primitive(item: Primitive, bundle: str | None) -> Iterator[Command]:
     if item.agent is None:
         return
     family, agent = ("stonith", item.agent.type) if is_device(item) else ("resource", str(item.agent))
     operations = [_operation(item.id, one) for one in item.operations if one.id_ref is None]
     head = f"{family} create --no-default-ops --force"
-    yield _command(head, (item.id, agent), _values(item.params), *operations, _values(item.meta, "meta"))
+    place = () if bundle is None else ("bundle", bundle)
+    yield _command(head, (item.id, agent), _values(item.params), *operations, _values(item.meta, "meta"), place)
     if not any(one.name == MONITOR for one in item.operations):
         yield _command(f"{family} op remove", (item.id, MONITOR))  # pcs gives every resource a monitor.
     if values := _values(item.utilization):
@@ -137,14 +150,24 @@ def _container(item: Group | Clone) -> Iterator[Command]:
         yield _command("resource meta", (item.id, *values))
 
 
+def _bundle(item: Bundle) -> Command:
+    parts = [("container", item.container, *_settings(dict(item.options)))]
+    parts += [("network", *_settings(dict(item.network)))] if item.network else []
+    for keyword, mappings in (("port-map", item.ports), ("storage-map", item.storage)):
+        for one in mappings:
+            fields = {name.replace("_", "-"): value for name, value in asdict(one).items() if name != "order"}
+            parts.append((keyword, *_settings(fields)))
+    return _command("resource bundle create", (item.id,), *parts, _values(item.meta, "meta"))
+
+
 def _location(item: Location) -> Iterator[Command]:
     target = f"regexp%{item.pattern}" if item.resource is None else item.resource
     options = _settings(dict(item.options))
-    if not item.rules and item.role is None:
+    if not item.rules:
         yield _command("constraint location add --force", (item.id, target, item.node, score_text(item.score)), options)
     for at, rule in enumerate(item.rules):
         score = None if rule.score is None else score_text(rule.score)
-        own = {"id": rule.id, "role": rule.role or item.role, "score": score, "score-attribute": rule.score_attribute}
+        own = {"id": rule.id, "role": rule.role, "score": score, "score-attribute": rule.score_attribute}
         if at:
             yield _command("constraint rule add --force", (item.id, *_settings(own)), _rule(rule))
         else:

@@ -9,6 +9,7 @@ from hashell.compat.pcs.line import pairs
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashelld.cib.resources import members_of
 from hashelld.model.duration import parse_duration
+from hashelld.model.ids import without_number
 from hashelld.policy.state.nodes import format_count
 
 
@@ -44,7 +45,7 @@ def _counts(job: Job, name: str, filters: dict[str, str]) -> dict[str, dict[str,
     found: dict[str, dict[str, Counter[tuple[str, int]]]] = {}
     for view in job.view().nodes:
         for failed in view.status.failures:
-            resource = failed.resource.partition(":")[0]
+            resource = without_number(failed.resource)
             is_other = filters.get("node", view.node) != view.node or (name and resource not in wanted)
             is_other_operation = filters.get("operation", failed.operation) != failed.operation
             is_other_interval = "interval" in filters and interval_ms != failed.interval_ms

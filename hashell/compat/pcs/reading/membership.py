@@ -10,7 +10,7 @@ from hashell.cluster.config_files import addresses_in
 from hashell.cluster.machines import machines_of
 from hashell.compat.corosync_quorumtool import OPTIONS, answer
 from hashell.compat.members import members
-from hashell.compat.pcs.job import Asking, Job, Shown
+from hashell.compat.pcs.job import Asking, Function, Job, Reply, Shown, own
 from hashell.compat.pcs.reading.formats import CMD, JSON, format_of
 from hashell.compat.pcs.refusal import PcsRefused
 from hashell.session import Session
@@ -19,11 +19,17 @@ from hashelld.agents.shims.options import read_options
 from hashelld.wire.setup import Setup
 
 
-def _quorum_tool(option: str) -> Callable[[Job], Asking]:
-    def shown(session: Session) -> Shown:
-        return Shown(answer(session, read_options((option,), OPTIONS)).out)
+def _of_quorum(text: Callable[[Session], str]) -> Function:
+    """Corosync's forms are made from what hashelld reports. Of another cluster, hashell's own command tells."""
 
-    return lambda _job: Asking(shown)
+    def function(job: Job) -> Reply:
+        return Asking(lambda session: Shown(text(session))) if job.software == HASHELLD else own("cluster", "quorum")
+
+    return function
+
+
+def _quorum_tool(option: str) -> Function:
+    return _of_quorum(lambda session: answer(session, read_options((option,), OPTIONS)).out)
 
 
 quorum_status = _quorum_tool("-p")
@@ -33,7 +39,7 @@ corosync_status = _quorum_tool("-l")
 def _setup(session: Session) -> Setup:
     setup = session.status().setup
     if setup is None:
-        raise PcsRefused("the settings of the cluster are not known: this is a file, or the daemon is too old")
+        raise PcsRefused("the settings of the cluster are not known: the daemon is too old to report them")
     return setup
 
 
@@ -55,9 +61,7 @@ def _listed(options: dict[str, str]) -> list[str]:
     return [f"  {name}: {value}" for name, value in sorted(options.items())]
 
 
-def quorum_config(_job: Job) -> Asking:
-    """`quorum [config]`."""
-    return Asking(lambda session: Shown("\n".join(("Options:", *_listed(_quorum_options(_setup(session)))))))
+quorum_config = _of_quorum(lambda session: "\n".join(("Options:", *_listed(_quorum_options(_setup(session))))))
 
 
 def cluster_config(job: Job) -> Asking:
@@ -72,8 +76,8 @@ def cluster_config(job: Job) -> Asking:
 
 def _nodes(session: Session) -> list[tuple[str, int, tuple[str, ...]]]:
     """Names, numbers and addresses. Who cannot read hashelld.toml learns only this node's addresses."""
-    own = {str(session.status().node): tuple(link.address for link in _setup(session).links)}
-    addresses = own | addresses_in(machines_of(session).toml())
+    local = {str(session.status().node): tuple(link.address for link in _setup(session).links)}
+    addresses = local | addresses_in(machines_of(session).toml())
     return [(one.name, one.number, addresses.get(one.name, ())) for one in members(session)]
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from contextlib import suppress
-from typing import Final
+from typing import Final, TypeGuard
 
 from msgspec.structs import replace
 
@@ -17,12 +17,14 @@ from hashell.compat.pcs.refusal import PcsRefused
 from hashell.compat.pcs.resources.actions import ROLES
 from hashell.compat.pcs.run import function_of
 from hashell.compat.pcs.table import find
-from hashelld.cib.document import Cib, Object
+from hashelld.cib.document import PROPERTY, Cib, Object, Properties
 from hashelld.cib.edit import EditRefused
 from hashelld.cib.properties import WRITTEN_BY_CLUSTER
 from hashelld.cib.xml.tree import Element
 from hashelld.cib.xml.write import configuration
-from hashelld.model.resource import Clone, Group
+from hashelld.model.constraint import Location
+from hashelld.model.resource import AttributeSet, NvPair
+from hashelld.model.rule import AttributeTest, Rule
 
 
 Meaning = tuple[object, ...]
@@ -39,8 +41,11 @@ _SETS: Final = frozenset(
 
 def as_lines(job: Job, objects: Sequence[Object], before: Cib) -> Shown:
     """The lines that add these objects to `before`. If they do not make all the same, that is an error."""
-    ordered = sorted(objects, key=lambda one: (isinstance(one, Clone), isinstance(one, Group)))
-    commands = [command for one in ordered for command in commands_for(one)]
+    objects = [
+        *_merged([one for one in objects if _has_properties(one)]),
+        *(_plain(one) for one in objects if not _has_properties(one)),
+    ]
+    commands = list(commands_for(objects))
     after = before
     for command in commands:
         with suppress(PcsRefused, EditRefused):  # Its object is missed below.
@@ -53,6 +58,30 @@ def as_lines(job: Job, objects: Sequence[Object], before: Cib) -> Shown:
     names = ", ".join(f"'{one.get('uname') or one.identity()}'" for one in missed)
     told = f"Error: pcs has no words for all of {names}: these lines do not create the same. Use: pcs cluster cib FILE"
     return Shown(text, told=told, code=1)
+
+
+def _has_properties(item: Object) -> TypeGuard[Properties]:
+    return isinstance(item, Properties) and item.kind == PROPERTY and not item.set.rules
+
+
+def _merged(sets: list[Properties]) -> list[Properties]:
+    """pcs writes all properties into one set. Sets that disagree stay apart, and are missed."""
+    pairs = [pair for one in sets for pair in one.set.pairs]
+    values = {pair.name: pair.value for pair in pairs}
+    if not sets or any(values[pair.name] != pair.value for pair in pairs):
+        return sets
+    return [replace(sets[0], set=AttributeSet(tuple(NvPair(name, value) for name, value in values.items())))]
+
+
+def _plain(item: Object) -> Object:
+    """In pcs, only the rules of a location have a role. Started means any role."""
+    if not isinstance(item, Location) or item.role is None or item.sets:
+        return item
+    if ROLES.get(item.role.lower()) == "Started":
+        return replace(item, role=None)
+    there = Rule(conditions=(AttributeTest(attribute="#uname", operation="eq", value=item.node),), score=item.score)
+    rules = tuple(replace(one, role=one.role or item.role) for one in item.rules or (there,))
+    return replace(item, role=None, node=None, score=None, rules=rules)
 
 
 def _carried_out(job: Job, command: Command) -> Cib:

@@ -27,6 +27,7 @@ WAIT_MS: Final = 3_600_000
 """`status wait` without a time waits as long as Pacemaker does."""
 _OF_HASHELLD: Final = re.compile(r"  \* Stack: .*\n| \(version [^)]*\)")
 """What the summary says of hashelld; it is not true of another cluster or a file."""
+_OF_HASHELLD_XML: Final = re.compile(r'(<stack type=|<current_dc present="true" version=)"[^"]*"')
 _FULL: Final = ("--show-detail", "--show-node-attributes", "--failcounts", "--tickets", "--fence-history=3")
 _UPDATED: Final = "  * Last updated:"
 _DEVICE: Final = "\t(stonith:"
@@ -53,7 +54,8 @@ def status(job: Job) -> Shown:
 
 def xml(job: Job) -> Shown:
     """`status xml`."""
-    return Shown(_monitor(job, "--inactive", "--output-as=xml"), "xml")
+    text = _monitor(job, "--inactive", "--output-as=xml")
+    return Shown(text if job.software == HASHELLD else _OF_HASHELLD_XML.sub(r'\1"unknown"', text), "xml")
 
 
 def cluster(job: Job) -> Shown:

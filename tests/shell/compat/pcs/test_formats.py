@@ -96,6 +96,23 @@ def test_what_pcs_has_no_words_for_is_an_error(tmp_path: Path):
     assert "pcs resource promotable -- old olds" in pcs(file, "resource config olds plain --output-format=cmd").ok().out
 
 
+def test_what_pcs_spells_in_another_way_is_translated(tmp_path: Path):
+    located = "location moved olds role=Started inf: node1\nlocation banned olds role=Promoted -inf: node2\n"
+    file = configured(tmp_path, f"{NODES}{ODD}{located}property a: batch-limit=5\nproperty b: stonith-enabled=false")
+    assert " ".join(script(file, "constraint", "property").replace("\\", "").split()) == (
+        "pcs constraint location add --force -- moved olds node1 INFINITY; pcs constraint location --force -- olds "
+        "rule constraint-id=banned role=Promoted score=-INFINITY '#uname' eq node2 "
+        "pcs property set --force -- batch-limit=5 stonith-enabled=false"
+    )
+
+
+def test_a_bundle_is_created_before_what_is_in_it(tmp_path: Path):
+    ruled = 'description="in a box" params 2: rule #uname eq node1 fake=a params 1:'
+    lines = script(configured(tmp_path, ODD.replace(ruled, "params")), "resource config box").split(";\n")
+    assert lines[0].startswith("pcs resource bundle create -- box")
+    assert lines[1].endswith("bundle box")
+
+
 def test_a_resource_has_the_agent_of_its_template(tmp_path: Path):
     file = configured(tmp_path, "rsc_template base systemd:nginx\nprimitive web @base")
     (web,) = json.loads(pcs(file, "resource config --output-format=json").ok().out)["primitives"]

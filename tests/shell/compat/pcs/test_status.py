@@ -21,7 +21,9 @@ def test_lines(name: str, tmp_path: Path, rewrite: bool):
 
 
 def test_status_xml_is_that_of_crm_mon(tmp_path: Path):
-    root = read_tree(pcs(recorded(tmp_path, MIXED), "status xml").ok().out)
+    text = pcs(recorded(tmp_path, MIXED), "status xml").ok().out
+    assert "hashell" not in text, "who has written the file is not known"
+    root = read_tree(text)
     resources = root.child("resources")
     assert root.tag == "pacemaker-result"
     assert resources is not None

@@ -1,0 +1,1 @@
+"""What configuration management sends, on real daemons."""
