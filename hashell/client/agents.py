@@ -256,25 +256,35 @@ class InstalledAgents:
         return found
 
     def _ask(self, agent: Agent, path: Path) -> Metadata | None:
-        """Run the agent's meta-data operation."""
-        environment = {"PATH": PATH, "LC_ALL": "C", "OCF_ROOT": str(self._places.ocf_root)}
-        if agent.provider == OWN_PROVIDER:
-            command, environment["HASHELL_PYTHON"] = ["/bin/sh", str(path), "meta-data"], sys.executable
-        elif agent.standard == "ocf":
-            command = [str(path), "meta-data"]
-        elif agent.type.startswith(EXTERNAL):
+        if agent.type.startswith(EXTERNAL) and agent.standard == "stonith":
             return _plugin_metadata(agent, path)
-        elif not agent.type.startswith(FENCE):
-            command = [str(self._places.stonith), "-t", agent.type, "-m"]
-        else:
-            command = [str(path), "-o", "metadata"]
-        written = _run(command, environment, METADATA_TIMEOUT_S)
+        written = self._written(agent, path)
         if written is None or len(written) > METADATA_LENGTH_MAX:
             return None
         try:
             return parse_metadata(written)
         except MetadataRefused:
             return None
+
+    def metadata_text(self, agent: Agent) -> str | None:
+        """The XML by which an agent describes itself; None if it is not installed, or is of a class that has none."""
+        path = self._path(agent)
+        if path is None or agent.standard not in ("ocf", "stonith") or not _is_program(path):
+            return None
+        return self._written(agent, path)
+
+    def _written(self, agent: Agent, path: Path) -> str | None:
+        """Run the agent's meta-data operation."""
+        environment = {"PATH": PATH, "LC_ALL": "C", "OCF_ROOT": str(self._places.ocf_root)}
+        if agent.provider == OWN_PROVIDER:
+            command, environment["HASHELL_PYTHON"] = ["/bin/sh", str(path), "meta-data"], sys.executable
+        elif agent.standard == "ocf":
+            command = [str(path), "meta-data"]
+        elif not agent.type.startswith(FENCE):
+            command = [str(self._places.stonith), "-t", agent.type, "-m"]
+        else:
+            command = [str(path), "-o", "metadata"]
+        return _run(command, environment, METADATA_TIMEOUT_S)
 
     def _agents_of(self, standard: str) -> Iterator[Agent]:
         if standard != "ocf":

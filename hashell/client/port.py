@@ -118,6 +118,7 @@ class AgentCall(msgspec.Struct, frozen=True, kw_only=True):
     text: str = ""
     action: Action | None = None
     """For classes with answers of their own: what to do, from which the OCF code is made."""
+    timeout_s: float = 60.0
 
 
 class Programs(Protocol):

@@ -53,7 +53,7 @@ class LocalPrograms:
             meant = told(call.environment, call.text, lambda name: read_secret(name, self._secrets))
         except (SecretRefused, PermissionError) as refusal:
             return Ended(code=None, err=str(refusal))
-        ended = self.run(call.command, text=meant.stdin, environment=meant.environment)
+        ended = self.run(call.command, text=meant.stdin, environment=meant.environment, timeout_s=call.timeout_s)
         out, err = meant.without_secrets(ended.out), meant.without_secrets(ended.err)
         if call.action is None or ended.code is None:
             return Ended(code=ended.code, out=out, err=err)

@@ -10,14 +10,7 @@ from hashell.compat.run import ERROR, Answer
 from hashell.compat.services import services
 from hashell.errors import Unreachable
 from hashell.session import Session
-from hashelld.agents.shims.options import (
-    ANY,
-    HELP,
-    Command,
-    Known,
-    Options,
-    OptionsRefused,
-)
+from hashelld.agents.shims.options import ANY, HELP, Command, Known, Options, OptionsRefused
 
 
 OPTIONS: Final = Known(

@@ -10,27 +10,23 @@ from hashell.compat.preferences import next_home
 from hashell.compat.run import ERROR, Answer
 from hashell.compat.services import Service, services
 from hashell.errors import HashellError
+from hashell.grammar.words import join
 from hashell.run import run_line
 from hashell.session import Session
-from hashelld.agents.shims.options import (
-    HELP,
-    Command,
-    Known,
-    Options,
-)
+from hashelld.agents.shims.options import HELP, Command, Known, Options
 from hashelld.cib.properties import properties
 from hashelld.model.ids import NodeId
 
 
 _ACTIONS: Final = {
-    "e": ("trying to enable", "resource start {0}"),
-    "d": ("disabling", "resource stop {0}"),
-    "s": ("stopping", "resource stop {0}"),
-    "R": ("trying to restart", "resource restart {0}"),
-    "Z": ("freezing", "resource unmanage {0}"),
-    "U": ("unfreezing", "resource manage {0}"),
-    "r": ("relocate", "resource move {0}"),
-    "M": ("migrate", "resource move {0}"),
+    "e": ("trying to enable", "resource start"),
+    "d": ("disabling", "resource stop"),
+    "s": ("stopping", "resource stop"),
+    "R": ("trying to restart", "resource restart"),
+    "Z": ("freezing", "resource unmanage"),
+    "U": ("unfreezing", "resource manage"),
+    "r": ("relocate", "resource move"),
+    "M": ("migrate", "resource move"),
 }
 """For each option: what rgmanager says that it does, and hashell's command."""
 _MOVES: Final = ("r", "M")
@@ -44,6 +40,7 @@ OPTIONS: Final = Known(
         **dict.fromkeys("dsRZU", Command(("quiet",), {"member": "it only names the member that gets the request"})),
         **dict.fromkeys("luS", Command(("quiet",))),
     },
+    not_offered={"-c": "use hashell resource cleanup"},
 )
 USAGE: Final = """usage: clusvcadm -e SERVICE [-m MEMBER]    start it, on this member
        clusvcadm -d SERVICE                stop it until it is enabled again
@@ -98,7 +95,7 @@ def _act(session: Session, letter: str, options: Options) -> Answer:
     if letter == "r" and chosen is None:
         return Answer(f"{begun}...Service not runnable\n", code=NOT_RUNNABLE)
     try:
-        owner = _carry_out(session, line.format(service.resource), letter, service, chosen)
+        owner = _carry_out(session, f"{line} {join([service.resource])}", letter, service, chosen)
     except HashellError as failure:
         return Answer(f"{begun}...Failure\n", err=f"clusvcadm: {failure}\n", code=ERROR)
     return Answer(f"{begun}...Success\n{owner}")
@@ -113,13 +110,13 @@ def _find(session: Session, name: str) -> Service | None:
 def _carry_out(session: Session, line: str, letter: str, service: Service, target: NodeId | None) -> str:
     """Run hashell's command; returns where the service runs now, if rgmanager would tell."""
     if letter in _MOVES and service.owner != target:
-        run_line(session, f"{line} {target}")
+        run_line(session, f"{line} {join([target or ''])}")
     elif letter not in _MOVES:
         run_line(session, line)
         session.forget()
         now = _find(session, service.name)
         if letter == "e" and target and now is not None and now.owner != target:
-            run_line(session, f"resource move {service.resource} {target}")
+            run_line(session, join(["resource", "move", service.resource, target]))
     if letter not in ("e", "r"):
         return ""
     session.forget()

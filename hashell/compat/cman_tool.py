@@ -11,15 +11,7 @@ from hashell.compat.members import Member, cman_members
 from hashell.compat.run import ERROR, Answer
 from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
-from hashelld.agents.shims.options import (
-    ANY,
-    HELP,
-    NO_LOG,
-    Command,
-    Known,
-    Options,
-    OptionsRefused,
-)
+from hashelld.agents.shims.options import ANY, HELP, NO_LOG, Command, Known, Options, OptionsRefused
 
 
 OPTIONS: Final = Known(
@@ -36,15 +28,15 @@ OPTIONS: Final = Known(
     usual="",
     harmless={"debug": NO_LOG},
     not_offered={
-        "join": "use hashell cluster start",
-        "leave": "use hashell cluster stop",
+        "join -c -m -p -N -k -C -X -P -A -2": "use hashell cluster start",
+        "leave": "use hashell cluster stop, or hashell cluster remove NODE if it is gone for good",
         "kill": "use hashell node fence NODE",
         "expected -e": "use hashell cluster quorum votes, or cluster quorum force-start if the others are gone",
         "votes -v": "use hashell cluster quorum votes NODE NUMBER",
         "services": "use hashell status",
         "debug": "use hashell history log",
-        "-a": "use hashell cluster links",
-        "-r": "a commit is at once on all nodes",
+        "-a -f": "use hashell cluster links",
+        "-r -S -D": "a commit is at once on all nodes",
     },
 )
 USAGE: Final = """usage: cman_tool status

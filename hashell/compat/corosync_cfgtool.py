@@ -9,12 +9,7 @@ from hashell.cluster.machines import machines_of
 from hashell.compat.members import Member, members
 from hashell.compat.run import Answer
 from hashell.session import Session
-from hashelld.agents.shims.options import (
-    HELP,
-    Command,
-    Known,
-    Options,
-)
+from hashelld.agents.shims.options import HELP, Command, Known, Options
 from hashelld.model.ids import NodeId
 
 

@@ -6,23 +6,20 @@ from collections.abc import Iterator
 from time import ctime
 from typing import Final
 
+from hashell.cluster.config_files import addresses_in
+from hashell.cluster.machines import machines_of
 from hashell.compat.members import members
 from hashell.compat.run import Answer
 from hashell.session import Session
-from hashelld.agents.shims.options import (
-    HELP,
-    Command,
-    Known,
-    Options,
-)
+from hashelld.agents.shims.options import HELP, VERSION, Command, Known, Options, OptionsRefused
 
 
 OPTIONS: Final = Known(
-    flags={"status": "-s", "list": "-l", "parsable": "-p", HELP: "-h --help", "addresses": "-i -a"},
-    valued={},
-    commands=dict.fromkeys(("", "status", "list"), Command(("parsable",))),
+    flags={"status": "-s", "list": "-l", "parsable": "-p", HELP: "-h --help", "addresses": "-i", "all": "-a"}
+    | {"hexadecimal": "-H", VERSION: "-V"},
+    valued={"order": "-o"},
+    commands=dict.fromkeys(("", "status", "list"), Command(("parsable", "addresses", "all", "hexadecimal", "order"))),
     usual="",
-    harmless={"addresses": "nodes are listed by their names, which are also their addresses for this purpose"},
     not_offered={
         "-m": "use hashell mon",
         "-v -n": "use hashell cluster quorum votes NODE NUMBER",
@@ -36,8 +33,10 @@ NOT_QUORATE: Final = 2
 def answer(session: Session, options: Options) -> Answer:
     """`corosync-quorumtool`: the votes, and the nodes that have them."""
     if "help" in options:
-        return Answer("usage: corosync-quorumtool [-s] [-l] [-p]\n")
-    listed = "".join(f"{line}\n" for line in _members(session, is_parsable="parsable" in options))
+        return Answer("usage: corosync-quorumtool [-s | -l] [-p] [-i] [-a] [-H] [-o a|n|i]\n")
+    if VERSION in options:
+        return Answer("corosync-quorumtool version: 3.1.7 (hashell)\n")
+    listed = "".join(f"{line}\n" for line in _members(session, options))
     if "list" in options:
         return Answer(f"\n{listed}")
     has_quorum = session.status().quorum.has_quorum
@@ -65,11 +64,24 @@ def _votes(session: Session) -> Iterator[str]:
     yield f"Flags:            {flags}"
 
 
-def _members(session: Session, *, is_parsable: bool) -> Iterator[str]:
-    voters = session.status().quorum.voters
+def _members(session: Session, options: Options) -> Iterator[str]:
+    voters, is_parsable, order = session.status().quorum.voters, "parsable" in options, options.value("order") or "i"
+    if order not in ("a", "n", "i"):
+        raise OptionsRefused(f"Invalid ordering option '{order}': use a, n or i")
+    nodes = [one for one in members(session) if one.is_online]
+    known = (
+        addresses_in(machines_of(session).toml()) if order == "a" or "addresses" in options or "all" in options else {}
+    )
+    addresses = {one.name: known.get(one.name) or (one.name,) for one in nodes}
+    if order != "i":
+        nodes.sort(key=lambda one: addresses[one.name] if order == "a" else (one.name,))
     yield from ("Membership information", "----------------------")
     yield f"    Nodeid      Votes {'   Qdevice ' if is_parsable else ''}Name"
-    for one in members(session):
-        if one.is_online:
-            device = "        NR " if is_parsable else ""
-            yield f"{one.number:10} {voters.get(one.name, 0):10} {device}{one.name}{' (local)' * one.is_local}"
+    for one in nodes:
+        number = f"0x{one.number:08x}" if "hexadecimal" in options else f"{one.number:10}"
+        name = (
+            ",".join(addresses[one.name][: None if "all" in options else 1])
+            if "addresses" in options or "all" in options
+            else one.name
+        )
+        yield f"{number} {voters.get(one.name, 0):10} {'        NR ' * is_parsable}{name}{' (local)' * one.is_local}"

@@ -9,15 +9,11 @@ from hashell.compat.preferences import home_of
 from hashell.compat.run import ERROR, Answer
 from hashell.compat.services import Service, services
 from hashell.errors import Refused
+from hashell.grammar.words import join
 from hashell.outcomes import Message
 from hashell.run import run_line
 from hashell.session import Session
-from hashelld.agents.shims.options import (
-    HELP,
-    Command,
-    Known,
-    Options,
-)
+from hashelld.agents.shims.options import HELP, Command, Known, Options
 from hashelld.model.ids import NodeId
 
 
@@ -49,7 +45,7 @@ def _change_over(session: Session, options: Options, program: str, *, is_takeove
     ]:
         session.forget()
         if any(one.resource == name and one.owner == source for one in services(session)):
-            outcome = run_line(session, f"resource move {name} {target}").outcome
+            outcome = run_line(session, join(["resource", "move", name, target])).outcome
             told += [outcome.text] if isinstance(outcome, Message) else []
     return Answer("".join(f"{line}\n" for line in told) or f"Nothing to move: {source} runs none of these resources.\n")
 

@@ -21,6 +21,7 @@ NOT_CONNECTED: Final = 102
 OLD: Final = 103
 NOT_FOUND: Final = 105
 EXISTS: Final = 108
+TIMED_OUT: Final = 124
 
 
 class Answer(msgspec.Struct, frozen=True):

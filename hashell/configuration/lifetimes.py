@@ -99,7 +99,12 @@ def read_wish(session: Session, words: tuple[str, ...]) -> Wish:
 
 def end_of(session: Session, for_ms: int) -> str:
     """The time `for_ms` milliseconds from now by the cluster's clock, as ISO 8601 in UTC."""
-    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime((now_of(session) + for_ms) / 1000))
+    return moment_of(now_of(session) + for_ms)
+
+
+def moment_of(wall_ms: int) -> str:
+    """A time as ISO 8601 in UTC."""
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(wall_ms / 1000))
 
 
 def now_of(session: Session) -> int:

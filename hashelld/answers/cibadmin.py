@@ -6,14 +6,7 @@ from collections.abc import Callable, Iterator
 from typing import Final
 
 from hashelld.agents.shims.declared import COMMON, VERBOSE
-from hashelld.agents.shims.options import (
-    NOT_READ,
-    SILENT,
-    Command,
-    Known,
-    Options,
-    OptionsRefused,
-)
+from hashelld.agents.shims.options import NOT_READ, SILENT, Command, Known, Options, OptionsRefused
 from hashelld.agents.shims.requests import NO_SUCH, NOT_FOUND, FixedAnswer
 from hashelld.cib.rights.xpath import XPathRefused, parse_xpath, selects
 from hashelld.cib.xml.tree import Element, text_of

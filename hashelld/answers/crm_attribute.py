@@ -6,11 +6,12 @@ from typing import Final
 
 import msgspec
 
-from hashelld.agents.shims.requests import NO_SUCH, NOT_FOUND, FixedAnswer, Get, Place, Slot
+from hashelld.agents.shims.requests import NO_SUCH, NOT_FOUND, FixedAnswer, Get, Place, Set, Slot
 from hashelld.answers.resource_values import configured_resource
 from hashelld.cib.document import DEFAULT_SETS, OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Properties
 from hashelld.cib.edit import Edit, Put
 from hashelld.cib.properties import properties, with_property
+from hashelld.cib.resources import containers_of, members_of
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
 from hashelld.model.resource import AttributeSet, Bundle, Clone, Group, Primitive, value_of, with_value
@@ -40,7 +41,35 @@ def printed(program: str, wish: Get, value: str | None, own: NodeId) -> FixedAns
     return FixedAnswer(out=wish.line(wish.slot.owner or own, value))
 
 
-def edit_of(cib: Cib, slot: Slot, value: str | None, own: NodeId) -> Edit | None:
+def edits_of(cib: Cib, wish: Set, own: NodeId) -> tuple[Edit, ...] | None:
+    """The edits that set a value, or remove it; None if its owner is not configured."""
+    slots = [slot for slot in _slots(cib, wish, own) if configured_value(cib, slot, own) != wish.value]
+    edits = [_edit_of(cib, slot, wish.value, own) for slot in slots]
+    is_unknown = wish.slot.place in _RESOURCE_FIELDS and configured_resource(cib, wish.slot.owner) is None
+    return None if is_unknown or None in edits else tuple(filter(None, edits))
+
+
+def _slots(cib: Cib, wish: Set, own: NodeId) -> list[Slot]:
+    """The slot, and those of other sets and resources in which a value would hide the change, or stay in force.
+
+    Otherwise a member with its own target-role would run on when its group is stopped.
+    """
+    slot = wish.slot
+    if slot.place in _KINDS and not slot.owner:
+        sets = (one.id for one in cib.objects if isinstance(one, Properties) and one.kind == _KINDS[slot.place])
+        named = [msgspec.structs.replace(slot, owner=name) for name in sets]
+        return [one for one in named if configured_value(cib, one, own) is not None] or [slot]
+    found = configured_resource(cib, slot.owner) if slot.place in (Place.PARAMS, Place.META) else None
+    if found is None or wish.is_exact:
+        return [slot]
+    names = list(members_of(cib, found.id))
+    if wish.value is None and configured_value(cib, slot, own) is None and isinstance(cib.parent_of(found.id), Clone):
+        names += containers_of(cib, found.id)
+    others = (msgspec.structs.replace(slot, owner=name) for name in names if name != found.id)
+    return [slot, *(one for one in others if configured_value(cib, one, own) is not None)]
+
+
+def _edit_of(cib: Cib, slot: Slot, value: str | None, own: NodeId) -> Edit | None:
     """The edit that sets a value, or removes it; None if its owner is not configured."""
     if slot.place in _KINDS:
         kind = _KINDS[slot.place]

@@ -6,14 +6,7 @@ from collections.abc import Callable
 from typing import Final
 
 from hashelld.agents.shims.declared import COMMON, VERBOSE
-from hashelld.agents.shims.options import (
-    NO_LOG,
-    NOT_READ,
-    Command,
-    Known,
-    Options,
-    OptionsRefused,
-)
+from hashelld.agents.shims.options import NO_LOG, NOT_READ, Command, Known, Options, OptionsRefused
 from hashelld.agents.shims.parse import RELEASE
 from hashelld.answers.crm_mon_display import FENCING, SUMMARY, Display
 from hashelld.answers.crm_mon_text import as_text

@@ -96,8 +96,12 @@ def failed_on(situation: Situation, display: Display) -> Iterator[tuple[Item, in
 
 
 def words_for(result: ActionResult) -> str:
+    """Pacemaker's words for the exit code of an operation."""
+    return words_of(written_rc(result))
+
+
+def words_of(rc: int) -> str:
     """Pacemaker's words for an exit code."""
-    rc = written_rc(result)
     return _WORDS[rc] if 0 <= rc < len(_WORDS) else "unknown"
 
 

@@ -43,7 +43,7 @@ def lines_on(situation: Situation, node: Node, display: Display) -> list[str]:
     if display.is_brief:
         agents = Counter(format_agent(item.agent) for item in running)
         return [f"* {agents[agent]}\t({agent}):\tActive " for agent in sorted(agents)]
-    return [f"* {_primitive(situation, item, names_nodes=False)}" for item in running]
+    return [f"* {primitive_line(situation, item, names_nodes=False)}" for item in running]
 
 
 def bracketed(names: Iterable[str]) -> str:
@@ -68,7 +68,7 @@ def _item_lines(situation: Situation, item: Item, nodes: set[int], display: Disp
     shows_stopped = display.shows_stopped
     if item.kind is Kind.PRIMITIVE:
         if nodes.intersection(item.active) or (shows_stopped and not item.active):
-            yield f"* {_primitive(situation, item, names_nodes=display.names_nodes)}"
+            yield f"* {primitive_line(situation, item, names_nodes=display.names_nodes)}"
         return
     parts = [part for part in item.children or [one.container for one in item.replicas] if display.shows(part)]
     if item.kind is Kind.CLONE:
@@ -109,7 +109,7 @@ def in_brackets(words: list[str]) -> str:
     return f" ({', '.join(words)})" if words else ""
 
 
-def _primitive(situation: Situation, item: Item, *, names_nodes: bool) -> str:
+def primitive_line(situation: Situation, item: Item, *, names_nodes: bool = True) -> str:
     """`vip (ocf:heartbeat:IPaddr2): Started node1`, with tabs as Pacemaker writes them."""
     role = failed_role(item) if item.is_failed else shown_role(item)
     nodes = [situation.node_id(at) for at in item.active] if names_nodes else []

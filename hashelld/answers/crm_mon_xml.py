@@ -163,6 +163,11 @@ def _resources(situation: Situation, numbers: dict[NodeId, str], display: Displa
             yield _resource(situation, item, numbers, is_shown)
 
 
+def resource_element(situation: Situation, item: Item) -> Element:
+    """One resource with all that it contains."""
+    return _resource(situation, item, node_numbers(situation.cib, *(node.id for node in situation.nodes)), bool)
+
+
 def is_there(item: Item, nodes: set[int]) -> bool:
     """Is a resource active on one of these nodes, or nowhere?"""
     places = {at for part in item.primitives() for at in part.active}

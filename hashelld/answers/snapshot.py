@@ -6,7 +6,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashelld.agents.shims.declared import RESOURCE
+from hashelld.agents.shims.declared_resource import OUTPUT, RESOURCE
 from hashelld.agents.shims.options import HELP, VERSION, OptionsRefused, read_options
 from hashelld.agents.shims.requests import FixedAnswer, Slot
 from hashelld.answers import cibadmin, crm_mon, crm_resource
@@ -118,9 +118,10 @@ class Snapshot:
 
     def _resources(self, words: tuple[str, ...]) -> FixedAnswer | None:
         options = read_options(words, RESOURCE)
-        if any(name in options for name in crm_resource.CHANGES):
+        if options.command not in crm_resource.QUERIES or any(name in options for name in OUTPUT):
             return None
-        return crm_resource.query(self._shared(), options)
+        reply = crm_resource.query(self._shared(), options)
+        return FixedAnswer(reply.code, reply.text, reply.err)
 
     def _shared(self) -> Situation:
         if self._situation is None:

@@ -127,10 +127,14 @@ def test_other_commands(line, wish):
         ("crm_master -l month -v 1", "not a lifetime"),
         ("attrd_updater -Q", "requires --name"),
         ("attrd_updater -n x -U 1 -d soon", "not a duration"),
+        ("corosync-cmapctl -s totem.token u32 1", "-s is not offered"),
+        ("crm_attribute -z -l reboot -n cpu -v 1", "utilization is a permanent value"),
         ("crm_node", "Must specify a command"),
         ("crm_resource -r vm -p cpu", "supply a value"),
         ("crm_resource -r vm -g cpu stray", "Unexpected argument 'stray'"),
-        ("crm_resource -r vm", "Must specify a command"),
+        ("crm_resource -r vm", "--resource is not carried out"),
+        ("crm_resource -r vm -C -W", "different commands"),
+        ("crm_resource -r vm -p cpu -v 1 -N n2", "--node is not carried out with --set-parameter"),
     ],
 )
 def test_invalid_command_lines_are_usage_errors(line, message):
@@ -160,10 +164,13 @@ def test_help_is_not_an_error():
     assert (said.code, said.err) == (0, "")
 
 
-def test_words_that_belong_to_no_option_are_ignored():
+def test_surplus_words_are_ignored_only_for_agents():
     """SAPHanaSR-angi sends empty ones."""
-    line = ("crm_attribute", "", "", "-G", "-q", "--promotion")
-    assert understand(line, "db") == Get(slot=SCORE, style=Style.PLAIN)
+    wanted = Get(slot=SCORE, style=Style.PLAIN)
+    assert understand(("crm_attribute", "", "", "-G", "-q", "--promotion=db")) == wanted
+    assert understand(("crm_attribute", "stray", "-G", "-q", "--promotion"), "db") == wanted
+    refused = FixedAnswer(64, err="crm_attribute: Unexpected argument 'b'\n")
+    assert understand(("crm_attribute", "-n", "x", "-v", "a", "b")) == refused
 
 
 @pytest.mark.parametrize("line", ["crm_resource -W -r db", "crm_resource --list-operations -N n1", "crm_resource -C"])

@@ -121,7 +121,7 @@ def test_a_value_is_inherited_but_set_in_the_resource_itself() -> None:
     add_database(world, notify=True)
     _, member = pair(world)
     assert printed(world, member, "crm_resource --resource db:0 --meta --get-parameter notify") == "true\n"
-    assert say(world, member, "crm_resource -r db --meta -d notify") == AgentTold()
+    assert say(world, member, "crm_resource -r db --meta -d notify --force") == AgentTold()
     assert isinstance(say(world, member, "crm_resource -r db --meta -p notify -v true"), Committed)
     assert say(world, member, "crm_resource -r db --meta -p notify -v true") == AgentTold()
 

@@ -9,9 +9,8 @@ import os
 
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.run import NOT_FOUND, USAGE, Answer, ToolFailed
-from hashell.grammar.words import join
-from hashelld.agents.shims.requests import Ban, FixedAnswer, Get, Place, Set, Slot, ToolRequest
-from hashelld.answers.crm_attribute import OF_NODES, configured_value, edit_of, no_owner, printed
+from hashelld.agents.shims.requests import FixedAnswer, Get, Place, Set, Slot, ToolRequest
+from hashelld.answers.crm_attribute import OF_NODES, configured_value, edits_of, no_owner, printed
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId
 
@@ -23,11 +22,8 @@ def answer(cluster: Cluster, program: str, wish: ToolRequest) -> Answer:
             found = wish
         case Get():
             found = _get(cluster.view(), program, wish)
-        case Set(slot=slot, value=value) if slot.place is not Place.STATUS:
-            found = _set(cluster, program, slot, value)
-        case Ban(resource=resource, node=node):
-            cluster.run(join(["resource", "ban", resource, node or os.uname().nodename]))
-            found = FixedAnswer()
+        case Set(slot=slot) if slot.place is not Place.STATUS:
+            found = _set(cluster, program, wish)
         case _:
             raise ToolFailed(USAGE, "this needs a running cluster: unset CIB_file and CIB_shadow")
     return Answer(found.out, found.err, found.code)
@@ -46,15 +42,13 @@ def _get(view: ClusterView, program: str, wish: Get) -> FixedAnswer:
     return printed(program, wish, values.get(own), own)
 
 
-def _set(cluster: Cluster, program: str, slot: Slot, value: str | None) -> FixedAnswer:
+def _set(cluster: Cluster, program: str, wish: Set) -> FixedAnswer:
     view = cluster.view()
-    own = _node(view, slot)
-    if configured_value(view.cib, slot, own) == value:
-        return FixedAnswer()
-    edit = edit_of(view.cib, slot, value, own)
-    if edit is None:
-        return no_owner(program, slot)
-    cluster.commit((edit,))
+    edits = edits_of(view.cib, wish, _node(view, wish.slot))
+    if edits is None:
+        return no_owner(program, wish.slot)
+    if edits:
+        cluster.commit(edits, program)
     return FixedAnswer()
 
 

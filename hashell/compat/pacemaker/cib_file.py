@@ -53,13 +53,13 @@ class CibFile:
         """A file has no daemon."""
         raise ToolFailed(NOT_CONNECTED, f"{self._path} is a file: {type(request).__name__} needs a cluster")
 
-    def run(self, line: str) -> None:
+    def run(self, *words: str) -> None:
         """Run one of hashell's commands on the file."""
-        self._as_cluster().run(line)
+        self._as_cluster().run(*words)
 
-    def commit(self, edits: tuple[Edit, ...]) -> None:
+    def commit(self, edits: tuple[Edit, ...], command: str = "cibadmin") -> None:
         """Change the file by these edits."""
-        self._as_cluster().commit(edits)
+        self._as_cluster().commit(edits, command)
 
     def _as_cluster(self) -> LiveCluster:
         self._read()  # To the client, a file that does not exist would be an empty one.
@@ -67,7 +67,7 @@ class CibFile:
         client = OfflineClient(str(self._path), is_shadow=self._is_shadow)
         return LiveCluster(Session(client, Options(force=True, yes=True, tells_effects=False)))
 
-    def settle(self) -> None:
+    def settle(self, limit_ms: int) -> None:
         """A file never has anything to do."""
 
     def forget(self) -> None:

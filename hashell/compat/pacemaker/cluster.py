@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final, Protocol, TypeVar
 
 from msgspec.structs import replace
 
-from hashell.compat.run import ERROR, NOT_CONNECTED, ToolFailed
+from hashell.compat.run import ERROR, NOT_CONNECTED, TIMED_OUT, ToolFailed
 from hashell.errors import HashellError, TimedOut, Unreachable
 from hashell.session import Session
 from hashelld.answers.roles import with_first_monitors
@@ -48,8 +48,8 @@ class Cluster(Protocol):
         With `is_forced`, it may bring in what hashelld refuses to run.
         """
 
-    def commit(self, edits: tuple[Edit, ...]) -> None:
-        """Change the configuration by these edits."""
+    def commit(self, edits: tuple[Edit, ...], command: str = "cibadmin") -> None:
+        """Change the configuration by these edits. The history names the command."""
 
     def status(self) -> StatusIs | None:
         """What the daemon reports; None for a file."""
@@ -60,10 +60,10 @@ class Cluster(Protocol):
     def ask(self, request: Request) -> Answer:
         """Send another request to the daemon."""
 
-    def run(self, line: str) -> None:
+    def run(self, *words: str) -> None:
         """Run one of hashell's commands."""
 
-    def settle(self) -> None:
+    def settle(self, limit_ms: int) -> None:
         """Wait until the cluster has nothing to do."""
 
     def forget(self) -> None:
@@ -103,17 +103,19 @@ class LiveCluster:
         """Send another request to the daemon."""
         return _answered(lambda: self.session.ask(request))
 
-    def run(self, line: str) -> None:
+    def run(self, *words: str) -> None:
         """Run one of hashell's commands."""
+        from hashell.grammar.words import join
         from hashell.run import run_line
 
-        _answered(lambda: run_line(self.session, line))
+        _answered(lambda: run_line(self.session, join(list(words))), late=TIMED_OUT)
 
-    def settle(self) -> None:
+    def settle(self, limit_ms: int) -> None:
         """Wait until the cluster has nothing to do."""
         from hashell.configuration.objects import settle
 
-        _answered(lambda: settle(self.session))
+        self.session.options.wait_ms = limit_ms
+        _answered(lambda: settle(self.session), late=TIMED_OUT)
 
     def forget(self) -> None:
         """Ask the daemon again from now on."""
@@ -146,16 +148,19 @@ class LiveCluster:
         self.commit(difference(before, after))
         return notes
 
-    def commit(self, edits: tuple[Edit, ...]) -> None:
-        """Change the configuration by these edits."""
-        self.session.command_line = self.session.command_line or "cibadmin"
+    def commit(self, edits: tuple[Edit, ...], command: str = "cibadmin") -> None:
+        """Change the configuration by these edits. The history names the command."""
+        self.session.command_line = self.session.command_line or command
         _answered(lambda: self.session.commit(edits))
 
 
-def _answered(ask: Callable[[], _T]) -> _T:
+def _answered(ask: Callable[[], _T], late: int | None = None) -> _T:
+    """`late` is the exit code for a wait that takes too long; without it, the daemon counts as not connected."""
     try:
         return ask()
     except (Unreachable, TimedOut) as silence:
+        if late is not None and isinstance(silence, TimedOut):
+            raise ToolFailed(late, str(silence)) from None
         raise ToolFailed(NOT_CONNECTED, f"Transport endpoint is not connected: {silence}") from None
     except HashellError as refusal:
         raise ToolFailed(ERROR, str(refusal)) from None

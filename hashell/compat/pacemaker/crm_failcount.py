@@ -5,19 +5,14 @@ from __future__ import annotations
 from typing import Final
 
 from hashell.compat.pacemaker.cluster import Cluster
+from hashell.compat.pacemaker.failures import clean_up
 from hashell.compat.run import USAGE, Answer, ToolFailed
 from hashelld.agents.shims.declared import ATTRIBUTE_FLAGS, COMMON, VERBOSE
-from hashelld.agents.shims.options import (
-    SILENT,
-    Command,
-    Known,
-    Options,
-)
+from hashelld.agents.shims.options import SILENT, Command, Known, Options
 from hashelld.model.duration import parse_duration
 from hashelld.model.history import fail_count_name
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.policy.state.nodes import format_count
-from hashelld.wire.client import Cleanup
 
 
 OPTIONS: Final = Known(
@@ -26,7 +21,7 @@ OPTIONS: Final = Known(
     | {"node": "--node -N -U --uname", "value": "--attr-value -v"},
     commands={
         "query": Command(("resource", "node", "operation", "interval", "quiet")),
-        **dict.fromkeys(("delete", "value"), Command(("resource", "node"), {"quiet": SILENT})),
+        **dict.fromkeys(("delete", "value"), Command(("resource", "node", "operation", "interval"), {"quiet": SILENT})),
     },
     harmless=VERBOSE,
 )
@@ -42,7 +37,7 @@ def answer(cluster: Cluster, options: Options) -> Answer:
         raise ToolFailed(USAGE, "resource name required")
     node = options.value("node") or _own_name(cluster)
     if is_clearing:
-        cluster.ask(Cleanup(ResourceId(name), NodeId(node)))
+        clean_up(cluster, ResourceId(name), NodeId(node), options)
         return Answer()
     operation, text = options.value("operation"), options.value("interval") or "0"
     interval_ms = parse_duration(text)

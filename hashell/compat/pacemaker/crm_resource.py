@@ -1,72 +1,116 @@
-"""`crm_resource`: moves, restarts and cleans up resources, and answers queries about them."""
+"""`crm_resource`: finds the module for each command, and has those that only pass on to the cluster."""
 
 from __future__ import annotations
 
 import os
+from typing import Final
 
 from hashell.client.refresh import refresh
+from hashell.compat.pacemaker.arguments import node_in, resource_in, time_ms
 from hashell.compat.pacemaker.cluster import Cluster
-from hashell.compat.run import EXISTS, NOT_FOUND, USAGE, Answer, ToolFailed
-from hashelld.agents.shims.declared import RESOURCE
+from hashell.compat.pacemaker.failures import clean_up
+from hashell.compat.pacemaker.output import delivered
+from hashell.compat.run import USAGE, Answer, ToolFailed
+from hashelld.agents.shims.declared_resource import BY_HAND, RESOURCE
 from hashelld.agents.shims.options import Options
-from hashelld.agents.shims.parse import resource_request
-from hashelld.agents.shims.requests import FixedAnswer, ForShell, Get
-from hashelld.answers.crm_resource import CHANGES, named, query
+from hashelld.agents.shims.parse import resource_value
+from hashelld.agents.shims.requests import FixedAnswer, Get
+from hashelld.answers.crm_resource import QUERIES, query
 from hashelld.answers.resource_values import value_answer
-from hashelld.model.ids import NodeId, ResourceId
+from hashelld.answers.results import Reply, item_list
+from hashelld.model.ids import ResourceId
 from hashelld.policy.active import observed
-from hashelld.policy.state.situation import Situation
 from hashelld.wire.client import Cleanup
 
 
-OPTIONS = RESOURCE
+OPTIONS: Final = RESOURCE
+WAIT_MS: Final = 3_600_000
+"""The limit of `--wait` without `--timeout`, as in Pacemaker."""
 
 
 def answer(cluster: Cluster, options: Options) -> Answer:
     """Carry out a command, or answer a query that the daemon leaves to the shell."""
-    # What is said to have failed is looked at again, and recovered if that is true.
-    if "cleanup" in options or "refresh" in options or "fail" in options:
-        resource = ResourceId(options.value("resource") or "") or None
-        node = NodeId(options.value("node") or "") or None
-        if "refresh" in options:
-            refresh(cluster.ask, lambda: cluster.view().cib, resource, node)
-        else:
-            cluster.ask(Cleanup(resource, node))
-        return Answer()
-    if "wait" in options:
-        cluster.settle()
-        return Answer()
-    if any(name in options for name in CHANGES):
-        return _relocated(cluster, observed(cluster.view()), options)
-    match resource_request(options, os.environ.get("OCF_RESOURCE_INSTANCE", "")):
-        case ForShell():
-            found = query(observed(cluster.view()), options)
-        case Get(slot=slot):
-            view = cluster.view()
-            found = value_answer(view.cib, view.now_ms, slot, lambda: observed(view))
-        case FixedAnswer() as fixed:
-            found = fixed
-        case _:
-            raise ToolFailed(USAGE, "hashell makes this change only in a running cluster")
-    return Answer(found.out, found.err, found.code)
+    return delivered("crm_resource", options, lambda: _reply(cluster, options))
 
 
-def _relocated(cluster: Cluster, situation: Situation, options: Options) -> Answer:
-    """`--move` leaves a constraint that lasts until `--clear`: scripts count on both."""
-    name, node = options.value("resource") or "", options.value("node")
-    items = named(situation, name)
-    if not items:
-        raise ToolFailed(NOT_FOUND, f"Resource '{name}' not found")
-    if node is not None and node not in situation.node_by_id:
-        raise ToolFailed(NOT_FOUND, f"Node '{node}' not found")
-    if "restart" in options:
-        cluster.run(f"resource restart {name}")
-    elif "clear" in options:
-        cluster.run(f"resource clear {name}{f' {node}' if node else ''}")
-    elif node is None:
-        cluster.run(f"resource ban {name}")
-    elif {situation.node_id(at) for item in items for at in item.active} == {node}:
-        raise ToolFailed(EXISTS, "Error performing operation: Requested item already exists")
+def _reply(cluster: Cluster, options: Options) -> Reply:
+    command = options.command
+    if command in QUERIES:
+        return query(observed(cluster.view()), options)
+    if command in ("move", "ban", "clear"):
+        from hashell.compat.pacemaker.resource_moves import relocate
+
+        return relocate(cluster, options)
+    if command in ("xml", "raw-xml", "why", "constraints", "stack"):
+        from hashell.compat.pacemaker.resource_queries import describe
+
+        return describe(cluster, options)
+    if command in BY_HAND:
+        from hashell.compat.pacemaker.resource_agents import call_by_hand
+
+        return call_by_hand(cluster, options)
+    if command in _HERE:
+        return _HERE[command](cluster, options) or Reply()
+    from hashell.compat.pacemaker.resource_agents import installed
+
+    return installed(options)
+
+
+def _value(cluster: Cluster, options: Options) -> Reply:
+    wish = resource_value(options, os.environ.get("OCF_RESOURCE_INSTANCE", ""))
+    if isinstance(wish, FixedAnswer):
+        return Reply(err=wish.err, code=wish.code)
+    if isinstance(wish, Get):
+        view = cluster.view()
+        found = value_answer(view.cib, view.now_ms, wish.slot, lambda: observed(view))
+        values = item_list("attributes", [(wish.slot.name, value) for value in found.out.splitlines()])
+        return Reply(found.out, (values,), found.err, found.code)
+    from hashell.compat.pacemaker import attributes
+
+    done = attributes.answer(cluster, "crm_resource", wish)
+    return Reply(err=done.err, code=done.code)
+
+
+def _clean_up(cluster: Cluster, options: Options) -> None:
+    situation = observed(cluster.view())
+    node = node_in(situation, options)
+    resource = None if "resource" not in options else ResourceId(options.value("resource") or "")
+    if resource == "":
+        raise ToolFailed(USAGE, "Must supply a resource id with -r")
+    if "refresh" in options:
+        refresh(cluster.ask, lambda: situation.cib, resource, node)
     else:
-        cluster.run(f"resource move {name} {node} --keep")
-    return Answer()
+        clean_up(cluster, resource, node, options)
+
+
+def _fail(cluster: Cluster, options: Options) -> None:
+    """An agent that has lost its service has it probed again, and recovered if that is true."""
+    resource, status = options.value("resource"), cluster.status()
+    is_own = bool(resource) and resource == os.environ.get("OCF_RESOURCE_INSTANCE")
+    if status is None or not resource or not is_own or options.value("node") not in (None, status.node):
+        raise ToolFailed(
+            USAGE, "--fail is not offered: only an agent's answer is a failure. Use --restart or --refresh"
+        )
+    cluster.ask(Cleanup(ResourceId(resource), status.node))
+
+
+def _restart(cluster: Cluster, options: Options) -> None:
+    situation = observed(cluster.view())
+    item, node, limit_ms = resource_in(situation, options), node_in(situation, options), time_ms(options, "timeout")
+    if options.value("resource") != item.base_id:
+        raise ToolFailed(USAGE, f"Cannot operate on a clone resource instance: use -r {item.base_id} -N NODE")
+    limit = ("--wait", f"{limit_ms}ms") if limit_ms else ()
+    cluster.run("resource", "restart", item.base_id, *([node] if node else []), *limit)
+
+
+def _wait(cluster: Cluster, options: Options) -> None:
+    cluster.settle(time_ms(options, "timeout") or WAIT_MS)
+
+
+_HERE: Final = {
+    **dict.fromkeys(("get", "set", "delete"), _value),
+    **dict.fromkeys(("cleanup", "refresh"), _clean_up),
+    "fail": _fail,
+    "restart": _restart,
+    "wait": _wait,
+}

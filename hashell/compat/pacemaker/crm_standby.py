@@ -4,15 +4,12 @@ from __future__ import annotations
 
 from typing import Final
 
+from hashell.compat.pacemaker import attributes
 from hashell.compat.pacemaker.cluster import Cluster
-from hashell.compat.run import OK, USAGE, Answer, ToolFailed
+from hashell.compat.run import OK, Answer
 from hashelld.agents.shims.declared import ATTRIBUTE_FLAGS, ATTRIBUTE_VALUES, BY_NAME, COMMON, VERBOSE
-from hashelld.agents.shims.options import (
-    SILENT,
-    Command,
-    Known,
-    Options,
-)
+from hashelld.agents.shims.options import SILENT, Command, Known, Options
+from hashelld.agents.shims.parse import understand
 from hashelld.wire.client import AgentAsk, AgentTold
 
 
@@ -31,15 +28,13 @@ _LIFETIMES: Final = ("forever", "reboot")
 
 def answer(cluster: Cluster, options: Options) -> Answer:
     """Answer through `crm_attribute`: it knows where each lifetime is kept."""
-    status = cluster.status()
-    if status is None:
-        raise ToolFailed(USAGE, "not offered for a file (CIB_file): use hashell --cib FILE node standby")
-    node, lifetime = options.value("node") or status.node, options.value("lifetime")
+    node, lifetime = options.value("node") or "", options.value("lifetime")
     if "update" in options:
         value = options.value("update") or ""
         return _attribute(cluster, node, lifetime or _LIFETIMES[0], "--update", value)
     if "delete" in options:
-        answers = [_attribute(cluster, node, one, "--delete") for one in ((lifetime,) if lifetime else _LIFETIMES)]
+        usual = _LIFETIMES if cluster.is_running else _LIFETIMES[:1]
+        answers = [_attribute(cluster, node, one, "--delete") for one in ((lifetime,) if lifetime else usual)]
         return next((one for one in answers if one.code != OK), Answer())
     words = ("--query", *(("--quiet",) if "quiet" in options else ()))
     if lifetime is not None:
@@ -50,5 +45,7 @@ def answer(cluster: Cluster, options: Options) -> Answer:
 
 def _attribute(cluster: Cluster, node: str, lifetime: str, *words: str) -> Answer:
     given = ("crm_attribute", "--node", node, "--name", "standby", "--lifetime", lifetime, *words)
+    if not cluster.is_running:
+        return attributes.answer(cluster, "crm_standby", understand(given))
     told = cluster.ask(AgentAsk(words=given))
     return Answer(told.out, told.err, told.code) if isinstance(told, AgentTold) else Answer()

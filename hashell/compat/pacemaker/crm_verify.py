@@ -6,15 +6,14 @@ import sys
 from typing import Final
 
 from hashell.compat.pacemaker.cluster import Cluster
+from hashell.compat.pacemaker.output import delivered
 from hashell.compat.run import ERROR, INVALID, Answer, ToolFailed
 from hashell.errors import Refused
 from hashell.files import read_file
 from hashelld.agents.shims.declared import WITH_H
-from hashelld.agents.shims.options import (
-    Command,
-    Known,
-    Options,
-)
+from hashelld.agents.shims.declared_resource import OUTPUT
+from hashelld.agents.shims.options import Command, Known, Options
+from hashelld.answers.results import Reply
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import Diagnostic
 from hashelld.cib.verify.configuration import verify
@@ -25,14 +24,19 @@ from hashelld.cib.xml.tree import XmlRefused, read_tree
 
 OPTIONS: Final = Known(
     flags=WITH_H | {"live": "--live-check -L", "pipe": "--xml-pipe -p"},
-    valued={"file": "--xml-file -x", "text": "--xml-text -X"},
-    commands=dict.fromkeys(("live", "file", "text", "pipe", ""), Command(("verbose",))),
+    valued={"file": "--xml-file -x", "text": "--xml-text -X", "format": "--output-as", "output": "--output-to"},
+    commands=dict.fromkeys(("live", "file", "text", "pipe", ""), Command(("verbose", *OUTPUT))),
+    not_offered={"--save-xml -S": "use cibadmin --query", "--text-fancy": "the text has only one form"},
     usual="",
 )
 
 
 def answer(cluster: Cluster, options: Options) -> Answer:
     """Check the applied configuration, or a given one. Only errors make it invalid; `-V` also prints warnings."""
+    return delivered("crm_verify", options, lambda: _checked(cluster, options))
+
+
+def _checked(cluster: Cluster, options: Options) -> Reply:
     if not any(name in options for name in ("live", "pipe", "file", "text")):
         raise ToolFailed(ERROR, "No configuration source specified.  Use --help for usage information.")
     try:
@@ -42,7 +46,7 @@ def answer(cluster: Cluster, options: Options) -> Answer:
     if "live" in options and "verbose" in options and _is_hashelld(cluster):
         found += beyond_hashelld(cluster.view().cib)
     listed = "".join(map(_line, found)) if "verbose" in options else ""
-    return _invalid(listed) if any(one.is_error for one in found) else Answer(err=listed)
+    return _invalid(listed) if any(one.is_error for one in found) else Reply(err=listed)
 
 
 def _is_hashelld(cluster: Cluster) -> bool:
@@ -70,6 +74,6 @@ def _line(diagnostic: Diagnostic) -> str:
     return f"{'error' if diagnostic.is_error else 'warning'}: {owner}{diagnostic.message}\n"
 
 
-def _invalid(listed: str) -> Answer:
+def _invalid(listed: str) -> Reply:
     more = "" if listed else "-V may provide more details\n"
-    return Answer(err=f"{listed}crm_verify: Errors found during check: config not valid\n{more}", code=INVALID)
+    return Reply(err=f"{listed}crm_verify: Errors found during check: config not valid\n{more}", code=INVALID)

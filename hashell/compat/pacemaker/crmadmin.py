@@ -12,13 +12,19 @@ from hashelld.agents.shims.options import (
     Known,
     Options,
 )
+from hashelld.cib.numbers import node_numbers
 
 
 OPTIONS: Final = Known(
-    flags=WITH_H | {"dc": "--dc_lookup -D", "nodes": "--nodes -N", "quiet": "--quiet -q"},
+    flags=WITH_H | {"dc": "--dc_lookup -D", "quiet": "--quiet -q", "shell": "--bash-export -B"},
     valued={"status": "--status -S", "timeout": "--timeout -t"},
-    commands={"status": Command(("quiet",)), "dc": Command(("quiet",)), "nodes": Command()},
+    maybe={"nodes": "--nodes -N"},
+    commands={"status": Command(("quiet",)), "dc": Command(("quiet",)), "nodes": Command(("quiet", "shell"))},
     harmless=VERBOSE | {"timeout": "this node answers at once, also for the others"},
+    not_offered={
+        "--pacemakerd -P --ipc-name -i": "use --status NODE",
+        "--output-as --output-to --text-fancy": "use hashell cluster status --json",
+    },
 )
 
 
@@ -31,8 +37,17 @@ def answer(cluster: Cluster, options: Options) -> Answer:
     if "dc" in options:
         return Answer(f"{status.dc}\n" if is_quiet else f"Designated Controller is: {status.dc or 'not yet elected'}\n")
     if "nodes" in options:
-        return Answer("".join(f"member node: {node.node} ({node.node})\n" for node in status.nodes))
+        return Answer(_nodes(cluster, options))
     if not any(node.node == name and node.online for node in status.nodes):
         raise ToolFailed(NOT_CONNECTED, f"No reply received from controller of {name}")
     state = "S_NOT_DC" if name != status.dc else "S_IDLE" if status.phase == "idle" else "S_TRANSITION_ENGINE"
     return Answer(f"{state}\n" if is_quiet else f"Controller on {name} in state {state}: ok\n")
+
+
+def _nodes(cluster: Cluster, options: Options) -> str:
+    """All nodes of hashelld are members: there are no guest and remote nodes."""
+    kinds, view = set((options.value("nodes") or "all").split(",")), cluster.view()
+    names = [] if kinds.isdisjoint({"all", "member"}) else [one.node for one in view.nodes]
+    numbers = node_numbers(view.cib, *names)
+    line = "{0}\n" if "quiet" in options else "export {0}={1}\n" if "shell" in options else "member node: {0} ({1})\n"
+    return "".join(line.format(name, numbers[name]) for name in names)

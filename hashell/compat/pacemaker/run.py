@@ -14,7 +14,7 @@ from hashell.options import Options
 from hashell.session import Session
 from hashelld.agents import shims
 from hashelld.agents.shims.parse import understand
-from hashelld.agents.shims.requests import Ban, Set
+from hashelld.agents.shims.requests import Set
 from hashelld.wire.client import AgentAsk, AgentTold
 
 
@@ -66,7 +66,7 @@ def answered(cluster: Cluster, name: str, words: tuple[str, ...]) -> Answer:
 
 
 def _is_for_daemon(name: str, words: tuple[str, ...]) -> bool:
-    return name != "crm_resource" or isinstance(understand((name, *words), _instance()), Set | Ban)
+    return name != "crm_resource" or isinstance(understand((name, *words), _instance()), Set)
 
 
 def _of_daemon(cluster: Cluster, name: str, words: tuple[str, ...]) -> Answer:

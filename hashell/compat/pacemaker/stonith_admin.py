@@ -1,118 +1,131 @@
-"""`stonith_admin`: fence a node and wait until it is off, and the history of fencing."""
+"""`stonith_admin`: fence a node and wait until it is off, the history of fencing, and the devices."""
 
 from __future__ import annotations
 
-from datetime import UTC, datetime
 from typing import Final
 
+from hashell.compat.pacemaker.arguments import time_ms
 from hashell.compat.pacemaker.cluster import Cluster
-from hashell.compat.run import ERROR, USAGE, Answer, ToolFailed
+from hashell.compat.pacemaker.output import delivered
+from hashell.compat.run import ERROR, NOT_CONNECTED, USAGE, Answer, ToolFailed
 from hashell.retry import Clock, NotYet, wait_until
 from hashelld.agents.shims.declared import COMMON, VERBOSE
-from hashelld.agents.shims.options import (
-    NO_LOG,
-    Command,
-    Known,
-    Options,
-)
-from hashelld.cib.xml.tree import Element, text_of
-from hashelld.model.duration import parse_duration
-from hashelld.model.ids import NodeId
-from hashelld.wire.client import NODE_LEVEL, Fenced, FenceNode, StatusIs
+from hashelld.agents.shims.declared_resource import OUTPUT
+from hashelld.agents.shims.options import NOT_READ, SILENT, Command, Known, Options
+from hashelld.answers.fence_history import completed, fence_element, fence_history
+from hashelld.answers.results import Reply, item_list
+from hashelld.answers.times import moment
+from hashelld.cib.xml.tree import Element
+from hashelld.model.resource import Agent
+from hashelld.model.wording import counted
+from hashelld.policy.active import observed
+from hashelld.wire.client import StatusIs
 
 
+_AT_ONCE: Final = {"timeout": "this node answers at once"}
+_QUERY: Final = _AT_ONCE | {"quiet": "the answer is short anyway"}
+_HISTORY: Final = {"broadcast": "all nodes have the DC's history"}
 OPTIONS: Final = Known(
-    flags=COMMON | {"quiet": "--quiet -q", "broadcast": "--broadcast -b"},
-    valued={"reboot": "--reboot -B", "fence": "--fence -F", "confirm": "--confirm -C", "history": "--history -H"}
-    | {"last": "--last -h", "timeout": "--timeout -t", "tag": "--tag -T", "tolerance": "--tolerance"}
-    | {"format": "--output-as"},
+    flags=COMMON
+    | {"quiet": "--quiet -q", "broadcast": "--broadcast -b", "devices": "--list-registered -L"}
+    | {"installed": "--list-installed -I", "metadata": "--metadata -M", "fancy": "--text-fancy"},
+    valued={"reboot": "--reboot -B", "fence": "--fence -F", "unfence": "--unfence -U", "confirm": "--confirm -C"}
+    | {"history": "--history -H", "last": "--last -h", "timeout": "--timeout -t", "tag": "--tag -T"}
+    | {"tolerance": "--tolerance", "delay": "--delay -y", "agent": "--agent -a"}
+    | {"format": "--output-as", "output": "--output-to"},
     commands={
-        **dict.fromkeys(("reboot", "fence"), Command(("timeout", "tolerance"))),
-        "confirm": Command(),
-        **dict.fromkeys(("history", "last"), Command(("format",))),
+        **dict.fromkeys(("reboot", "fence"), Command(("timeout", "tolerance", "delay", *OUTPUT), {"quiet": SILENT})),
+        "unfence": Command(OUTPUT, {"quiet": SILENT, "timeout": "each device has its own limit"}),
+        "confirm": Command(OUTPUT, _AT_ONCE | {"quiet": SILENT, "tolerance": NOT_READ, "delay": NOT_READ}),
+        "history": Command(("quiet", *OUTPUT), _AT_ONCE | _HISTORY),
+        "last": Command(OUTPUT, _QUERY | _HISTORY),
+        **dict.fromkeys(("devices", "installed"), Command(OUTPUT, _QUERY)),
+        "metadata": Command(("agent", *OUTPUT), _QUERY),
     },
-    harmless=VERBOSE
-    | {
-        "quiet": NO_LOG,
-        "tag": "it only labels lines of the log",
-        "timeout": "the daemon answers at once",
-        "broadcast": "all nodes have the same history",
+    harmless=VERBOSE | {"tag": "it only labels lines of Pacemaker's log", "fancy": "the text has only one form"},
+    not_offered={
+        "--register -R --deregister -D --option -o --env-option -e": "devices are resources: use hashell configure",
+        "--register-level -r --deregister-level -d --device -v --index -i": "use hashell configure fencing_topology",
+        "--list -l --list-targets -s": "use hashell cluster readiness",
+        "--query -Q --validate -K": "use hashell node power NODE monitor",
+        "--cleanup -c": "the history stays until another node becomes DC",
+        "--html-cgi --html-stylesheet --html-title": "choose text or xml",
+        "--as-node-id -n": "give the name of the node",
     },
 )
 LIMIT_MS: Final = 120_000
+_OPERATIONS: Final = {"reboot": "reboot", "fence": "off"}
 
 
 def answer(cluster: Cluster, options: Options) -> Answer:
-    """Fence a node, or print who was fenced."""
-    for name in ("reboot", "fence", "confirm"):
-        if target := options.value(name):
-            return _fence(cluster, NodeId(target), options, is_confirmed=name == "confirm")
-    target = options.value("history") or options.value("last")
-    if target is None:
-        raise ToolFailed(USAGE, "hashell supports only --reboot, --fence, --confirm, --history and --last")
-    events = [found for found in _past(cluster.status()) if target in ("*", found.target)]
-    if "last" in options:
-        events = events[-1:]
-    under_way = [node for node in _under_way(cluster.status()) if target in ("*", node)]
-    if options.value("format") == "xml":
-        return Answer(_as_xml(under_way, events))
-    lines = [f"{node} is being fenced" for node in under_way]
+    """Fence a node, or answer a query."""
+    return delivered("stonith_admin", options, lambda: _reply(cluster, options))
+
+
+def _reply(cluster: Cluster, options: Options) -> Reply:
+    if options.command in ("installed", "metadata"):
+        return _of_agents(options)
+    status, node = cluster.status(), options.value(options.command) or ""
+    if status is None or not cluster.is_running:
+        raise ToolFailed(NOT_CONNECTED, "this needs a running cluster: unset CIB_file and CIB_shadow")
+    if options.command == "devices":
+        return _devices([one.id for one in observed(cluster.view()).primitives() if one.is_device])
+    if options.command in ("history", "last"):
+        return (_history if "history" in options else _last)(status, node, options)
+    if all(one.node != node for one in status.nodes):
+        raise ToolFailed(ERROR, f"Couldn't fence '{node}': the cluster has no such node")
+    if options.command == "confirm":
+        cluster.run("node", "fence", node, "--confirm")
+    elif options.command == "unfence":
+        cluster.run("node", "power", node, "on")
+    else:
+        _fence(cluster, status, node, options)
+    return Reply()
+
+
+def _of_agents(options: Options) -> Reply:
+    from hashell.client.agents import InstalledAgents
+    from hashell.compat.pacemaker.resource_agents import metadata_of
+
+    if "installed" in options:
+        return _devices(list(InstalledAgents().types("stonith")))
+    if "agent" not in options:
+        raise ToolFailed(USAGE, "Please specify an agent to query using -a,--agent [value]")
+    return metadata_of(Agent("stonith", "", options.value("agent") or ""))
+
+
+def _devices(names: list[str]) -> Reply:
+    text = "".join(f"{name}\n" for name in names) + f"{counted(len(names), 'fence device')} found\n"
+    return Reply(text, (item_list("fence devices", [("device", name) for name in names]),))
+
+
+def _history(status: StatusIs, node: str, options: Options) -> Reply:
+    history = fence_history(status).of(None if node == "*" else frozenset({node}))
+    lines = [f"{target} is being fenced" for target, _ in history.pending]
     lines += [
-        f"{found.by} was {'' if found.ok else 'un'}able to {found.operation} node {found.target} at {_time(found)}"
-        for found in events
+        f"{one.by} was {'' if one.ok else 'un'}able to {one.operation} node {one.target} at {completed(one)}"
+        for one in history.ended
     ]
-    return Answer("".join(f"{line}\n" for line in lines))
+    if "quiet" in options:
+        lines = [str(one.ended_ms // 1000) for one in history.ended if one.ok][-1:]
+    return Reply("".join(f"{line}\n" for line in lines), (fence_element(history),))
 
 
-def _past(status: StatusIs | None) -> list[Fenced]:
-    return [] if status is None else [found for found in status.fenced if found.level == NODE_LEVEL]
+def _last(status: StatusIs, node: str, _options: Options) -> Reply:
+    times = [one.ended_ms for one in fence_history(status).ended if one.ok and one.target == node]
+    if not times:
+        return Reply(f"Node {node} has never been fenced\n")
+    when = moment(times[-1])
+    return Reply(f"Node {node} last fenced at: {when}\n", (Element("last-fenced", {"target": node, "when": when}),))
 
 
-def _under_way(status: StatusIs | None) -> list[str]:
-    """The nodes that are being fenced: `node3 off: fence-ipmi` names one."""
-    return [] if status is None else [text.partition(" ")[0] for text in status.fencing]
-
-
-def _time(fenced: Fenced) -> str:
-    return datetime.fromtimestamp(fenced.ended_ms / 1000, UTC).strftime("%Y-%m-%d %H:%M:%SZ")
-
-
-def _as_xml(under_way: list[str], events: list[Fenced]) -> str:
-    children = [
-        Element("fence_event", {"action": "reboot", "target": node, "status": "pending", "extended-status": "pending"})
-        for node in under_way
-    ]
-    for found in events:
-        outcome = "success" if found.ok else "failed"
-        attributes = {"action": found.operation, "target": found.target, "client": "hashelld", "origin": found.by}
-        attributes |= {"status": outcome, "extended-status": outcome, "delegate": found.by, "completed": _time(found)}
-        children.append(Element("fence_event", attributes))
-    history = Element("fence_history", {}, children=children)
-    status = Element("status", {"code": "0", "message": "OK"})
-    root = Element("pacemaker-result", {"api-version": "2.25", "request": "stonith_admin"}, children=[history, status])
-    return text_of(root)
-
-
-def _fence(cluster: Cluster, target: NodeId, options: Options, *, is_confirmed: bool) -> Answer:
+def _fence(cluster: Cluster, status: StatusIs, node: str, options: Options) -> None:
     """Ask for the fencing and wait for its result, as scripts expect when the exit code is 0."""
-    tolerance_ms = parse_duration(options.value("tolerance") or "0") or 0
-    before = cluster.status()
-    since_ms = 0 if before is None else before.wall_ms - tolerance_ms
-    known = len(_past(before))
-    if tolerance_ms and any(f.ok and f.target == target and f.ended_ms >= since_ms for f in _past(before)):
-        return Answer()
-    cluster.ask(FenceNode(target, confirm=is_confirmed))
-    if is_confirmed:
-        return Answer()
-
-    def look() -> Answer | NotYet:
-        cluster.forget()
-        new = [f for f in _past(cluster.status()) if f.target == target and f.ended_ms >= since_ms]
-        if new and (new[-1].ok or len(_past(cluster.status())) > known):
-            return Answer() if new[-1].ok else Answer(err=f"{target} was not fenced: {new[-1].reason}\n", code=ERROR)
-        return NotYet()
-
-    answer = wait_until(look, (parse_duration(options.value("timeout") or "") or LIMIT_MS) / 1000, Clock())
-    if isinstance(answer, NotYet):
-        raise ToolFailed(ERROR, f"{target} is not known to be off yet")
-    return answer
+    operation = _OPERATIONS[options.command]
+    limit_ms, tolerance_ms, delay_ms = (time_ms(options, name) for name in ("timeout", "tolerance", "delay"))
+    done = (one for one in fence_history(status).ended if one.ok and (one.target, one.operation) == (node, operation))
+    if tolerance_ms and any(one.ended_ms >= status.wall_ms - tolerance_ms for one in done):
+        return
+    if delay_ms:
+        wait_until(NotYet, delay_ms / 1000, Clock())
+    cluster.run("node", "fence", node, f"--{operation}", "--wait", f"{limit_ms or LIMIT_MS}ms")

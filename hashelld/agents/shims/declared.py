@@ -99,30 +99,10 @@ NODE: Final = Known(
     forgives_agents=True,
 )
 
-_QUERY: Final = dict.fromkeys(("force", "type"), NOT_READ)
-_LIST: Final = _QUERY | dict.fromkeys(("resource", "node", "quiet"), NOT_READ)
-_DONE: Final = {"quiet": SILENT, "force": "the change is made as it is given", "type": NOT_READ}
-_VALUE: Final = ("resource", "meta", "utilization")
-RESOURCE: Final = Known(
-    flags=WITH_H
-    | {"quiet": "--quiet -Q", "utilization": "--utilization -z", "meta": "--meta -m", "ban": "--ban -B"}
-    | {"force": "--force -f", "locate": "--locate -W", "operations": "--list-operations -O"}
-    | {"all-operations": "--list-all-operations -o", "list": "--list -L", "raw": "--list-raw -l"}
-    | {"cleanup": "--cleanup -C", "refresh": "--refresh -R", "fail": "--fail -F", "move": "--move -M"}
-    | {"clear": "--clear -U --un-move --un-migrate", "wait": "--wait", "restart": "--restart"},
-    valued={"resource": "--resource -r", "get": "--get-parameter -g", "set": "--set-parameter -p"}
-    | {"delete": "--delete-parameter -d", "value": "--parameter-value -v", "node": "--node -N --host-uname -H"}
-    | {"type": "--resource-type -t"},
-    commands={
-        **dict.fromkeys(("list", "raw"), Command((), _LIST)),
-        **dict.fromkeys(("operations", "all-operations"), Command(("resource", "node"), _LIST)),
-        "locate": Command(("resource", "quiet"), _LIST),
-        "get": Command(_VALUE, _LIST),
-        "set": Command((*_VALUE, "value"), _DONE),
-        "delete": Command(_VALUE, _DONE),
-        **dict.fromkeys(("move", "ban", "clear", "cleanup", "refresh", "fail"), Command(("resource", "node"), _DONE)),
-        "restart": Command(("resource",), _DONE),
-        "wait": Command((), _LIST),
-    },
-    harmless=VERBOSE,
+MAP: Final = Known(
+    flags={"get": "-g", "list": "-b"},
+    commands={"": Command(words=1)},
+    usual="",
+    harmless=dict.fromkeys(("get", "list"), "all keys that begin with the word are printed, and none is binary"),
+    not_offered={"-s -d -D -p -t -T -m -C": "only the names and numbers of nodes can be read"},
 )

@@ -159,7 +159,9 @@ def usage_of(program: str, known: Known) -> str:
         " ".join(filter(None, (program, written(name), *(f"[{written(one)}]" for one in command.reads))))
         for name, command in known.commands.items()
     ]
-    return "Usage:\n" + "".join(f"  {line}\n" for line in lines) + "See hashell-tools(7).\n"
+    ignored = "".join(f"  {known.shown(name)}: {reason}\n" for name, reason in known.harmless.items())
+    usage = "Usage:\n" + "".join(f"  {line}\n" for line in lines)
+    return usage + (f"Ignored elsewhere:\n{ignored}" if ignored else "") + "See hashell-tools(7).\n"
 
 
 def _name_of(spelling: str, options: dict[str, str]) -> str | None:

@@ -6,7 +6,8 @@ from collections.abc import Callable
 from typing import Final
 
 from hashelld.agents.shims import CLUSTER_MAP
-from hashelld.agents.shims.declared import ATTRIBUTE, MASTER, NODE, RESOURCE, UPDATER
+from hashelld.agents.shims.declared import ATTRIBUTE, MAP, MASTER, NODE, UPDATER
+from hashelld.agents.shims.declared_resource import OUTPUT, RESOURCE
 from hashelld.agents.shims.options import HELP, Known, Options, OptionsRefused, read_options, usage_of
 from hashelld.agents.shims.requests import (
     NOT_FOUND,
@@ -53,8 +54,6 @@ _FACTS: Final = {
 def understand(words: tuple[str, ...], resource: str = "") -> ToolRequest:
     """Read an agent's command line. `resource` is the agent's resource instance (OCF_RESOURCE_INSTANCE)."""
     program = words[0] if words else ""
-    if program == CLUSTER_MAP:
-        return Tell(Fact.MAP, next((word for word in words[1:] if not word.startswith("-")), ""))
     reader = _READERS.get(program)
     if reader is None:
         return _refused(program or "command", "hashell does not have this command")
@@ -168,28 +167,37 @@ def _node(options: Options, _resource: str) -> ToolRequest:
     return Tell(_FACTS[options.command], options.value("name-for") or "")
 
 
-def resource_request(options: Options, resource: str) -> ToolRequest:
-    """What the options of `crm_resource` ask for."""
-    if options.command not in ("get", "set", "delete", "ban"):
+def _resource(options: Options, resource: str) -> ToolRequest:
+    """The daemon has values, and the ban that agents ask for: from one node, and for good."""
+    if any(name in options for name in (*OUTPUT, "lifetime", "promoted")):
         return ForShell()
+    if options.command in ("get", "set", "delete"):
+        return resource_value(options, resource)
+    name, node = options.value("resource") or resource, options.value("node")
+    return Ban(name, node) if "ban" in options and name and node else ForShell()
+
+
+def resource_value(options: Options, resource: str) -> Get | Set | FixedAnswer:
+    """What `crm_resource` is to do with a parameter. `resource` counts if the options name none."""
     resource = options.value("resource") or resource
     if not resource:
         return FixedAnswer(NOT_FOUND, err="crm_resource: Must supply a resource id with -r\n")
-    if "ban" in options:
-        return Ban(resource, options.value("node") or "")
+    if "utilization" in options and "meta" in options:
+        raise OptionsRefused("give only one of --meta and --utilization")
     place = Place.UTILIZATION if "utilization" in options else Place.META if "meta" in options else Place.PARAMS
     slot = Slot(place=place, name=options.value(options.command) or "", owner=resource)
     if "get" in options:
         return Get(slot=slot, style=Style.PLAIN)
     if "set" in options and "value" not in options:
         raise OptionsRefused("You need to supply a value with the -v option")
-    return Set(slot=slot, value=options.value("value"))
+    return Set(slot=slot, value=options.value("value"), is_exact="force" in options)
 
 
 _READERS: Final[dict[str, tuple[Known, Callable[[Options, str], ToolRequest]]]] = {
     "crm_attribute": (ATTRIBUTE, _attribute),
     "crm_master": (MASTER, _master),
     "attrd_updater": (UPDATER, _updater),
+    CLUSTER_MAP: (MAP, lambda options, _resource: Tell(Fact.MAP, "".join(options.arguments))),
     "crm_node": (NODE, _node),
-    "crm_resource": (RESOURCE, resource_request),
+    "crm_resource": (RESOURCE, _resource),
 }

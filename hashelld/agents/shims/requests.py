@@ -78,6 +78,8 @@ class Set(msgspec.Struct, frozen=True, kw_only=True):
     delay_ms: Millis = 0
     is_private: bool = False
     """If this creates the attribute, only `attrd_updater` sees it."""
+    is_exact: bool = False
+    """Change only the resource that is named, and not those whose values would hide the change."""
 
 
 class Fact(Enum):
@@ -100,10 +102,10 @@ class Tell(msgspec.Struct, frozen=True):
 
 
 class Ban(msgspec.Struct, frozen=True):
-    """Ban a resource from a node (this node if empty) until the administrator allows it again."""
+    """Ban a resource from a node until the administrator allows it again."""
 
     resource: str
-    node: str = ""
+    node: str
 
 
 class FixedAnswer(msgspec.Struct, frozen=True):

@@ -20,6 +20,11 @@ done
 shift $((OPTIND - 1))
 printf '%s%s\\n' {prefix} "$*" >&2
 """
+_DAEMON: Final = """case "$*" in
+'-$' | --version | -F | --features) printf '%s' {} ;;
+*) echo "pacemakerd: only --version is offered: use hashell cluster start or stop" >&2; exit 64 ;;
+esac
+"""
 
 
 class Installed(msgspec.Struct, frozen=True):
@@ -36,7 +41,7 @@ def body_of(name: str, installed: Installed, socket: str) -> str:
         return f'exec {shlex.quote(installed.python)} -I -S {shlex.quote(ask)} {socket} {name} "$@"\n'
     if name in shims.SHOWN:
         return module_call("hashell.compat.pacemaker", f"{socket} {name}", installed)
-    return _LOGGER.format(prefix=shims.LOG_PREFIX) if name == "ha_logger" else f"printf '%s' {shlex.quote(VERSION)}\n"
+    return _LOGGER.format(prefix=shims.LOG_PREFIX) if name == "ha_logger" else _DAEMON.format(shlex.quote(VERSION))
 
 
 def module_call(module: str, words: str, installed: Installed) -> str:

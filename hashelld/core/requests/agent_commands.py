@@ -17,10 +17,9 @@ from hashelld.agents.shims.requests import (
     Get,
     Place,
     Set,
-    Slot,
     Tell,
 )
-from hashelld.answers.crm_attribute import OF_NODES, configured_value, edit_of, no_owner, printed
+from hashelld.answers.crm_attribute import OF_NODES, configured_value, edits_of, no_owner, printed
 from hashelld.answers.own_properties import OWN_NAMES, with_own
 from hashelld.answers.resource_values import configured_resource
 from hashelld.cib.document import Cib
@@ -71,7 +70,7 @@ class AgentCommands:
             wish = msgspec.structs.replace(wish, slot=msgspec.structs.replace(slot, owner=node))
         if slot.place is Place.STATUS:
             return wish
-        return self._get(ask.words[0], wish) if isinstance(wish, Get) else self._set(ask, wish.slot, wish.value)
+        return self._get(ask.words[0], wish) if isinstance(wish, Get) else self._set(ask, wish)
 
     def _node_named(self, name: str) -> NodeId | None:
         """Like Pacemaker, this ignores the case: pgsql writes the names of nodes in lower case."""
@@ -125,11 +124,11 @@ class AgentCommands:
 
     # Changes.
 
-    def _set(self, ask: AgentAsk, slot: Slot, value: str | None) -> AgentTold | MakeCommit:
-        if configured_value(self._cib, slot, self._own) == value:
-            return AgentTold()
-        edit = edit_of(self._cib, slot, value, self._own)
-        return _told(no_owner(ask.words[0], slot)) if edit is None else self._commit(ask, edit)
+    def _set(self, ask: AgentAsk, wish: Set) -> AgentTold | MakeCommit:
+        edits = edits_of(self._cib, wish, self._own)
+        if edits is None:
+            return _told(no_owner(ask.words[0], wish.slot))
+        return self._commit(ask, *edits) if edits else AgentTold()
 
     def _ban(self, ask: AgentAsk, resource: str, node: str) -> AgentTold | MakeCommit:
         found = configured_resource(self._cib, resource)
@@ -138,11 +137,13 @@ class AgentCommands:
         name = found.id
         while (parent := self._cib.parent_of(name)) is not None and not isinstance(parent, Group):
             name = parent.id
-        at = NodeId(node) or self._own
+        at = self._node_named(node)
+        if at is None:
+            return AgentTold(NOT_FOUND, err=f"crm_resource: Node '{node}' not found\n")
         banned = ConstraintId(f"cli-ban-{name}-on-{at}")
         return self._commit(ask, Put(Location(id=banned, resource=ResourceId(name), node=at, score="-INFINITY")))
 
-    def _commit(self, ask: AgentAsk, edit: Edit) -> AgentTold | MakeCommit:
+    def _commit(self, ask: AgentAsk, *edits: Edit) -> AgentTold | MakeCommit:
         """Agents may use names that hashell does not know: the commit is forced."""
         if self._machines.state.log.is_empty:
             return AgentTold(ERROR, err=f"{ask.words[0]}: there is no configuration yet\n")
@@ -151,7 +152,7 @@ class AgentCommands:
         return MakeCommit(
             id=f"{BY_TOOL}{self._own}-{self._machines.state.incarnation.token}-{self._commits}{agent}",
             base=self._machines.state.log.acknowledged,
-            edits=(edit,),
+            edits=edits,
             command=" ".join(ask.words),
             force=True,
         )

@@ -156,7 +156,8 @@ def main(root: str, path: str, *words: str) -> int:
     """Send the command to the socket, print the answer and return the exit code. `root` contains the packages."""
     request = request_for(words)
     answer = None if request is None else answer_to(path, request, is_queried=words[0] in QUERIED)
-    if answer is None:
+    # A daemon of an earlier release knows fewer options of crm_resource than the shell.
+    if answer is None or (words[0] == "crm_resource" and answer.get("code") == USAGE):
         command = [sys.executable, "-P", "-m", "hashell.compat.pacemaker", path, *words]
         posix.execve(sys.executable, command, {**posix.environ, b"PYTHONPATH": root.encode(errors="surrogateescape")})
     if answer["type"] in ("agent-told", "done", "committed"):

@@ -220,6 +220,26 @@ class _Locating:
             prefer(self._situation, item, f"location {name}", nodes)
 
 
+class _Listing(_Locating):
+    """Notes what a constraint says, and changes no score."""
+
+    def __init__(self, situation: Situation, constraint: Location, found: list[tuple[Item, str, int, Score]]) -> None:
+        super().__init__(situation, constraint)
+        self._found = found
+
+    def _give(self, item: Item, name: str, stage: Stage, nodes: dict[int, Score]) -> None:
+        self._found += [(item, name, node, score) for node, score in nodes.items()]
+
+
+def configured_locations(situation: Situation) -> list[tuple[Item, str, int, Score]]:
+    """What the location constraints say at present: each resource, constraint, node and score."""
+    found: list[tuple[Item, str, int, Score]] = []
+    for constraint in situation.cib.constraints:
+        if isinstance(constraint, Location):
+            _Listing(situation, constraint, found).run()
+    return found
+
+
 def _compares_params(rule: Rule) -> bool:
     """Does the rule compare with a parameter of the resource?"""
     return any(

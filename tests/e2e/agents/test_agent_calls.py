@@ -59,11 +59,29 @@ def tool(cluster: LoopbackCluster, *words: str, node: str = "node1", **more: str
 
 @pytest.mark.parametrize("call", [*FORMS.values(), *OF_OTHER_PACKAGES], ids=lambda call: call.words)
 def test_a_call_of_an_agent(cluster: LoopbackCluster, call: Call, tmp_path: Path):
-    ran = tool(cluster, *call.words.format(folder=tmp_path).split(" "))
+    ran = tool(cluster, *call.words.format(folder=tmp_path).split(" "), OCF_RESOURCE_INSTANCE=call.of)
     for pid in tmp_path.glob("pid*"):
         os.kill(int(pid.read_text()), signal.SIGTERM)
     assert ran.code == call.code, ran
     assert re.fullmatch(call.out, ran.out), ran
+
+
+def test_a_page_in_the_background_has_the_interval_and_the_sections(cluster: LoopbackCluster, tmp_path: Path):
+    page, pid = tmp_path / "page", tmp_path / "pid"
+    tool(cluster, "crm_mon", "-d", "-i", "7", "-p", str(pid), "-h", str(page), "--exclude=nodes").ok()
+    try:
+        wait_until(page.exists, LIMIT_S, "the page is written", 0.1)
+    finally:
+        os.kill(int(pid.read_text()), signal.SIGTERM)
+    assert 'content="7"' in page.read_text()
+    assert "Node List" not in page.read_text()
+
+
+@pytest.mark.parametrize("variable", ["CIB_server", "CIB_port", "CIB_user", "CIB_shadow", "CIB_file"])
+def test_a_variable_for_another_cib_keeps_the_quick_way_off_the_cluster(cluster: LoopbackCluster, variable: str):
+    for line in ("crm_attribute -n astray -v 1", "crm_resource -B -r vip -N node1", "crm_mon -1", "crm_standby -v on"):
+        assert tool(cluster, *line.split(), **{variable: "nowhere"}).code, line
+    assert tool(cluster, "crm_attribute", "-n", "astray", "-G").code == 105
 
 
 INSTALLED = (
@@ -75,7 +93,7 @@ INSTALLED = (
     Call("crm_resource --move -r vip -N node3"),
     Call("cibadmin -Q --xpath //rsc_location[@id='cli-prefer-vip']", r"<rsc_location .*node=\"node3\".*/>\n"),
     Call("crm_resource --wait"),
-    Call("crm_resource -U -r vip"),
+    Call("crm_resource -U -r vip", r"Removing constraint: cli-prefer-vip\n"),
     Call("crm_resource -M -r vip -H nobody", code=105),
     Call("crm_standby -G -N node2", r"scope=status  name=standby value=off\n"),
     Call("crm_standby -v on -N node2"),
@@ -87,6 +105,8 @@ INSTALLED = (
     Call("crm_verify -L"),
     Call("crm resource status db", r"(?s).*resource db is running on: node1 Promoted\n.*"),
     Call("crm configure show type:clone", r"clone dbs db \\\n\tmeta promotable=true\n"),
+    Call("corosync-quorumtool -l -i", r"(?s).* 1 127\.[\d.]+ \(local\)\n.*"),
+    Call("corosync-quorumtool -l -a", r"(?s).* 1 127\.[\d.]+ \(local\)\n.*"),
     Call("clustat -Q"),
     Call("clustat -s dbs", r"(?s).* service:dbs +node1 +started +\n"),
     Call("cman_tool status", r"(?s).*\nNodes: 3\n.*\nNode name: node1\n.*"),

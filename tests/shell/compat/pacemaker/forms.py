@@ -17,6 +17,8 @@ class Call(msgspec.Struct, frozen=True):
     out: str = ""
     """A regular expression for the whole output."""
     code: int = 0
+    of: str = ""
+    """The resource of the agent, if the call depends on it."""
 
 
 ATTRIBUTE = r'name="seen" host="node1" value="yes"\n'
@@ -163,7 +165,7 @@ FORMS = {
     "crm_resource --delete-parameter --resource --utilization": Call(
         "crm_resource --resource=vip --utilization --delete-parameter=cpu"
     ),
-    "crm_resource --fail --resource": Call("crm_resource --fail --resource vip"),
+    "crm_resource --fail --resource": Call("crm_resource --fail --resource vip", of="vip"),
     "crm_resource --locate --resource": Call(
         "crm_resource --resource db --locate", r"(?s).*is running on: node1 Promoted\n.*"
     ),

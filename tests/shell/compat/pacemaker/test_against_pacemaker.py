@@ -8,12 +8,17 @@ from pathlib import Path
 from xml.etree import ElementTree as ET
 
 import pytest
+from msgspec.structs import replace
 
 from hashell.compat.pacemaker.run import run
 from hashell.compat.run import Answer
+from hashell.configuration.objects import leftovers_of
+from hashelld.cib.view import TicketState
 from hashelld.cib.xml.status import read_view
 from hashelld.cib.xml.tree import text_of
 from hashelld.cib.xml.write_status import written_view
+from hashelld.model.resource import pairs_of
+from hashelld.model.score import parse_score
 from tests.shell.compat.pacemaker.scene import BUSY, INHERITING, MIXED, VALUES, shown, view_of
 
 
@@ -163,6 +168,79 @@ def test_crm_resource_answers_the_same(file: Path, words: str):
     )
 
 
+TIED = MIXED.replace(
+    "  location no-master dbs rule role=Promoted -inf: #uname ne n1\n",
+    """  location lg g 5: n1
+  colocation vip-with-db inf: vip dbs:Promoted
+  colocation g-with-vip 100: g vip
+  colocation off-not-with-g -inf: off g
+  rsc_template base ocf:pacemaker:Dummy params fake=template
+  primitive made @base meta is-managed=false
+""",
+)
+
+
+@pytest.fixture
+def tied(tmp_path: Path) -> Path:
+    path = tmp_path / "tied.xml"
+    path.write_text(text_of(written_view(replace(view_of(TIED), tickets={"site": TicketState(is_granted=True)}), 7)))
+    return path
+
+
+@pytest.mark.needs("pacemaker:Dummy", "linbit:drbd")
+@pytest.mark.parametrize("form", ["text", "xml"])
+@pytest.mark.parametrize(
+    "words",
+    [
+        *("-q -r vip", "-q -r made", "-w -r made", "-Y", "-Y -r b", "-Y -N n2", "-Y -r vip -N n1", "-Y -r off -N n2"),
+        *("-a -r vip", "-A -r vip", "-A -r off", "-a -r a", "-a -r a --force", "-a --recursive -r dbs", "-l", "-L"),
+        *("-W -r vip", "-W -r b", "-g ip -r vip", "--list-agents ocf:linbit", "--list-ocf-alternatives ping"),
+    ],
+)
+def test_crm_resource_describes_the_same(tied: Path, words: str, form: str):
+    found, wanted = (tool(tied, "crm_resource", f"--output-as={form}", *words.split()) for tool in (ours, theirs))
+    assert (found.code, wanted.code) == (0, 0)
+    if form == "text":
+        assert found.out == wanted.out
+        return
+    trees = [
+        [(*shape(one), (one.text or "").strip()) for one in ET.fromstring(ran.out).iterfind(".//*")]
+        for ran in (found, wanted)
+    ]
+    assert trees[0] == trees[1]
+
+
+@pytest.mark.parametrize("words", ["-1c", "-1 --include=none,tickets,bans", "-1 --neg-locations=other"])
+def test_crm_mon_prints_the_same_tickets_and_bans(tied: Path, words: str):
+    found, wanted = (tool(tied, "crm_mon", *words.split()) for tool in (ours, theirs))
+    assert shown(found.out) == shown(wanted.out)
+
+
+@pytest.mark.parametrize(
+    "lines",
+    [
+        *("-B -r vip", "-B -r vip -N n2", "-B -r dbs", "-B -r dbs -N n2 --promoted", "-B -r b", "-B -r vip -N n9"),
+        *("-M -r vip", "-M -r vip -N n2", "-M -r vip -N n1", "-M -r vip -N n1 -f", "-M -r vip -N n2 --force"),
+        *("-M -r dbs -N n2 --master", "-B -r vip -N n2; -M -r vip -N n2", "-M -r vip -N n2 -u never"),
+        *("-M -r vip -N n2 -f; -U -r vip -N n1", "-M -r vip -N n2 -f; -U -r vip -N n1 -f", "-B -r vip; -U -r vip"),
+        *("-B -r vip; -U --expired", "-r g -m -p target-role -v Started", "-r g -m -p target-role -v Started -f"),
+        *("-r g -m -d target-role", "-r db -m -d notify", "-r vip -p ip -v 10.0.0.1"),
+    ],
+)
+def test_crm_resource_changes_the_same(tied: Path, lines: str):
+    results, text = [], tied.read_text()
+    for change in (ours, theirs):
+        tied.write_text(text)
+        codes = [change(tied, "crm_resource", *line.split()).code for line in lines.split("; ")]
+        cib = read_view(tied.read_text(), 0).cib
+        places = {(one.id, one.node, parse_score(one.score or ""), one.role == "Promoted") for one in leftovers_of(cib)}
+        values = {
+            (one.id, pair.name, pair.value) for one in cib.resources for pair in pairs_of((*one.meta, *one.params))
+        }
+        results.append((codes, places, values))
+    assert results[0] == results[1]
+
+
 @pytest.mark.parametrize("words", VALUES)
 def test_crm_resource_finds_the_same_values(tmp_path: Path, words: str):
     path = tmp_path / "cib.xml"
@@ -277,6 +355,16 @@ def test_a_patch_moves_a_change_from_one_file_to_another(tmp_path: Path):
         assert read_view(live.read_text(), 0).cib == read_view(new.read_text(), 0).cib
     assert ours(live, "cibadmin", "--patch", "-x", str(tmp_path / "patch")).code == 103, "the file has changed"
     assert ours(new, "crm_diff", "-o", str(new), "-n", str(new)).code == 0
+
+
+def test_a_patch_without_versions_fits_a_file_that_has_changed(tmp_path: Path):
+    old, new = tmp_path / "old.xml", tmp_path / "new.xml"
+    for path in (old, new):
+        path.write_text(text_of(written_view(view_of(MIXED), 7)))
+    assert ours(new, "cibadmin", "-C", "-o", "constraints", "-X", CONSTRAINT).code == 0
+    patch = ours(new, "crm_diff", "--no-version", "-o", str(old), "-n", str(new)).out
+    assert ours(old, "crm_standby", "-N", "n1", "-v", "on").code == 0
+    assert ours(old, "cibadmin", "--patch", "-X", patch).code == 0
 
 
 def test_reading_what_was_written_gives_the_same_state():
