@@ -18,7 +18,7 @@ _TITLES: Final = {
 }
 _REST: Final = "EVERYTHING ELSE"
 _ABOUT: Final = """
-`hashell pcs` takes the command lines that you know from pcs and from guides, in the spellings of pcs 0.9 to 0.11. It
+`hashell pcs` takes the command lines that you know from pcs and from guides, in the spellings of pcs 0.9 to 0.12. It
 changes the configuration as pcs does, with the same ids and the same messages, and then says what hashell's own command
 is. It works with hashelld, with Pacemaker, and with a CIB file (`-f FILE`).
 """
@@ -57,7 +57,12 @@ _DIFFERENCES: Final = (
     ("`cluster config`", "Shows the nodes, `deadtime` as `token`, and the quorum modes. The format `cmd` is refused."),
     ("`describe`, `relations`, `stonith history`", "They print what hashell's own commands print."),
     ("`resource status`, `status`", "The state has the form of `crm_mon`. There are no lines about pcsd and corosync."),
-    ("`resource move`", "On a cluster, hashell's own command does it: it waits until the resource has arrived."),
+    ("`resource move`", "If the resource would go back, it moves and the constraint stays. `--strict` refuses that."),
+    ("`resource disable --simulate`", "Prints hashell's preview of the stop."),
+    ("`resource restart ID`", "Of a resource in a clone, only that one restarts, not the whole clone."),
+    ("`resource delete`", "A resource that is not managed is deleted without a stop."),
+    ("`cluster node add-remote`, `add-guest`", "Only the configuration is changed. Set up pacemaker_remote yourself."),
+    ("`--wait`", "Without a number, it waits for at most 10 minutes. With `-f` there is nothing to wait for."),
     ("`resource create … master`, `resource master`", "Creates a promotable clone, as the old master/slave resources."),
     ("`--force`", "Lets pass what pcs and agents object to. What no cluster could carry out is still refused."),
     ("Two fencing levels of one node with the same number", "Refused: name all devices of a level in one line."),

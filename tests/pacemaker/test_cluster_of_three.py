@@ -226,11 +226,26 @@ def test_what_readiness_says_of_the_loss_of_a_node_happens(cluster: PacemakerClu
     cluster.shell(other, "--wait", "resource", "clear", "web").ok()
 
 
+def test_one_instance_of_a_clone_is_restarted(cluster: PacemakerCluster):
+    def starts() -> dict[str | None, str | None]:
+        last = ".//lrm_resource[@id='proxy']/lrm_rsc_op[@operation='start']"
+        states = cluster.cib().iterfind("status/node_state")
+        return {state.get("uname"): one.get("call-id") for state in states for one in state.iterfind(last)}
+
+    cluster.shell("node1", "pcs", "resource", "create", "proxy", DUMMY, "clone", "--wait").ok()
+    before = starts()
+    cluster.shell("node1", "pcs", "resource", "restart", "proxy-clone", "node2").ok()
+    assert [name for name in NAMES if starts()[name] != before[name]] == ["node2"]
+    assert cluster.cib().find(".//rsc_location[@rsc='proxy-clone']") is None
+    cluster.shell("node1", "pcs", "resource", "delete", "proxy-clone").ok()
+
+
 def test_a_node_is_fenced(cluster: PacemakerCluster):
     assert cluster.shell("node1", "node", "fence", "node3").code == 1, "it has to be confirmed"
     assert "no node 'node9'" in cluster.shell("node1", "--yes", "node", "fence", "node9").err
-    cluster.shell("node1", "--yes", "node", "fence", "node3").ok()
+    cluster.shell("node1", "--yes", "node", "fence", "node3", "--off").ok()
     wait_until(lambda: not cluster["node3"].pid, LIMIT_S, "node3 is off")
     told = ("stonith_admin", "--history", "node3", "--output-as=xml")
     wait_until(lambda: 'status="success"' in cluster.run("node1", *told).out, LIMIT_S, "the fencer is done", 0.5)
+    assert 'action="off"' in cluster.run("node1", *told).out
     assert "node3" in cluster.shell("node1", "node", "fence-history").ok().out

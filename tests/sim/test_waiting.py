@@ -179,6 +179,14 @@ def test_a_resource_that_is_not_managed_is_not_restarted(world: SimWorld, line: 
         say(world, "resource restart stack")
 
 
+@pytest.mark.parametrize("command", ["resource move", "pcs resource move"])
+def test_a_move_that_does_not_arrive_is_an_error(world: SimWorld, command: str) -> None:
+    target = other(world, *runs_on(world, "beta"))
+    world.host(target).agents.broken.add(("beta", "start"))
+    with pytest.raises(Failed, match=f"beta has not moved to {target}(.|\n)*start failed"):
+        say(world, f"{command} beta {target}")
+
+
 def with_proxies(world: SimWorld) -> int:
     """Add a clone of a group; returns the time at which it runs on all nodes."""
     world.cloned |= {"proxy", "log"}

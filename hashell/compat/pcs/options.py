@@ -13,6 +13,7 @@ from hashelld.model.wording import by_count
 
 HARMLESS: Final = {
     "--all": "Nothing is left out without it.",
+    "--autocorrect": "A resource in a clone is refused, where pcs 0.9 would take the clone.",
     "--autodelete": "The constraint of a move is deleted without it.",
     "--config": "There is only the configuration to edit.",
     "--debug": "It only adds the calls of other programs to the output.",

@@ -16,6 +16,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, Put, apply
 from hashelld.model.constraint import Colocation, Constraint, Order, TicketConstraint
 from hashelld.model.ids import ConstraintId
+from hashelld.model.resource import Group
 
 
 ACTIONS: Final = ("start", "promote", "stop", "demote")
@@ -108,7 +109,16 @@ def order(job: Job) -> Changed:
     same = (
         one for one in job.cib.constraints if isinstance(one, Order) and one.first and meaning(one) == meaning(made)
     )
+    _refuse_against_group(job, made)
     return put_new(job, made, same)
+
+
+def _refuse_against_group(job: Job, made: Order) -> None:
+    """Neither resource could start, because each would wait for the other. pcs also refuses the harmless direction."""
+    group = job.cib.parent_of(made.first or "")
+    is_start = (made.first_action, made.then_action) == ("start", "start")
+    if isinstance(group, Group) and is_start and made.then in group.members[: group.members.index(made.first)]:
+        raise PcsRefused("Cannot create an order constraint for resources in the same group")
 
 
 def _acting(words: list[str]) -> tuple[str, str]:

@@ -15,6 +15,7 @@ from hashell.compat.pcs.resources.groups import into_group
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Put, apply
 from hashelld.cib.resources import clone_of, stopped_by
+from hashelld.cib.verify.findings import REMOTE
 from hashelld.model.metadata import Metadata
 from hashelld.model.resource import Agent, AttributeSet, Bundle, Clone, NvPair, Primitive, value_of
 
@@ -24,7 +25,6 @@ _UNFENCING: Final = "provides=unfencing"
 """The device also lets a node back in: it must do so before anything starts there."""
 STOPPED: Final = {"target-role": "Stopped"}
 _CLONES: Final = ("clone", "promotable", "master")
-REMOTE: Final = Agent("ocf", "pacemaker", "remote")
 OLD_NAMES: Final = {"master-max": "promoted-max", "master-node-max": "promoted-node-max"}
 """Meta attributes of clones that had other names in pcs 0.9."""
 

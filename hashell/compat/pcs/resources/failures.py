@@ -1,10 +1,10 @@
-"""`pcs resource cleanup` and `refresh`."""
+"""`pcs resource cleanup`, `refresh` and `failcount reset`."""
 
 from __future__ import annotations
 
 from hashell.compat.pcs.job import Changed, Job, Own, Reply, own, resource_in
 from hashell.compat.pcs.line import pairs
-from hashell.compat.pcs.refusal import PcsRefused
+from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.model.duration import parse_duration
 from hashelld.model.ids import NodeId, without_number
@@ -13,7 +13,8 @@ from hashelld.model.ids import NodeId, without_number
 def _read(job: Job) -> tuple[str, dict[str, str]]:
     """The resource, and the NAME=VALUE words. A member stands for its whole group or clone, except with --strict."""
     name = next((word for word in job.words if "=" not in word), "")
-    settings = pairs(word for word in job.words if "=" in word)
+    older = (f"node={job.value('--node')}",) if job.has("--node") else ()
+    settings = pairs(word for word in (*job.words, *older) if "=" in word)
     if (node := settings.get("node")) and job.cib.node(NodeId(node)) is None and job.cib.find(node) is None:
         raise PcsRefused(f"Node '{node}' does not appear to exist in configuration")
     if name and resource_in(job.cib, without_number(name)) is None:
@@ -56,6 +57,13 @@ def _of_operation(
         else:
             commands += [("resource", "failcount", name, "delete", where, operation, f"{ms}ms") for _, ms in chosen]
     return tuple(commands)
+
+
+def reset(job: Job) -> Reply:
+    """`resource failcount reset ID [NODE]` of pcs 0.9."""
+    if not job.words:
+        raise PcsUsage
+    return own("resource", "failcount", job.words[0], "delete", *job.words[1:])
 
 
 def refresh(job: Job) -> Reply:

@@ -14,11 +14,12 @@ from hashell.compat.pcs.line import joined, pairs, parts
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashell.compat.pcs.resources import agents
 from hashell.compat.pcs.resources.actions import unknown_options
-from hashell.compat.pcs.resources.creating import FIRST, REMOTE, primitive
-from hashell.compat.pcs.resources.removing import without
+from hashell.compat.pcs.resources.creating import FIRST, primitive
+from hashell.compat.pcs.resources.removing import without, without_nodes_of
 from hashell.compat.pcs.resources.values import put, with_values
 from hashell.settings import HASHELLD
 from hashelld.cib.document import Cib
+from hashelld.cib.verify.findings import REMOTE
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import Primitive, value_of
 
@@ -108,7 +109,8 @@ def _removed(job: Job, cib: Cib) -> Changed:
 
 def remove_remote(job: Job) -> Changed:
     """`cluster node remove-remote NAME`."""
-    return _removed(job, without(job.cib, frozenset({_find(job, is_remote=True).id})))
+    gone = frozenset({_find(job, is_remote=True).id})
+    return _removed(job, without(without_nodes_of(job.cib, gone), gone))
 
 
 def remove_guest(job: Job) -> Changed:

@@ -8,9 +8,11 @@ from hashell.compat.pcs.job import Changed, Job, Own, Reply, resource_in
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashelld.cib.document import Cib, Object, key_of
 from hashelld.cib.references import children_of
+from hashelld.cib.verify.findings import REMOTE
 from hashelld.model.administration import AclRole, AclTarget, Topology
 from hashelld.model.constraint import Colocation, Constraint, Location, Order, ResourceSet, TicketConstraint
-from hashelld.model.resource import Bundle, Clone, Group, Tag
+from hashelld.model.node import Node
+from hashelld.model.resource import Bundle, Clone, Group, Primitive, Tag, value_of
 from hashelld.model.wording import by_count
 
 
@@ -75,6 +77,19 @@ def _topology(topology: Topology, gone: Gone) -> Topology | None:
     return replace(topology, levels=levels) if levels else None
 
 
+def without_nodes_of(cib: Cib, resources: Gone) -> Cib:
+    """The configuration without the remote and guest nodes that these resources make, and without their locations."""
+    makers = (one for name in resources if isinstance(one := cib.find(name), Primitive))
+    names = {one.id if one.agent == REMOTE else value_of(one.meta, "remote-node") for one in makers} - {None}
+    return Cib(
+        tuple(
+            one
+            for one in cib.objects
+            if not ((isinstance(one, Node) and one.id in names) or (isinstance(one, Location) and one.node in names))
+        )
+    )
+
+
 def doomed_with(cib: Cib, name: str) -> Gone:
     """Everything that goes with a resource: what it contains, and groups and clones that would be empty."""
     gone = set[str]()
@@ -124,5 +139,5 @@ def _deleted(job: Job) -> Changed:
             listed = ", ".join(f"'{tag}'" for tag in tags)
             which = by_count(len(tags), "tag")
             raise PcsRefused(f"Unable to remove resource '{name}' because it is referenced in the {which}: {listed}")
-        cib = without(cib, gone)
+        cib = without(without_nodes_of(cib, gone), gone)
     return Changed(cib)
