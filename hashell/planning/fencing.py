@@ -7,13 +7,13 @@ from hashell.retry import EventClock, NotYet, wait_until
 from hashell.session import Session
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import NodeId
-from hashelld.wire.client import NODE_LEVEL, Fenced, StatusIs
+from hashelld.wire.client import Fenced, StatusIs
 
 
 def await_off(session: Session, node: NodeId, before: StatusIs, operation: str = "") -> str:
     """Return when the cluster counts the node as off, with the device that did it; `Failed` tells why it is not.
 
-    With an `operation`, it also fails if a fencing that was under way already has ended the node by the other one.
+    With the `operation` off, it also fails if a fencing that was under way already has rebooted the node.
     """
     known = {_key(fenced) for fenced in before.fenced}
     old = _incarnation(before, node)
@@ -27,8 +27,8 @@ def await_off(session: Session, node: NodeId, before: StatusIs, operation: str =
         if newest is not None and not newest.ok:
             raise Failed(f"{node} is not fenced: {newest.reason or newest.device}\nThe cluster tries again.")
         if _is_off(status, node, old):
-            if newest is not None and newest.level == NODE_LEVEL and operation not in ("", newest.operation):
-                raise Failed(f"{node} was fenced by {newest.operation}, not by {operation}: that had begun already.")
+            if newest is not None and (operation, newest.operation) == ("off", "reboot"):
+                raise Failed(f"{node} was rebooted, not left off: that had begun already.")
             return "" if newest is None else newest.device
         return NotYet(", ".join(status.fencing) or f"its phase is {status.phase}")
 

@@ -185,9 +185,10 @@ def _settled(session: Session, moved: _Moved, target: NodeId, said: Message) -> 
     advice = f"{constraint} stays until: resource clear {moved.resource}"
     if not moved.is_on(session, target):
         from hashell.planning.failures import fresh_failures
+        from hashell.status.failed_actions import troubles
 
         text = f"{moved} has not moved to {target}; it runs {moved.whereabouts(session)}. {advice}"
-        raise Failed("\n".join((text, *fresh_failures(session))))
+        raise Failed("\n".join((text, *(troubles(session) or fresh_failures(session)))))
     gone = (Delete(constraint),)
     from hashell.planning.preview import foresee
 

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import json
+import os
 import subprocess
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -29,9 +31,10 @@ for _example in EXAMPLES:
 
 
 @pytest.fixture(autouse=True)
-def editor(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.delenv("VISUAL", raising=False)
-    monkeypatch.setenv("EDITOR", "sed -i s/port=80/port=81/")
+def editor() -> Iterator[None]:
+    os.environ["EDITOR"] = "sed -i s/port=80/port=81/"
+    yield
+    del os.environ["EDITOR"]
 
 
 def test_what_is_not_declared_is_refused_before_the_cluster_is_asked():
