@@ -6,7 +6,7 @@ import fnmatch
 from collections.abc import Iterator
 from typing import Annotated, Final
 
-from hashell.errors import NoSuch
+from hashell.errors import NoSuch, Usage
 from hashell.grammar.kinds import Kind, object_candidates
 from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.offers import Stem
@@ -55,6 +55,7 @@ def _offered(scope: Scope, before: tuple[str, ...]) -> Iterator[Candidate]:
     yield Stem("related:", "an object and those that refer to it", rest=lambda: object_candidates(scope))
 
 
+AND = "and"
 OBSCURE: Final = "obscure:"
 SELECTION_HELP: Final = "an id, a pattern (web*), type:TYPE, tag:TAG, related:ID, or changed"
 Selector = Annotated[str, Kind(name="selection", help=SELECTION_HELP, offer=_offered)]
@@ -65,7 +66,19 @@ def selected(session: Session, words: tuple[str, ...], cib: Cib | None = None) -
     if not words:
         return None
     cib = session.cib() if cib is None else cib
-    return frozenset(one for word in words for one in _one(session, cib, word))
+    chosen: set[str] = set()
+    for at, word in enumerate(words):
+        if not is_joining(cib, word):
+            found = _one(session, cib, word)
+            chosen = chosen & found if at and words[at - 1] == AND and is_joining(cib, AND) else chosen | found
+        elif at in (0, len(words) - 1) or is_joining(cib, words[at - 1]):
+            raise Usage(f"'{word}' must stand between two selections, as in: type:primitive {word} web*")
+    return frozenset(chosen)
+
+
+def is_joining(cib: Cib, word: str) -> bool:
+    """Is this `or`, which adds the next selection, or `and`, which keeps only what is in it? An id comes first."""
+    return word in (AND, "or") and cib.find(word) is None
 
 
 def patterns_in(words: tuple[str, ...]) -> tuple[tuple[str, ...], tuple[str, ...]]:

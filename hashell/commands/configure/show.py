@@ -45,9 +45,9 @@ def configure_show(
     """Print the configuration, or a selection of it, in the configure language or (xml) as CIB XML.
 
     Select objects by id, by a pattern such as web*, with type:TYPE, tag:TAG (the objects of a tag), related:ID (the
-    object with everything that it refers to or that refers to it), or changed. On a terminal, passwords are masked;
-    obscure:PATTERN also masks all values with such a name. Ids of sets and rules are printed only if something refers
-    to them; --ids prints all, as saved files have them.
+    object with everything that it refers to or that refers to it), or changed. `and` between two selections keeps what
+    is in both. On a terminal, passwords are masked; obscure:PATTERN also masks all values with such a name. Ids of sets
+    and rules are printed only if something refers to them; --ids prints all, as saved files have them.
     """
     words, patterns = patterns_in(selection)
     chosen = selected(session, words)

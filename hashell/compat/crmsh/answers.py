@@ -254,10 +254,11 @@ def configuration(session: Session, call: Call) -> Answer:
 
 def _selected(session: Session, cib: Cib, words: tuple[str, ...]) -> frozenset[str] | None:
     """Callers tell a missing object from other errors by crmsh's words."""
-    from hashell.configuration.selection import selected
+    from hashell.configuration.selection import is_joining, selected
 
     for word in words:
-        if not any(sign in word for sign in ":*?[") and word != "changed" and cib.find(word) is None:
+        is_id = not (any(sign in word for sign in ":*?[") or word == "changed" or is_joining(cib, word))
+        if is_id and cib.find(word) is None:
             hint = did_you_mean(word, [found.id for found in cib.objects])
             raise NoSuch(f"object {word} does not exist. {hint}".strip())
     return selected(session, words, cib)

@@ -69,6 +69,7 @@ ROWS: Final[dict[str, Row]] = {
     "cluster remove": Row(harmless=_QUIET | {"-c --cluster-node": "the name of the node follows"}),
     "cluster crash-test": Row(refused={"-l -f": "see hashell help cluster crash-test"}),
     "configure commit": Row(harmless={"replace": "the result is the same"}, spelled={"force": "--force"}),
+    "configure delete": Row(translation.delete, reads="--force -f"),
     "configure erase": Row(refused={"nodes": "use node delete for each node"}),
     "configure get-property": Row(answers.cluster_properties, reads="-t --true", answers=True),
     "configure graph": Row(translation.graph, 3, refused={"exportsettings": "graphs have no settings"}),

@@ -83,6 +83,14 @@ def sorting(_session: Session, call: Call) -> Reply:
     return Answer()
 
 
+def delete(session: Session, call: Call) -> Reply:
+    """With force, an object that is gone already is no error: scripts delete before they create."""
+    if not call.names or not (call.keywords or session.options.force):
+        return None
+    names = [name for name in call.names if session.cib().find(name) is not None]
+    return [["configure", "delete", *names, "--force"]] if names else Answer()
+
+
 def save(session: Session, call: Call) -> list[Words]:
     """crmsh has the file behind the selection, hashell before it. Both are understood."""
     names = call.names

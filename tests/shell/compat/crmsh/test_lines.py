@@ -65,6 +65,9 @@ ANSWERS = {
     "configure show web": "primitive web ocf:test:Web \\\n\tparams port=80 \\\n\top monitor interval=10s timeout=20s\n",
     "conf show type:group": "group apps cache queue\n",
     "configure get_property --true no-quorum-policy symmetric-cluster": "false\ntrue\n",
+    "configure show type:group or type:clone": "group apps cache queue\n",
+    "configure show type:primitive and q*": "primitive queue ocf:test:Dummy\n",
+    "configure delete --force nobody": "",
     "node server": "node1\nnode2\nnode3\n",
     "status simple": "CLUSTER OK: 3 nodes online, 3 resource instances configured\n\n",
 }
@@ -100,6 +103,8 @@ WRONG = {
     "node attribute node1 show rack": "No such device or address",
     "configure show nobody": "object nobody does not exist",
     "configure get_property nonsense": "Property not set",
+    "configure show web and": "must stand between",
+    "configure delete nobody": "nobody",
     "status everything": "'everything' is not one of",
     "node fence node2": "use crm -F",
     "nonsense": "no command 'nonsense'",
