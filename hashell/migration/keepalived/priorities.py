@@ -67,8 +67,11 @@ def can_tie(views: Views) -> bool:
 
 
 def ranks(views: Views) -> dict[str, int]:
-    """Who wins among equal priorities when nobody has the address, from 0 to 4: a MASTER, else the higher address."""
-    keys = {node: (router.master is not None, router.source) for node, router in views.items()}
+    """Who wins among equal priorities when nobody has the address, from 0 to 4.
+
+    A MASTER claims it first; then the higher configured priority, which sets the first timer; then the higher address.
+    """
+    keys = {node: (router.master is not None, router.priority, router.source) for node, router in views.items()}
     best = sorted(set(keys.values()))[-_RANKS:]
     return {node: best.index(key) if key in best else 0 for node, key in keys.items()}
 

@@ -38,7 +38,7 @@ def story(*texts: str) -> str:
         ("priority 150", "priority 100", "-20", "1111111"),
         ("priority 110", "priority 100", "-10", "1111111"),
         ("priority 100", "priority 90", "-200", "1221121"),
-        ("priority 250", "priority 240", "20", "2211122"),
+        ("priority 250", "priority 240", "20", "1211122"),
         ("priority 100", "priority 100; state MASTER", "2", "2221122"),
         ("priority 100; state MASTER", "priority 100", "2", "1221122"),
         ("priority 100", "priority 100", "2", "2221122"),
