@@ -14,7 +14,7 @@ from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.session import Session
 from hashell.status.overview import active_nodes, instances, whereabouts
-from hashelld.cib.edit import Delete, Put, apply
+from hashelld.cib.edit import Delete, Edit, Put, apply
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
@@ -63,17 +63,22 @@ def resource_restart(session: Session, resource: ResourceRef, node: NodeRef | No
     return _restart(session, resource)
 
 
+def _intend(session: Session, resource: ResourceId, stop: tuple[Edit, ...], where: str = "") -> None:
+    cib = session.applied().cib
+    session.intend(
+        f"stop {resource}{where}, wait until it is stopped, and start it again",
+        edits=(Put(resource_of(cib, resource)),),
+        events=(lambda view: replace(view, cib=apply(cib, stop)), lambda view: replace(view, cib=cib)),
+    )
+
+
 def _restart(session: Session, resource: ResourceId) -> Message:
     from hashell.status.failed_actions import troubles
 
     cib = session.applied().cib
     before = value_of(resource_of(cib, resource).meta, _ROLE)
     stop = with_meta(cib, resource, _ROLE, "Stopped")
-    session.intend(
-        f"stop {resource}, wait until it is stopped, and start it again",
-        edits=(Put(resource_of(cib, resource)),),
-        events=(lambda view: replace(view, cib=apply(cib, stop)), lambda view: replace(view, cib=cib)),
-    )
+    _intend(session, resource, stop)
     try:
         carry_out(session, stop, "", wait=True)
         if found := troubles(session):
@@ -90,15 +95,10 @@ def _restart_instance(session: Session, resource: ResourceId, node: NodeId) -> M
     """The ban has an id of its own, so that the administrator's constraints stay as they are."""
     from hashell.status.failed_actions import complain
 
-    cib = session.applied().cib
     name = ConstraintId(f"{CLI_BAN}{resource}-on-{node}-restart")
     ban = Location(id=name, resource=resource, node=node, score=format_score(-INFINITY))
     stop = (Put(until(ban, end_of(session, session.options.wait_ms + _BAN_MARGIN_MS))),)
-    session.intend(
-        f"stop {resource} on {node}, wait until it is stopped, and start it again",
-        edits=(Put(resource_of(cib, resource)),),
-        events=(lambda view: replace(view, cib=apply(cib, stop)), lambda view: replace(view, cib=cib)),
-    )
+    _intend(session, resource, stop, f" on {node}")
     try:
         carry_out(session, stop, "", wait=True)
         if node in active_nodes(session, resource):
