@@ -39,7 +39,10 @@ def domain_of(service: Tag, rm: Tag, nodes: tuple[str, ...]) -> Domain:
         return Domain()
     service.take("domain")
     found.take("name")
-    is_ordered = found.take_switch("ordered")
+    is_fixed = len(found.all("failoverdomainnode")) == 1 and len(nodes) > 1 and found.take_switch("restricted")
+    if is_fixed:
+        found.ignore("the domain allows only one node", "ordered", "nofailback")
+    is_ordered = not is_fixed and found.take_switch("ordered")
     scores = {}
     for member in found.all("failoverdomainnode"):
         if member.get("name") in nodes:

@@ -87,8 +87,7 @@ class ClusterNodes:
         elsewhere. The status of a lost node is kept until the node is off, so that plans know what may run there.
         """
         self.fence_requests: dict[NodeId, str] = {}
-        """The nodes that somebody wants fenced, each with the operation; empty: that of stonith-action."""
-        """Nodes whose fencing an administrator has asked for."""
+        """Nodes whose fencing an administrator has asked for, with the operation; empty: stonith-action."""
         self.survivors: dict[NodeId, str] = {}
         """Nodes that are alive although these devices said that they are off. The next request to join tells them."""
         self.leaving: dict[NodeId, Incarnation] = {}

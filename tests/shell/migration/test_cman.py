@@ -51,12 +51,16 @@ DOMAIN = """<failoverdomains><failoverdomain name="d" ordered="{}" restricted="1
     ("ordered", "nofailback", "stickiness"), [("1", "0", "0"), ("1", "1", "INFINITY"), ("0", "0", "INFINITY")]
 )
 def test_failover_domains(tmp_path: Path, ordered: str, nofailback: str, stickiness: str):
-    made = cluster(tmp_path, DOMAIN.format(ordered, nofailback, "relocate"))
+    made = cluster(tmp_path, DOMAIN.format(ordered, nofailback, "relocate").replace(' restricted="1"', ""))
+    assert f"meta migration-threshold=1 failure-timeout=60s resource-stickiness={stickiness}" in made.text
+
+
+def test_a_restricted_domain_bans_the_other_nodes(tmp_path: Path):
+    made = cluster(tmp_path, DOMAIN.format("1", "0", "relocate"))
     assert {one.node: one.score for one in made.cib.constraints if isinstance(one, Location)} == {
         "n1": "-inf",
         "n2": "1000",
     }
-    assert f"meta migration-threshold=1 failure-timeout=60s resource-stickiness={stickiness}" in made.text
 
 
 def test_a_disabled_service_stays_stopped_after_a_failure(tmp_path: Path):
