@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from ipaddress import ip_address, ip_network
 from typing import Final
 
@@ -43,7 +44,19 @@ class Member(msgspec.Struct, frozen=True, kw_only=True):
     """The interface that keepalived watches for it, besides that of the instance."""
 
 
-def address_of(line: Statement, interface: str) -> Member | None:
+def interfaces_below(top: Statement) -> dict[str, str]:
+    """The interfaces that keepalived makes itself, and that end with it; for each, the one on which it is made."""
+    prefixes = [line.value for block in top.all("global_defs") for line in block.all("vmac_prefix")]
+    found: dict[str, str] = {}
+    for block in top.all("vrrp_instance"):
+        values = {line.key: line.value for line in block.inner}
+        usual = f"{prefixes[-1] if prefixes else 'vrrp'}.{values.get('virtual_router_id')}"
+        for line in block.all("use_vmac", "use_ipvlan") if values.get("interface") else ():
+            found[line.value if line.value and ":" not in line.value else usual] = values["interface"]
+    return found
+
+
+def address_of(line: Statement, interface: str, below: Mapping[str, str]) -> Member | None:
     """`ADDRESS[/MASK] [OPTION…]`. Without a mask, keepalived takes the host alone."""
     text, _, mask = line.key.partition("/")
     try:
@@ -58,6 +71,7 @@ def address_of(line: Statement, interface: str) -> Member | None:
     while words:
         word = words.pop(0)
         _option(line.entry.enter(word), words.pop(0) if word in _WITH_VALUE and words else "", params)
+    params["nic"] = below.get(params["nic"], params["nic"])
     label = params["iflabel"]
     params["iflabel"] = label.partition(":")[2] or label
     if label not in {"", f"{params['nic']}:{params['iflabel']}"}:
@@ -82,7 +96,7 @@ def _option(entry: Entry, value: str, params: dict[str, str]) -> None:
         entry.lose("keepalived reads one address in a line, so this one is lost: give it a line of its own")
 
 
-def route_of(line: Statement) -> Member | None:
+def route_of(line: Statement, below: Mapping[str, str]) -> Member | None:
     """`[src ADDRESS] [to] DESTINATION [via GATEWAY] [dev INTERFACE] [table TABLE]`; other routes are not possible."""
     words = [word for word in line.words if word != _NO_TRACK]
     params: dict[str, str] = {}
@@ -90,7 +104,8 @@ def route_of(line: Statement) -> Member | None:
     while words:
         word = words.pop(0)
         if word in _ROUTE_WORDS and words:
-            params[_ROUTE_WORDS[word]] = words.pop(0)
+            value = words.pop(0)
+            params[_ROUTE_WORDS[word]] = below.get(value, value)
         elif "destination" not in params and (word == "default" or word[:1].isdigit() or ":" in word):
             params["destination"] = word
         else:

@@ -10,6 +10,7 @@ from typing import Final
 import msgspec
 
 from hashell.migration.account import Entry, Fate
+from hashell.migration.keepalived.addresses import interfaces_below
 from hashell.migration.keepalived.scripts import script_of, user_of, users
 from hashell.migration.keepalived.syntax import Statement
 
@@ -73,6 +74,7 @@ class Checks:
     def __init__(self, top: Statement, user: str) -> None:
         self._top = top
         self._user = user
+        self._below = interfaces_below(top)
         self._delays = {line.key: line for line in top.items("interface_up_down_delays")}
 
     def tracks(self, block: Statement) -> list[Track]:
@@ -88,6 +90,7 @@ class Checks:
 
     def link(self, interface: str) -> Check:
         """The check of an interface."""
+        interface = self._below.get(interface, interface)
         params = {"interface": interface}
         line = self._delays.get(interface)
         delays = line.words[1:3] if line else ()

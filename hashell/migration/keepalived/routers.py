@@ -9,7 +9,7 @@ from typing import Final
 import msgspec
 
 from hashell.migration.account import Entry
-from hashell.migration.keepalived.addresses import Member, address_of, route_of
+from hashell.migration.keepalived.addresses import Member, address_of, interfaces_below, route_of
 from hashell.migration.keepalived.checks import Checks, Kind, Track
 from hashell.migration.keepalived.scripts import notify_params, user_of
 from hashell.migration.keepalived.syntax import Statement
@@ -113,8 +113,9 @@ def _members(block: Statement, top: Statement, interface: str) -> Iterator[Membe
     default = None if interface else _setting(top, "default_interface")
     if default is not None:
         default.take()
-    yield from filter(None, [address_of(line, default.value if default else interface) for line in lines])
-    yield from filter(None, [route_of(line) for line in block.items("virtual_routes")])
+    below = interfaces_below(top)
+    yield from filter(None, [address_of(line, default.value if default else interface, below) for line in lines])
+    yield from filter(None, [route_of(line, below) for line in block.items("virtual_routes")])
 
 
 def _priority(block: Statement) -> tuple[int, Entry | None]:

@@ -144,3 +144,19 @@ def test_a_sync_group_has_checks_and_scripts_of_its_own():
     assert params(made, "all-state").items() >= {"name": "all", "type": "GROUP", "notify": "/bin/tell"}.items()
     assert "one-state-clone:promote all-state-clone:promote" in made.configuration
     assert place(made, "check-a=0", "check-a=1", holder="n1") == "n2"
+
+
+@pytest.mark.parametrize(
+    ("lines", "device"),
+    [
+        ("use_vmac", "vrrp.51"),
+        ("use_vmac 00:00:5e:00:01:07", "vrrp.51"),
+        ("use_vmac outside", "outside"),
+        ("use_ipvlan outside", "outside"),
+    ],
+)
+def test_an_interface_that_keepalived_makes_is_replaced_by_the_one_below(lines: str, device: str):
+    more = f"virtual_routes {{ 10.1.0.0/16 via 192.0.2.1 dev {device} }}; track_interface {{ {device} }}"
+    made = imported(instance(f"virtual_router_id 51; {lines}; {more}", addresses=f"192.0.2.10/24 dev {device}"))
+    assert params(made, "ip-192.0.2.10")["nic"] == params(made, "route-10.1.0.0")["device"] == "eth0"
+    assert device not in made.configuration
