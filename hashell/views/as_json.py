@@ -73,7 +73,8 @@ def plain(value: object) -> Json:
 
 def _listing(listing: Listing) -> Json:
     data = {"data": plain(listing.data)} if listing.data else {}
-    return {"type": "listing", "text": listing.text, "language": listing.language, **data}
+    code = {"exit_code": listing.exit_code} if listing.exit_code else {}
+    return {"type": "listing", "text": listing.text, "language": listing.language, **data, **code}
 
 
 def _struct(value: msgspec.Struct) -> Json:

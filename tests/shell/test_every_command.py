@@ -117,7 +117,8 @@ def check_json(outcome: Outcome | None) -> None:
     assert body.pop("schema") == SCHEMA
     kind = TYPES[body.pop("type")]
     for_people = {"headings", "table", "planned_table", "told"}
-    assert set(body) == set(kind.__struct_fields__) - for_people
+    unset = {name for name in ("data", "exit_code") if isinstance(outcome, Listing) and not getattr(outcome, name)}
+    assert set(body) == set(kind.__struct_fields__) - for_people - unset
     if kind is Table:
         assert all(list(row) == body["columns"] for row in body["rows"])
         assert all(isinstance(value, str) for row in body["rows"] for value in row.values())
