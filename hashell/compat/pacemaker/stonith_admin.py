@@ -16,6 +16,7 @@ from hashelld.answers.fence_history import completed, fence_element, fence_histo
 from hashelld.answers.results import Reply, item_list
 from hashelld.answers.times import moment
 from hashelld.cib.xml.tree import Element
+from hashelld.model.ids import NodeId
 from hashelld.model.resource import Agent
 from hashelld.model.wording import counted
 from hashelld.policy.active import observed
@@ -128,4 +129,12 @@ def _fence(cluster: Cluster, status: StatusIs, node: str, options: Options) -> N
         return
     if delay_ms:
         wait_until(NotYet, delay_ms / 1000, Clock())
-    cluster.run("node", "fence", node, f"--{operation}", "--wait", f"{limit_ms or LIMIT_MS}ms")
+    try:
+        cluster.run("node", "fence", node, f"--{operation}", "--wait", f"{limit_ms or LIMIT_MS}ms")
+    except ToolFailed:
+        # DRBD's handler asks for a peer that the cluster is rebooting, or has. The cluster does not fence it again.
+        cluster.forget()
+        view = cluster.view().node(NodeId(node))
+        if operation != "off" or view is None or view.online or view.pending or view.unclean:
+            raise
+        cluster.run("node", "power", node, "off")

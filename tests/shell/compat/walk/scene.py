@@ -91,14 +91,15 @@ class Scene:
         self.files = folder / "files"
         self.world = world = settled(3)
         world.checkers.excused.add(NodeId("n3"))  # The lines have it fenced.
+        for node, name in (("n2", "alpha"), ("n3", "beta")):
+            world.host(node).agents.let_die(name)
+        world.until(lambda: bool(world.active_on("alpha") and world.active_on("beta")), what="both are recovered")
         add_database(world)
         promote(world, "n2", 10)
         world.committed(world.dc(), *(Put(found) for found in read_cib(MORE)[0].objects))
-        world.host("n2").agents.let_die("alpha")
-        world.host("n3").agents.let_die("beta")
         for line in ("-n rack -U now", "-n rack -U there -N n2", "-n master-gamma -U 7", "-n standby -U no"):
             self.call(f"attrd_updater {line}")
-        world.run(8_000)
+        world.run(700)
         self._has_written = False
         self._first = (world.timeline.now, self.state())
 

@@ -122,6 +122,12 @@ def test_fencing_does_what_the_command_says(scene: Scene, words: str, operation:
     assert done(scene, "stonith_admin --last n3").startswith("Node n3 last fenced at: ")
 
 
+def test_a_node_that_was_just_rebooted_is_switched_off_by_its_device(scene: Scene):
+    """The simulated device is no program of this machine, so the call shows as its error."""
+    answer = scene.outcome("stonith_admin --reboot n3; stonith_admin --fence n3").answer
+    assert (answer.code, answer.err) == (1, "stonith_admin: fencing: /usr/sbin/fence_sim: No such file or directory\n")
+
+
 @pytest.mark.seeds
 def test_fencing_begins_after_its_delay(scene: Scene):
     began = time.monotonic()
