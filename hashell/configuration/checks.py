@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable, Sequence
 import msgspec
 
 from hashell.client.demo_folder import demo_of
+from hashell.configuration import older_agents
 from hashell.configuration.secret_references import findings
 from hashell.errors import NEXT_ERROR, Refused, Unreachable
 from hashell.grammar.secrecy import secrets_of
@@ -143,7 +144,8 @@ def check_all(session: Session, cib: Cib) -> Checked:
 def _cluster_findings(session: Session, cib: Cib) -> list[Diagnostic]:
     """What depends on the cluster that runs the configuration. A CIB file does not say which software that will be."""
     ignored = beyond_hashelld(cib) if session.client.software == HASHELLD else []
-    return [*ignored, *_fencing_findings(session, cib)]
+    older = older_agents.findings(session, cib) if session.client.software == HASHELLD else []
+    return [*ignored, *older, *_fencing_findings(session, cib)]
 
 
 def _fencing_findings(session: Session, cib: Cib) -> list[Diagnostic]:

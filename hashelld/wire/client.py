@@ -326,6 +326,8 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     """The answering daemon takes `Acknowledge`."""
     can_choose_fencing: bool = False
     """The answering daemon obeys `FenceNode.operation`, or refuses the request."""
+    older_agents: tuple[NodeId, ...] | None = None
+    """The peers whose hashelld has the agents of an older release; None if the answering daemon has them itself."""
     notices: tuple[str, ...] = ()
     """Warnings: `history lost`, a hashelld.toml that disagrees with the electorate, missing privileges…"""
     watchdog: WatchdogStatus | None = None

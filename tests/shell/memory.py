@@ -79,6 +79,7 @@ class MemoryClient:
             daemon_version="0.1.0",
             can_acknowledge=True,
             can_choose_fencing=True,
+            older_agents=(),
         )
         self.pid: int | None = 100
         self.path = SOCKET_DEFAULT

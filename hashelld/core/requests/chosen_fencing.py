@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from hashelld.cib.properties import properties
+from hashelld.model.ids import NodeId
 from hashelld.model.wording import listed
 from hashelld.takeover.devices import levels_for
 from hashelld.wire.client import FENCE_OPERATIONS, FenceNode
@@ -24,9 +25,7 @@ def objection(machines: Machines, request: FenceNode) -> str:
         return ""
     if operation not in FENCE_OPERATIONS:
         return f"'{operation}' is not a fencing operation: use off or reboot"
-    usual, peers = properties(state.log.cib).fence_operation, state.membership
-    heard = ((one, peers.content(one)) for one in peers.peers if peers.is_heard(one) and not state.is_arbiter(one))
-    older = [one for one, content in heard if content is None or not content.chooses_fencing]
+    usual, older = properties(state.log.cib).fence_operation, older_peers(machines)
     if older and operation != usual:
         return f"an older hashelld on {listed(older)} fences only by stonith-action ({usual}): upgrade it first"
     if operation != "off" or node not in state.members:
@@ -36,3 +35,10 @@ def objection(machines: Machines, request: FenceNode) -> str:
     if not levels_for(state.log.cib, node, machines.fencer.agents.caller):
         return f"no fencing device can switch {node} off"
     return ""
+
+
+def older_peers(machines: Machines) -> tuple[NodeId, ...]:
+    """The peers that are heard and cannot choose. Their release also lacks the agents Track and Vrrp."""
+    state, peers = machines.state, machines.state.membership
+    heard = ((one, peers.content(one)) for one in peers.peers if peers.is_heard(one) and not state.is_arbiter(one))
+    return tuple(one for one, content in heard if content is None or not content.chooses_fencing)

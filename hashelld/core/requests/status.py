@@ -19,6 +19,7 @@ from hashelld.core.fencing.watchdog_options import remarks
 from hashelld.core.membership.presence import Presence
 from hashelld.core.properties import self_fence_ms, unsafe_reasons
 from hashelld.core.quorum.electorate import awaited, disagreements, is_pair_without_mode
+from hashelld.core.requests.chosen_fencing import older_peers
 from hashelld.core.requests.setup import setup_of
 from hashelld.core.requests.unknown import nodes_of, unknown_of
 from hashelld.core.requests.work import replanning_of, under_way_of, waiting_takeovers
@@ -109,6 +110,7 @@ def status_of(machines: Machines, now: Millis) -> StatusIs:
         incidents=state.incidents.recent(now + state.wall_offset_ms),
         can_acknowledge=True,
         can_choose_fencing=True,
+        older_agents=older_peers(machines),
         notices=(
             *state.notices.values(),
             *state.ping_nodes.notices(now),

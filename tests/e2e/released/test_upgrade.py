@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import signal
 from collections.abc import Iterator
 from contextlib import suppress
@@ -24,7 +25,7 @@ from hashelld.wire.client import (
     StatusIs,
 )
 from tests.e2e.harness import PATIENT, ROOT, Daemon, LoopbackCluster, run_program
-from tests.e2e.released.releases import LIMIT_S, RELEASES, Mixed, Visitor, fields_in
+from tests.e2e.released.releases import LIMIT_S, RELEASES, Mixed, Visitor, fields_in, unpack
 from tests.e2e.waiting import wait_until
 
 
@@ -319,3 +320,54 @@ def test_what_older_daemons_could_not_stop_is_forgotten_and_newer_ones_do_not_tr
     mixed.await_rest()
     wait_until(lambda: not failed(), LIMIT_S, "the failures are forgotten")
     mixed.replace(old, ROOT)  # It ends cleanly, although its stop had failed.
+
+
+KEEPALIVED = """\
+vrrp_script probe {{
+    script "/usr/bin/test -e {flag}"
+    user nobody
+}}
+vrrp_instance one {{
+    interface lo
+    virtual_ipaddress {{
+        192.0.2.10
+    }}
+    track_script {{
+        probe
+    }}
+}}
+"""
+
+
+def imported_by(root: Path, folder: Path) -> str:
+    """What a version's import makes of KEEPALIVED, with a resource that does nothing in the place of the address."""
+    (folder / "keepalived.conf").write_text(KEEPALIVED.format(flag=folder / "flag"))
+    words = (str(folder / "keepalived.conf"), *(f"node{at}=10.0.0.{at}" for at in (1, 2, 3)), "--own", "node1")
+    shown = run_program("hashell", "cluster", "import", "keepalived", *words, "--dry-run", root=root).ok().out
+    return re.sub(r"IPaddr2 \\\n\s*params .*\n", "ocf:hashell:Dummy \\\\\n", shown.partition("# keepalived.crm\n")[2])
+
+
+def test_an_import_that_needs_newer_agents_is_loaded_only_by_force(mixed: Mixed, tmp_path: Path) -> None:
+    text, load = imported_by(ROOT, tmp_path), ("configure", "load", "update", "-")
+    new, *older = mixed.others(mixed.dc())
+    ran = mixed.cluster[new].shell(*load, text=text)
+    assert (ran.code, f"hashelld on {new} does not have ocf:hashell:Track" in ran.err) == (1, True)
+    mixed.replace(new, ROOT)
+    ran = mixed.cluster[new].shell(*load, text=text)
+    names = " and ".join(sorted((*older, mixed.dc())))
+    assert (ran.code, f"on {names} ignores user and timeout, and runs the command as root" in ran.err) == (1, True)
+
+
+def test_what_the_last_release_has_imported_works_as_before(tmp_path: Path, pytestconfig: pytest.Config) -> None:
+    text = imported_by(unpack(RELEASES[-1], pytestconfig.cache.mkdir("released")), tmp_path)
+    (tmp_path / "flag").touch()
+    with LoopbackCluster(tmp_path, timers=PATIENT) as cluster:
+        cluster.start()
+        cluster["node1"].shell("configure", "load", "update", "-", text=text).ok()
+        for has_flag in (True, False, True):
+            (tmp_path / "flag").touch() if has_flag else (tmp_path / "flag").unlink()
+            wait_until(
+                lambda has_flag=has_flag: bool(cluster.places("ip-192.0.2.10", "node1")) is has_flag,
+                LIMIT_S,
+                "the address follows the check",
+            )
