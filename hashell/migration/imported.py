@@ -8,12 +8,14 @@ import msgspec
 
 from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, addresses_in
 from hashell.migration.account import Account, Line
+from hashell.migration.result_checks import DOES_NOT_RUN, check_result
 from hashelld.config.file import parse
 from hashelld.config.problems import ConfigError
 from hashelld.model.address import is_address
 
 
-_URGENT: Final = ("UNSAFE", "DOES NOT RUN")
+_URGENT: Final = (DOES_NOT_RUN, "UNSAFE", "never run both", "can never move", "is a guess", "is left out")
+"""Notices with these words come first, in this order."""
 
 
 class Imported(msgspec.Struct, frozen=True, kw_only=True):
@@ -26,6 +28,8 @@ class Imported(msgspec.Struct, frozen=True, kw_only=True):
     errors: tuple[str, ...] = ()
     losses: tuple[str, ...] = ()
     """What the old cluster protected and the result does not. It is written only if the user accepts these."""
+    stopped: tuple[str, ...] = ()
+    """The notices about services that are in the result, but that hashelld never runs."""
     lines: tuple[Line, ...] = ()
     """What became of each statement."""
 
@@ -35,9 +39,17 @@ def imported(toml: str, configuration: str, account: Account) -> Imported:
     _check(toml, account)
     if account.errors:
         return Imported(errors=account.errors)
+    stopped = check_result(configuration, addresses_in(toml), account)
+    known = sorted(account.notices, key=_rank)
     lines = account.close()
-    notices = tuple(sorted(account.notices, key=lambda notice: not any(mark in notice for mark in _URGENT)))
-    return Imported(toml=toml, configuration=configuration, notices=notices, losses=account.losses, lines=lines)
+    notices = (*stopped, *known, *account.notices[len(known) :])
+    return Imported(
+        toml=toml, configuration=configuration, notices=notices, losses=account.losses, stopped=stopped, lines=lines
+    )
+
+
+def _rank(notice: str) -> int:
+    return next((at for at, mark in enumerate(_URGENT) if mark in notice), len(_URGENT))
 
 
 def _check(toml: str, account: Account) -> None:

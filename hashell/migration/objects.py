@@ -7,7 +7,7 @@ from collections.abc import Mapping
 import msgspec
 
 from hashell.migration.findings import Findings
-from hashell.migration.heartbeat.primitives import Names, attributes
+from hashell.migration.names import Names, attributes
 from hashelld.cib.document import DEFAULT_SETS, PROPERTY, Properties
 from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId

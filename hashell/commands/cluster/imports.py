@@ -7,6 +7,8 @@ from collections.abc import Iterator
 from pathlib import Path as FilePath
 from typing import Annotated, Final
 
+import msgspec
+
 from hashell.cluster import config_files
 from hashell.cluster.machines import machines_of
 from hashell.commands.cluster.init import Folder, OwnName, PrintOnly
@@ -16,6 +18,7 @@ from hashell.grammar.kinds import Kind, flag, host_candidates, word
 from hashell.grammar.offers import Hint, Past
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
+from hashell.grammar.secrecy import masked
 from hashell.migration.account import without_effect
 from hashell.migration.imported import Imported
 from hashell.migration.sources import KINDS, STOP, Order, convert, kind_of, own_name
@@ -23,6 +26,8 @@ from hashell.outcomes import Candidate, Listing, Message, Outcome
 from hashell.session import Session
 from hashell.settings import HASHELLD, PACEMAKER
 from hashell.views.layout import one_line
+from hashelld.cib.lang.format import format_cib
+from hashelld.cib.lang.lower import read_cib
 from hashelld.model.address import is_address
 from hashelld.model.ids import is_id
 from hashelld.model.wording import listed
@@ -84,9 +89,9 @@ def cluster_import(
     without effect here, or named in a notice with its file and line. If a service, a check or fencing would be lost,
     the import ends with an error; --partial writes the rest.
 
-    With --dry-run everything is printed and nothing is written; this works on any machine. Otherwise the configuration
-    is written beside hashelld.toml, to be loaded once the daemons run. The old cluster's key is not taken over: a new
-    one is made.
+    With --dry-run everything is printed and nothing is written; this works on any machine. Passwords are masked unless
+    you add --show-secrets. Otherwise the configuration is written beside hashelld.toml, to be loaded once the daemons
+    run. The old cluster's key is not taken over: a new one is made.
 
     `cluster import pacemaker` needs no file: it moves the running cluster of this node to hashelld while its resources
     run on (hashell-pacemaker(7)). With --dry-run, it only tells the steps. You can run it again after a failure.
@@ -110,10 +115,17 @@ def cluster_import(
     if made.errors:
         raise Refused("\n".join((*made.errors, *made.notices)))
     if dry_run:
-        return _shown(made, kind, is_partial=partial)
+        return _shown(made if session.options.asks_for_secrets else _masked(made), kind, is_partial=partial)
     if made.losses and not partial:
         raise Refused(NEXT_ERROR.join((*made.losses, f"nothing was written: {_HOW_TO_GO_ON}. --dry-run shows it all")))
     return _written(session, made, machines_of(session).new_folder(dir_), kind)
+
+
+def _masked(made: Imported) -> Imported:
+    """A dry run often ends in a log, so it has stars for passwords also in a pipe."""
+    cib = read_cib(made.configuration)[0]
+    hidden = masked(cib)
+    return made if hidden.objects == cib.objects else msgspec.structs.replace(made, configuration=format_cib(hidden))
 
 
 def _shown(made: Imported, kind: str, *, is_partial: bool) -> Listing:
@@ -146,6 +158,8 @@ def _written(session: Session, made: Imported, out: FilePath, kind: str) -> Mess
     text = f"Wrote {files}.\n" + "".join(
         f"\n{number}. {step}:\n" + "".join(f"     {line}\n" for line in lines) for number, (step, *lines) in steps
     ).rstrip("\n")
+    if made.stopped:
+        text += "\n\nDo not take step 1 before you have solved this:" + "".join(f"\n  {one}" for one in made.stopped)
     data: dict[str, object] = {"config": str(config), **({"configuration": str(crm)} if configuration else {})}
     warnings = (*_losses(made), *made.notices)
     return Message(text=text, data=data | _account(made), warnings=warnings, notes=without_effect(made.lines))

@@ -89,12 +89,21 @@ def _fs(tag: Tag, _around: Surroundings) -> list[Wanted]:
 
 def _clusterfs(tag: Tag, _around: Surroundings) -> list[Wanted]:
     fstype = tag.take("fstype") or "gfs2"
-    advice = "keep Pacemaker with controld and lvmlockd, or move the data to a file system that one node mounts"
     if fstype == "gfs":
-        advice = "no kernel of today reads gfs either: move the data to another file system"
-    text = f"hashelld has no lock manager (DLM), so it cannot mount {fstype}, nor start what needs it; {advice}"
-    tag.entry.notice(f"clusterfs {tag.get('name')}: DOES NOT RUN: {text}")
+        text = "DOES NOT RUN: no current kernel reads gfs: move the data to another file system"
+    elif is_unlocked(tag):
+        text = "with lock_nolock, it is mounted only on the node of its service"
+    elif fstype == "gfs2":
+        text = "DOES NOT RUN: hashelld has no lock manager (DLM) for gfs2"
+    else:
+        text = f"check that {fstype} can be mounted on several nodes at once without a lock manager (DLM)"
+    tag.entry.notice(f"clusterfs {tag.get('name')}: {text}")
     return _mount(tag, tag.take("device"), fstype, tag.take("options"))
+
+
+def is_unlocked(tag: Tag) -> bool:
+    """Is this a cluster file system without locking? To mount it on two nodes would destroy it."""
+    return "lockproto=lock_nolock" in tag.get("options").split(",")
 
 
 def _netfs(tag: Tag, _around: Surroundings) -> list[Wanted]:
@@ -243,9 +252,8 @@ def _with_same_names(tag: Tag, _around: Surroundings) -> list[Wanted]:
 
 
 def _drbd(tag: Tag, _around: Surroundings) -> list[Wanted]:
-    tag.entry.notice(
-        f"drbd {tag.get('name')} becomes a promotable clone of ocf:linbit:drbd; never start lsb:drbd beside it"
-    )
+    text = "disable the drbd service, and ban the clone from nodes that do not have the disk"
+    tag.entry.notice(f"drbd {tag.get('name')} becomes a promotable clone of ocf:linbit:drbd: {text}")
     return [Wanted(tag.take("name") or "drbd", Agent("ocf", "linbit", "drbd"), {"drbd_resource": tag.take("resource")})]
 
 

@@ -9,8 +9,8 @@ from hashell.migration.account import Account
 from hashell.migration.cman.fencing import fencing_of
 from hashell.migration.cman.quorum_disk import read_disk
 from hashell.migration.cman.services import services_of
-from hashell.migration.heartbeat.primitives import Names
 from hashell.migration.membership import Membership, Peer, keep_port, keep_token, settle_votes
+from hashell.migration.names import Names
 from hashell.migration.reasons import LOGS, NEW_KEY, TOTEM_TUNING, TUNING, UNICAST
 from hashell.migration.tags import Tag, read_tags
 from hashelld.cib.document import Cib, Object
@@ -21,7 +21,7 @@ from hashelld.model.node import Node
 
 
 _TOKEN_MS: Final = 10_000
-"""The default of cman."""
+"""The default that cman(5) gives."""
 _MARKS: Final = "hashelld has its own marks for the cluster and its versions"
 _LOCKS: Final = "hashelld has no lock manager"
 _WITHOUT_EFFECT: Final = {

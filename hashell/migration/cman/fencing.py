@@ -10,7 +10,7 @@ import msgspec
 
 from hashell.migration import objects
 from hashell.migration.account import Account
-from hashell.migration.heartbeat.primitives import Names
+from hashell.migration.names import Names
 from hashell.migration.tags import Tag
 from hashelld.cib.document import Object
 from hashelld.model.administration import FencingLevel, Topology
@@ -35,7 +35,7 @@ _OURS: Final = frozenset({"name", "agent", "nodename", *_ACTIONS})
 """Attributes that are not parameters, or that the cluster sets itself."""
 _BY_HAND, _PACEMAKER = "fence_manual", "fence_pcmk"
 _NO_COUNTERPART: Final = {
-    _BY_HAND: "nobody fences by hand: confirm that a lost node is off with hashell node fence NODE --confirm",
+    _BY_HAND: "in place of fence_ack_manual, confirm that a lost node is off with hashell node fence NODE --confirm",
     _PACEMAKER: "Pacemaker was fencing here: its CIB has the devices and the resources. Save it with cibadmin -Q >"
     " cib.xml, and load it with hashell configure load replace cib.xml",
 }

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from hashell.migration.heartbeat.primitives import Names
 from hashell.migration.membership import PINGS, Disk, Membership, pinged_by
+from hashell.migration.names import Names
 from hashell.migration.reasons import LOGS
 from hashell.migration.tags import Tag
 from hashelld.config.quorum_disk import TKO_MAX, TKO_MIN

@@ -10,11 +10,11 @@ import msgspec
 
 from hashell.migration import objects
 from hashell.migration.account import Account
-from hashell.migration.cman.agents import NFS_SERVER, Surroundings, Wanted, wanted_for
+from hashell.migration.cman.agents import NFS_SERVER, Surroundings, Wanted, is_unlocked, wanted_for
 from hashell.migration.cman.domains import NEVER, Domain, domain_of, ignore_unused
 from hashell.migration.cman.operations import operations_of
 from hashell.migration.cman.trees import Member, Service, Trees
-from hashell.migration.heartbeat.primitives import Names, attributes
+from hashell.migration.names import Names, attributes
 from hashell.migration.reasons import LOGS
 from hashell.migration.tags import Tag
 from hashelld.cib.document import Object
@@ -114,7 +114,7 @@ class _Writer:
     def _primitive(self, wanted: Wanted, tag: Tag | None, service: Service) -> Primitive:
         params = tuple((key, value) for key, value in wanted.params.items() if value)
         first = self._first_users.setdefault((wanted.agent, params), service)
-        if first is not service and tag is not None and tag.name != "clusterfs":
+        if first is not service and tag is not None and (tag.name != "clusterfs" or is_unlocked(tag)):
             text = f"{first.name} has it, too; each service gets its own resource. If both can run on one node, a stop"
             self._account.notice(tag.entry.where, f"{tag.name} {wanted.name}: {text} of one hits both: use a clone")
         stays_stopped = service.tag.get("recovery") in ("disable", "restart-disable")
@@ -279,9 +279,8 @@ class _Writer:
 
 def _is_clone(part: _Part, parts: list[_Part]) -> bool:
     """DRBD always is. A cluster file system is, unless it needs something that runs on one node."""
-    before = parts[: parts.index(part)]
-    is_first = all(one.member.tag.name == "clusterfs" for one in before)
-    return part.member.tag.name == "drbd" or (part.member.tag.name == "clusterfs" and is_first)
+    tags = [one.member.tag for one in parts[: parts.index(part) + 1]]
+    return part.member.tag.name == "drbd" or all(tag.name == "clusterfs" and not is_unlocked(tag) for tag in tags)
 
 
 def _subtree_of(member: Member) -> Tag | None:

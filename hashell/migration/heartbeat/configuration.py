@@ -12,7 +12,8 @@ from hashell.migration.heartbeat.haresources import HARESOURCES, GroupLine
 from hashell.migration.heartbeat.instances import Instance
 from hashell.migration.heartbeat.lexer import HA_CF
 from hashell.migration.heartbeat.parameters import STONITH_PARAMETERS, TESTING_DEVICES
-from hashell.migration.heartbeat.primitives import Names, Pairs, attributes, operation, primitive_of
+from hashell.migration.heartbeat.primitives import operation, primitive_of
+from hashell.migration.names import Names, Pairs, attributes
 from hashelld.cib.document import DEFAULT_SETS, PROPERTY, RSC_DEFAULTS, Cib, Object, Properties
 from hashelld.cib.lang.format import format_cib
 from hashelld.model.constraint import Location, Order

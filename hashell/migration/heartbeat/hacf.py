@@ -341,7 +341,8 @@ def _watchdog(reading: _Reading) -> str:
     last = reading.last("watchdog")
     if last is None:
         return ""
-    reading.notice(last[1], f"{last[0]} resets a node whose daemon hangs, as before, but only after twice deadtime")
+    text = f"{last[0]} resets a node whose daemon hangs, as before, but only after twice deadtime"
+    reading.notice(last[1], f"{text}. hashelld needs this device: if there is none, load softdog at boot")
     return last[0]
 
 

@@ -12,23 +12,16 @@ from hashell.migration.findings import Findings
 from hashell.migration.heartbeat.haresources import Word
 from hashell.migration.heartbeat.instances import Instance, path_of
 from hashell.migration.heartbeat.parameters import ADDRESS_SCRIPTS, SLOW, TWINS
+from hashell.migration.names import Names, Pairs, attributes
 from hashelld.model.ids import ResourceId
-from hashelld.model.resource import Agent, AttributeSet, NvPair, Operation, Primitive
+from hashelld.model.resource import Agent, NvPair, Operation, Primitive
 
 
 _LOOKS_LIKE_ADDRESS: Final = re.compile(r"(?:\d[^./]*\.){3}\d[^./]*(?:/|\Z)")
-_NOT_IN_IDS: Final = re.compile(r"[^A-Za-z0-9_.-]")
 _LABEL_LENGTH_MAX: Final = 15
 """The kernel's limit for `eth0:0`."""
 _QUICK_TIMEOUT: Final = "20s"
 _SLOW_TIMEOUT: Final = "60s"
-
-Pairs = tuple[tuple[str, str], ...]
-
-
-def attributes(pairs: Pairs) -> tuple[AttributeSet, ...]:
-    """An attribute set with these pairs; empty if there are none."""
-    return (AttributeSet(tuple(NvPair(name, value) for name, value in pairs)),) if pairs else ()
 
 
 def operation(name: str, interval: str, timeout: str) -> Operation:
@@ -44,33 +37,6 @@ def resource(name: str, agent: Agent, params: Pairs = (), timeout: str = _QUICK_
         operation("monitor", "10s", timeout),
     )
     return Primitive(id=ResourceId(name), agent=agent, params=attributes(params), operations=operations)
-
-
-class Names:
-    """Creates unique ids: the second httpd becomes httpd-2. Also numbers the aliases of interfaces."""
-
-    __slots__ = ("_aliases", "_taken")
-
-    def __init__(self) -> None:
-        self._taken: set[str] = set()
-        self._aliases: list[tuple[str, int]] = []
-
-    def new(self, wanted: str) -> str:
-        """Turn a name into a valid id. If the id is taken, a number is appended."""
-        clean = _NOT_IN_IDS.sub("-", wanted)
-        base = clean if clean[:1].isalpha() or clean[:1] == "_" else f"r-{clean}"
-        name, number = base, 2
-        while name in self._taken:
-            name, number = f"{base}-{number}", number + 1
-        self._taken.add(name)
-        return name
-
-    def new_alias(self, interface: str) -> int:
-        """The first free number on an interface, or on any if its name is empty: all groups may run on one node."""
-        used = {number for other, number in self._aliases if not interface or other in ("", interface)}
-        number = min(set(range(len(used) + 1)) - used)
-        self._aliases.append((interface, number))
-        return number
 
 
 def primitive_of(

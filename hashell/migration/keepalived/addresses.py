@@ -14,6 +14,8 @@ from hashell.migration.keepalived.syntax import Statement
 
 ADDRESS, ROUTE = "IPaddr2", "Route"
 _NO_TRACK: Final = "no_track"
+_DEFAULTS: Final = ("default", "default6")
+_EVERYWHERE: Final = (*_DEFAULTS, "0.0.0.0/0", "::/0")
 _ROUTE_WORDS: Final = {
     "src": "source",
     "to": "destination",
@@ -106,7 +108,7 @@ def route_of(line: Statement, below: Mapping[str, str]) -> Member | None:
         if word in _ROUTE_WORDS and words:
             value = words.pop(0)
             params[_ROUTE_WORDS[word]] = below.get(value, value)
-        elif "destination" not in params and (word == "default" or word[:1].isdigit() or ":" in word):
+        elif "destination" not in params and (word in _DEFAULTS or word[:1].isdigit() or ":" in word):
             params["destination"] = word
         else:
             line.entry.notice(f"{what} is left out: the agent Route has no counterpart of '{word}'")
@@ -114,8 +116,18 @@ def route_of(line: Statement, below: Mapping[str, str]) -> Member | None:
     if "destination" not in params or not params.keys() & {"gateway", "device"}:
         line.entry.notice(f"{what} is left out: a route needs a destination, and a gateway or a device")
         return None
-    line.entry.notice("the route becomes a resource behind the addresses")
+    is_main = params["destination"] in _EVERYWHERE and "table" not in params
+    clash = "; it cannot start beside a default route of the system with the same metric" if is_main else ""
+    line.entry.notice(f"the route becomes a resource that starts after the addresses{clash}")
     link = "" if _NO_TRACK in line.words else params.get("device", "")
     name = f"route-{params['destination'].partition('/')[0]}"
     ordered = {key: params[key] for key in _ROUTE_WORDS.values() if key in params}
-    return Member(agent=ROUTE, name=name, params=ordered, entry=line.entry, link=link)
+    return Member(agent=ROUTE, name=name, params=_with_family(ordered), entry=line.entry, link=link)
+
+
+def _with_family(params: dict[str, str]) -> dict[str, str]:
+    """The agent takes the address family from the destination, and `default` has none."""
+    if params["destination"] not in _DEFAULTS:
+        return params
+    is_six = params["destination"] == "default6" or ":" in params.get("gateway", params.get("source", ""))
+    return params | ({"destination": "::/0"} if is_six else {"family": "ip4"})

@@ -9,12 +9,12 @@ from typing import Final
 import msgspec
 
 from hashell.migration import objects
-from hashell.migration.heartbeat.primitives import Names, attributes
 from hashell.migration.keepalived.checks import Check, Kind, Track, seconds
 from hashell.migration.keepalived.priorities import points
 from hashell.migration.keepalived.routers import GROUP, Router, Scripts
 from hashell.migration.keepalived.scores import NEVER, TIE, UNAME, Scores
 from hashell.migration.keepalived.services import Service, first_of, members_of
+from hashell.migration.names import Names, attributes
 from hashelld.cib.document import Object
 from hashelld.model.constraint import Colocation, Order
 from hashelld.model.duration import format_duration

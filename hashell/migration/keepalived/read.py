@@ -37,7 +37,7 @@ def read_keepalived(
     if len(nodes) == 1:
         account.missing(source, "the file does not name the other nodes: add NAME=ADDRESS for each node")
     if not any(top.all("vrrp_instance") for top in files.values()):
-        account.error(source, "there is no vrrp_instance in this file, so there is nothing to take over")
+        _refuse_empty(files[own], account)
     found = Membership(source=source, peers=_peers(files, nodes, given), two_node=len(nodes) == 2)
     addresses = {peer.name: next(iter(peer.addresses), "") for peer in found.peers}
     services = services_of({node: routers_of(top, addresses[node]) for node, top in files.items()}, nodes)
@@ -46,14 +46,23 @@ def read_keepalived(
         account_for_the_rest(top)
         tell_of_meddling(top)
     if len(nodes) > 1:
-        account.notice(source, f"VRRP has no quorum, but a cluster has: {_quorum(len(nodes))} (hashelld-quorum(7))")
+        account.notice(source, f"unlike VRRP, the cluster has a quorum: {_quorum(len(nodes))} (hashelld-quorum(7))")
     return found, format_cib(Cib((*made, objects.without_fencing(source, account))))
+
+
+def _refuse_empty(top: Statement, account: Account) -> None:
+    for block in top.inner:
+        for line in (line for line in block.walk() if line.key == "vrrp_instance"):
+            text = f"vrrp_instance {line.value} is inside {block.key} at {block.entry.where}"
+            account.error(line.entry.where, f"{text}: close that block with a brace on a line of its own")
+    if not account.errors:
+        account.error(top.entry.where, "there is no vrrp_instance in this file, so there is nothing to take over")
 
 
 def _quorum(count: int) -> str:
     if count == 2:
         return "a node goes on when the other is lost; one that starts waits for the other, unless it ran alone before"
-    return f"the addresses are only up while {count // 2 + 1} of the {count} nodes are"
+    return f"the addresses are only up while {count // 2 + 1} of the {count} nodes are online"
 
 
 def _peers(files: Mapping[str, Statement], nodes: Sequence[str], given: Addresses) -> list[Peer]:

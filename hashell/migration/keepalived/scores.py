@@ -16,10 +16,10 @@ from typing import Final
 import msgspec
 
 from hashell.migration import objects
-from hashell.migration.heartbeat.primitives import Names
 from hashell.migration.keepalived.checks import Kind, Track
 from hashell.migration.keepalived.priorities import Views, can_tie, challengers, excesses, points, ranks, weighted
 from hashell.migration.keepalived.routers import OWNER
+from hashell.migration.names import Names
 from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, ResourceId
 from hashelld.model.rule import AttributeTest, Condition, Rule

@@ -39,6 +39,10 @@ def services_of(routers: Mapping[str, list[Router]], nodes: Sequence[str]) -> li
     for service in services:
         if unknown:
             _guess(service, unknown)
+        elif lacking := [node for node in nodes if node not in service]:
+            first = first_of(service)
+            text = f"it can never move to {listed(lacking)}, whose file does not have it; the same holds in keepalived"
+            first.entry.notice(f"{first.entry.word} {first.name}: {text}")
         _warn_of_weights(service)
     return [service for service in services if _does_something(service)]
 

@@ -148,6 +148,8 @@ def parse(lines: Iterable[Line], name: str, account: Account) -> Statement:
                 blocks.pop()
             else:
                 account.enter("}", line.where).notice("it closes no block: look whether the one before ends too early")
+    for block in [one for one in blocks if one is not top][:1]:
+        account.notice(block.entry.where, f"{block.key}: a closing brace is missing, so the rest of the file is inside")
     return top
 
 
@@ -160,9 +162,9 @@ def _pieces(text: str) -> Iterator[str]:
             yield from filter(None, (before, token[2]))
             begun = token.end()
         elif not before and _TAKES_THE_REST.fullmatch(token[0]):
-            rest = re.sub(r"(\s+\})+$", "", text[begun:])
+            rest = re.sub(r'((\s+|(?<="))\})+$', "", text[begun:])
             yield rest.strip()
-            yield from text[begun + len(rest) :].split()
+            yield from re.findall(r"\}", text[begun + len(rest) :])
             return
     yield from filter(None, (text[begun:].strip(),))
 

@@ -7,14 +7,15 @@ from typing import Final
 
 from hashell.migration.account import Fate
 from hashell.migration.keepalived.checks import Kind
+from hashell.migration.keepalived.scripts import NOTIFIES
 from hashell.migration.keepalived.syntax import Statement
 
 
 _MAIL: Final = "the cluster sends no mail; for that, add an alert with a mail program, or the resource MailTo"
 _ON_INTERFACE: Final = (
-    "the address stands on the interface itself, so clients see another hardware address after a move"
+    "the address is added to the interface itself, so clients see another hardware address after a move"
 )
-_OF_SYSTEM: Final = "this belongs into the network configuration of the system"
+_OF_SYSTEM: Final = "this belongs in the network configuration of the system"
 _BALANCING: Final = (
     "load balancing is not taken over, and ends with keepalived. To keep it, do not disable keepalived:"
     " restart it with -C and a file of these blocks alone"
@@ -51,20 +52,22 @@ _NOTICES: Final = {
     "there is no SNMP or D-Bus here: use hashell check": "enable_(snmp\\w*|traps|dbus)|snmp_\\w+|dbus_\\w+",
     "the node accepts packets for the address; use a firewall to drop them": "no_accept",
     "a node takes part as soon as it has joined the cluster": "vrrp_startup_delay",
-    "BFD is not spoken here": "bfd_instance",
+    "hashelld has no BFD": "bfd_instance",
 }
 _SERVING: Final = ("vrrp_instance", "virtual_ipaddress", "virtual_ipaddress_excluded")
-_TRACKING: Final = tuple(kind.value for kind in Kind)
+_PROTECTING: Final = (*(kind.value for kind in Kind), *NOTIFIES)
 
 
 def account_for_the_rest(top: Statement) -> None:
     """Mark what the importer has not read. The account itself names the words that are not known here either."""
     _lose_unread(top, _SERVING)  # First: a block that is not closed may have swallowed them.
+    for block in top.all("vrrp_instance", "vrrp_sync_group"):
+        _lose_unread(block, _PROTECTING)
     for block in (top, *top.all("global_defs", "vrrp_instance", "vrrp_sync_group")):
         for line in block.inner:
             if line.entry.fate is Fate.UNREAD:
                 _mark(line)
-    _lose_unread(top, _TRACKING)
+    _lose_unread(top, _PROTECTING)
 
 
 def _lose_unread(top: Statement, keys: tuple[str, ...]) -> None:
@@ -75,9 +78,7 @@ def _lose_unread(top: Statement, keys: tuple[str, ...]) -> None:
 
 def _mark(line: Statement) -> None:
     if line.key == "track_bfd":
-        line.entry.lose(
-            "BFD is not spoken here, so this check is lost; a vrrp_script that pings the peer can replace it"
-        )
+        line.entry.lose("hashelld has no BFD, so this check is lost; a vrrp_script that pings the peer can replace it")
     for reason, words in _NO_EFFECT.items():
         if re.fullmatch(words, line.key):
             line.entry.ignore(reason, whole=True)

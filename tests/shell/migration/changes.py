@@ -38,6 +38,7 @@ _ALTERNATIVES = (
     ("qemu", "xen"),
     ("reboot", "off"),
     ("after", "before"),
+    ("start", "stop"),
     ("MASTER", "BACKUP"),
 )
 _WORD = re.compile(r"[^\s{}\\]+")
@@ -73,7 +74,7 @@ class Trial:
             (folder / name).parent.mkdir(parents=True, exist_ok=True)
             (folder / name).touch(0o600)
             (folder / name).write_text(text)
-        self._order = _order((sample / _WORDS).read_text().split(), folder)
+        self._order = order_of((sample / _WORDS).read_text().split(), folder)
         self.original = importer(kind, self._order)
 
     def complaints(self) -> Iterator[str]:
@@ -140,7 +141,8 @@ class Trial:
             start += len(line)
 
 
-def _order(words: list[str], folder: Path) -> Order:
+def order_of(words: list[str], folder: Path) -> Order:
+    """The order for the words of a command line, whose files are in this folder."""
     given = [word.partition("=") for word in words if "=" in word]
     addresses = {name: tuple(value.split(",")) for name, _, value in given if is_address(value.partition(",")[0])}
     files = {name: str(folder / value) for name, _, value in given if (folder / value).is_file()}

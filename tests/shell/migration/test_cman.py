@@ -68,8 +68,8 @@ def test_a_disabled_service_stays_stopped_after_a_failure(tmp_path: Path):
 
 
 def test_services_that_exclude_or_need_others(tmp_path: Path):
-    rm = """<service name="a"><ip address="10.0.0.1"/></service>
-    <service name="b" exclusive="1" depend="service:a" depend_mode="soft"><ip address="10.0.0.2"/></service>"""
+    rm = """<service name="a"><ip address="10.0.0.11"/></service>
+    <service name="b" exclusive="1" depend="service:a" depend_mode="soft"><ip address="10.0.0.12"/></service>"""
     made = cluster(tmp_path, rm)
     assert "colocation b-without-a -inf: b a" in made.text
     assert "order a-before-b a b symmetrical=false" in made.text
@@ -94,7 +94,7 @@ def test_several_methods_become_levels(tmp_path: Path):
 
 
 def test_what_cannot_be_taken_over_is_named(tmp_path: Path):
-    rm = """<service name="s" domain="none"><ip address="10.0.0.1"/><ip ref="10.9.9.9"/>
+    rm = """<service name="s" domain="none"><ip address="10.0.0.11"/><ip ref="10.9.9.9"/>
     <script name="y" file="/opt/y"/></service>"""
     notices = cluster(tmp_path, rm).notices
     for part in ("no failoverdomain 'none'", "no ip '10.9.9.9'", "script /opt/y"):

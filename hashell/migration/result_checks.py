@@ -1,0 +1,61 @@
+"""Checks of the configuration that an import has made, whichever cluster it comes from."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Final
+
+from hashell.migration.account import Account
+from hashelld.cib.document import Cib
+from hashelld.cib.lang.diagnostic import errors
+from hashelld.cib.lang.lower import read_cib
+from hashelld.cib.resources import containers_of
+from hashelld.cib.unsupported import obstacles
+from hashelld.cib.verify.configuration import verify
+from hashelld.model.constraint import Colocation, Order
+from hashelld.model.resource import Primitive, value_of
+from hashelld.model.score import INFINITY, parse_score
+from hashelld.model.wording import listed
+
+
+DOES_NOT_RUN: Final = "DOES NOT RUN"
+_WHERE: Final = "the new configuration"
+
+
+def check_result(configuration: str, addresses: Mapping[str, tuple[str, ...]], account: Account) -> tuple[str, ...]:
+    """Enter what cannot work as lost. Returns a sentence for each resource that hashelld never runs."""
+    cib, found = read_cib(configuration)
+    for error in errors(found) or errors(verify(cib)):
+        account.loss(_WHERE, f"it cannot be loaded: {error.message}")
+    for one in cib.resources:
+        is_address = isinstance(one, Primitive) and one.agent is not None and one.agent.type in {"IPaddr", "IPaddr2"}
+        address = value_of(one.params, "ip") if is_address else None
+        for node in (node for node, links in addresses.items() if address in links):
+            text = f"{one.id} would take {node}'s own address away when it moves, and so cut that node off"
+            account.loss(_WHERE, f"{text}. Give the node another one: {node}=ADDRESS")
+    return tuple(
+        f"{DOES_NOT_RUN}: {listed(_needing(cib, name))} will stay stopped because of {name}: {reason}"
+        for name, reason in obstacles(cib).items()
+    )
+
+
+def _needing(cib: Cib, name: str) -> list[str]:
+    """The outermost resources that have this one inside, or cannot start without it."""
+
+    def outermost(resource: str) -> str:
+        return (resource, *containers_of(cib, resource))[-1]
+
+    needs = [(outermost(user), outermost(needed)) for user, needed in _needs(cib)]
+    found = [outermost(name)]
+    for stopped in found:  # The list grows.
+        found += dict.fromkeys(user for user, needed in needs if needed == stopped and user not in found)
+    return found
+
+
+def _needs(cib: Cib) -> Iterator[tuple[str, str]]:
+    """Each resource with one that it needs, by a mandatory constraint between the two."""
+    for one in cib.objects:
+        if isinstance(one, Order) and one.first and one.then and one.kind in {None, "Mandatory"}:
+            yield one.then, one.first
+        elif isinstance(one, Colocation) and parse_score(one.score or "") == INFINITY:
+            yield one.resource or "", one.with_resource or ""
