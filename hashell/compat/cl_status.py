@@ -23,6 +23,7 @@ OPTIONS: Final = Known(
         "": Command(words=ANY),
     },
     usual="",
+    harmless={"verbose": "there is no more to tell"},
     not_offered={
         "listhblinks hblinkstatus": "use hashell cluster links",
         "clientstatus": "use hashell node show",

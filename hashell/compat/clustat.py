@@ -23,11 +23,11 @@ OPTIONS: Final = Known(
     valued={"member": "-m", "service": "-s"},
     commands={
         "": Command(("member", "service", "long")),
-        "xml": Command(("member", "service"), {"long": NOT_READ}),
+        "xml": Command(("member", "service")),
         **dict.fromkeys(("own", "quorum"), Command()),
     },
     usual="",
-    harmless={"fast": "every answer comes from this node"},
+    harmless={"long": NOT_READ, "fast": "every answer comes from this node"},
     not_offered={"-i": "use hashell mon, or watch clustat"},
 )
 USAGE: Final = """usage: clustat [-I] [-l] [-m MEMBER] [-Q] [-s SERVICE] [-v] [-x]

@@ -35,11 +35,12 @@ OPTIONS: Final = Known(
     flags={"l": "-l", "S": "-S", "u": "-u", "version": "-v", "quiet": "-q", "domain": "-F", HELP: "-h -? --help"},
     valued={**{letter: f"-{letter}" for letter in _ACTIONS}, "member": "-m -n"},
     commands={
-        "e": Command(("member", "quiet"), {"domain": "the constraints always choose the node"}),
+        "e": Command(("member", "quiet")),
         **dict.fromkeys(_MOVES, Command(("member", "quiet"))),
         **dict.fromkeys("dsRZU", Command(("quiet",), {"member": "it only names the member that gets the request"})),
         **dict.fromkeys("luS", Command(("quiet",))),
     },
+    harmless={"domain": "the constraints always choose the node"},
     not_offered={"-c": "use hashell resource cleanup"},
 )
 USAGE: Final = """usage: clusvcadm -e SERVICE [-m MEMBER]    start it, on this member

@@ -11,7 +11,7 @@ from hashell.compat.members import Member, cman_members
 from hashell.compat.run import ERROR, Answer
 from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
-from hashelld.agents.shims.options import ANY, HELP, NO_LOG, Command, Known, Options, OptionsRefused
+from hashelld.agents.shims.options import ANY, HELP, NO_LOG, NOT_READ, Command, Known, Options, OptionsRefused
 
 
 OPTIONS: Final = Known(
@@ -21,12 +21,13 @@ OPTIONS: Final = Known(
         "status": Command(),
         "nodes": Command(("node", "format")),
         "version": Command(),
-        "wait": Command(("quorate", "timeout"), {"waits": "the command waits anyway"}),
+        "wait": Command(("quorate", "timeout")),
         "release": Command(),
         "": Command(words=ANY),
     },
     usual="",
-    harmless={"debug": NO_LOG},
+    harmless={"debug": NO_LOG, "waits": "only wait has to wait, and does"}
+    | dict.fromkeys(("quorate", "timeout"), NOT_READ),
     not_offered={
         "join -c -m -p -N -k -C -X -P -A -2": "use hashell cluster start",
         "leave": "use hashell cluster stop, or hashell cluster remove NODE if it is gone for good",

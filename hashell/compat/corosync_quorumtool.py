@@ -14,11 +14,15 @@ from hashell.session import Session
 from hashelld.agents.shims.options import HELP, VERSION, Command, Known, Options, OptionsRefused
 
 
+_FORM: Final = ("parsable", "addresses", "all", "hexadecimal", "order")
 OPTIONS: Final = Known(
     flags={"status": "-s", "list": "-l", "parsable": "-p", HELP: "-h --help", "addresses": "-i", "all": "-a"}
     | {"hexadecimal": "-H", VERSION: "-V"},
     valued={"order": "-o"},
-    commands=dict.fromkeys(("", "status", "list"), Command(("parsable", "addresses", "all", "hexadecimal", "order"))),
+    commands={
+        **dict.fromkeys(("", "list"), Command(_FORM)),
+        "status": Command(_FORM, {"list": "the status ends with the list"}),
+    },
     usual="",
     not_offered={
         "-m": "use hashell mon",

@@ -60,6 +60,8 @@ def _is_meant(session: Session, service: Service, part: str, own: NodeId, *, is_
 def _other(session: Session, program: str) -> NodeId:
     nodes = [one for one in members(session) if one.name != session.status().quorum.arbiter]
     others = [one for one in nodes if not one.is_local]
+    if len(others) == len(nodes):
+        raise Refused(f"{program} must run on a node of a running cluster: use hashell resource move.")
     if len(others) != 1:
         raise Refused(f"{program} is for two nodes, and this cluster has {len(nodes)}: use hashell resource move.")
     if not others[0].runs_services:

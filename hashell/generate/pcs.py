@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from hashell.compat.pcs.options import EVERYWHERE, HARMLESS
+from hashell.compat.pcs.options import EVERYWHERE, HARMLESS, WHEN_PRINTING, only_prints
 from hashell.compat.pcs.table import rows
 from hashell.generate.markdown import code, example, page, table
 
@@ -73,7 +73,9 @@ def _where(option: str) -> str:
     """The commands that ignore an option."""
     if option in EVERYWHERE:
         return "Each command that does not show it"
-    return ", ".join(code(row.path) for row in rows() if option in row.ignored)
+    is_usual = option in WHEN_PRINTING
+    named = [code(row.path) for row in rows() if option in row.ignored and not (is_usual and only_prints(row))]
+    return ", ".join(("Lists and states that do not show it", *named) if is_usual else named)
 
 
 def pcs_page() -> str:

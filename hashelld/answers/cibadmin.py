@@ -26,17 +26,18 @@ CIBADMIN: Final = Known(
     valued={"text": "--xml-text -X", "file": "--xml-file -x", "scope": "--scope -o", "xpath": "--xpath -A"}
     | {"timeout": "--timeout -t", "node": "--node -N"},
     commands={
-        "query": Command(("scope", "xpath", "no-children", "path")),
+        "query": Command(("scope", "xpath", "no-children", "path"), dict.fromkeys(_INPUT, NOT_READ)),
         "empty": Command(words=1),
         "create": Command((*_INPUT, "scope", "force")),
         "modify": Command((*_INPUT, "scope", "xpath", "may-create", "force")),
-        "replace": Command((*_INPUT, "scope", "xpath", "force"), {"may-create": NOT_READ}),
+        "replace": Command((*_INPUT, "scope", "xpath", "force")),
         "patch": Command((*_INPUT, "force"), {"scope": "a patch names its places"}),
         **dict.fromkeys(("delete", "delete-all"), Command((*_INPUT, "scope", "xpath"))),
     },
     harmless=VERBOSE
     | dict.fromkeys(("local", "node"), "all nodes have the same configuration")
     | dict.fromkeys(("no-children", "path"), SILENT)
+    | {"may-create": NOT_READ}
     | {"sync": "every call waits", "force": "nothing asks for it", "timeout": "every call has a limit"},
     not_offered={
         "--user -U --show-access -S": "run the command as that user",

@@ -36,9 +36,11 @@ MON: Final = Known(
     | {"resource": "--resource", "title": "--html-title", "stylesheet": "--html-stylesheet"},
     maybe={"fencing": "--fence-history -m", "bans": "--neg-locations -L"},
     commands={
-        "once": Command((*_FORM, *_DISPLAY), {"interval": "the state is printed once; hashell mon follows it"}),
+        "once": Command(
+            (*_FORM, *_DISPLAY), {"interval": "the state is printed once; hashell mon follows it", "pid": NOT_READ}
+        ),
         "daemonize": Command((*_FORM, *_DISPLAY, "interval", "pid")),
-        "simple": Command(("output",), dict.fromkeys(("once", "interval", *_DISPLAY), NOT_READ)),
+        "simple": Command(("output",), dict.fromkeys(("once", "interval", "pid", *_DISPLAY), NOT_READ)),
     },
     usual="once",
     harmless=VERBOSE | {"quiet": NO_LOG, "plain": "there is no full screen", "fancy": "the text always has this form"},

@@ -8,6 +8,7 @@ from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.run import NOT_CONNECTED, Answer, ToolFailed
 from hashelld.agents.shims.declared import VERBOSE, WITH_H
 from hashelld.agents.shims.options import (
+    NOT_READ,
     Command,
     Known,
     Options,
@@ -20,7 +21,7 @@ OPTIONS: Final = Known(
     valued={"status": "--status -S", "timeout": "--timeout -t"},
     maybe={"nodes": "--nodes -N"},
     commands={"status": Command(("quiet",)), "dc": Command(("quiet",)), "nodes": Command(("quiet", "shell"))},
-    harmless=VERBOSE | {"timeout": "this node answers at once, also for the others"},
+    harmless=VERBOSE | {"shell": NOT_READ, "timeout": "this node answers at once, also for the others"},
     not_offered={
         "--pacemakerd -P --ipc-name -i": "use --status NODE",
         "--output-as --output-to --text-fancy": "use hashell cluster status --json",

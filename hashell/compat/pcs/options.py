@@ -27,12 +27,14 @@ HARMLESS: Final = {
     "--show-secrets": "Values are shown as they stand in the configuration.",
     "--skip-offline": "It is about files that pcsd copies, and there is no pcsd.",
     "--to": "A report has the whole history, and the newest part of the log.",
-    "--wait": "The command waits by itself.",
+    "--wait": "The command waits by itself, or changes nothing.",
     "--yes": "The command does not ask.",
 }
 """Why an option may be ignored. A row names it in parentheses; those of `EVERYWHERE` need not be named."""
-EVERYWHERE: Final = frozenset({"--debug", "--force", "--request-timeout", "--skip-offline", "--yes"})
+EVERYWHERE: Final = frozenset({"--debug", "--force", "--full", "--request-timeout", "--skip-offline", "--yes"})
 """Harmless in each command that does not carry them out. Scripts add them to many lines."""
+WHEN_PRINTING: Final = frozenset({"--all", "--wait"})
+"""Also harmless in the lists and states of `only_prints`."""
 _SETTING: Final = re.compile(r"([A-Za-z][\w-]*)=")
 _ANY_SETTING: Final = ("NAME=", "EXPRESSION", "[=SCORE]")
 """With one of these in its arguments, the command itself tells which NAME=VALUE words it takes."""
@@ -40,7 +42,14 @@ _ANY_SETTING: Final = ("NAME=", "EXPRESSION", "[=SCORE]")
 
 def harmless(row: Row) -> frozenset[str]:
     """The options that the command ignores."""
-    return (EVERYWHERE - row.carried_out) | row.ignored
+    also = WHEN_PRINTING if only_prints(row) else frozenset()
+    return ((EVERYWHERE | also) - row.carried_out) | row.ignored
+
+
+def only_prints(row: Row) -> bool:
+    """Does the command neither change anything nor answer a question that waiting could decide?"""
+    is_asking = row.path.startswith(("status wait", "status query"))
+    return row.function.startswith("reading.") and "--wait" not in row.carried_out and not is_asking
 
 
 def admitted(row: Row, words: tuple[str, ...], options: Mapping[str, str]) -> dict[str, str]:

@@ -11,6 +11,7 @@ from typing import Final, cast
 from msgspec.structs import replace
 
 from hashell.compat.pacemaker.cluster import LiveCluster
+from hashell.compat.pcs.as_values import as_values
 from hashell.compat.pcs.job import Asking, Changed, Function, Job, Own, Shown
 from hashell.compat.pcs.line import WAIT, Line, parse
 from hashell.compat.pcs.new_file import existing
@@ -112,7 +113,8 @@ def _done(session: Session, row: Row, line: Line) -> Outcome:
     outcome: Outcome = Message(text="")
     while function is not None:
         job = _job(session, row, line)
-        reply, function = function(job), None
+        values = as_values(row.function, job) if session.options.json else None
+        reply, function = values or function(job), None
         match reply:
             case Shown():
                 outcome = _listing(reply)

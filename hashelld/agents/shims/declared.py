@@ -17,7 +17,8 @@ VERBOSE: Final = {"verbose": NO_LOG}
 BY_NAME: Final = "an attribute is found by its name"
 
 _ONLY_TEXT: Final = {"--output-as --output-to --text-fancy": "this program prints text; redirect it if you want a file"}
-_CHANGE: Final = {"quiet": SILENT, "default": NOT_READ}
+_NO_QUERY: Final = {"query": "a line with a change is no query"}
+_CHANGE: Final = _NO_QUERY | {"quiet": SILENT, "default": NOT_READ}
 _WHERE: Final = ("name", "promotion", "node", "lifetime", "type", "set", "utilization")
 ATTRIBUTE_FLAGS: Final = {
     "query": "--query -G --get-value",
@@ -64,6 +65,8 @@ MASTER: Final = replace(
 
 _OWN_DELAY: Final = "each update brings its own delay"
 _NOTHING_TO_SEND: Final = "all nodes have all values already"
+_NOT_ASKED: Final = _NO_QUERY | {"all": NOT_READ}
+"""fence_compute and fence_evacuate send `-Q` with their `-U`."""
 UPDATER: Final = Known(
     flags=WITH_H
     | {"query": "--query -Q", "delete": "--delete -D", "refresh": "--refresh -R", "delay-only": "--update-delay -Y"}
@@ -72,10 +75,10 @@ UPDATER: Final = Known(
     | {"set": "--set -s", "section": "--lifetime -l -S", "node": "--node -N"},
     commands={
         "query": Command(("name", "node", "all"), {"private": NOT_READ, "delay": NOT_READ}),
-        "update": Command(("name", "node", "delay", "private")),
-        "delete": Command(("name", "node"), {"private": NOT_READ, "delay": "the attribute goes at once"}),
+        "update": Command(("name", "node", "delay", "private"), _NOT_ASKED),
+        "delete": Command(("name", "node"), _NOT_ASKED | {"private": NOT_READ, "delay": "the attribute goes at once"}),
         "delay-only": Command((), dict.fromkeys(("name", "node", "delay", "private"), _OWN_DELAY)),
-        "refresh": Command((), dict.fromkeys(("name", "node"), _NOTHING_TO_SEND)),
+        "refresh": Command((), dict.fromkeys(("name", "node", "delay"), _NOTHING_TO_SEND)),
     },
     usual="query",
     harmless=VERBOSE | {"set": BY_NAME, "section": "the original ignores it, too", "quiet": NO_LOG},

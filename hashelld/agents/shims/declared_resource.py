@@ -22,7 +22,8 @@ BY_HAND: Final = {
 
 _QUERY: Final = dict.fromkeys(("resource", "node", "quiet", "force", "meta", "utilization"), NOT_READ)
 _AS_NAMED: Final = "the command acts on the resource that is named, and on no other"
-_CHANGE: Final = {"quiet": SILENT}
+_ALSO_CLEANS: Final = "a refresh clears the failures, too"
+_CHANGE: Final = {"quiet": SILENT, "meta": NOT_READ}
 _VALUE: Final = ("resource", "meta", "utilization")
 _PLACED: Final = ("resource", "node", "promoted")
 _CALL: Final = ("resource", "timeout", "verbose")
@@ -62,13 +63,13 @@ RESOURCE: Final = Known(
         "stack": _command("resource", "force", harmless=_QUERY | {"recursive": "the command is recursive anyway"}),
         "get": _command(*_VALUE, harmless=_QUERY),
         "set": _command(*_VALUE, "value", "force", harmless=_CHANGE),
-        "delete": _command(*_VALUE, "force", harmless=_CHANGE),
+        "delete": _command(*_VALUE, "force", harmless=_CHANGE | {"value": NOT_READ}),
         "move": _command(*_PLACED, "lifetime", "force", harmless=_CHANGE),
         "ban": _command(*_PLACED, "lifetime", harmless=_CHANGE | {"force": NOT_READ}),
-        "clear": _command(*_PLACED, "expired", "force", "quiet", harmless={}),
+        "clear": _command(*_PLACED, "expired", "force", "quiet", harmless=_CHANGE),
         "cleanup": _command("resource", "node", "operation", "interval", harmless=_CHANGE | {"force": _AS_NAMED}),
-        "refresh": _command("resource", "node", harmless=_CHANGE | {"force": _AS_NAMED}),
-        "fail": Command(("resource", "node"), _CHANGE),
+        "refresh": _command("resource", "node", harmless=_CHANGE | {"force": _AS_NAMED, "cleanup": _ALSO_CLEANS}),
+        "fail": Command(("resource", "node"), _CHANGE | {"force": NOT_READ}),
         "restart": _command("resource", "node", "timeout", harmless=_CHANGE | {"force": _AS_NAMED}),
         "wait": _command("timeout", harmless=_QUERY),
         "validate": _command(*_CALL, *_AGENT, harmless={"force": NOT_READ}, words=ANY),

@@ -14,9 +14,10 @@ from hashelld.policy.state.nodes import format_count
 
 
 def shown(job: Job) -> Shown:
-    """`resource failcount show [ID] [node=NODE] [operation=NAME [interval=TIME]] [--full]`."""
-    name = next((word for word in job.words if "=" not in word), "")
-    filters = {key: value for key, value in pairs(word for word in job.words if "=" in word).items() if value}
+    """`resource failcount show [ID] [node=NODE] [operation=NAME [interval=TIME]] [--full]`; pcs 0.9 has `ID NODE`."""
+    name, *nodes = [word for word in job.words if "=" not in word] or [""]
+    given = pairs([*(f"node={node}" for node in nodes), *(word for word in job.words if "=" in word)])
+    filters = {key: value for key, value in given.items() if value}
     counts = _counts(job, name, filters)
     if not counts:
         if name and resource_in(job.cib, name) is None:

@@ -61,7 +61,12 @@ def _listed(options: dict[str, str]) -> list[str]:
     return [f"  {name}: {value}" for name, value in sorted(options.items())]
 
 
-quorum_config = _of_quorum(lambda session: "\n".join(("Options:", *_listed(_quorum_options(_setup(session))))))
+def quorum_config(job: Job) -> Reply:
+    """`quorum config`. Of another cluster, and of a daemon too old to report its settings, hashell's command tells."""
+    status = job.status() if job.software == HASHELLD else None
+    if status is None or status.setup is None:
+        return own("cluster", "quorum")
+    return Shown("\n".join(("Options:", *_listed(_quorum_options(status.setup)))))
 
 
 def cluster_config(job: Job) -> Asking:

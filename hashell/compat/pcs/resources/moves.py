@@ -96,7 +96,7 @@ def move(job: Job) -> Reply:
     view = job.view()
     role = wish.role or (_PROMOTED if nodes_of(view, wish.resource, _PROMOTED) else "")
     before = nodes_of(view, wish.resource, role)
-    if wish.lifetime_ms or not job.software or before == {wish.node}:
+    if wish.lifetime_ms or not job.software or before == {wish.node} or (wish.node and not before):
         if job.has("--strict") and wish.lifetime_ms:
             raise PcsRefused("--strict cannot be used with a lifetime")
         return move_and_keep(job) if wish.role else wish.command("move")
