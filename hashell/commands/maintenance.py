@@ -72,6 +72,8 @@ def maintenance_action(session: Session, primitive: PrimitiveRef, action: Action
         for one in found.meta
         for pair in one.pairs
     )
+    if not is_harmless and session.shadow and not session.options.force:
+        raise Refused(f"The agent would run on this machine, not in the shadow {session.shadow}: leave the shadow.")
     if not is_harmless and not is_quiet and not session.options.force:
         raise Refused(f"{primitive} is managed by the cluster: maintenance on {primitive}")
     agent, parameters = made_of(cib, primitive)

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import os
 from typing import Final
 
 from hashell.compat.pacemaker.arguments import time_ms
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.pacemaker.output import delivered
-from hashell.compat.run import ERROR, NOT_CONNECTED, USAGE, Answer, ToolFailed
+from hashell.compat.run import ERROR, NOT_CONNECTED, TIMED_OUT, USAGE, Answer, ToolFailed
 from hashell.retry import Clock, NotYet, wait_until
 from hashelld.agents.shims.declared import COMMON, VERBOSE
 from hashelld.agents.shims.declared_resource import OUTPUT
@@ -56,6 +57,9 @@ OPTIONS: Final = Known(
 )
 LIMIT_MS: Final = 120_000
 _OPERATIONS: Final = {"reboot": "reboot", "fence": "off"}
+_DRBD: Final = "DRBD_PEERS"
+"""DRBD's handler has this variable. It asks for off, but only needs the peer's writes to end: its disk is frozen until
+then. So it gets the cluster's usual fencing where off is not possible, as with a watchdog or during an upgrade."""
 
 
 def answer(cluster: Cluster, options: Options) -> Answer:
@@ -124,17 +128,25 @@ def _fence(cluster: Cluster, status: StatusIs, node: str, options: Options) -> N
     """Ask for the fencing and wait for its result, as scripts expect when the exit code is 0."""
     operation = _OPERATIONS[options.command]
     limit_ms, tolerance_ms, delay_ms = (time_ms(options, name) for name in ("timeout", "tolerance", "delay"))
-    done = (one for one in fence_history(status).ended if one.ok and (one.target, one.operation) == (node, operation))
+    is_drbd = _DRBD in os.environ
+    ended = (one for one in fence_history(status).ended if one.ok and one.target == node)
+    done = (one for one in ended if is_drbd or one.operation == operation)
+    wait = ("--wait", f"{limit_ms or LIMIT_MS}ms")
     if tolerance_ms and any(one.ended_ms >= status.wall_ms - tolerance_ms for one in done):
         return
     if delay_ms:
         wait_until(NotYet, delay_ms / 1000, Clock())
     try:
-        cluster.run("node", "fence", node, f"--{operation}", "--wait", f"{limit_ms or LIMIT_MS}ms")
-    except ToolFailed:
-        # DRBD's handler asks for a peer that the cluster is rebooting, or has. The cluster does not fence it again.
+        cluster.run("node", "fence", node, f"--{operation}", *wait)
+    except ToolFailed as failure:
         cluster.forget()
         view = cluster.view().node(NodeId(node))
-        if operation != "off" or view is None or view.online or view.pending or view.unclean:
+        if operation != "off" or view is None:
             raise
-        cluster.run("node", "power", node, "off")
+        if not (view.online or view.pending or view.unclean):
+            # The cluster is rebooting the node, or has, and does not fence it again.
+            cluster.run("node", "power", node, "off")
+        elif is_drbd and failure.code != TIMED_OUT:
+            cluster.run("node", "fence", node, *wait)
+        else:
+            raise

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import pytest
 from msgspec.structs import replace
 
 from hashell.client.port import Ended
+from hashell.client.shadow import shadows_of
 from hashell.errors import Refused, Usage
 from hashell.options import Options
 from hashell.outcomes import Message, Planned, Table
@@ -72,6 +75,16 @@ def test_only_monitors_can_be_run_by_hand_without_maintenance() -> None:
     shell.programs.answers["start"] = Ended(code=5, err="no web server\n")
     with pytest.raises(Refused, match="not installed \\(no web server\\)"):
         shell.run("maintenance action web start")
+
+
+def test_maintenance_in_a_shadow_lets_no_agent_run(tmp_path: Path) -> None:
+    shell = Shell()
+    shell.session.shadows = shadows_of({"HOME": str(tmp_path), "CIB_shadow_dir": str(tmp_path)}, "test")
+    for line in ("cib new trial", "maintenance on web"):
+        shell.run(line)
+    with pytest.raises(Refused, match="not in the shadow trial"):
+        shell.run("maintenance action web start")
+    assert shell.programs.ran == []
 
 
 def test_maintenance_of_the_group_is_enough() -> None:

@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+import os
 from pathlib import Path
 
-from tests.shell.compat.walk.scene import Scene
+from hashell.compat.run import Answer
+from hashelld.core.settings import Watchdog
+from tests.shell.compat.walk.scene import HERE, Scene
+from tests.sim.scenarios.steps import confirmations, settled
 
 
 QUERIES = (
@@ -43,3 +47,18 @@ def test_changes(folder: Path):
         plain = Scene(folder).outcome(line.format(""))
         assert plain.answer.code == 0 or "does not exist" in plain.answer.err, line
         assert Scene(folder).outcome(line.format(more)) == plain, line
+
+
+def test_the_handler_of_drbd_has_its_peer_fenced_where_only_watchdogs_do_that(folder: Path):
+    scene, line = Scene(folder), "stonith_admin --tolerance 5s --tag drbd --fence n3"
+    scene.world = world = settled(3, watchdog=Watchdog(timeout_ms=2_000, stop_budget_ms=5_000))
+    world.run(2_000)
+    assert "no fencing device can switch n3 off" in scene.call(line).err
+    world.isolate("n3")
+    world.run(3_000)
+    os.environ["DRBD_PEERS"] = "n3"
+    try:
+        assert scene.call(line) == Answer()
+    finally:
+        del os.environ["DRBD_PEERS"]
+    assert [one.by for one in confirmations(world, HERE) if one.node == "n3"] == ["watchdog"]
