@@ -84,7 +84,7 @@ def resource_move(
     The command waits until the resource runs there, and then deletes the constraint that moved it, unless the resource
     would go back. With --keep or without a node, the constraint stays until `resource clear`; with `for 2h`, until the
     time is over. In a CIB file or a shadow it always stays. With --dry-run nothing is changed, and you see what the
-    cluster would do. The command fails if the resource does not arrive.
+    cluster would do. The command fails if the resource does not arrive, unless you have stopped it.
 
     Of a promotable clone that already runs on the node, the promoted role moves: that is a switchover.
     """
@@ -178,11 +178,21 @@ def _replacing(session: Session, cib: Cib, made: Location, wish: Wish) -> tuple[
     return (*stale, Put(until(made, end_of(session, wish.for_ms)) if wish.for_ms else made))
 
 
+def _is_disabled(session: Session, resource: ResourceId) -> bool:
+    from hashelld.answers.crm_resource import named
+    from hashelld.policy.active import observed
+
+    return all(item.is_disabled for item in named(observed(session.view()), resource))
+
+
 def _settled(session: Session, moved: _Moved, target: NodeId, said: Message) -> Outcome:
     """The resource is where it was sent: remove what sent it there, if it then stays."""
     constraint = ConstraintId(f"{CLI_PREFER}{moved.resource}")
     data: dict[str, object] = {**said.data, "node": target}
     advice = f"{constraint} stays until: resource clear {moved.resource}"
+    if not active_nodes(session, moved.resource) and _is_disabled(session, moved.resource):
+        text = f"{moved} is stopped, and moves to {target} when it is started. {advice}"
+        return Message(text=text, data={**data, "constraint": constraint}, warnings=said.warnings)
     if not moved.is_on(session, target):
         from hashell.planning.failures import fresh_failures
         from hashell.status.failed_actions import troubles

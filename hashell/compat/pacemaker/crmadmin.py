@@ -20,8 +20,12 @@ OPTIONS: Final = Known(
     flags=WITH_H | {"dc": "--dc_lookup -D", "quiet": "--quiet -q", "shell": "--bash-export -B"},
     valued={"status": "--status -S", "timeout": "--timeout -t"},
     maybe={"nodes": "--nodes -N"},
-    commands={"status": Command(("quiet",)), "dc": Command(("quiet",)), "nodes": Command(("quiet", "shell"))},
-    harmless=VERBOSE | {"shell": NOT_READ, "timeout": "this node answers at once, also for the others"},
+    commands={
+        "status": Command(("quiet",)),
+        "dc": Command(("quiet",), {"shell": NOT_READ}),
+        "nodes": Command(("quiet", "shell")),
+    },
+    harmless=VERBOSE | {"timeout": "this node answers at once, also for the others"},
     not_offered={
         "--pacemakerd -P --ipc-name -i": "use --status NODE",
         "--output-as --output-to --text-fancy": "use hashell cluster status --json",

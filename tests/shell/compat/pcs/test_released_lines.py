@@ -52,8 +52,9 @@ def test_options_that_do_no_harm_pass(line: str, tmp_path: Path):
     assert pcs(file, line).ok().out == pcs(file, line.rpartition(" ")[0]).ok().out
 
 
-def test_a_stopped_resource_is_moved_to_a_named_node_for_its_next_start():
+@pytest.mark.parametrize("name", ["web", "apps"])
+def test_a_stopped_resource_is_moved_to_a_named_node_for_its_next_start(name: str):
     shell = Shell()
-    for line in ("disable web", "move web node3", "enable web"):
+    for line in (f"disable {name}", f"move {name} node3", f"enable {name}"):
         shell.run(f"pcs resource {line}")
-    assert active_nodes(shell.session, "web") == ("node3",)
+    assert active_nodes(shell.session, name) == ("node3",)
