@@ -74,7 +74,7 @@ def _reply(cluster: Cluster, options: Options) -> Reply:
     if status is None or not cluster.is_running:
         raise ToolFailed(NOT_CONNECTED, "this needs a running cluster: unset CIB_file and CIB_shadow")
     if options.command == "devices":
-        return _devices([one.id for one in observed(cluster.view()).primitives() if one.is_device])
+        return _devices(_device_names(cluster))
     if options.command in ("history", "last"):
         return (_history if "history" in options else _last)(status, node, options)
     if all(one.node != node for one in status.nodes):
@@ -97,6 +97,10 @@ def _of_agents(options: Options) -> Reply:
     if "agent" not in options:
         raise ToolFailed(USAGE, "Please specify an agent to query using -a,--agent [value]")
     return metadata_of(Agent("stonith", "", options.value("agent") or ""))
+
+
+def _device_names(cluster: Cluster) -> list[str]:
+    return [one.id for one in observed(cluster.view()).primitives() if one.is_device]
 
 
 def _devices(names: list[str]) -> Reply:
@@ -143,7 +147,8 @@ def _fence(cluster: Cluster, status: StatusIs, node: str, options: Options) -> N
         view = cluster.view().node(NodeId(node))
         if operation != "off" or view is None:
             raise
-        if not (view.online or view.pending or view.unclean):
+        is_off = not (view.online or view.pending or view.unclean)
+        if is_off and (not is_drbd or _device_names(cluster)):
             # The cluster is rebooting the node, or has, and does not fence it again.
             cluster.run("node", "power", node, "off")
         elif is_drbd and failure.code != TIMED_OUT:

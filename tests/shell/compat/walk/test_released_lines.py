@@ -59,6 +59,8 @@ def test_the_handler_of_drbd_has_its_peer_fenced_where_only_watchdogs_do_that(fo
     os.environ["DRBD_PEERS"] = "n3"
     try:
         assert scene.call(line) == Answer()
+        world.run(6_000)
+        assert scene.call(line) == Answer()
     finally:
         del os.environ["DRBD_PEERS"]
     assert [one.by for one in confirmations(world, HERE) if one.node == "n3"] == ["watchdog"]
