@@ -32,9 +32,8 @@ def read_quorum(
     for key, text in _NO_COUNTERPART.items():
         if quorum.is_on(key):
             quorum.notice(key, text)
-    is_pair = quorum.is_on("two_node") and len(membership.peers) == 2
     ids = _ids(nodes, account)
-    if quorum.is_on("auto_tie_breaker") and not is_pair:
+    if quorum.is_on("auto_tie_breaker"):  # Beside it, corosync switches two_node off.
         membership.auto_tie_breaker = _tie_breaker(quorum, ids, nodes)
     _device(quorum, membership, given)
     two_node, expected = quorum.values.get("two_node"), quorum.values.get("expected_votes")
@@ -84,10 +83,9 @@ def _beside_two_node(quorum: Section) -> None:
         quorum.ignore("two_node implies it", "wait_for_all")
     else:
         quorum.notice("wait_for_all", "0 is not taken over: a pair that starts waits until both nodes have met")
-    for key in ("last_man_standing", "auto_tie_breaker"):
-        if quorum.is_on(key):
-            quorum.notice(key, f"{key} has no meaning beside two_node, which is kept")
-        quorum.ignore(_OFF, key)
+    if quorum.is_on("last_man_standing"):
+        quorum.notice("last_man_standing", "last_man_standing has no meaning beside two_node, which is kept")
+    quorum.ignore(_OFF, "last_man_standing")
 
 
 def _tie_breaker(quorum: Section, ids: Mapping[int, str], nodes: Mapping[str, Section]) -> str | tuple[str, ...]:

@@ -104,7 +104,7 @@ def settle_votes(
     if two_node is not None and membership.two_node:
         two_node.carry()
     elif two_node is not None:
-        two_node.notice("two_node is left out: it is for two nodes without a third vote")
+        two_node.notice("two_node is left out: it is for two nodes without a third vote or a tie-breaker")
     elif membership.two_node and not is_lowered:
         account.notice(where, f"two_node is set, although the file does not have it: {_PAIR}")
     if expected is not None:

@@ -135,6 +135,9 @@ def _nfs_client(tag: Tag, around: Surroundings) -> list[Wanted]:
     if not directory:
         tag.entry.notice("it has no path and no file system above it, and so exported nothing", whole=True)
         return []
+    if len(directory.split()) > 1:
+        tag.entry.lose(f"exportfs takes '{directory}' for several directories: use a path without spaces")
+        return []
     options = [option for option in tag.take("options").split(",") if option]
     own = next((option.partition("=")[2] for option in options if option.startswith("fsid=")), "")
     fsid = own or _inherited((tag, *around.above), "fsid") or around.fsids.get(directory, "")

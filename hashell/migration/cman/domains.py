@@ -50,6 +50,8 @@ def domain_of(service: Tag, rm: Tag, nodes: tuple[str, ...]) -> Domain:
         else:
             member.entry.notice(f"'{member.get('name')}' is no clusternode, and is left out", whole=True)
     found.ignore("the domain has all nodes", "restricted")
+    if not scores and found.is_on("restricted"):
+        service.notice("domain", f"DOES NOT RUN: {service.get('name')} is restricted to {wanted}, which has no node")
     if len(scores) < len(nodes) and found.take_switch("restricted"):
         scores = dict.fromkeys(nodes, NEVER) | scores
     found.ignore("an unordered domain prefers none of its nodes", "nofailback")

@@ -63,6 +63,12 @@ def test_the_lowest_node_is_that_with_the_lowest_id(tmp_path: Path):
     assert made.toml["quorum"] == {"auto_tie_breaker": "n2"}
 
 
+def test_a_tie_breaker_switches_two_node_off_as_in_corosync(tmp_path: Path):
+    made = convert(tmp_path, "corosync", quorum("two_node: 1\nauto_tie_breaker: 1"))
+    assert made.toml["quorum"] == {"auto_tie_breaker": "n2"}
+    assert "two_node is left out" in made.notices
+
+
 def test_named_tie_breakers(tmp_path: Path):
     made = convert(tmp_path, "corosync", quorum("auto_tie_breaker: 1\nauto_tie_breaker_node: 2 1 9"))
     assert made.toml["quorum"] == {"auto_tie_breaker": ["n1", "n2"]}
@@ -180,7 +186,7 @@ def test_the_quorum_of_three_nodes(tmp_path: Path, lines: str, modes: dict[str, 
     assert told in made.notices
 
 
-@pytest.mark.parametrize("line", ["wait_for_all: 0", "last_man_standing: 1", "auto_tie_breaker: 1"])
+@pytest.mark.parametrize("line", ["wait_for_all: 0", "last_man_standing: 1"])
 def test_what_contradicts_two_node_is_told(tmp_path: Path, line: str):
     made = convert(tmp_path, "corosync", quorum(f"two_node: 1\n{line}"))
     assert made.toml["quorum"] == {"two_node": True}

@@ -50,6 +50,19 @@ def test_gfs2_without_locking_is_mounted_on_one_node_only(tmp_path: Path) -> Non
     assert "clone" not in (tmp_path / "out" / "cman.crm").read_text()
 
 
+def test_a_service_in_a_restricted_domain_without_nodes_is_named_first(tmp_path: Path) -> None:
+    domain = '<failoverdomain name="d" restricted="1"><failoverdomainnode name="gone"/></failoverdomain>'
+    services = f'<failoverdomains>{domain}</failoverdomains><service name="a" domain="d"><ip address="::9"/></service>'
+    said = Shell().run(line_for(tmp_path, services))
+    assert isinstance(said, Message)
+    assert "DOES NOT RUN: a is restricted to d" in said.warnings[0]
+
+
+def test_an_export_with_a_space_is_lost(tmp_path: Path) -> None:
+    with pytest.raises(Refused, match="exportfs takes '/my data' for several directories"):
+        Shell().run(line_for(tmp_path, '<service name="a"><nfsclient target="*" path="/my data"/></service>'))
+
+
 def test_a_resource_must_not_have_the_address_of_a_node(tmp_path: Path) -> None:
     with pytest.raises(Refused, match=r"ip-10\.0\.0\.2 would take n2's own address away"):
         Shell().run(line_for(tmp_path, '<service name="web"><ip address="10.0.0.2"/></service>'))
