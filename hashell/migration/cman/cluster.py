@@ -21,7 +21,7 @@ from hashelld.model.node import Node
 
 
 _TOKEN_MS: Final = 10_000
-"""The default that cman(5) gives."""
+"""The default, according to cman's manual."""
 _MARKS: Final = "hashelld has its own marks for the cluster and its versions"
 _LOCKS: Final = "hashelld has no lock manager"
 _WITHOUT_EFFECT: Final = {
