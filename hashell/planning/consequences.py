@@ -105,7 +105,9 @@ def _after(view: ClusterView, request: wire.Request) -> ClusterView:
         case wire.SetTicket():
             return whatif.ticket(view, request.ticket, is_granted=request.is_granted, is_standby=request.is_standby)
         case wire.FenceNode(confirm=True):
-            return whatif.node_down(view, request.node)
+            # Without quorum, only the survivor of a pair takes a confirmation, and then it goes on alone.
+            is_last = all(one.online for one in view.nodes if one.node != request.node)
+            return replace(whatif.node_down(view, request.node), has_quorum=view.has_quorum or is_last)
         case wire.ForceStart():
             nodes = (
                 one if one.online else NodeView(node=one.node, status=NodeStatus(node=one.node)) for one in view.nodes

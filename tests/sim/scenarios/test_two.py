@@ -4,7 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from hashelld.wire.client import Committed, GetCib
+from hashell.intent import Intent
+from hashell.planning.consequences import forecast
+from hashell.planning.preview import active
+from hashell.session import Session
+from hashelld.model.ids import NodeId
+from hashelld.wire.client import Committed, FenceNode, GetCib
+from tests.sim.checks.witness import SimClient
 from tests.sim.configuration import properties
 from tests.sim.scenarios.steps import (
     confirm_off,
@@ -146,6 +152,21 @@ def test_two_fence_fails_freeze_then_confirm() -> None:
     stand_alone(world, survivor, 5_000)
     world.until(lambda: all(world.active_on(name) == [survivor] for name in theirs), 20_000, "taken over")
     finish(world)
+
+
+def test_the_shell_foresees_the_takeover_that_a_confirmation_allows() -> None:
+    world = settled(2)
+    survivor, lost = pair(world)
+    world.host(survivor).agents.broken |= {(lost, "off"), (lost, "reboot"), ("*", "off"), ("*", "reboot")}
+    world.host(lost).power_cut()
+    world.run(8_000)
+    session = Session(SimClient(world, NodeId(survivor)))
+    foreseen = forecast(session.applied_view(), Intent(requests=(FenceNode(NodeId(lost), confirm=True),)))
+    confirm_off(world, survivor, lost)
+    stand_alone(world, survivor, 5_000)
+    world.run(5_000)
+    assert foreseen.planned.nowhere == ()
+    assert foreseen.placement == active(Session(session.client).applied_view())
 
 
 def test_two_confirmation_after_reboot() -> None:
