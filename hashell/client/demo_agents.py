@@ -7,6 +7,7 @@ from typing import Final
 
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import effective_agent
+from hashelld.cib.unsupported import obstacles
 from hashelld.model.administration import Alert
 from hashelld.model.resource import Agent, Primitive
 
@@ -29,8 +30,11 @@ def stand_in_for(agent: Agent) -> str:
 
 def stand_ins(cib: Cib, demo: str) -> Iterator[tuple[str, str]]:
     """The objects that the demo does not carry out as they are written, each with a sentence."""
+    never_run = obstacles(cib)
     for found in cib.objects:
         if isinstance(found, Alert):
             yield found.id, f"the demo calls no alert agent: it writes the alerts into {demo}/{ALERTS}"
+        elif found.id in never_run:
+            continue
         elif isinstance(found, Primitive) and (agent := effective_agent(cib, found)) and (told := stand_in_for(agent)):
             yield found.id, told

@@ -157,7 +157,7 @@ def test_it_is_said_which_agents_do_not_really_run() -> None:
     cib, _ = read_cib(
         "primitive vip ocf:heartbeat:IPaddr2\nprimitive u systemd:nginx\nprimitive f stonith:fence_ipmilan\n"
         "primitive web ocf:hashell:WebServer\nprimitive d ocf:pacemaker:Dummy\nprimitive p stonith:fence_demo\n"
-        "alert mail /bin/true\n"
+        "alert mail /bin/true\nprimitive dlm ocf:pacemaker:controld\n"
     )
     told = dict(stand_ins(cib, "/demo"))
     assert set(told) == {"vip", "u", "f", "mail"}
