@@ -102,12 +102,15 @@ def _with_action(use: _Use, lines: list[Tag], device: Tag) -> _Use:
     actions = [
         next((tag.get(key).lower() for tag in (one, device) for key in _ACTIONS if tag.get(key)), "") for one in lines
     ]
+    stays_off = all(action in _OFF for action in actions)
     for tag in (*lines, device):
-        for key in (key for key in _ACTIONS if tag.get(key).lower() in (*_OFF, "on", "enable", "reboot")):
-            tag.take(key)
-    if all(action in _OFF for action in actions):
-        return _Use(use.device, (*use.params, ("pcmk_reboot_action", "off")))
-    return use
+        for key in _ACTIONS:
+            action = tag.get(key).lower()
+            if action in _OFF and not stays_off:
+                tag.ignore("the cluster switches all devices of a level off before it switches one on", key)
+            elif action in (*_OFF, "on", "enable", "reboot"):
+                tag.take(key)
+    return _Use(use.device, (*use.params, ("pcmk_reboot_action", "off"))) if stays_off else use
 
 
 def _devices(
