@@ -110,7 +110,9 @@ class Trial:
         if without.errors or len(without.losses) != len(self.original.losses):
             return ""
         for found in chain([without], (self._imported(name, text) for text in piece.changed)):
-            if self._differs(found) or (not found.errors and found.notices != self.original.notices):
+            # Every importer tells of a word that it does not know. That does not show that it uses the right one.
+            is_unknown = any(fate is Fate.UNREAD for _, fate in _entries(found, name, piece.line))
+            if self._differs(found) or not (found.errors or is_unknown or found.notices == self.original.notices):
                 return ""
         return "it is marked as carried over, but changes nothing" if fates else "it is not in the account"
 
@@ -178,7 +180,8 @@ def _others(value: str) -> Iterator[str]:
     if number := re.search(r"\d+(?=\D*\Z)", value):
         for other in (int(number[0]) + 1, int(number[0]) * 10, int(number[0]) // 2):
             yield f"{value[: number.start()]}{other}{value[number.end() :]}"
-    yield f"{value}x"
+    if not re.fullmatch(r"-?[\d.]+", value):  # A notice that this is no number would not show that numbers are used.
+        yield f"{value}x"
 
 
 def _line_additions(kind: str, text: str) -> Iterator[tuple[int, str]]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import msgspec
@@ -29,6 +30,15 @@ def claiming(word: str, fate: Fate | None) -> Importer:
         return msgspec.structs.replace(found, lines=lines, notices=tuple(n for n in found.notices if word not in n))
 
     return importer
+
+
+def test_a_number_that_is_checked_and_then_dropped_is_found_out(tmp_path: Path) -> None:
+    def importer(kind: str, order: Order) -> Imported:
+        found = without_resolver(kind, order)
+        return msgspec.structs.replace(found, configuration=re.sub(r" fall=\d+", "", found.configuration))
+
+    trial = Trial("keepalived", SAMPLES / "keepalived" / "proxy-one-file", tmp_path, importer)
+    assert list(trial.complaints()) == ["keepalived.conf:18: fall 3: it is marked as carried over, but changes nothing"]
 
 
 @pytest.mark.parametrize(
