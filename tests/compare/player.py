@@ -150,7 +150,9 @@ class _Run:
     def _new_calls(self) -> tuple[Call, ...]:
         new = {path: node for path, node in self._files("calls").items() if path not in self._read}
         self._read.update(new)
-        records = ((self._unmarked(path.read_text()), node, float(path.name)) for path, node in new.items())
+        records = (
+            (self._unmarked(path.read_text()), node, float(path.name.partition("-")[0])) for path, node in new.items()
+        )
         return tuple(sorted((call_of(*record) for record in records if record[0]), key=lambda call: call.began))
 
     def _unmarked(self, text: str) -> str:
