@@ -70,6 +70,7 @@ def pytest_sessionstart(session: pytest.Session) -> None:
     os.umask(0o022)
     folder.chmod(0o755)  # Some tests run the shell as another user.
     (folder / "home").mkdir()
+    (folder / "shadows").mkdir()  # Pacemaker's crm_simulate works on a shadow, and does not create the folder.
     environment = isolated(os.environ, folder)
     os.environ.clear()
     os.environ.update(environment)
