@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hashell.errors import Refused
+from hashell.errors import Failed, Refused
 from hashell.run import run_line
 from hashell.session import Session
 from hashelld.model.ids import NodeId
@@ -49,5 +49,6 @@ def test_a_move_to_the_promoted_instance_is_refused(world: SimWorld) -> None:
 
 def test_an_instance_that_the_agent_rules_out_is_not_promoted(world: SimWorld) -> None:
     say(world, "n3", "crm_attribute -p -v -INFINITY")
-    assert "is to move to n3; now it runs on n1" in shell(world, "resource move dbs n3")
+    with pytest.raises(Failed, match="has not moved to n3; it runs on n1"):
+        shell(world, "resource move dbs n3")
     assert promoted_on(world) == ["n1"]

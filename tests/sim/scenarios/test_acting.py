@@ -9,13 +9,24 @@ from hashelld.cib.edit import Delete, Put
 from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
 from hashelld.model.resource import Agent, AttributeSet, NvPair, Primitive
-from hashelld.wire.client import Cleanup
+from hashelld.wire.client import Cleanup, MakeCommit
 from hashelld.wire.peer import LeaveGranted, Order
 from tests.sim.configuration import device, primitive, properties
 from tests.sim.faults.settings import Faults
 from tests.sim.machines.agents import Running
 from tests.sim.machines.disk import Trouble
-from tests.sim.scenarios.steps import finish, leave, mark_commit, other, pair, settled, shots, starts, status_of
+from tests.sim.scenarios.steps import (
+    finish,
+    leave,
+    mark_commit,
+    other,
+    pair,
+    settled,
+    shots,
+    shown_by,
+    starts,
+    status_of,
+)
 from tests.sim.world import SimWorld
 
 
@@ -212,7 +223,8 @@ def test_an_unsupported_remote_node_does_not_hold_up_other_resources() -> None:
     """No daemon is asked to connect to it, and the other resources start."""
     world = settled(3)
     agent = Agent("ocf", "pacemaker", "remote")
-    world.committed(world.dc(), Put(Primitive(id=ResourceId("far"), agent=agent)), Put(primitive("later")))
+    edits = Put(Primitive(id=ResourceId("far"), agent=agent)), Put(primitive("later"))
+    world.answer(world.dc(), MakeCommit(id="forced", base=shown_by(world, world.dc()).version, edits=edits, force=True))
     world.until(lambda: bool(world.active_on("later")), 10_000, "another resource is started")
     world.committed(world.dc(), Delete("far"))
     finish(world)

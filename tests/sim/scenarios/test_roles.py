@@ -154,7 +154,7 @@ def test_agents_can_ask_about_the_cluster() -> None:
     assert told(world, dc, "crm_node -N 99").code == 105
     assert told(world, dc, "crm_attribute -n absent -G -t crm_config").code == 105
     assert told(world, dc, "crm_resource -r nobody -z -p cpu -v 1").code == 105
-    assert told(world, dc, "crm_resource -B -r nobody").code == 105
+    assert told(world, dc, f"crm_resource -B -r nobody -N {dc}").code == 105
 
 
 def test_a_node_without_quorum_can_set_only_its_own_attributes() -> None:
