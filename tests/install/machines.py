@@ -54,7 +54,9 @@ class Machine(Host):
         wait_until(self._is_up, UP_LIMIT_S, f"the services of {self.name} run", 0.1)
 
     def _is_up(self) -> bool:
-        return self.run("systemctl", "is-system-running").out.strip() in ("running", "degraded")
+        with suppress(AssertionError):  # While its first process turns into systemd, the machine looks off.
+            return self.run("systemctl", "is-system-running").out.strip() in ("running", "degraded")
+        return False
 
     def kill(self) -> None:
         super().kill()

@@ -75,10 +75,18 @@ class Verdict(msgspec.Struct, frozen=True):
 
 
 def judge(habit: Habit, folder: Path) -> Verdict:
-    """Both sides at the same time, each on hosts of its own."""
+    """Both sides at the same time, each on hosts of its own.
+
+    keepalived can pass through FAULT once more when a hanging check recovers, so it gets three tries, and hashelld
+    one.
+    """
     with ThreadPoolExecutor() as pool:
         days = [pool.submit(_day, kind(folder / kind.name, habit)) for kind in (Original, Imported)]
-    return Verdict(habit, days[0].result(), days[1].result())
+    verdict = Verdict(habit, days[0].result(), days[1].result())
+    for attempt in (2, 3):
+        if any(verdict.faults()):
+            verdict = Verdict(habit, _day(Original(folder / f"{Original.name}{attempt}", habit)), days[1].result())
+    return verdict
 
 
 def table(verdicts: Sequence[Verdict]) -> str:
