@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator
 from itertools import groupby
 from typing import Final
 
+from hashell.generate.limits import limits_page
 from hashell.generate.markdown import code, example, page, sentence, table, text
 from hashell.generate.pcs import pcs_page
 from hashell.generate.tables import levels
@@ -175,7 +176,12 @@ first schema that does.
 
 def pages() -> dict[str, str]:
     """The generated pages: file name -> Markdown."""
-    return {"hashell.1.md": shell_page(), "hashell-configure.7.md": configure_page(), "hashell-pcs.7.md": pcs_page()}
+    return {
+        "hashell.1.md": shell_page(),
+        "hashell-configure.7.md": configure_page(),
+        "hashell-pcs.7.md": pcs_page(),
+        "hashell-limits.7.md": limits_page(),
+    }
 
 
 def shell_page() -> str:

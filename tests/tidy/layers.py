@@ -104,5 +104,9 @@ TABLES = (
     "hashell.views.render",
     "hashell.compat.run",
     "hashell.compat.pcs.run",
+    "hashell.generate.limits",
 )
-"""The modules that may import by name: each has a table of commands or views, of which a run needs a single row."""
+"""The modules that may import by name: each has a table of commands or views, of which a run needs a single row.
+
+The table of limits reads one constant of each part for the manual.
+"""

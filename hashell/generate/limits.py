@@ -1,0 +1,97 @@
+"""The limits that a user can run into, and their page of the manual, hashell-limits(7).
+
+Each limit is a constant beside the code that keeps it, so no command pays for this table. A row names its constant, and
+the page takes the amount from there. `tests/limits/` tries every row at its limit and past it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from enum import Enum, auto
+from importlib import import_module
+from typing import Final
+
+import msgspec
+
+from hashell.generate.markdown import page, table
+
+
+class Unit(Enum):
+    """What an amount counts."""
+
+    THINGS = auto()
+    BYTES = auto()
+    CHARACTERS = auto()
+    MILLISECONDS = auto()
+
+
+class Limit(msgspec.Struct, frozen=True):
+    """One row of the table. The texts are Markdown."""
+
+    constant: str
+    """The module and the name of the constant that holds the amount."""
+    what: str
+    past: str
+    """What happens past the limit."""
+    unit: Unit = Unit.THINGS
+
+    @property
+    def amount(self) -> int:
+        """The most that is taken."""
+        module, _, name = self.constant.rpartition(".")
+        return int(getattr(import_module(module), name))
+
+    @property
+    def amount_text(self) -> str:
+        """The amount with its unit: `32`, `15 MiB`, `4096 characters`."""
+        for size, name in _STEPS[self.unit]:
+            if self.amount % size == 0:
+                return f"{self.amount // size} {name}"
+        return str(self.amount)
+
+
+_STEPS: Final = {
+    Unit.THINGS: (),
+    Unit.BYTES: ((1 << 20, "MiB"), (1 << 10, "KiB"), (1, "bytes")),
+    Unit.CHARACTERS: ((1, "characters"),),
+    Unit.MILLISECONDS: ((86_400_000, "days"), (60_000, "min"), (1_000, "s"), (1, "ms")),
+}
+
+TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
+    "Nodes": (
+        Limit("hashelld.config.limits.NODES_MAX", "Nodes of a cluster", "hashelld.toml is refused."),
+    ),
+    "Configuration": (
+        Limit("hashelld.cib.xml.tree.DEPTH_MAX", "Levels of XML elements", "The XML is refused."),
+    ),
+    "Planning": (),
+    "Agents": (),
+    "Connections": (),
+    "Web service": (),
+    "Files": (
+        Limit("hashelld.config.limits.CONFIG_BYTES_MAX", "hashelld.toml", "The file is refused.", Unit.BYTES),
+    ),
+    "History": (),
+}  # fmt: skip
+"""The rows, in the order of the page."""
+
+_DESCRIPTION: Final = """\
+These limits are fixed. A refusal names the limit and the place, and changes nothing."""
+_SEE_ALSO: Final = "[hashell(1)](hashell.1.md), [hashelld.toml(5)](hashelld.toml.5.md)"
+
+
+def limits() -> Iterator[Limit]:
+    """All rows."""
+    return (limit for rows in TOPICS.values() for limit in rows)
+
+
+def limits_page() -> str:
+    """hashell-limits(7)."""
+    rows = (
+        ("" if index else topic, limit.what, limit.amount_text, limit.past)
+        for topic, of_topic in TOPICS.items()
+        for index, limit in enumerate(of_topic)
+    )
+    heads = ("Topic", "What", "At most", "Past the limit")
+    parts = ("## DESCRIPTION", _DESCRIPTION, table(heads, rows), "## SEE ALSO", _SEE_ALSO)
+    return page("hashell-limits", 7, "how much a cluster and its programs take, and what happens past that", parts)

@@ -1,0 +1,6 @@
+"""Imported once by the process from which the capped ones are forked, so that each of them starts at once."""
+
+from tests.limits.trial import all_trials
+
+
+all_trials()
