@@ -21,6 +21,7 @@ from hashelld.cib.edit import Edit, EditRefused, Put, apply, touched
 from hashelld.cib.rights.writing import NotPermitted
 from hashelld.cib.unsupported import unsupported_findings
 from hashelld.cib.values import changed_values, merged_values, with_values
+from hashelld.cib.verify.admission import inadmissible
 from hashelld.cib.verify.configuration import verify
 from hashelld.core.clients.acl import judged, rights_for, told_objections
 from hashelld.core.clients.connections import Origin
@@ -181,6 +182,9 @@ class Commits:
             after = apply(tail.cib, request.edits)
         except EditRefused as refused:
             return Refused("invalid", str(refused))
+        if found := inadmissible(tail.cib, after):
+            texts = told_objections(tail.cib, after, author, found)
+            return Refused("invalid", texts[0], texts)
         flaw = watchdog_flaw(tail.cib, after, self._state.settings, is_forced=request.force)
         return flaw or self._misplaced(tail.cib, after) or _unsound(tail.cib, after, author, is_forced=request.force)
 
