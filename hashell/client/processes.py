@@ -6,6 +6,7 @@ import errno
 import os
 import signal
 from collections.abc import Callable, Iterator, Mapping
+from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
@@ -30,20 +31,37 @@ class Found(msgspec.Struct, frozen=True):
 
 
 def kill(pid: int, is_meant: Callable[[], bool]) -> str:
-    """Kill a process (SIGKILL) if `is_meant` confirms it while its id cannot be reused; else returns why not."""
+    """Kill a process (SIGKILL) if `is_meant` confirms it; else returns why not.
+
+    A pidfd keeps the signal from a new process with the same id. Where Python or the kernel has none, the signal
+    follows the confirmation at once: the kernel would have to hand out all other ids in between.
+    """
+    handle = None
     try:
-        handle = os.pidfd_open(pid)
-    except OSError as error:
-        return f"process {pid}: {os.strerror(error.errno or errno.ESRCH)}"
-    try:
+        handle = _pidfd(pid)
         if not is_meant():
             return f"process {pid} has ended, and its id belongs to another process"
-        signal.pidfd_send_signal(handle, signal.SIGKILL)
+        if handle is None:
+            os.kill(pid, signal.SIGKILL)
+        else:
+            signal.pidfd_send_signal(handle, signal.SIGKILL)
     except OSError as error:
         return f"process {pid}: {os.strerror(error.errno or errno.EPERM)}"
     finally:
-        os.close(handle)
+        if handle is not None:
+            os.close(handle)
     return ""
+
+
+def _pidfd(pid: int) -> int | None:
+    """`OSError` if the process does not exist."""
+    if hasattr(os, "pidfd_open") and hasattr(signal, "pidfd_send_signal"):
+        with suppress(OSError):
+            return os.pidfd_open(pid)
+    if pid <= 0:  # These numbers stand for groups of processes.
+        raise OSError(errno.EINVAL, os.strerror(errno.EINVAL))
+    os.kill(pid, 0)
+    return None
 
 
 def processes_of(

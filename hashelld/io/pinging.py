@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import os
 import select
+import signal
 import socket
 import struct
 from collections.abc import Iterator
@@ -15,6 +16,7 @@ from typing import Final, Protocol
 
 from hashelld.agents.kinds import SYSTEM_PATH
 from hashelld.core.events import PingAnswered
+from hashelld.io.agents.watching import watch
 from hashelld.model.ids import Millis
 
 
@@ -146,7 +148,12 @@ class ProgramEcho:
             self._pid = os.posix_spawnp(self._argv[0], self._argv, environment, file_actions=silence)
         except OSError:
             return
-        self._handle, self._sent_ms = os.pidfd_open(self._pid), now
+        try:
+            self._handle, self._sent_ms = watch(self._pid), now
+        except OSError:
+            os.kill(self._pid, signal.SIGKILL)
+            os.waitpid(self._pid, 0)
+            self._pid = 0
 
     def answers(self) -> Iterator[Millis]:
         """`ping` exits with 0 if it got an answer."""

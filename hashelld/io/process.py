@@ -16,6 +16,8 @@ from hashelld.agents.kinds import SYSTEM_PATH
 from hashelld.config.limits import AGENTS_MAX, KILL_AFTER_MS, OUTPUT_BYTES_MAX, STDIN_BYTES_MAX
 from hashelld.core.effects import RunAgent
 from hashelld.core.events import AgentEnded
+from hashelld.io.agents.spawning import spawn
+from hashelld.io.agents.watching import watch
 from hashelld.io.journal import NODE_VARIABLE, TOKEN_VARIABLE, Journal, members, signal_group
 from hashelld.io.secrets import Secrets
 from hashelld.model.ids import Millis
@@ -27,7 +29,6 @@ BASE_ENVIRONMENT: Final = {
     "LC_ALL": "C",
     "HOME": "/",
 }
-_RESET_SIGNALS: Final = (signal.SIGPIPE, signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGXFSZ)
 _READS_MAX: Final = 4
 """How many blocks are read from a pipe at a time, so that an agent that never stops writing cannot block the loop."""
 
@@ -62,7 +63,7 @@ class _Output:
 class _Run:
     """One running agent."""
 
-    __slots__ = ("begun_ms", "effect", "gone_by_ms", "is_killed", "outputs", "pid", "pidfd", "resolved")
+    __slots__ = ("awaited", "begun_ms", "effect", "gone_by_ms", "is_killed", "outputs", "pid", "resolved")
 
     def __init__(
         self, effect: RunAgent, resolved: Told, pid: int, outputs: tuple[_Output, _Output], begun_ms: Millis
@@ -70,7 +71,7 @@ class _Run:
         self.effect = effect
         self.resolved = resolved
         self.pid = pid
-        self.pidfd = os.pidfd_open(pid)
+        self.awaited = watch(pid)
         """The process whose end is awaited: the agent, and after it was killed each of its children."""
         self.outputs = outputs
         self.begun_ms = begun_ms
@@ -117,9 +118,14 @@ class Processes:
             reason = failure.strerror if isinstance(failure, OSError) else str(failure)
             return AgentEnded(run=effect.run, rc=None, error=f"{effect.argv[0]}: {reason}")
         self._journal.started(effect.run, pid)
-        run = _Run(effect, resolved, pid, outputs, now)
+        try:
+            run = _Run(effect, resolved, pid, outputs, now)
+        except OSError as failure:
+            _abandon(pid, outputs)
+            self._journal.ended(effect.run)
+            return AgentEnded(run=effect.run, rc=None, error=f"{effect.argv[0]}: {failure.strerror}")
         self._runs[effect.run] = run
-        for handle in (run.pidfd, *(output.handle for output in outputs)):
+        for handle in (run.awaited, *(output.handle for output in outputs)):
             self._by_handle[handle] = effect.run
             self._epoll.register(handle, select.EPOLLIN)
         heappush(self._deadlines, (now + effect.timeout_ms, effect.run, signal.SIGTERM))
@@ -144,7 +150,7 @@ class Processes:
                 continue
             _kill(run, what)
             if run.gone_by_ms is not None:
-                self._watch(run, os.pidfd_open(run.pid))  # It has ended, so `on_ready` looks at the run again.
+                self._watch(run, os.eventfd(1))  # Readable at once, so `on_ready` looks at the run again.
             if what == signal.SIGTERM:
                 heappush(self._deadlines, (now + KILL_AFTER_MS, number, signal.SIGKILL))
 
@@ -153,7 +159,7 @@ class Processes:
         over = []
         for handle, _ in self._epoll.poll(0):
             run = self._runs[self._by_handle[handle]]
-            if handle == run.pidfd:
+            if handle == run.awaited:
                 over.append(run)
                 continue
             output = next(output for output in run.outputs if output.handle == handle)
@@ -184,15 +190,15 @@ class Processes:
             signal_group(run.pid, signal.SIGKILL)  # Its children may have ignored SIGTERM.
         for child in members({run.pid}) if now < run.gone_by_ms else ():
             with suppress(OSError):  # It has just ended.
-                self._watch(run, os.pidfd_open(child.pid))
+                self._watch(run, watch(child.pid))
                 return True
         return False
 
-    def _watch(self, run: _Run, pidfd: int) -> None:
-        self._close(run.pidfd)
-        run.pidfd = pidfd
-        self._by_handle[pidfd] = run.effect.run
-        self._epoll.register(pidfd, select.EPOLLIN)
+    def _watch(self, run: _Run, awaited: int) -> None:
+        self._close(run.awaited)
+        run.awaited = awaited
+        self._by_handle[awaited] = run.effect.run
+        self._epoll.register(awaited, select.EPOLLIN)
 
     def _end(self, now: Millis, run: _Run) -> AgentEnded:
         """The process itself has ended. Do not wait for other processes that still hold its pipes."""
@@ -213,7 +219,7 @@ class Processes:
         )
 
     def _release(self, run: _Run) -> None:
-        for handle in (run.pidfd, *(output.handle for output in run.outputs)):
+        for handle in (run.awaited, *(output.handle for output in run.outputs)):
             self._close(handle)
 
     def _close(self, handle: int) -> None:
@@ -232,19 +238,7 @@ def _spawn(argv: tuple[str, ...], stdin: str, environment: dict[str, str]) -> tu
         opened += [stdout, stdout_end]
         stderr, stderr_end = os.pipe2(os.O_CLOEXEC)
         opened += [stderr, stderr_end]
-        pid = os.posix_spawn(
-            argv[0],
-            argv,
-            environment,
-            file_actions=[
-                (os.POSIX_SPAWN_DUP2, source, 0),
-                (os.POSIX_SPAWN_DUP2, stdout_end, 1),
-                (os.POSIX_SPAWN_DUP2, stderr_end, 2),
-            ],
-            setsid=True,
-            setsigmask=(),
-            setsigdef=_RESET_SIGNALS,
-        )
+        pid = spawn(argv, environment, (source, stdout_end, stderr_end))
     except BaseException:
         for handle in opened:
             os.close(handle)
@@ -254,6 +248,14 @@ def _spawn(argv: tuple[str, ...], stdin: str, environment: dict[str, str]) -> tu
     os.set_blocking(stdout, False)
     os.set_blocking(stderr, False)
     return pid, (_Output(stdout), _Output(stderr))
+
+
+def _abandon(pid: int, outputs: tuple[_Output, _Output]) -> None:
+    """End an agent that has just started, and cannot be watched."""
+    signal_group(pid, signal.SIGKILL)
+    os.waitpid(pid, 0)
+    for output in outputs:
+        os.close(output.handle)
 
 
 def _source(text: str) -> int:

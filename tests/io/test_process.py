@@ -13,6 +13,7 @@ import pytest
 from hashelld.config.limits import KILL_AFTER_MS, OUTPUT_BYTES_MAX, STDIN_BYTES_MAX
 from hashelld.core.effects import RunAgent
 from hashelld.core.events import AgentEnded
+from hashelld.io.agents.spawning import spawn
 from hashelld.io.journal import FILE_NAME, Journal, read_stat
 from hashelld.io.process import Processes
 from tests.io.build import CLOCK, script, until
@@ -250,7 +251,7 @@ def test_leftover_agents_are_ended_but_not_the_daemons_they_started(
 )
 def test_other_processes_with_a_noted_number_are_spared(tmp_path: Path, text: str) -> None:
     journal = Journal(str(tmp_path), CLOCK)
-    pid = os.posix_spawn("/bin/sleep", ("sleep", "100"), {}, setsid=True)
+    pid = spawn(("/bin/sleep", "100"), {}, ())
     found = read_stat(pid)
     assert found is not None
     boot = Path("/proc/sys/kernel/random/boot_id").read_text().strip()

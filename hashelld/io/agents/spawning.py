@@ -1,0 +1,85 @@
+"""Starts a program in its own session, with any build of Python.
+
+Python has `setsid` in `posix_spawn` only if the C library that it was built against had it. Portable builds, such as
+conda-forge's, are built against a very old one. The library that they run with is then called directly.
+"""
+
+from __future__ import annotations
+
+import ctypes
+import os
+import signal
+from collections.abc import Iterable, Mapping, Sequence
+from contextlib import ExitStack
+from typing import Final
+
+
+_RESET_SIGNALS: Final = (signal.SIGPIPE, signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGXFSZ)
+_SETPGROUP, _SETSIGDEF, _SETSIGMASK, _SETSID = 0x02, 0x04, 0x08, 0x80
+"""The flags POSIX_SPAWN_* of glibc and musl."""
+_Opaque: Final = ctypes.c_uint64 * 128
+"""Room for any structure that only the C library looks into. The largest has 336 bytes."""
+_LIBC: Final = ctypes.CDLL(None)
+
+
+def spawn(argv: Sequence[str], environment: Mapping[str, str], streams: Sequence[int]) -> int:
+    """Start a program with these handles as 0, 1 and 2, and with no signal blocked. Returns its process id.
+
+    It leads its own process group before this returns. `OSError` or `ValueError` if it cannot be started.
+    """
+    actions = [(os.POSIX_SPAWN_DUP2, handle, number) for number, handle in enumerate(streams)]
+    try:
+        return os.posix_spawn(
+            argv[0],
+            tuple(argv),
+            environment,
+            file_actions=actions,
+            setsid=True,
+            setsigmask=(),
+            setsigdef=_RESET_SIGNALS,
+        )
+    except NotImplementedError:
+        return spawn_with_libc(argv, environment, streams)
+
+
+def spawn_with_libc(argv: Sequence[str], environment: Mapping[str, str], streams: Sequence[int]) -> int:
+    """The same as `spawn`, without Python's `posix_spawn`."""
+    if any(not name or "=" in name[1:] for name in environment):
+        raise ValueError("illegal environment variable name")
+    arguments = _strings(argv)
+    variables = _strings(f"{name}={value}" for name, value in environment.items())
+    actions, attributes, pid = _Opaque(), _Opaque(), ctypes.c_int()
+    with ExitStack() as stack:
+        _check(_LIBC.posix_spawn_file_actions_init(actions))
+        stack.callback(_LIBC.posix_spawn_file_actions_destroy, actions)
+        _check(_LIBC.posix_spawnattr_init(attributes))
+        stack.callback(_LIBC.posix_spawnattr_destroy, attributes)
+        for number, handle in enumerate(streams):
+            _check(_LIBC.posix_spawn_file_actions_adddup2(actions, handle, number))
+        _check(_LIBC.posix_spawnattr_setsigmask(attributes, _signal_set(())))
+        _check(_LIBC.posix_spawnattr_setsigdefault(attributes, _signal_set(_RESET_SIGNALS)))
+        if _LIBC.posix_spawnattr_setflags(attributes, _SETSIGDEF | _SETSIGMASK | _SETSID):
+            # Before 2.26, glibc cannot make a session. A group is all that is needed to end an agent.
+            _check(_LIBC.posix_spawnattr_setflags(attributes, _SETSIGDEF | _SETSIGMASK | _SETPGROUP))
+        _check(_LIBC.posix_spawn(ctypes.byref(pid), arguments[0], actions, attributes, arguments, variables))
+    return pid.value
+
+
+def _strings(texts: Iterable[str]) -> ctypes.Array[ctypes.c_char_p]:
+    encoded = [os.fsencode(text) for text in texts]
+    if any(b"\0" in text for text in encoded):
+        raise ValueError("embedded null byte")
+    return (ctypes.c_char_p * (len(encoded) + 1))(*encoded, None)
+
+
+def _signal_set(numbers: Iterable[int]) -> ctypes.Array[ctypes.c_uint64]:
+    made = _Opaque()
+    _LIBC.sigemptyset(made)
+    for number in numbers:
+        _LIBC.sigaddset(made, int(number))
+    return made
+
+
+def _check(error: int) -> None:
+    if error:
+        raise OSError(error, os.strerror(error))
