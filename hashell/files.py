@@ -27,7 +27,7 @@ from hashelld.model.text import Form, TextRefused, form_of, text_of
 
 
 BYTES_MAX: Final = 64 * 1024 * 1024
-LINKS_MAX: Final = 40
+KERNEL_LINKS: Final = 40
 """Links in a row that are followed; the kernel has the same limit."""
 PRIVATE: Final = 0o600
 _NEW: Final = os.O_WRONLY | os.O_CREAT | os.O_EXCL
@@ -262,7 +262,7 @@ def _followed(path: str) -> tuple[str, os.stat_result | None]:
     Anybody can put a link or a FIFO into /tmp, and so make root overwrite another file, or hand over its content. They
     are refused.
     """
-    for _link in range(LINKS_MAX):
+    for _link in range(KERNEL_LINKS):
         try:
             entry = os.lstat(path)
         except FileNotFoundError:

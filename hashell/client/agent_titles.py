@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Final
 
 
-READ_MAX: Final = 256 * 1024
+HEAD_BYTES: Final = 256 * 1024
 _TITLES: Final = {
     # An OCF agent prints its metadata from a here-document; its own title stands before those of its parameters.
     b"<resource-agent": re.compile(rb"[^<]*(?:<(?!parameters?\b|shortdesc)[^<]*)*<shortdesc[^>]*>([^<]*)<"),
@@ -26,7 +26,7 @@ def title_in(path: Path) -> str:
     """The title that is written in the file of an agent or unit; empty if only the agent itself can tell it."""
     try:
         with path.open("rb") as file:
-            content = file.read(READ_MAX)
+            content = file.read(HEAD_BYTES)
     except OSError:
         return ""
     if content.startswith(b"\x7fELF"):

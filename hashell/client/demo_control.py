@@ -14,7 +14,7 @@ from hashell.errors import Refused, TimedOut, Unreachable
 
 ANSWER_S: Final = 600.0
 """A daemon that is stopped moves its resources away first."""
-LINE_BYTES_MAX: Final = 1 << 16
+LINE_BUFFER_BYTES: Final = 1 << 16
 
 Verb = Literal["look", "start", "stop", "crash", "off", "on", "cut", "revive"]
 """start, stop and crash concern the daemon; off and on the power; cut the network; revive undoes any of them."""
@@ -45,7 +45,7 @@ def order(demo: str, verb: Verb, node: str = "") -> dict[str, State]:
             connection.connect(f"{demo}/{CONTROL}")
             connection.sendall(msgspec.json.encode(Order(verb, node, os.getpid())) + b"\n")
             with connection.makefile("rb") as answers:
-                report = msgspec.json.decode(answers.readline(LINE_BYTES_MAX), type=Report)
+                report = msgspec.json.decode(answers.readline(LINE_BUFFER_BYTES), type=Report)
         except TimeoutError:
             raise TimedOut(f"The demo did not answer within {ANSWER_S:g} s.") from None
         except (OSError, msgspec.MsgspecError):

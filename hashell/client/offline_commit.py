@@ -15,7 +15,7 @@ from hashelld.wire import client as wire
 from hashelld.wire.log import Author
 
 
-KNOWN_MAX: Final = 16
+CACHED_MAX: Final = 16
 
 
 class Known:
@@ -27,9 +27,9 @@ class Known:
         self._found: OrderedDict[Version, Cib] = OrderedDict()
 
     def add(self, version: Version, cib: Cib) -> None:
-        """Remember a version; beyond `KNOWN_MAX`, the oldest is forgotten."""
+        """Remember a version; beyond `CACHED_MAX`, the oldest is forgotten."""
         self._found[version] = cib
-        while len(self._found) > KNOWN_MAX:
+        while len(self._found) > CACHED_MAX:
             self._found.popitem(last=False)
 
     def result(

@@ -17,7 +17,7 @@ from hashelld.model.ids import without_number
 
 
 PROC: Final = Path("/proc")
-ENVIRONMENT_BYTES_MAX: Final = 1 << 20
+ENVIRONMENT_BUFFER_BYTES: Final = 1 << 20
 _INSTANCE: Final = b"OCF_RESOURCE_INSTANCE"
 _NODE: Final = b"OCF_RESKEY_CRM_meta_on_node"
 
@@ -104,7 +104,7 @@ def _environment(pid: int) -> dict[bytes, bytes]:
     """The environment of a process; empty if it has ended, or belongs to another user."""
     try:
         with (PROC / str(pid) / "environ").open("rb") as file:
-            data = file.read(ENVIRONMENT_BYTES_MAX)
+            data = file.read(ENVIRONMENT_BUFFER_BYTES)
     except OSError:
         return {}
     return dict(part.partition(b"=")[::2] for part in data.split(b"\0") if b"=" in part)

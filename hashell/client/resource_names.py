@@ -15,7 +15,7 @@ from hashell.client.zmtp import Connection, NotZmtp, TooLong
 
 
 TIMEOUT_S = 2.0
-BYTES_MAX = 64 * 1024 * 1024
+HEAD_BYTES = 64 * 1024 * 1024
 ASK = b"\x93\1\1\x81\xa4type\xa7get-cib"
 """`Ask(PROTOCOL, 1, GetCib())`."""
 TOLD = b"\x93\1\1\x84\xa4type\xa3cib"
@@ -31,7 +31,7 @@ def names_of_file(path: str) -> list[str] | None:
     """The resources in a CIB file in XML; None if the file must be parsed properly."""
     try:
         with open(path, encoding="utf-8") as file:  # noqa: PTH123 - pathlib costs more than all of this
-            text = file.read(BYTES_MAX)
+            text = file.read(HEAD_BYTES)
     except (OSError, ValueError):
         return None
     if path.endswith(".crm") or any(mark in text for mark in _UNUSUAL):

@@ -18,7 +18,7 @@ from hashelld.wire.client import Answer, Changed, Request, Subscribe, Tell
 
 
 NEVER: Final = -1
-EVENTS_MAX: Final = 1_000
+EVENT_QUEUE_MAX: Final = 1_000
 """Events kept while waiting for an answer. Beyond that the oldest are dropped: each only says "ask again"."""
 RESUBSCRIBE_S: Final = 5.0
 """Subscribe again after this time without events: the daemon may have been restarted."""
@@ -33,7 +33,7 @@ class ZmqClient:
         self._daemon = DaemonSocket(path, token=token)
         self._socket: zmq.Socket[bytes] | None = None
         self._ticket = 0
-        self._events: deque[Changed] = deque(maxlen=EVENTS_MAX)
+        self._events: deque[Changed] = deque(maxlen=EVENT_QUEUE_MAX)
 
     @property
     def name(self) -> str:

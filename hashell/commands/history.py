@@ -35,7 +35,7 @@ from hashelld.wire.client import GetHistory, HistoryEntry, HistoryIs
 
 
 LEVEL = "history"
-ENTRIES_MAX = 10_000
+ENTRIES_ASKED = 10_000
 """How far back is looked; the daemon keeps fewer."""
 CLEAR = "clear"
 
@@ -303,12 +303,12 @@ def history_exclude(session: Session, pattern: Pattern | None = None) -> Outcome
 
 def all_entries(session: Session) -> tuple[HistoryEntry, ...]:
     """The log, with the commits of agents."""
-    return session.expect(GetHistory(ENTRIES_MAX, with_agents=True), HistoryIs).entries
+    return session.expect(GetHistory(ENTRIES_ASKED, with_agents=True), HistoryIs).entries
 
 
 def answer_with_incidents(session: Session) -> HistoryIs:
     """The log and all incidents."""
-    return session.expect(GetHistory(ENTRIES_MAX, with_incidents=True), HistoryIs)
+    return session.expect(GetHistory(ENTRIES_ASKED, with_incidents=True), HistoryIs)
 
 
 def window_of(session: Session, since: str | None) -> Window:

@@ -40,7 +40,7 @@ from hashelld.wire.client import (
 
 
 FOLDER: Final = "hashell-report"
-HISTORY_MAX: Final = 1_000
+ENTRIES_ASKED: Final = 1_000
 _SECRET_LENGTH_MIN: Final = 3
 """A shorter value is masked where it has a name only: elsewhere it may be anything."""
 _NAMED: Final = re.compile(r"[\w-]+(?==)")
@@ -81,7 +81,7 @@ def report(session: Session, file: Archive | None = None, *, lines: Lines = 1_00
         raise Usage("--lines needs a number that is not negative")
     with session.progress.waiting("collecting configuration, status, history and log"):
         status, cib = session.status(), session.applied().cib
-        known = session.expect(GetHistory(HISTORY_MAX, with_incidents=True, with_agents=True), HistoryIs)
+        known = session.expect(GetHistory(ENTRIES_ASKED, with_incidents=True, with_agents=True), HistoryIs)
         files = contents(status, cib, known, _log_of(session, lines), session.client.software)
     path = FilePath(file) if file else FilePath(demo_of(session.client.socket), default_name(status))
     data = archive(files, status.wall_ms // 1000, is_packed=path.suffix in (".gz", ".tgz"))

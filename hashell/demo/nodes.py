@@ -29,7 +29,7 @@ PORTS: Final = range(20_000, 30_000)
 LEAVE_S: Final = 6.0
 """Daemons that have not stopped after this time are killed."""
 LOG_LINES: Final = 12
-PLACE_LENGTH_MAX: Final = 50
+LONGEST_PLACE: Final = 50
 """The path of a socket has a maximum length. If the folder for temporary files has a longer path, /tmp is used."""
 _START: Final = (
     "import runpy, sys; sys.path.insert(0, sys.argv.pop(1)); "
@@ -80,7 +80,7 @@ class DemoCluster:
     def __init__(self, names: tuple[NodeId, ...] = NAMES) -> None:
         ports = free_ports(len(names) + 1)
         self.web_port = ports[-1]
-        place = gettempdir() if len(gettempdir()) <= PLACE_LENGTH_MAX else "/tmp"  # noqa: S108 - mkdtemp makes it safe
+        place = gettempdir() if len(gettempdir()) <= LONGEST_PLACE else "/tmp"  # noqa: S108 - mkdtemp makes it safe
         self.folder = Path(mkdtemp(prefix=PREFIX, dir=place)).resolve()
         self._sweeper: subprocess.Popen[bytes] | None = None
         self.nodes = [DemoNode(name, self.folder / name, port) for name, port in zip(names, ports, strict=False)]

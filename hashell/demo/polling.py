@@ -14,7 +14,7 @@ from hashelld.model.ids import NodeId
 
 INTERVAL_S: Final = 0.005
 TIMEOUT_S: Final = 0.5
-ANSWER_BYTES_MAX: Final = 4096
+ANSWER_BUFFER_BYTES: Final = 4096
 
 
 class Seen(msgspec.Struct, frozen=True):
@@ -91,7 +91,7 @@ class Poller:
             with socket.create_connection(self._address, timeout=TIMEOUT_S) as server:
                 server.sendall(b"GET / HTTP/1.0\r\n\r\n")
                 answer = b""
-                while (piece := server.recv(ANSWER_BYTES_MAX)) and len(answer) < ANSWER_BYTES_MAX:
+                while (piece := server.recv(ANSWER_BUFFER_BYTES)) and len(answer) < ANSWER_BUFFER_BYTES:
                     answer += piece
         except OSError:
             return None

@@ -11,7 +11,7 @@ from typing import Final
 import msgspec
 
 from hashell.client.daemon import DaemonSocket
-from hashell.client.demo_control import LINE_BYTES_MAX, Order, Report, State
+from hashell.client.demo_control import LINE_BUFFER_BYTES, Order, Report, State
 from hashell.client.demo_folder import CONTROL
 from hashell.client.one_shot import OneShotClient
 from hashell.cluster.crash_test.snapshot import is_member
@@ -83,7 +83,7 @@ class Supervisor:
 
     def _answer(self, connection: socket) -> None:
         with connection, suppress(OSError, msgspec.MsgspecError), connection.makefile("rb") as lines:
-            order = msgspec.json.decode(lines.readline(LINE_BYTES_MAX), type=Order)
+            order = msgspec.json.decode(lines.readline(LINE_BUFFER_BYTES), type=Order)
             error = ""
             try:
                 self._carry_out(order)

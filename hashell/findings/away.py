@@ -11,7 +11,7 @@ from hashell.planning.failback import Away, away_from_home, temporary_constraint
 from hashelld.model.wording import by_count, listed
 
 
-APART_MAX: Final = 3
+SHOWN_APART_MAX: Final = 3
 """If more services than this have the same home, they are one finding."""
 TRIED_MAX: Final = 60
 """The status tries failbacks out for no more resources than these, counted once for each failback."""
@@ -37,7 +37,7 @@ def away(facts: Facts) -> Iterator[Finding]:
         together.setdefault((first.resource, one.node, one.home), []).append(one)
     for home in dict.fromkeys(one.home for one in ready):
         parties = {key: ones for key, ones in together.items() if key[2] == home}
-        if len(parties) > APART_MAX:
+        if len(parties) > SHOWN_APART_MAX:
             told = [([one for one in ready if one.home == home], "", f"failback --node {home}")]
         else:
             told = [(ones, name, f"failback {name}") for (name, *_nodes), ones in parties.items()]

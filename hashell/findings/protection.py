@@ -15,7 +15,7 @@ from hashelld.policy.incident_text import failure_on
 from hashelld.policy.prospects import Stranded
 
 
-PLANNED_MAX: Final = 300
+TRIED_MAX: Final = 300
 """The status plans for no more resources than these, counted once for each node whose loss it plans for."""
 
 
@@ -64,7 +64,7 @@ def unprotected(facts: Facts) -> Iterator[Finding]:
 def _confirmed(facts: Facts, stranded: list[Stranded]) -> list[Stranded]:
     """Without the services that only seem stranded: the plan for the loss of their node makes room for them."""
     nodes = {one.node for one in stranded if one.is_likely}
-    if not nodes or len(nodes) * len(facts.instances) > PLANNED_MAX:
+    if not nodes or len(nodes) * len(facts.instances) > TRIED_MAX:
         return stranded
     from hashell.readiness.takeover import Cluster
 

@@ -24,7 +24,7 @@ _SHORT: Final = {"--shadow": "-c", "--file": "-f", "--force": "-F", "--yes": "-y
 _VALUES: Final = {"--socket": " PATH", "--cib": " FILE", "--shadow": " NAME", "--file": " PATH", "--wait": " [TIME]"}
 _PLAIN: Final = ("resource", "primitive", "group", "node", "nodes", "id", "shadow", "script", "text")
 """The names of these kinds explain themselves."""
-_LINE_MAX: Final = 72
+_LINE_WIDTH: Final = 72
 """If a command is longer, its options are shown only in the list below it."""
 
 _SHELL: Final = """
@@ -258,13 +258,13 @@ def _explained(command: Command) -> Iterator[str]:
     else:
         yield table(("Argument", "Meaning"), _options(command))
     if command.examples != (command.path,):
-        yield example(line for one in command.examples for line in continued(one, _LINE_MAX))
+        yield example(line for one in command.examples for line in continued(one, _LINE_WIDTH))
 
 
 def _synopsis(command: Command) -> str:
     words = " ".join((command.path, *(one.usage for one in command.positionals))).replace("…", "...")
     options = "".join(f" {one.usage}" for one in command.options).replace("…", "...")
-    return f"{words}{options}" if len(words + options) <= _LINE_MAX else f"{words} [OPTION ...]"
+    return f"{words}{options}" if len(words + options) <= _LINE_WIDTH else f"{words} [OPTION ...]"
 
 
 def _options(command: Command) -> Iterator[tuple[str, str]]:

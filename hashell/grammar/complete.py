@@ -20,7 +20,7 @@ from hashell.grammar.words import Word, quote, split
 from hashell.outcomes import Candidate
 
 
-CANDIDATES_MAX: Final = 500
+SHOWN_MAX: Final = 500
 """The maximum number of candidates in a menu: nobody reads thousands of agents."""
 UNFINISHED: Final = ("=", ":", "/", ".")
 """A candidate that ends in one of these is continued; after any other, a blank follows."""
@@ -74,7 +74,7 @@ def choice_on_line(text: str, scope: Scope) -> Choice:
 
 def complete(line: str, cursor: int, scope: Scope) -> list[Candidate]:
     """Candidates for the word that ends at the cursor. Each replaces the text from `word_start` to the cursor."""
-    found = choice_on_line(line[:cursor], scope).candidates[:CANDIDATES_MAX]
+    found = choice_on_line(line[:cursor], scope).candidates[:SHOWN_MAX]
     return [Candidate(as_typed(one.text), one.description) for one in found]
 
 

@@ -129,7 +129,7 @@ LEVELS: Final[dict[str, Level]] = {
 }
 
 
-CHOICE_MAX: Final = 40
+CHOICE_WIDTH: Final = 40
 """A longer list of literal words is not shown in the usage, but below it."""
 _NAMED: Final = frozenset({"resource", "primitive", "group", "node", "shadow", "script"})
 """The kinds of things that are given by their names."""
@@ -179,7 +179,7 @@ class Parameter(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def placeholder(self) -> str:
         """Stands for the value in the usage: literal words if there are few, otherwise a name in capitals."""
-        if self.kind.words and len(self.kind.name) <= CHOICE_MAX:
+        if self.kind.words and len(self.kind.name) <= CHOICE_WIDTH:
             return self.kind.name
         return (self.kind.name if self.is_option and not self.kind.words else self.name).upper()
 

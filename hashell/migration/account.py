@@ -20,7 +20,7 @@ from hashell.views.layout import one_line
 from hashelld.model.wording import shortened
 
 
-_INNER_WORDS_MAX: Final = 8
+_NAMED_MAX: Final = 8
 
 
 class Fate(Enum):
@@ -146,7 +146,7 @@ class Account(Gaps):
             return
         place = f" (in {entry.outer.word})" if entry.outer else ""
         words = dict.fromkeys(inner.word for inner in entry.inner)
-        content = f", nor is what it contains: {shortened(words, _INNER_WORDS_MAX)}" if words else ""
+        content = f", nor is what it contains: {shortened(words, _NAMED_MAX)}" if words else ""
         self.notice(entry.where, f"{entry.word}{place} is not carried over{content}; check whether you need it")
 
 
@@ -157,7 +157,7 @@ def without_effect(lines: tuple[Line, ...]) -> tuple[str, ...]:
         if line.fate is Fate.NO_EFFECT and line.reason and not line.is_inherited:
             places.setdefault((line.file, line.reason), {}).setdefault(line.word, line.line)
     reasons = (
-        one_line(f"{file}:{min(words.values())}: {shortened(words, _INNER_WORDS_MAX)}: {reason}")
+        one_line(f"{file}:{min(words.values())}: {shortened(words, _NAMED_MAX)}: {reason}")
         for (file, reason), words in places.items()
     )
     return ("Without effect here:", *(f"  {reason}" for reason in reasons)) if places else ()

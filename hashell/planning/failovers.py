@@ -35,7 +35,7 @@ if TYPE_CHECKING:
     from hashell.client.port import Client
 
 
-COMMITS_MAX: Final = 16
+LOOKS_MAX: Final = 16
 """So many of the newest commits are searched for a standby. On Pacemaker, each is a whole CIB that has to be read."""
 FOLLOWS_MS: Final = 300_000
 """A start within this time after the trouble of another node is taken for its consequence."""
@@ -86,7 +86,7 @@ def read_past(client: Client, status: StatusIs) -> Past:
     if is_pacemaker and not _may_have_moved(status.nodes):
         return known
     try:
-        history = client.ask(GetHistory(COMMITS_MAX, with_incidents=True))
+        history = client.ask(GetHistory(LOOKS_MAX, with_incidents=True))
     except Refused:
         return known
     if not isinstance(history, HistoryIs):

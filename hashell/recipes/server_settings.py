@@ -12,7 +12,7 @@ from hashell.grammar.words import split
 from hashell.recipes.facts import Facts, Unmet
 
 
-DEPTH_MAX: Final = 10
+SERVERS_DEPTH: Final = 10
 """Levels of includes; PostgreSQL and MariaDB have the same limit."""
 
 Pairs = Iterator[tuple[str, str]]
@@ -86,8 +86,8 @@ def _redis(facts: Facts, path: str, above: tuple[str, ...] = ()) -> Pairs:
 
 def _lines(facts: Facts, way: tuple[str, ...]) -> Iterator[tuple[int, str]]:
     """The lines of the last of these files, each of which includes the next, without empty ones and comments."""
-    if way[-1] in way[:-1] or len(way) > DEPTH_MAX:
-        raise Unmet(f"the includes of {way[0]} form a circle, or have more than {DEPTH_MAX} levels")
+    if way[-1] in way[:-1] or len(way) > SERVERS_DEPTH:
+        raise Unmet(f"the includes of {way[0]} form a circle, or have more than {SERVERS_DEPTH} levels")
     lines = enumerate((line.strip(" \t\r") for line in facts.text(way[-1]).split("\n")), start=1)
     return ((number, line) for number, line in lines if line.strip() and not line.lstrip().startswith("#"))
 

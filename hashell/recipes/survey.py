@@ -22,7 +22,7 @@ from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.model.wording import listed
 
 
-LOGINS_MAX: Final = 24
+ROUNDS_MAX: Final = 24
 """Rounds of questions to one node. Each level of includes takes up to two."""
 NODES_AT_ONCE: Final = 16
 
@@ -116,7 +116,7 @@ def _visit(asked: Sequence[Precondition], given: Mapping[str, str], look: Look, 
     facts, values = Facts(node), {**given, THIS_NODE: node}
     checks = [(one, check) for one in asked if (check := TERMS[one.term].on_node)]
     try:
-        for _login in range(LOGINS_MAX):
+        for _login in range(ROUNDS_MAX):
             found = [_result(one, values, partial(do, facts, *one.with_values(values)), node) for one, do in checks]
             if not (script := facts.script()):
                 return _Visit(found)

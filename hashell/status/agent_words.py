@@ -18,7 +18,7 @@ from hashelld.wire.said import Said
 
 
 ANSWER_MS: Final = 2_000
-MISSED_MAX: Final = 2
+MISSED_TRIES_MAX: Final = 2
 """A node that takes longer is left out, and after so many of them the rest. An older daemon may never answer."""
 
 
@@ -45,7 +45,7 @@ def _asked(session: Session, resource: ResourceId, nodes: list[NodeId]) -> dict[
             told[node] = session.expect(GetLog(limit=1, resource=resource, node=node), LogIs, ANSWER_MS).said
         except HashellError:
             missed += 1
-            if missed == MISSED_MAX:
+            if missed == MISSED_TRIES_MAX:
                 break
     return told
 

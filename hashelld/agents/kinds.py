@@ -16,7 +16,7 @@ from hashelld.model.ids import Millis, NodeId
 
 
 SYSTEM_PATH: Final = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-REASON_LENGTH_MAX: Final = 400
+REASON_SHOWN_MAX: Final = 400
 _NAME: Final = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.@:+\\-]*\Z")
 _CONTROL: Final = re.compile(r"[\x00-\x1f\x7f-\x9f]+")
 
@@ -131,9 +131,9 @@ def shim_environment(around: Surroundings) -> dict[str, str]:
 
 
 def tail(text: str) -> str:
-    """The last line that is not blank, without control characters, cut to REASON_LENGTH_MAX characters."""
+    """The last line that is not blank, without control characters, cut to REASON_SHOWN_MAX characters."""
     for line in reversed(text.splitlines()):
         clean = _CONTROL.sub(" ", line.removeprefix(LOG_PREFIX)).strip()
         if clean:
-            return clean[:REASON_LENGTH_MAX]
+            return clean[:REASON_SHOWN_MAX]
     return ""

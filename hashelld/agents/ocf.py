@@ -28,7 +28,7 @@ FEATURE_SET: Final = "3.16.2"
 OCF_DEGRADED: Final = 190
 OCF_DEGRADED_PROMOTED: Final = 191
 _DEGRADED: Final = {OCF_DEGRADED: OCF_OK, OCF_DEGRADED_PROMOTED: OCF_RUNNING_PROMOTED}
-_RC_MAX: Final = 255
+_RC_HIGHEST: Final = 255
 REASON_PREFIX: Final = "ocf-exit-reason:"
 _RELOADS: Final = re.compile(r"<action\s[^>]*name=[\"']reload(?:-agent)?[\"']")
 _PARAMETER: Final = re.compile(r"<parameter\s[^>]*>")
@@ -96,7 +96,7 @@ def interpret(action: Action, rc: int, stdout: str, stderr: str) -> tuple[int, s
     """
     if rc in _DEGRADED:
         return _DEGRADED[rc], last_words(stdout, stderr) or "degraded"
-    if rc < 0 or rc > _RC_MAX:
+    if rc < 0 or rc > _RC_HIGHEST:
         return OCF_ERR_GENERIC, f"ended by signal {-rc}" if rc < 0 else f"invalid return code {rc}"
     return rc, "" if rc in (OCF_OK, action.expected_rc) else last_words(stdout, stderr)
 

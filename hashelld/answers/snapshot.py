@@ -21,9 +21,9 @@ from hashelld.policy.active import observed
 from hashelld.policy.state.situation import Situation
 
 
-SIZE_MAX: Final = 1_000
+SIZE_AT_ONCE_MAX: Final = 1_000
 """A larger state is left to the shell, because its answers would hold up the daemon's loop. See `size_of`."""
-ANSWERS_MAX: Final = 128
+CACHED_MAX: Final = 128
 """So many different command lines are remembered."""
 _UPDATED, _DATE = "\ufdd0updated\ufdd0", "\ufdd0date\ufdd0"
 """They stand for the present time in remembered answers. U+FDD0 is reserved for such use within a program."""
@@ -57,7 +57,7 @@ class Snapshot:
     def answer(self, words: tuple[str, ...], now_ms: int) -> FixedAnswer | None:
         """What a call of `crm_mon`, `cibadmin` or `crm_resource` prints at this time."""
         if words not in self._answers:
-            if len(self._answers) >= ANSWERS_MAX:
+            if len(self._answers) >= CACHED_MAX:
                 self._answers.clear()
             self.view = replace(self.view, now_ms=now_ms)
             self._answers[words] = self._make(words)
@@ -134,7 +134,7 @@ class Snapshot:
         return observed(self.view)
 
     def _check_size(self) -> None:
-        if size_of(self.view) > SIZE_MAX:
+        if size_of(self.view) > SIZE_AT_ONCE_MAX:
             raise TooLarge
 
     def _note_end(self, situation: Situation) -> None:

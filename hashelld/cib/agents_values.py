@@ -19,7 +19,7 @@ from hashelld.model.node import Node
 from hashelld.model.pattern import pattern
 
 
-WRITERS_MAX: Final = 2_000
+REMEMBERED_MAX: Final = 2_000
 _ATTRIBUTE: Final = pattern(r"master-(.+)|(.+)-data-status|((?:hana|lpa)_[a-z0-9]{3})_.+")
 _PROPERTY: Final = pattern(r"(.+)_REPL_INFO|(hana_[a-z0-9]{3})_.+")
 _DRBD_BAN: Final = "drbd-fence-by-handler-"
@@ -66,7 +66,7 @@ def with_writers(
                 after.pop(key, None)
                 if is_agent or is_usual:
                     after[key] = is_agent or is_tool
-    return after if len(after) <= WRITERS_MAX else dict(list(after.items())[-WRITERS_MAX:])
+    return after if len(after) <= REMEMBERED_MAX else dict(list(after.items())[-REMEMBERED_MAX:])
 
 
 def keeping(now: Cib, wanted: Cib, by_agents: Mapping[str, bool], *, is_earlier: bool) -> Kept:

@@ -8,7 +8,7 @@ from typing import Final
 
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import Millis
-from hashelld.wire.codec import ASK_BYTES_MAX, BEAT_BYTES_MAX, ENVELOPE_BYTES_MAX, FRAME_BYTES_MAX, FRAMES_MAX
+from hashelld.wire.codec import ASK_BYTES_MAX, BEAT_ROOM_BYTES, ENVELOPE_BYTES_MAX, FRAME_BYTES_MAX, FRAMES_MAX
 
 
 # Configuration.
@@ -25,13 +25,13 @@ KEEPALIVE_MS_MIN: Final = 10
 # Beats.
 BEAT_TAG_BYTES: Final = 16
 BEAT_MARK_BYTES: Final = 4
-DATAGRAM_BYTES_MAX: Final = 1 + BEAT_MARK_BYTES + BEAT_TAG_BYTES + BEAT_BYTES_MAX
+DATAGRAM_BYTES_MAX: Final = 1 + BEAT_MARK_BYTES + BEAT_TAG_BYTES + BEAT_ROOM_BYTES
 DATAGRAMS_BUFFER_BYTES: Final = 4 << 20
 DATAGRAMS_PER_TURN_MAX: Final = 256
 """How many are read from one socket before the thread sends again, so that a flood cannot stop it from sending."""
 
 # The loop.
-INBOX_MAX: Final = 10_000
+INBOX_QUEUE_MAX: Final = 10_000
 MESSAGES_PER_TURN_MAX: Final = 256
 CLIENT_REQUESTS_PER_TURN_MAX: Final = 128
 TURN_SHARE_MS: Final = 10
@@ -82,12 +82,12 @@ STORE_QUEUE_MAX: Final = 10_000
 STORE_BUSY_MS: Final = 1_000
 
 assert DATAGRAM_BYTES_MAX <= 65_507 - 28, "a beat must fit into one UDP datagram"
-assert NODES_MAX * (NODE_NAME_LENGTH_MAX + 2) < BEAT_BYTES_MAX // 2 + 512, (
+assert NODES_MAX * (NODE_NAME_LENGTH_MAX + 2) < BEAT_ROOM_BYTES // 2 + 512, (
     "a beat must have room for the names of all nodes"
 )
 assert ASK_BYTES_MAX < FRAME_BYTES_MAX < ENVELOPE_BYTES_MAX == FRAME_BYTES_MAX * (FRAMES_MAX - 1)
 assert CLIENTS_MAX <= CLIENT_QUEUE_MAX
-assert MESSAGES_PER_TURN_MAX < INBOX_MAX
+assert MESSAGES_PER_TURN_MAX < INBOX_QUEUE_MAX
 assert LINE_BYTES_MAX < select.PIPE_BUF
 assert CONNECT_MS > RECONNECT_MS
 assert HANDSHAKE_MS > CONNECT_MS

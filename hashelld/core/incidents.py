@@ -28,7 +28,7 @@ AGE_MAX_MS: Final = 90 * 24 * 3_600_000
 ones, and a few with a wrong date do not displace all others."""
 _TENTH: Final = -10
 RECENT_MS: Final = 24 * 3_600_000
-RECENT_MAX: Final = 100
+RECENT_SHOWN_MAX: Final = 100
 DIFFERS_MS: Final[Millis] = 3_000
 """After this time, a difference from the DC's copy is not just a message under way."""
 DIFFERS_MAX_MS: Final[Millis] = 600_000
@@ -66,7 +66,7 @@ class Incidents:
         since_ms = wall_ms - RECENT_MS
         found = [one for one in self.shown() if not one.is_over or one.ended_ms >= since_ms]
         found.sort(key=lambda one: (not one.is_over, not (one.is_planned or one.acknowledged_by)))
-        return tuple(sorted(found[-RECENT_MAX:], key=_age))
+        return tuple(sorted(found[-RECENT_SHOWN_MAX:], key=_age))
 
     def acknowledgement(self, incident: Incident, user: str, wall_ms: int) -> Incident:
         """The record that a user has taken note of an incident. It begins with the incident, to be dropped with it."""

@@ -16,7 +16,7 @@ MESSAGE_DEADLINE_FACTOR: Final = 2
 """A message is too old if it is based on a beat that was sent more deadtimes ago than this."""
 
 
-NUMBER_AHEAD_MAX: Final = 1 << 32
+AHEAD_TOLERATED: Final = 1 << 32
 """No cluster has so many elections: a number so far ahead is not believed, because numbers would run out."""
 
 
@@ -82,7 +82,7 @@ class MessageChecks:
             return "out of sequence"
         if self.is_stale(now, event):
             return "stale"
-        if number_of(envelope) > state.highest + NUMBER_AHEAD_MAX:
+        if number_of(envelope) > state.highest + AHEAD_TOLERATED:
             return "implausible epoch"
         state.highest = max(state.highest, envelope.epoch.number)
         is_ballot = isinstance(envelope.body, PreVote | PreVoteAnswer | Vote | VoteAnswer | Refusal)

@@ -20,7 +20,7 @@ AUTO_TAKEOVER_FACTOR: Final = 10
 """`takeover_delay = "auto"` without a watchdog: so many deadtimes for the other side to notice and to stop."""
 
 
-AGAIN_MS_MAX: Final = 600
+AGAIN_MAX_MS: Final = 600
 """An unanswered message is repeated after this time at most, however slow the heartbeats are."""
 CLOCK_SLACK_MS: Final = 1_000
 """For clocks that do not run equally fast, and beats under way (hashelld-arbitration(7), TAKEOVER DELAY)."""
@@ -138,7 +138,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def again_ms(self) -> Millis:
         """After this time, a message without an answer is sent again."""
-        return min(self.deadtime_ms, AGAIN_MS_MAX)
+        return min(self.deadtime_ms, AGAIN_MAX_MS)
 
     @property
     def takeover_ms(self) -> Millis:

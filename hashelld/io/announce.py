@@ -24,7 +24,7 @@ _OVERRIDE: Final = 0x20000000
 """The neighbours replace the hardware address that they know."""
 _TARGET_HARDWARE: Final = b"\x02\x01"
 """The option with the hardware address: its type, and its length in units of 8 bytes."""
-_NETLINK_BYTES_MAX: Final = 1 << 16
+_NETLINK_BUFFER_BYTES: Final = 1 << 16
 
 
 def announce(address: str, interface: str) -> bool:
@@ -98,7 +98,7 @@ def _interface_of(address: bytes) -> str:
         family = socket.AF_INET6 if len(address) > 4 else socket.AF_INET
         netlink.send(header + struct.pack("=BBBBI", family, 0, 0, 0, 0))
         while True:
-            found = _find_address(netlink.recv(_NETLINK_BYTES_MAX), address)
+            found = _find_address(netlink.recv(_NETLINK_BUFFER_BYTES), address)
             if found is not None:
                 return socket.if_indextoname(found) if found else ""
 

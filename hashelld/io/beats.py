@@ -25,7 +25,7 @@ from hashelld.wire.setup import Link
 
 PRIORITY: Final = 2
 
-TWINS_BEHIND_MAX: Final = 2
+BEHIND_TOLERATED: Final = 2
 """If a peer has several links, the same beat may be read from one link up to this many beats after another."""
 _TAG: Final = len(FORMAT) + BEAT_MARK_BYTES
 _PAYLOAD: Final = _TAG + BEAT_TAG_BYTES
@@ -301,7 +301,7 @@ class BeatThread:
             peer.link_heard_ms[link] = now
         with self._lock:
             incarnation, newest = self._heartbeats.newest_from(beat.sender)
-            is_recent = newest - TWINS_BEHIND_MAX <= beat.sequence <= newest
+            is_recent = newest - BEHIND_TOLERATED <= beat.sequence <= newest
             # The same beat over another link: neither a replay nor news.
             is_twin = len(peer.senders) > 1 and beat.incarnation == incarnation and is_recent
             heard = None if is_twin else self._heartbeats.on_beat(now, beat)

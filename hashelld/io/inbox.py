@@ -6,7 +6,7 @@ import os
 from collections import deque
 from collections.abc import Iterator
 
-from hashelld.config.limits import INBOX_MAX
+from hashelld.config.limits import INBOX_QUEUE_MAX
 from hashelld.core.events import Event
 
 
@@ -23,7 +23,7 @@ class Inbox:
 
     def put(self, event: Event) -> None:
         """Add an event, from any thread or signal handler. Never blocks and takes no lock."""
-        assert len(self._events) < INBOX_MAX, "the loop does not keep up with its own threads"
+        assert len(self._events) < INBOX_QUEUE_MAX, "the loop does not keep up with its own threads"
         self._events.append(event)
         os.eventfd_write(self._wake, 1)
 

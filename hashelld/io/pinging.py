@@ -26,7 +26,7 @@ REMEMBERED_MAX: Final = 64
 """How many of the latest requests can still be answered."""
 _PROGRAM_WAITS_S: Final = 2
 _TOKEN_BYTES: Final = 8
-_PACKET_BYTES_MAX: Final = 2_048
+_PACKET_BUFFER_BYTES: Final = 2_048
 _SOL_RAW, _ICMP_FILTER, _ICMPV6_FILTER = 255, 1, 1
 _REQUEST, _REPLY = (8, 128), (0, 129)
 """The ICMP types, for IPv4 and IPv6."""
@@ -109,7 +109,7 @@ class SocketEcho:
         """Read the answers that have arrived. Errors reported by the network do not count."""
         for _ in range(REMEMBERED_MAX):
             try:
-                data = self._socket.recv(_PACKET_BYTES_MAX)
+                data = self._socket.recv(_PACKET_BUFFER_BYTES)
             except BlockingIOError:
                 return
             except OSError:

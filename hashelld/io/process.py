@@ -29,7 +29,7 @@ BASE_ENVIRONMENT: Final = {
     "LC_ALL": "C",
     "HOME": "/",
 }
-_READS_MAX: Final = 4
+_READS_PER_TURN_MAX: Final = 4
 """How many blocks are read from a pipe at a time, so that an agent that never stops writing cannot block the loop."""
 
 
@@ -44,7 +44,7 @@ class _Output:
 
     def read(self) -> bool:
         """Read what is available. Returns False at the end of the output."""
-        for _ in range(_READS_MAX):
+        for _ in range(_READS_PER_TURN_MAX):
             try:
                 block = os.read(self.handle, OUTPUT_BYTES_MAX)
             except BlockingIOError:

@@ -33,7 +33,7 @@ from hashelld.wire.peer import Envelope
 
 ZAP_DOMAIN: Final = b"hashell"
 _ZAP_ENDPOINT: Final = "inproc://zeromq.zap.01"
-_CURVE_BYTES_MAX: Final = 256
+_CURVE_ROOM_BYTES: Final = 256
 """A generous limit for what encryption adds to a frame."""
 _TCP_THIN_LINEAR_TIMEOUTS: Final = 16
 """A constant of Linux that Python does not define: the first six retransmissions come evenly, about 200 ms apart."""
@@ -352,7 +352,7 @@ def _joined(frames: list[bytes]) -> Envelope | None:
 
 def _harden(opened: Opened, config: DaemonConfig) -> None:
     opened.set(zmq.LINGER, 0)
-    opened.set(zmq.MAXMSGSIZE, FRAME_BYTES_MAX + _CURVE_BYTES_MAX)
+    opened.set(zmq.MAXMSGSIZE, FRAME_BYTES_MAX + _CURVE_ROOM_BYTES)
     opened.set(zmq.HANDSHAKE_IVL, HANDSHAKE_MS)
     opened.set(zmq.IPV6, any(":" in address for entry in config.nodes for address in entry.addresses))
 

@@ -23,14 +23,14 @@ _UNITS_MS: Final = {
 _PLAIN: Final = pattern(r"(\d+(?:\.\d+)?)\s*([a-z]*)\Z")
 _ISO: Final = pattern(r"(?!P[^T]*M)P(?:(\d+)W)?(?:(\d+)D)?T?(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?\Z")
 """The T may be missing, as in Pacemaker (`P10S`), except before minutes, which would otherwise mean months."""
-_LENGTH_MAX: Final = 64
+_DIGITS_MAX: Final = 64
 _MICROSECONDS: Final = frozenset({"us", "usec"})
 
 
 def parse_duration(text: str) -> int | None:
     """Convert `10s`, `250ms`, `1.5min`, `PT1H30M` to milliseconds; a bare number means seconds. None if invalid."""
     body = text.strip()
-    return _parse(body) if len(body) <= _LENGTH_MAX else None
+    return _parse(body) if len(body) <= _DIGITS_MAX else None
 
 
 @lru_cache(maxsize=512)

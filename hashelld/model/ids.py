@@ -14,9 +14,9 @@ ConstraintId = NewType("ConstraintId", str)
 Millis = int
 """Milliseconds of CLOCK_BOOTTIME. The variable's name tells whether it is a point in time or a duration."""
 
-NUMBER_MAX: Final = 1 << 62
+NUMBER_HIGHEST: Final = 1 << 62
 """Upper limit for epochs, serials and incarnations: it fits into a store, and there is always a next number."""
-Number = Annotated[int, msgspec.Meta(ge=0, le=NUMBER_MAX)]
+Number = Annotated[int, msgspec.Meta(ge=0, le=NUMBER_HIGHEST)]
 """A counter whose range is checked when it is decoded."""
 
 ID_PATTERN: Final = pattern(r"[A-Za-z_][A-Za-z0-9_.-]*\Z")

@@ -30,7 +30,7 @@ _NO_RULES: Final[Mapping[str, Rule]] = MappingProxyType({})
 _SUBMATCH: Final = pattern(r"%(\d)", re.ASCII)
 _INTEGER: Final = pattern(r"\s*([+-]?\d+)", re.ASCII)
 _NUMBER: Final = pattern(r"\s*([+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?)", re.ASCII)
-_INTEGER_MAX: Final = 2**63 - 1
+_INTEGER_HIGHEST: Final = 2**63 - 1
 
 _Ordered = TypeVar("_Ordered", str, float, list[int])
 
@@ -267,7 +267,7 @@ def _integer(text: str) -> float | None:
     if found is None:
         return None
     value = int(found[1])
-    return value if -_INTEGER_MAX - 1 <= value <= _INTEGER_MAX else None
+    return value if -_INTEGER_HIGHEST - 1 <= value <= _INTEGER_HIGHEST else None
 
 
 def _number(text: str) -> float | None:

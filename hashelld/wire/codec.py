@@ -19,7 +19,7 @@ ENVELOPE_BYTES_MAX: Final = FRAME_BYTES_MAX * (FRAMES_MAX - 1)
 ASK_BYTES_MAX: Final = FRAME_BYTES_MAX - 4096
 """Limit for a request: it must fit into one frame, also as part of a log entry."""
 TELL_BYTES_MAX: Final = ENVELOPE_BYTES_MAX
-BEAT_BYTES_MAX: Final = 4096
+BEAT_ROOM_BYTES: Final = 4096
 
 
 class ProtocolError(Exception):
@@ -46,12 +46,12 @@ def decode_envelope(data: bytes) -> Envelope:
 
 def encode_beat(beat: Beat) -> bytes:
     """Encode a heartbeat, without its authentication tag."""
-    return _bounded(_ENCODER.encode(beat), BEAT_BYTES_MAX)
+    return _bounded(_ENCODER.encode(beat), BEAT_ROOM_BYTES)
 
 
 def decode_beat(data: bytes) -> Beat:
     """Decode a heartbeat. Check its authentication tag first."""
-    return _decode(_BEATS, data, BEAT_BYTES_MAX)
+    return _decode(_BEATS, data, BEAT_ROOM_BYTES)
 
 
 def decode_ask(data: bytes) -> Ask:

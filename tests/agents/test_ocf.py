@@ -9,7 +9,7 @@ import msgspec
 import pytest
 
 from hashelld.agents.classes import interpret, invocation
-from hashelld.agents.kinds import REASON_LENGTH_MAX, AgentRefused
+from hashelld.agents.kinds import REASON_SHOWN_MAX, AgentRefused
 from hashelld.agents.ocf import reloadable
 from hashelld.model.ids import ResourceId
 from tests.agents.build import NODE, Around, action
@@ -166,7 +166,7 @@ def test_an_expected_return_code_needs_no_reason():
 
 def test_without_standard_error_the_reason_comes_from_standard_output():
     rc, reason = interpret(action("ocf:heartbeat:Dummy"), 1, "x" * 5_000, "")
-    assert (rc, len(reason)) == (1, REASON_LENGTH_MAX)
+    assert (rc, len(reason)) == (1, REASON_SHOWN_MAX)
 
 
 METADATA = """

@@ -14,7 +14,7 @@ from hashelld.model.ids import NO_EPOCH, NO_VERSION, Incarnation, NodeId, Versio
 from hashelld.wire.client import PROTOCOL, Ask, Committed, GetHistory, Tell
 from hashelld.wire.codec import (
     ASK_BYTES_MAX,
-    BEAT_BYTES_MAX,
+    BEAT_ROOM_BYTES,
     ProtocolError,
     decode_ask,
     decode_beat,
@@ -113,8 +113,8 @@ def test_messages_that_are_too_long_are_refused_before_decoding() -> None:
     with pytest.raises(ProtocolError, match="the limit is"):
         decode_ask(bytes(ASK_BYTES_MAX + 1))
     with pytest.raises(ProtocolError, match="the limit is"):
-        decode_beat(bytes(BEAT_BYTES_MAX + 1))
-    long = BeatContent("x" * BEAT_BYTES_MAX, "f", NO_EPOCH, NO_VERSION, (), False, True)
+        decode_beat(bytes(BEAT_ROOM_BYTES + 1))
+    long = BeatContent("x" * BEAT_ROOM_BYTES, "f", NO_EPOCH, NO_VERSION, (), False, True)
     with pytest.raises(ProtocolError, match="the limit is"):
         encode_beat(Beat(NodeId("a"), ONE, 3, ONE, 2, long, 0))
 

@@ -8,7 +8,7 @@ from xml.etree import ElementTree as ET
 import pytest
 
 from hashell.compat.pacemaker.run import run
-from hashelld.answers.snapshot import SIZE_MAX
+from hashelld.answers.snapshot import SIZE_AT_ONCE_MAX
 from hashelld.cib.edit import Put
 from hashelld.cib.lang.lower import read_cib
 from hashelld.wire.client import AgentAsk, AgentTold, Cleanup, Committed, Done
@@ -136,7 +136,7 @@ def test_files_changes_and_mistakes_are_left_to_the_shell(line: str) -> None:
 
 def test_a_large_cluster_is_left_to_the_shell_except_for_plain_values() -> None:
     world = settled(1)
-    load(world, "".join(f"rsc_template t{at} ocf:heartbeat:Dummy\n" for at in range(SIZE_MAX // 2)))
+    load(world, "".join(f"rsc_template t{at} ocf:heartbeat:Dummy\n" for at in range(SIZE_AT_ONCE_MAX // 2)))
     load(world, "rsc_defaults owner=us")
     for line in ("crm_mon -1", "cibadmin -Q", "crm_resource -W -r alpha"):
         assert say(world, world.dc(), line) == AgentTold(is_for_shell=True)

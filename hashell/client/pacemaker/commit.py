@@ -28,7 +28,7 @@ from hashelld.wire import client as wire
 
 PATCH: Final = ("cibadmin", "--patch", "--xml-pipe")
 ATTEMPTS_MAX: Final = 12
-SENT_MAX: Final = 16
+CACHED_MAX: Final = 16
 BASE_S: Final = 1.0
 """A patch may be based on a text of this age. If it is out of date, Pacemaker refuses the patch."""
 SETTLED_S: Final = 15.0
@@ -92,7 +92,7 @@ class Commits:
             return wire.Committed(now.version)
         sent = Sent(now.version, now.cib, after, request.edits, patch.text(now.version))
         self._sent[request.id] = sent
-        while len(self._sent) > SENT_MAX:
+        while len(self._sent) > CACHED_MAX:
             self._sent.popitem(last=False)
         try:
             found = self._apply(sent)

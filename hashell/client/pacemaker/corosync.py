@@ -13,7 +13,7 @@ from hashelld.model.ids import NodeId
 CONFIGURATION: Final = "/etc/corosync/corosync.conf"
 TOKEN_MS: Final = 3_000
 TOKEN_COEFFICIENT_MS: Final = 650
-LINKS_MAX: Final = 8
+COROSYNC_LINKS: Final = 8
 _MODES: Final = ("two_node", "wait_for_all", "auto_tie_breaker", "last_man_standing")
 
 
@@ -67,7 +67,7 @@ def read_votes(text: str) -> Votes:
         tie_breaker=_tie_breaker(first, numbers) if "auto_tie_breaker" in on else None,
         numbers=numbers,
         addresses={
-            name: {link: node[key] for link in range(LINKS_MAX) if (key := f"ring{link}_addr") in node}
+            name: {link: node[key] for link in range(COROSYNC_LINKS) if (key := f"ring{link}_addr") in node}
             for name, node in named.items()
         },
         token_ms=token_ms,

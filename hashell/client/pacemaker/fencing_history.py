@@ -13,7 +13,7 @@ from hashelld.wire.client import Fenced
 
 COMMAND: Final = ("stonith_admin", "--history", "*", "--output-as=xml", "--verbose")
 """Without `--verbose`, Pacemaker 2.1.5 leaves out newer actions if several nodes were fenced."""
-FENCED_MAX: Final = 50
+SHOWN_MAX: Final = 50
 
 
 def events_in(ended: Ended) -> tuple[tuple[Fenced, ...], tuple[str, ...]]:
@@ -26,7 +26,7 @@ def events_in(ended: Ended) -> tuple[tuple[Fenced, ...], tuple[str, ...]]:
     done = [_fenced(event) for event in found if event.get("status") != "pending"]
     done.sort(key=lambda one: one.ended_ms)
     begun = tuple(f"{_target(e)} is being fenced ({e.get('action')})" for e in found if e.get("status") == "pending")
-    return tuple(done[-FENCED_MAX:]), begun
+    return tuple(done[-SHOWN_MAX:]), begun
 
 
 def _below(element: Element) -> list[Element]:

@@ -25,9 +25,9 @@ from hashelld.wire.log import Author
 
 FOLDER: Final = Path("/var/lib/pacemaker/cib")
 NEWEST: Final = "cib.xml"
-LOG_BYTES_MAX: Final = 4 * 1024 * 1024
+LOG_TAIL_BYTES: Final = 4 * 1024 * 1024
 LOG: Final = Path("/var/log/pacemaker/pacemaker.log")
-COPIES_MAX: Final = 101
+PACEMAKER_COPIES: Final = 101
 """Pacemaker keeps a hundred earlier configurations."""
 _LOOKS_MAX: Final = 20
 _AGAIN_S: Final = 0.01
@@ -66,7 +66,7 @@ class Archive:
 
     def at(self, serial: int) -> Copy | None:
         """The copy of a version, if it is still there."""
-        return next((copy for copy in self._copies(COPIES_MAX) if copy.version.serial == serial), None)
+        return next((copy for copy in self._copies(PACEMAKER_COPIES) if copy.version.serial == serial), None)
 
     def after(self, base: Version, limit: int) -> Cib | None:
         """The configuration that followed a version; None if it is not among the newest copies."""
@@ -156,8 +156,8 @@ def log_lines(limit: int) -> wire.LogIs:
     try:
         with path.open("rb") as file:
             size = file.seek(0, 2)
-            file.seek(max(0, size - LOG_BYTES_MAX))
-            lines = file.read(LOG_BYTES_MAX).decode(errors="replace").splitlines()
+            file.seek(max(0, size - LOG_TAIL_BYTES))
+            lines = file.read(LOG_TAIL_BYTES).decode(errors="replace").splitlines()
     except OSError as error:
         raise Refused(f"{path}: {error.strerror}") from None
     return wire.LogIs(tuple(lines[-limit:] if limit else ()))

@@ -15,7 +15,7 @@ from hashelld.cib.xml.write import write_xml
 from hashelld.model.ids import Version
 
 
-HISTORY_MAX: Final = 20
+LOOKS_MAX: Final = 20
 
 
 class Sent(msgspec.Struct, frozen=True):
@@ -63,6 +63,6 @@ def _configuration_after(base: Version) -> Cib | None:
     from hashell.client.pacemaker.history import Archive
 
     try:
-        return Archive().after(base, HISTORY_MAX)
+        return Archive().after(base, LOOKS_MAX)
     except Refused:
         return None

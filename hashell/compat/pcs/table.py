@@ -63,7 +63,7 @@ _PLACEHOLDERS: Final = {
     "--output-format": " FORMAT",
     "--wait": "[=SECONDS]",
 }
-_WORDS_MAX: Final = 5
+_LONGEST_COMMAND_WORDS: Final = 5
 """No command has more words: `resource op defaults set create`."""
 _VALUES: Final = "NAME=VALUE…"
 _EXPRESSION: Final = "[role=ROLE] [score=SCORE] EXPRESSION"
@@ -413,7 +413,7 @@ def _by_path() -> dict[tuple[str, ...], Row]:
 def find(words: tuple[str, ...]) -> tuple[Row, tuple[str, ...]] | None:
     """The command that a line begins with, and the words behind it."""
     known = _by_path()
-    for used in range(min(len(words), _WORDS_MAX), 0, -1):
+    for used in range(min(len(words), _LONGEST_COMMAND_WORDS), 0, -1):
         row = known.get(words[:used])
         if row is not None:
             # What follows a family's name alone is a command that does not exist.

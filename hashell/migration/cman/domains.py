@@ -10,7 +10,7 @@ from hashell.migration.tags import Tag
 
 
 NEVER: Final = "-inf"
-_PRIORITY_MAX: Final = 100
+_PRIORITY_HIGHEST: Final = 100
 _STEP: Final = 10
 _HIGHEST: Final = 1_010
 """The score of priority 1 is 1000; each further priority is worth 10 less."""
@@ -72,6 +72,6 @@ def _priority(member: Tag, *, is_ordered: bool) -> int:
         member.ignore("an unordered domain prefers none of its nodes", "priority")
         return 1
     priority = member.take_number("priority")
-    if priority is not None and priority > _PRIORITY_MAX:
-        member.notice("priority", f"the lowest priority is {_PRIORITY_MAX}, which is taken")
-    return min(1 if priority is None else priority, _PRIORITY_MAX)
+    if priority is not None and priority > _PRIORITY_HIGHEST:
+        member.notice("priority", f"the lowest priority is {_PRIORITY_HIGHEST}, which is taken")
+    return min(1 if priority is None else priority, _PRIORITY_HIGHEST)

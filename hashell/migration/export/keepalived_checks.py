@@ -10,7 +10,7 @@ import msgspec
 
 from hashell.migration.export.keepalived_scripts import quoted
 from hashell.migration.export.services import Ledger, Service
-from hashell.migration.keepalived.checks import WEIGHT_MAX, Kind, seconds
+from hashell.migration.keepalived.checks import WEIGHT_HIGHEST, Kind, seconds
 from hashell.migration.keepalived.scores import LIMIT, UNAME
 from hashelld.cib.document import Cib
 from hashelld.model.constraint import Location, Order
@@ -128,7 +128,7 @@ def _weight(kind: Kind, score: int, step: int, *, is_failure: bool) -> str | Non
         return None if score > -INFINITY else " weight 0 reverse" if is_failure else " weight 0"
     if score <= -INFINITY:
         return "" if is_failure else " weight 0 reverse"
-    if not score or score % step or abs(score) > WEIGHT_MAX * step:
+    if not score or score % step or abs(score) > WEIGHT_HIGHEST * step:
         return None
     return f" weight {score // step}" if is_failure is (score < 0) else f" weight {-score // step} reverse"
 

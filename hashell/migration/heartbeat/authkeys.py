@@ -13,7 +13,7 @@ AUTHKEYS: Final = "authkeys"
 _NEEDS_SECRET: Final = {"crc": False, "md5": True, "sha1": True}
 _AUTH: Final = re.compile(r"\s*a\S*\s+(\d+)\s*\Z")
 _KEY: Final = re.compile(r"\s*(\d+)\s+(\S+)(?:\s+(\S+))?")
-_ID_MAX: Final = 15
+_ID_HIGHEST: Final = 15
 _OTHERS_MAY: Final = 0o077
 
 
@@ -64,8 +64,8 @@ def _check_key(
     number: int, method: str, secret: str | None, where: str, findings: Account, methods: dict[int, str]
 ) -> None:
     needs_secret = _NEEDS_SECRET.get(method)
-    if number > _ID_MAX:
-        findings.error(where, f"key number {number} is too high; the maximum is {_ID_MAX}")
+    if number > _ID_HIGHEST:
+        findings.error(where, f"key number {number} is too high; the maximum is {_ID_HIGHEST}")
     if number in methods:
         findings.error(where, f"key {number} is defined twice; each key needs a different number")
     if needs_secret is None:

@@ -30,8 +30,8 @@ from hashelld.model.ids import is_id
 from hashelld.model.wording import listed
 
 
-NODES_MAX: Final = 100
-PORT_MAX: Final = 65_535
+HEARTBEAT_NODES: Final = 100
+PORT_HIGHEST: Final = 65_535
 CLUSTER_DEFAULT: Final = "linux-ha"
 _CRM_MODES: Final = frozenset({"on", "respawn", "manual", "minimal", "ccm-only", "valgrind"})
 _AUTOJOIN: Final = ("none", "other", "any")
@@ -195,8 +195,8 @@ def _port(reading: _Reading) -> int | None:
         reading.findings.notice(HA_CF, f"udpport: hashelld uses port {DEFAULT_PORT}, not 694; open it for UDP and TCP")
         return None
     value, where = last
-    if not (value.isascii() and value.isdigit() and 0 < int(value) <= PORT_MAX):
-        reading.findings.error(where, f"udpport '{value}' is not a port; write a number from 1 to {PORT_MAX}")
+    if not (value.isascii() and value.isdigit() and 0 < int(value) <= PORT_HIGHEST):
+        reading.findings.error(where, f"udpport '{value}' is not a port; write a number from 1 to {PORT_HIGHEST}")
         return None
     reading.notice(where, f"port {value} is used for both UDP (heartbeats) and TCP (messages)")
     return int(value)
@@ -233,8 +233,8 @@ def _nodes(reading: _Reading, host: str, given: tuple[str, ...], *, is_crm: bool
         nodes |= dict.fromkeys(more, HA_CF)
     elif more:
         findings.notice(HA_CF, f"no node line names {listed(more)}: the address on the command line is not used")
-    if len(nodes) > NODES_MAX:
-        findings.error(HA_CF, f"there are {len(nodes)} nodes, but at most {NODES_MAX} are supported")
+    if len(nodes) > HEARTBEAT_NODES:
+        findings.error(HA_CF, f"there are {len(nodes)} nodes, but at most {HEARTBEAT_NODES} are supported")
     here = own_of(host, nodes)
     if here not in nodes and is_open:
         nodes[here] = HA_CF

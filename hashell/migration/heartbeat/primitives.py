@@ -18,7 +18,7 @@ from hashelld.model.resource import Agent, NvPair, Operation, Primitive
 
 
 _LOOKS_LIKE_ADDRESS: Final = re.compile(r"(?:\d[^./]*\.){3}\d[^./]*(?:/|\Z)")
-_LABEL_LENGTH_MAX: Final = 15
+_KERNEL_LABEL_LENGTH: Final = 15
 """The kernel's limit for `eth0:0`."""
 _QUICK_TIMEOUT: Final = "20s"
 _SLOW_TIMEOUT: Final = "60s"
@@ -102,7 +102,7 @@ def _label(interface: str, entry: Entry, names: Names) -> str:
     if ":" in interface:
         return ""
     label = str(names.new_alias(interface))
-    if len(f"{interface}:{label}") <= _LABEL_LENGTH_MAX:
+    if len(f"{interface}:{label}") <= _KERNEL_LABEL_LENGTH:
         return label
     entry.notice(f"{interface} is too long for an alias: ifconfig will not show the address")
     return ""

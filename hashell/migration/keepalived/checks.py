@@ -15,10 +15,10 @@ from hashell.migration.keepalived.scripts import script_of, user_of, users
 from hashell.migration.keepalived.syntax import Statement
 
 
-WEIGHT_MAX: Final = 253
-_COUNT_MAX: Final = 65_535
+WEIGHT_HIGHEST: Final = 253
+_COUNT_HIGHEST: Final = 65_535
 _INTERVAL_MS: Final = 1000
-_COMM_MAX: Final = 15
+_COMM_SIZE: Final = 15
 """The kernel keeps so many characters of a process's name."""
 _ASKS_FOR_SERVICE: Final = re.compile(r"(?:\S*/)?(?:killall -0|pidof|pgrep|systemctl is-active)(?: -\S+)* ([\w@.-]+)")
 
@@ -136,7 +136,7 @@ class Checks:
 def _own_weight(block: Statement, default: int, *, is_replaced: bool) -> tuple[int, bool]:
     """`weight N [reverse]` of a definition."""
     line = block.one("weight")
-    weight = None if line is None else line.number_at(1, -WEIGHT_MAX - 1, WEIGHT_MAX + 1)
+    weight = None if line is None else line.number_at(1, -WEIGHT_HIGHEST - 1, WEIGHT_HIGHEST + 1)
     if line is None or weight is None:
         return default, False
     is_reverse = line.words[2:3] == ("reverse",)
@@ -152,7 +152,7 @@ def _weighed(line: Statement, track: Track) -> Track:
     """`NAME [weight N [reverse|noreverse]]` replaces what the definition says."""
     weight, is_reverse, count = track.weight, track.is_reverse, 1
     if line.value == "weight":
-        given = line.number_at(2, -WEIGHT_MAX - 1, WEIGHT_MAX + 1)
+        given = line.number_at(2, -WEIGHT_HIGHEST - 1, WEIGHT_HIGHEST + 1)
         weight, count = weight if given is None else given, 3
         if line.words[3:4] in {("reverse",), ("noreverse",)}:
             is_reverse, count = line.words[3] == "reverse", 4
@@ -160,7 +160,7 @@ def _weighed(line: Statement, track: Track) -> Track:
         line.entry.lose("only 'weight' may follow the name: give each check a line of its own")
     line.take(count)
     if track.check.kind is not Kind.FILE:
-        weight = max(-WEIGHT_MAX, min(weight, WEIGHT_MAX))
+        weight = max(-WEIGHT_HIGHEST, min(weight, WEIGHT_HIGHEST))
     return msgspec.structs.replace(track, weight=weight, is_reverse=is_reverse)
 
 
@@ -177,7 +177,7 @@ def _script(block: Statement, user: str) -> Check | None:
     timeout_ms = block.span_ms("timeout") or interval_ms
     params = {
         "command": script.command,
-        **{key: str(block.number(key, 1, _COUNT_MAX) or "") for key in ("rise", "fall")},
+        **{key: str(block.number(key, 1, _COUNT_HIGHEST) or "") for key in ("rise", "fall")},
         "timeout": seconds(timeout_ms),
         "init_fail": "true" if block.has("init_fail") else "",
         **users(user_of(block.one("user")) or user),
@@ -202,9 +202,9 @@ def _process(block: Statement) -> Check | None:
     match = _match(block) or ("exact" if line.words[2:] else "")
     if block.has("full_command"):
         match = match or "command"
-    if not match and (len(line.value) > _COMM_MAX or line.value.startswith("/")):
-        line.entry.notice(f"a process's name has no path and at most {_COMM_MAX} characters: it needs full_command")
-    quorum, most = block.number("quorum", 1, _COUNT_MAX), block.number("quorum_max", 0, _COUNT_MAX)
+    if not match and (len(line.value) > _COMM_SIZE or line.value.startswith("/")):
+        line.entry.notice(f"a process's name has no path and at most {_COMM_SIZE} characters: it needs full_command")
+    quorum, most = block.number("quorum", 1, _COUNT_HIGHEST), block.number("quorum_max", 0, _COUNT_HIGHEST)
     params = {
         "process": line.value,
         "arguments": shlex.join(line.words[2:]),

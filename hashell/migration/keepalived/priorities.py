@@ -12,7 +12,7 @@ from typing import Final
 
 import msgspec
 
-from hashell.migration.keepalived.checks import WEIGHT_MAX, Kind, Track
+from hashell.migration.keepalived.checks import WEIGHT_HIGHEST, Kind, Track
 from hashell.migration.keepalived.routers import OWNER, PRIORITY, Router
 
 
@@ -47,7 +47,7 @@ def possible(router: Router) -> set[int]:
 def _sums(base: int, tracks: Iterable[Track]) -> set[int]:
     totals = {base}
     for track in tracks:
-        steps = range(-WEIGHT_MAX, WEIGHT_MAX + 1) if track.check.kind is Kind.FILE else (0, points(track))
+        steps = range(-WEIGHT_HIGHEST, WEIGHT_HIGHEST + 1) if track.check.kind is Kind.FILE else (0, points(track))
         totals = {total + step for total in totals for step in steps}
     return totals
 

@@ -33,7 +33,7 @@ HOLD: Final = 10_000
 LIMIT: Final = "limit"
 UNAME: Final = "#uname"
 NEVER: Final = "-inf"
-_WEIGHTS_MAX: Final = 4
+_FEW_WEIGHTS: Final = 4
 """With more weights, their combinations would need too many rules."""
 
 
@@ -59,7 +59,7 @@ class Scores:
         if any(track.check.kind is Kind.FILE for track in tracks):
             return True
         sums = [sum(points(track) for track in tracks if (points(track) > 0) is is_up) for is_up in (True, False)]
-        return len(tracks) > _WEIGHTS_MAX and not all(0 < self._views[node].priority + each < OWNER for each in sums)
+        return len(tracks) > _FEW_WEIGHTS and not all(0 < self._views[node].priority + each < OWNER for each in sums)
 
     @property
     def stickiness(self) -> str:
@@ -106,7 +106,7 @@ class Scores:
     def _of_limits(self, attribute_of: Callable[[Track], str]) -> Iterator[tuple[str, Rule]]:
         for node, router in self._views.items():
             tracks = weighted(router)
-            for choice, back in () if self.is_computed or len(tracks) > _WEIGHTS_MAX else excesses(router):
+            for choice, back in () if self.is_computed or len(tracks) > _FEW_WEIGHTS else excesses(router):
                 pairs = zip(tracks, choice, strict=True)
                 tests = tuple(_applies(track, attribute_of(track), is_true=applies) for track, applies in pairs)
                 yield f"{LIMIT}-{node}", _on(node, tests, str(back * self._step))

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from prompt_toolkit.completion import CompleteEvent, Completer, Completion
 from prompt_toolkit.document import Document
 
-from hashell.grammar.complete import CANDIDATES_MAX, as_typed, choice_on_line, is_finished, label_of, word_start
+from hashell.grammar.complete import SHOWN_MAX, as_typed, choice_on_line, is_finished, label_of, word_start
 from hashell.grammar.lines import last_command
 from hashell.grammar.scope import Scope
 from hashell.grammar.words import split
@@ -29,7 +29,7 @@ class MenuCompleter(Completer):
         length = len(begun) - word_start(begun, len(begun))
         is_open = any(not word.is_closed for word in split(begun))
         choice = choice_on_line(line, self._scope)
-        for candidate in choice.candidates[:CANDIDATES_MAX]:
+        for candidate in choice.candidates[:SHOWN_MAX]:
             if is_open and candidate.text.startswith(choice.partial):
                 # The user has opened a quote, perhaps for a list, and closes it.
                 text, start = candidate.text.removeprefix(choice.partial), 0

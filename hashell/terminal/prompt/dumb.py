@@ -9,7 +9,7 @@ from typing import TextIO
 
 from prompt_toolkit.history import History
 
-from hashell.grammar.complete import CANDIDATES_MAX, choice_on_line
+from hashell.grammar.complete import SHOWN_MAX, choice_on_line
 from hashell.grammar.pasted import is_unfinished
 from hashell.grammar.scope import Scope
 from hashell.terminal.prompt.keys import CONTINUED, asks
@@ -56,7 +56,7 @@ class DumbReader:
 
     def _list(self, line: str) -> None:
         choice = choice_on_line(line, self._scope)
-        found = [f"  {one.text}  {one.description}".rstrip() for one in choice.candidates[:CANDIDATES_MAX]]
+        found = [f"  {one.text}  {one.description}".rstrip() for one in choice.candidates[:SHOWN_MAX]]
         self._say([*found, *([f"  ({choice.hint})"] if choice.hint else [])] or ["  (nothing)"])
 
     def _say(self, lines: list[str]) -> None:

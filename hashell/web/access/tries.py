@@ -14,7 +14,7 @@ LONGEST_MS: Final = 60_000
 FORGOTTEN_MS: Final = 10 * 60_000
 FREE_OF_ADDRESS: Final = 20
 """Wrong tries of one address, for whichever user, before others there have to wait, too."""
-KEYS_MAX: Final = 10_000
+REMEMBERED_MAX: Final = 10_000
 
 
 def network_of(address: str) -> str:
@@ -54,7 +54,7 @@ class Tries:
             before = self._recent(now, key)
             self._failures[key] = _Failures(1 if before is None else before.count + 1, now)
             self._failures.move_to_end(key)
-        while len(self._failures) > KEYS_MAX:
+        while len(self._failures) > REMEMBERED_MAX:
             self._failures.popitem(last=False)
 
     def succeeded(self, user: str, address: str) -> None:

@@ -26,7 +26,7 @@ PASSWORD_THREADS: Final = 4
 """Passwords have threads of their own, because a wrong one takes some seconds."""
 BEARER_S: Final = 60.0
 """An access token is checked again after this time; the daemon itself checks it at every request."""
-BEARERS_MAX: Final = 200
+CACHED_BEARERS_MAX: Final = 200
 LOCAL_NAMES: Final = ("localhost", "127.0.0.1", "[::1]")
 A = TypeVar("A")
 
@@ -115,7 +115,7 @@ class ServerContext:
         if key in self._bearers:
             return self._bearers[key][1]
         person = await self._at_tokens.ask(lambda: self.sign_in_method.bearer(token))
-        if person is not None and len(self._bearers) < BEARERS_MAX:
+        if person is not None and len(self._bearers) < CACHED_BEARERS_MAX:
             self._bearers[key] = (now_s + BEARER_S, person)
         return person
 

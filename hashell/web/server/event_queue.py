@@ -10,7 +10,7 @@ import msgspec
 from hashell.views.events import Event
 
 
-EVENTS_MAX: Final = 1_000
+EVENT_QUEUE_MAX: Final = 1_000
 
 
 class EventQueue:
@@ -35,7 +35,7 @@ class EventQueue:
     def report(self, version: str, events: list[Event]) -> None:
         """Add events. Who does not read them any more is dropped."""
         self._events += [(version, event) for event in events]
-        if len(self._events) > EVENTS_MAX:
+        if len(self._events) > EVENT_QUEUE_MAX:
             self.close()
         elif events:
             self._ready.set()

@@ -24,7 +24,7 @@ PAUSE_S: Final = 0.1
 """The shortest time between two looks at the cluster, however often it changes."""
 REFRESH_S: Final = 10.0
 """Pages are computed again after this time, also without a change: some show how long ago something was."""
-SENTENCES_MAX: Final = 3
+TOLD_MAX: Final = 3
 OK: Final = 200
 LOG: Final = logging.getLogger("hashell.web")
 _TOLD: Final = frozenset({"quorum", "dc", "node", "resource", "failure"})
@@ -195,5 +195,5 @@ async def in_thread(threads: Executor, act: Callable[[], A]) -> A:
 def sentence(events: list[Event]) -> str:
     """What happened, in a few short sentences."""
     texts = [event.told for event in events if event.what in _TOLD]
-    rest = len(texts) - SENTENCES_MAX
-    return ". ".join((*texts[:SENTENCES_MAX], *([f"And {rest} more changes"] if rest > 0 else [])))
+    rest = len(texts) - TOLD_MAX
+    return ". ".join((*texts[:TOLD_MAX], *([f"And {rest} more changes"] if rest > 0 else [])))

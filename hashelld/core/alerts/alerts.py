@@ -23,7 +23,7 @@ from hashelld.model.history import ActionResult, NodeStatus
 from hashelld.model.ids import Millis, NodeId
 
 
-RUNNING_MAX: Final = 4
+AT_ONCE_MAX: Final = 4
 """So many alert agents run at the same time."""
 WAITING_MAX: Final = 500
 """So many calls may wait; of more than these, the oldest are dropped."""
@@ -104,7 +104,7 @@ class Alerts:
         if self._dropped and not self._waiting:
             self._state.note("alert.dropped", count=self._dropped)
             self._dropped = 0
-        while self._waiting and len(self._running) < RUNNING_MAX:
+        while self._waiting and len(self._running) < AT_ONCE_MAX:
             message, recipient = self._waiting.popleft()
             self._sequence += 1
             run = self._next_run()

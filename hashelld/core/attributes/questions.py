@@ -16,7 +16,7 @@ from hashelld.wire.attributes import AttributeAnswer, ReadAttribute, WriteAttrib
 
 PATIENCE_MS: Final = 4_000
 """A peer that has not answered for so long counts as away. An agent's command waits for two such times, and more."""
-OPEN_MAX: Final = 1_000
+AT_ONCE_MAX: Final = 1_000
 
 Then: TypeAlias = Callable[[Millis, dict[NodeId, AttributeAnswer]], None]
 """What follows a question; it gets the answers that came."""
@@ -43,7 +43,7 @@ class Questions:
     @property
     def is_full(self) -> bool:
         """Are too many questions open to begin another one for an agent?"""
-        return len(self._open) >= OPEN_MAX
+        return len(self._open) >= AT_ONCE_MAX
 
     def can_ask(self, peer: NodeId) -> bool:
         """Is the peer connected, and does its daemon know these messages?"""

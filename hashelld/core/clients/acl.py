@@ -88,7 +88,7 @@ PERMISSIONS: Final[dict[type, Permission]] = {
 }
 """A kind of request that is missing here is refused to everybody."""
 
-_VIEWS_MAX: Final = 8
+_CACHED_MAX: Final = 8
 """For so many users, the visible part of the configuration is kept until it changes."""
 
 
@@ -156,7 +156,7 @@ class AclCheck:
         if acl_filter is None or acl_filter.rights != rights:
             acl_filter = AclFilter(self._state, rights)
         self._viewers[key] = acl_filter
-        while len(self._viewers) > _VIEWS_MAX:
+        while len(self._viewers) > _CACHED_MAX:
             del self._viewers[next(iter(self._viewers))]
         return acl_filter.shown(answer)
 

@@ -19,7 +19,7 @@ from hashelld.model.resource import Bundle, Clone, Group
 from hashelld.wire.client import HIDDEN_QUORUM, Answer, CibIs, Conflict, HistoryEntry, HistoryIs, StatusIs
 
 
-HISTORY_MAX = 100
+SHOWN_MAX = 100
 """At most so many entries, the newest ones, are filtered for one answer; and as many commits of agents."""
 
 
@@ -120,7 +120,7 @@ class AclFilter:
 
 
 def _newest(entries: tuple[HistoryEntry, ...]) -> list[HistoryEntry]:
-    kinds = ([one for one in entries if bool(one.agent) is is_agent][-HISTORY_MAX:] for is_agent in (False, True))
+    kinds = ([one for one in entries if bool(one.agent) is is_agent][-SHOWN_MAX:] for is_agent in (False, True))
     return sorted((one for kind in kinds for one in kind), key=lambda one: one.version.serial)
 
 

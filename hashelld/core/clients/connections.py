@@ -45,7 +45,7 @@ from hashelld.wire.peer import Forward, Forwarded
 SUBSCRIBERS_MAX: Final = 64
 AGAIN_FACTOR: Final = 4
 """A commit that the DC has not answered for so many deadtimes is sent to it again."""
-HISTORY_MAX: Final = 1000
+SHOWN_MAX: Final = 1000
 
 
 class Origin(msgspec.Struct, frozen=True):
@@ -126,7 +126,7 @@ class Clients:
                 return self._configuration(serial)
             case GetHistory(limit=limit, with_incidents=with_incidents, with_agents=with_agents):
                 incidents = self._state.incidents.shown() if with_incidents else None
-                return HistoryIs(history(self._state, min(limit, HISTORY_MAX), with_agents=with_agents), incidents)
+                return HistoryIs(history(self._state, min(limit, SHOWN_MAX), with_agents=with_agents), incidents)
             case AskCommit(id=commit_id):
                 applied = self._state.log.applied
                 if applied is not None and commit_id in applied.commits:

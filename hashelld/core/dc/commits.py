@@ -35,7 +35,7 @@ from hashelld.wire.client import Answer, Committed, Conflict, MakeCommit, Refuse
 from hashelld.wire.log import BY_TOOL, Author, Commit, Entry
 
 
-WAITING_MAX: Final = 1000
+QUEUE_MAX: Final = 1000
 
 
 class Commits:
@@ -68,8 +68,8 @@ class Commits:
         state = self._state
         tail, applied = state.log.tail, state.log.applied
         if not self._replication.has_barrier or tail is None or applied is None:
-            if len(self._early) >= WAITING_MAX:
-                return Refused("busy", f"{WAITING_MAX} commits are waiting already; nothing was changed, try again")
+            if len(self._early) >= QUEUE_MAX:
+                return Refused("busy", f"{QUEUE_MAX} commits are waiting already; nothing was changed, try again")
             self._early.append((wall_ms, author, request, origin))
             return None
         # Before the check for conflicts: a repeated commit would conflict with its own first copy.
@@ -78,8 +78,8 @@ class Commits:
         if request.id in self._ids:
             self._waiting[self._ids[request.id]].append(origin)
             return None
-        if len(self._waiting) >= WAITING_MAX:
-            return Refused("busy", f"{WAITING_MAX} commits are waiting already; nothing was changed, try again")
+        if len(self._waiting) >= QUEUE_MAX:
+            return Refused("busy", f"{QUEUE_MAX} commits are waiting already; nothing was changed, try again")
         request = self._up_to_date(author, request)
         try:
             meant = judged(tail.cib, author, request)

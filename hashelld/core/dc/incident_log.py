@@ -18,7 +18,7 @@ from hashelld.model.incident import OUTAGE, Incident
 from hashelld.model.resource import Group
 
 
-REASON_LENGTH_MAX = 500
+REASON_SHOWN_MAX = 500
 
 
 class IncidentLog:
@@ -58,7 +58,7 @@ class IncidentLog:
         if self.is_replaying and (known is None or known.is_over or incident.ended_ms <= known.at_ms):
             return
         revision = 0 if known is None else known.revision + 1
-        cut = replace(incident, revision=revision, reason=incident.reason[:REASON_LENGTH_MAX])
+        cut = replace(incident, revision=revision, reason=incident.reason[:REASON_SHOWN_MAX])
         self._take((cut,), is_first=True)
 
     def _group_of(self, resource: str) -> str:

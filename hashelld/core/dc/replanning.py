@@ -22,7 +22,7 @@ SPAN_MIN_MS: Final[Millis] = 10_000
 QUIET_MS: Final[Millis] = 60_000
 RESTED_MS: Final[Millis] = 3_000
 REASONS_SHOWN: Final = 3
-REASONS_MAX: Final = 50
+TOLD_MAX: Final = 50
 
 
 class ReplacedPlans:
@@ -55,7 +55,7 @@ class ReplacedPlans:
             self._times, self._first_ms, self._reasons = 0, now, Counter()
         self._times += 1
         self._last_ms = now
-        self._reasons.update(one for one in reasons if one in self._reasons or len(self._reasons) < REASONS_MAX)
+        self._reasons.update(one for one in reasons if one in self._reasons or len(self._reasons) < TOLD_MAX)
 
     def on_idle(self, now: Millis) -> None:
         """Nothing is left to do."""

@@ -22,7 +22,7 @@ from hashelld.core.consensus.election import Election
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.dc.dc import Dc
 from hashelld.core.dc.handover import heir
-from hashelld.core.message_checks import NUMBER_AHEAD_MAX
+from hashelld.core.message_checks import AHEAD_TOLERATED
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Epoch, Millis, NodeId
 from hashelld.wire.log import Confirmation, Departure, ElectorateChange, Entry
@@ -170,7 +170,7 @@ class DcRole:
         for peer in state.membership.heard:
             content = state.membership.content(peer)
             # A number far above all known ones is ignored, or one broken peer could use up all numbers.
-            is_plausible = content is not None and content.promised.number <= state.highest + NUMBER_AHEAD_MAX
+            is_plausible = content is not None and content.promised.number <= state.highest + AHEAD_TOLERATED
             if content is not None and is_plausible and content.promised > self.dc.nodes.replication.epoch:
                 self.on_higher_epoch(now, content.promised)
                 return

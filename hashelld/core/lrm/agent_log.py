@@ -16,10 +16,10 @@ from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.wire.said import Said
 
 
-LINES_MAX: Final = 20
+LOGGED_LINES_MAX: Final = 20
 """So many lines of one run are logged, the newest ones. Each is cut to `REASON_LENGTH_MAX` characters."""
-KEPT_RUNS_MAX: Final = 3
-KEPT_LINES_MAX: Final = 3
+TOLD_RUNS_MAX: Final = 3
+TOLD_LINES_MAX: Final = 3
 """For `resource why`, so many lines of so many runs are kept for each resource."""
 _LEVELS: Final = {
     "CRIT": Level.ERROR,
@@ -37,7 +37,7 @@ def said(run: Run, event: AgentEnded) -> list[Note]:
     if recurring is not None:
         before, recurring.said = recurring.said, frozenset(lines)
         lines = [line for line in lines if line not in before]
-    return [_note(run, line) for line in lines[-LINES_MAX:]]
+    return [_note(run, line) for line in lines[-LOGGED_LINES_MAX:]]
 
 
 class LastWords:
@@ -58,7 +58,7 @@ class LastWords:
         if lines:
             kept.append(Said(self._node, resource, *operation, wall_ms, lines))
         if kept:
-            self._said[resource] = kept[-KEPT_RUNS_MAX:]
+            self._said[resource] = kept[-TOLD_RUNS_MAX:]
 
     def of(self, names: Container[str]) -> tuple[Said, ...]:
         """The words about these primitives, the newest last."""
@@ -74,7 +74,7 @@ def _lines_of(stderr: str) -> tuple[str, ...]:
     """The last lines that were logged or given as exit reason, without those for debugging."""
     lines = (line for line in stderr.splitlines() if line.startswith((LOG_PREFIX, REASON_PREFIX)))
     cleaned = (tail(line.removeprefix(REASON_PREFIX)) for line in lines)
-    return tuple(dict.fromkeys(line for line in cleaned if line and not line.startswith("DEBUG:")))[-KEPT_LINES_MAX:]
+    return tuple(dict.fromkeys(line for line in cleaned if line and not line.startswith("DEBUG:")))[-TOLD_LINES_MAX:]
 
 
 def move_notes(action: Action, *, is_done: bool) -> list[Note]:

@@ -18,7 +18,7 @@ from hashelld.model.history import OCF_ERR_UNIMPLEMENTED, ActionResult
 from hashelld.model.ids import Epoch, Millis, ResourceId
 
 
-ANSWERS_MAX: Final = 4_096
+REMEMBERED_MAX: Final = 4_096
 """So many answers are kept for repeated orders; older orders are refused by the sequence of messages."""
 
 
@@ -133,7 +133,7 @@ class Orders:
         """It is answered."""
         self._open.discard(key)
         self._answers[key] = result
-        if len(self._answers) > ANSWERS_MAX:
+        if len(self._answers) > REMEMBERED_MAX:
             del self._answers[next(iter(self._answers))]
 
     def drop(self, key: OrderKey) -> None:

@@ -13,11 +13,11 @@ from hashelld.model.ids import NO_INCARNATION, Incarnation, Millis, NodeId
 from hashelld.wire.peer import Beat, BeatContent
 
 
-SENT_KEPT_MAX: Final = 1024
+REMEMBERED_MAX: Final = 1024
 """The times of so many sent beats are remembered; an echo of an older one proves nothing."""
 RECENT: Final = 16
 """So many of a peer's newest beats are counted."""
-MISSED_MAX: Final = 1
+MISSED_TOLERATED: Final = 1
 """If more of them than this are missing, the network loses beats, and can lose one at any time."""
 HURRY_FACTOR: Final = 4
 """So many beats instead of one: with 30 % loss, six in a row are lost every few minutes, and twenty-four never."""
@@ -56,7 +56,7 @@ class Heartbeats:
         self._sequence += 1
         self.is_awaited = False
         self._sent_ms[self._sequence] = now
-        self._sent_ms.pop(self._sequence - SENT_KEPT_MAX, None)
+        self._sent_ms.pop(self._sequence - REMEMBERED_MAX, None)
         beats = []
         for peer in peers:
             incarnation, echo = self._newest.get(peer, (NO_INCARNATION, 0))
@@ -86,7 +86,7 @@ class Heartbeats:
         echoed = None
         if beat.echo_incarnation == self._incarnation:
             echoed = self._sent_ms.get(beat.echo)
-            if beat.missed > MISSED_MAX:
+            if beat.missed > MISSED_TOLERATED:
                 self._hurry_until_ms = now + HURRY_MS
         missed = self._missed_of(beat.sender)
         return HeardBeat(beat.sender, beat.incarnation, beat.sequence, echoed, now, beat.content, beat.wall_ms, missed)

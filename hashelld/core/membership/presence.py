@@ -8,7 +8,7 @@ from typing import Final
 import msgspec
 
 from hashelld.core.events import HeardBeat
-from hashelld.core.membership.heartbeats import MISSED_MAX
+from hashelld.core.membership.heartbeats import MISSED_TOLERATED
 from hashelld.core.settings import Settings
 from hashelld.model.ids import NO_INCARNATION, Incarnation, Millis, NodeId
 from hashelld.wire.peer import BeatContent
@@ -222,7 +222,7 @@ class Membership:
         hears = self._settings.node in beat.content.hears
         if hears or is_new:
             peer.deaf_ms = None
-        if beat.missed > MISSED_MAX:
+        if beat.missed > MISSED_TOLERATED:
             peer.lossy_ms = now
         is_fresh = now - beat.at_ms < self._settings.deadtime_ms
         is_echo_fresh = beat.echoed_ms is not None and now - beat.echoed_ms < self._settings.deadtime_ms

@@ -37,7 +37,7 @@ if TYPE_CHECKING:
     from hashelld.core.machines import Machines
 
 
-_RESOURCE_LENGTH_MAX: Final = 200
+_RESOURCE_SHOWN_MAX: Final = 200
 
 
 class AgentCommands:
@@ -148,7 +148,7 @@ class AgentCommands:
         if self._machines.state.log.is_empty:
             return AgentTold(ERROR, err=f"{ask.words[0]}: there is no configuration yet\n")
         self._commits += 1
-        agent = FOR_RESOURCE + without_number(ask.resource)[:_RESOURCE_LENGTH_MAX] if ask.resource else ""
+        agent = FOR_RESOURCE + without_number(ask.resource)[:_RESOURCE_SHOWN_MAX] if ask.resource else ""
         return MakeCommit(
             id=f"{BY_TOOL}{self._own}-{self._machines.state.incarnation.token}-{self._commits}{agent}",
             base=self._machines.state.log.acknowledged,

@@ -37,9 +37,9 @@ if TYPE_CHECKING:
 
 REPORT_WAIT_MS: Final = 5_000
 """So long after an order, queries stop waiting for the report. The DC repeats a lost one well within this time."""
-WAITING_MAX: Final = 256
+QUEUE_MAX: Final = 256
 """More queries than these are answered at once."""
-_PRINTED_MAX: Final = 4
+_CACHED_MAX: Final = 4
 """So many states are kept after `cibadmin -Q` has printed them."""
 _FOR_SHELL: Final = AgentTold(is_for_shell=True)
 
@@ -57,7 +57,7 @@ class Queries:
         self._machines = machines
         self._waiting: list[_Waiting] = []
         self._snapshot: Snapshot | None = None
-        self._printed: deque[Snapshot] = deque(maxlen=_PRINTED_MAX)
+        self._printed: deque[Snapshot] = deque(maxlen=_CACHED_MAX)
         """Agents pass the output of `cibadmin -Q` to `crm_mon` as a file, and the state may change in between."""
 
     def is_restricted(self, event: ClientAsked) -> bool:
@@ -71,7 +71,7 @@ class Queries:
     def holds(self, now: Millis, event: ClientAsked) -> bool:
         """Keep a query that cannot be answered yet. `released` returns it later."""
         machines, ask = self._machines, event.request
-        if not isinstance(ask, AgentAsk) or len(self._waiting) >= WAITING_MAX:
+        if not isinstance(ask, AgentAsk) or len(self._waiting) >= QUEUE_MAX:
             return False
         if machines.role.dc is None:
             order, ordered_ms = machines.member.newest_order

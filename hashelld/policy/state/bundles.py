@@ -22,7 +22,7 @@ from hashelld.policy.state.stages import Kind
 
 _PORT: Final = "3121"
 _MONITOR_MS: Final = 60_000
-_HOST_MAX: Final = 254
+_HOST_HIGHEST: Final = 254
 """The last host number in a network; 255 is the broadcast address."""
 _ADDRESS: Final = pattern(r"(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})\Z", re.ASCII)
 _KEY: Final = "/etc/pacemaker/authkey"
@@ -109,7 +109,7 @@ def _next_address(address: str) -> str:
         return address
     parts = [int(group) for group in match.groups()]
     for at in (3, 2):
-        if parts[at] < _HOST_MAX:
+        if parts[at] < _HOST_HIGHEST:
             parts[at] += 1
             break
         parts[at] = 1

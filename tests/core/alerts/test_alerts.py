@@ -8,7 +8,7 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from hashelld.core.alerts.alerts import RUNNING_MAX, WAITING_MAX, Alerts
+from hashelld.core.alerts.alerts import AT_ONCE_MAX, WAITING_MAX, Alerts
 from hashelld.core.alerts.messages import Message, format_time, of_attributes, of_fencing, of_node, of_operation
 from hashelld.core.dc.summary import NO_SUMMARY
 from hashelld.core.effects import RunAgent
@@ -111,7 +111,7 @@ def test_few_agents_run_at_once_and_too_many_events_are_dropped_with_a_warning()
     for _ in range(WAITING_MAX + 10):
         told.alerts.on_results(told.now, [FAILED])
     told.wait()
-    assert len(told.calls) == RUNNING_MAX
+    assert len(told.calls) == AT_ONCE_MAX
     done = 0
     while done < len(told.calls):
         told.end(told.calls[done])

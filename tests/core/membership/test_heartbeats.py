@@ -5,10 +5,10 @@ from __future__ import annotations
 from hashelld.core.membership.heartbeats import (
     HURRY_FACTOR,
     HURRY_MS,
-    MISSED_MAX,
+    MISSED_TOLERATED,
     PACE_MS_MIN,
     RECENT,
-    SENT_KEPT_MAX,
+    REMEMBERED_MAX,
     Heartbeats,
 )
 from hashelld.model.ids import NO_EPOCH, NO_INCARNATION, NO_VERSION, Incarnation, NodeId
@@ -101,11 +101,11 @@ def test_a_node_that_has_heard_no_beats() -> None:
 
 def test_only_recently_sent_beats_are_remembered() -> None:
     machine = heartbeats()
-    for now in range(SENT_KEPT_MAX + 1):
+    for now in range(REMEMBERED_MAX + 1):
         machine.next_beats(now, WALL_MS, CONTENT, (B,))
     assert machine.sent_ms(1) is None
     assert machine.sent_ms(2) == 1
-    assert machine.sent_ms(SENT_KEPT_MAX + 1) == SENT_KEPT_MAX
+    assert machine.sent_ms(REMEMBERED_MAX + 1) == REMEMBERED_MAX
 
 
 def heard_by(machine: Heartbeats, sequences: range | list[int], *, missed: int = 0, at: int = 1_000) -> int:
@@ -136,9 +136,9 @@ def test_the_count_of_lost_beats_begins_again_after_a_restart() -> None:
 
 def test_a_node_whose_beats_are_lost_sends_more_for_a_while() -> None:
     machine = heartbeats()
-    heard_by(machine, [1], missed=MISSED_MAX, at=1_000)
+    heard_by(machine, [1], missed=MISSED_TOLERATED, at=1_000)
     assert machine.pace_ms(1_000, 100) == 100, "a single loss is normal"
-    heard_by(machine, [2], missed=MISSED_MAX + 1, at=1_000)
+    heard_by(machine, [2], missed=MISSED_TOLERATED + 1, at=1_000)
     assert machine.pace_ms(1_000, 100) == 100 // HURRY_FACTOR
     assert machine.pace_ms(1_000, 10) == PACE_MS_MIN
     assert machine.pace_ms(1_000 + HURRY_MS, 100) == 100

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hashelld.core.events import HeardBeat
-from hashelld.core.membership.heartbeats import MISSED_MAX
+from hashelld.core.membership.heartbeats import MISSED_TOLERATED
 from hashelld.core.membership.presence import LOSSY_STILL_FACTOR, MESSAGES_STILL_FACTOR, Membership, Presence
 from hashelld.core.settings import Settings
 from hashelld.model.ids import NO_EPOCH, NO_VERSION, Incarnation, NodeId
@@ -17,7 +17,7 @@ SETTINGS = Settings(
 )
 CONTENT = BeatContent("", "", NO_EPOCH, NO_VERSION, (), is_quorate_dc=False, is_voter=True)
 STEP_MS = 100
-LOSSY = MISSED_MAX + 1
+LOSSY = MISSED_TOLERATED + 1
 
 
 def lost_after_ms(missed: list[int]) -> int:
@@ -36,7 +36,7 @@ def lost_after_ms(missed: list[int]) -> int:
 
 def test_a_peer_without_messages_is_lost():
     assert lost_after_ms([0]) == MESSAGES_STILL_FACTOR * SETTINGS.deadtime_ms
-    assert lost_after_ms([MISSED_MAX]) == MESSAGES_STILL_FACTOR * SETTINGS.deadtime_ms
+    assert lost_after_ms([MISSED_TOLERATED]) == MESSAGES_STILL_FACTOR * SETTINGS.deadtime_ms
 
 
 def test_a_peer_without_messages_is_lost_later_on_a_lossy_network():

@@ -6,7 +6,7 @@ from collections import defaultdict, deque
 from collections.abc import Callable, Iterable
 from typing import Final
 
-from hashelld.core.membership.heartbeats import MISSED_MAX
+from hashelld.core.membership.heartbeats import MISSED_TOLERATED
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.peer import Beat, Envelope
 from tests.sim.faults.settings import Faults
@@ -36,7 +36,7 @@ class Network:
         self._cut: dict[str, set[Pair]] = {BEATS: set(), MESSAGES: set()}
         self._stalled: dict[Pair, list[Envelope]] = {}
         self._last_arrival: dict[Pair, Millis] = {}
-        self._lost_ms: defaultdict[Pair, deque[Millis]] = defaultdict(lambda: deque(maxlen=MISSED_MAX + 1))
+        self._lost_ms: defaultdict[Pair, deque[Millis]] = defaultdict(lambda: deque(maxlen=MISSED_TOLERATED + 1))
         """When the newest heartbeats were lost at random."""
         self.calm = False
         """No more loss, duplicates or reordering."""
@@ -115,7 +115,7 @@ class Network:
     def is_lossy(self, one: NodeId, other: NodeId, span_ms: Millis) -> bool:
         """In this time, were so many heartbeats lost in one direction that messages get more time?"""
         ways = (self._lost_ms[one, other], self._lost_ms[other, one])
-        return any(len(lost) > MISSED_MAX and self._timeline.now - lost[0] <= span_ms for lost in ways)
+        return any(len(lost) > MISSED_TOLERATED and self._timeline.now - lost[0] <= span_ms for lost in ways)
 
     def round_trip_ms(self) -> Millis | None:
         """The time until a ping node's answer arrives; None when it is lost."""

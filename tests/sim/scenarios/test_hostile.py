@@ -7,8 +7,8 @@ from typing import Final
 import pytest
 from msgspec.structs import replace
 
-from hashelld.core.message_checks import NUMBER_AHEAD_MAX
-from hashelld.model.ids import NUMBER_MAX, Epoch, NodeId
+from hashelld.core.message_checks import AHEAD_TOLERATED
+from hashelld.model.ids import NUMBER_HIGHEST, Epoch, NodeId
 from hashelld.wire.codec import ProtocolError, decode_envelope, encode_envelope
 from hashelld.wire.peer import Envelope, Handover, LeaveGranted, PreVoteAnswer, Refusal
 from tests.sim.modes import SIZES, Mode
@@ -72,11 +72,11 @@ def test_epoch_numbers_do_not_run_out() -> None:
     """A node that sends a number out of reach is ignored, so there is always a higher number for the next election."""
     world = settled(3)
     dc, liar = pair(world)
-    for body in (PreVoteAnswer(1, granted=False, promised=NUMBER_MAX), Refusal("older epoch")):
-        tell(world, liar, dc, body, Epoch(NUMBER_MAX, NodeId(liar)))
+    for body in (PreVoteAnswer(1, granted=False, promised=NUMBER_HIGHEST), Refusal("older epoch")):
+        tell(world, liar, dc, body, Epoch(NUMBER_HIGHEST, NodeId(liar)))
     world.host(dc).crash_daemon(2_000)
     finish(world)
-    assert all(host.disk.content.promised < NUMBER_AHEAD_MAX for host in world.hosts.values())
+    assert all(host.disk.content.promised < AHEAD_TOLERATED for host in world.hosts.values())
 
 
 def test_epoch_numbers_have_bounds() -> None:
@@ -85,7 +85,7 @@ def test_epoch_numbers_have_bounds() -> None:
     seen: list[Envelope] = []
     world.network.ears.append(seen.append)
     world.until(lambda: bool(seen), 5_000, "a message")
-    for number in (-1, NUMBER_MAX + 1):
+    for number in (-1, NUMBER_HIGHEST + 1):
         with pytest.raises(ProtocolError):
             decode_envelope(encode_envelope(replace(seen[0], epoch=Epoch(number, NodeId("n1")))))
     assert decode_envelope(encode_envelope(seen[0])) == seen[0]

@@ -12,7 +12,15 @@ from hashell.errors import HashellError, Refused
 from hashell.web.access.ask import token_for
 from hashell.web.access.pam import Pam
 from hashell.web.access.passwords import FAILURE_MS, WRONG, Clock, Passwords, is_ordinary
-from hashell.web.access.tries import FIRST_MS, FORGOTTEN_MS, FREE_OF_ADDRESS, KEYS_MAX, LONGEST_MS, Tries, network_of
+from hashell.web.access.tries import (
+    FIRST_MS,
+    FORGOTTEN_MS,
+    FREE_OF_ADDRESS,
+    LONGEST_MS,
+    REMEMBERED_MAX,
+    Tries,
+    network_of,
+)
 from hashell.web.access.values import SignedIn, SignIn
 
 
@@ -134,10 +142,10 @@ def test_an_address_that_tries_many_users_is_slowed_down_too() -> None:
 
 def test_wrong_tries_are_forgotten_and_their_number_is_limited() -> None:
     tries = Tries()
-    for at in range(KEYS_MAX):
+    for at in range(REMEMBERED_MAX):
         tries.failed(0, "anna", f"2001:db8::{at:x}")
     assert tries.wait_ms(0, "anna", "2001:db8::0") == 0, "the oldest made room"
-    assert tries.wait_ms(0, "anna", f"2001:db8::{KEYS_MAX - 1:x}") == FIRST_MS
+    assert tries.wait_ms(0, "anna", f"2001:db8::{REMEMBERED_MAX - 1:x}") == FIRST_MS
     assert not tries.is_forgotten(FORGOTTEN_MS - 1)
     assert tries.is_forgotten(FORGOTTEN_MS)
 

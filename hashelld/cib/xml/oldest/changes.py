@@ -7,7 +7,7 @@ from typing import Final
 from hashelld.model.wording import by_count
 
 
-LINES_MAX: Final = 8
+NAMED_MAX: Final = 8
 """At most this many lines are named for one kind of change."""
 
 
@@ -33,6 +33,6 @@ class Changes:
 def _place(lines: list[int]) -> str:
     if not lines:
         return ""
-    named = ", ".join(map(str, lines[:LINES_MAX]))
-    more = f" and {len(lines) - LINES_MAX} more" if len(lines) > LINES_MAX else ""
+    named = ", ".join(map(str, lines[:NAMED_MAX]))
+    more = f" and {len(lines) - NAMED_MAX} more" if len(lines) > NAMED_MAX else ""
     return f"{by_count(len(lines), 'line')} {named}{more}: "
