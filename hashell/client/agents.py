@@ -23,6 +23,7 @@ from hashell.files import NotWritten, install_file, make_folder
 from hashell.settings import DEMO_FOLDER
 from hashelld.agents.classes import invocation
 from hashelld.agents.kinds import AgentRefused
+from hashelld.agents.ocf import as_variables
 from hashelld.model import metadata as shared
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.device import USELESS_PLUGINS
@@ -217,10 +218,10 @@ class InstalledAgents:
             "OCF_RESOURCE_TYPE": agent.type,
             **{f"OCF_RESKEY_{name}": value for name, value in parameters.items()},
         }
+        command: tuple[str, ...] = (str(path), operation)
         if agent.provider == OWN_PROVIDER:
-            environment["HASHELL_PYTHON"] = sys.executable
-            return AgentCall(command=("/bin/sh", str(path), operation), environment=environment)
-        return AgentCall(command=(str(path), operation), environment=environment)
+            command, environment["HASHELL_PYTHON"] = ("/bin/sh", *command), sys.executable
+        return AgentCall(command=command, environment=environment, parameters=as_variables(parameters))
 
     def _call_of_class(
         self, agent: Agent, operation: str, resource: str, parameters: Mapping[str, str]

@@ -7,8 +7,11 @@ from pathlib import Path
 from typing import Final
 
 from hashell.client.port import AgentCall
+from hashelld.agents.fence import STONITH, input_of
+from hashelld.agents.kinds import AgentRefused, checked_environment
 from hashelld.model.device import told_to_device
 from hashelld.model.resource import Agent
+from hashelld.model.secret import Parameters
 
 
 EXTERNAL: Final = "external/"
@@ -29,22 +32,31 @@ def device_call(
         verb = parameters.get("pcmk_monitor_action", "monitor")
     else:
         return None
-    passed = told_to_device(parameters)
-    if any(set(value) & set("\n\r\0") for value in passed.values()):
-        return None  # The agent would read a second line as another option.
+    try:
+        return _call(path, agent, verb, told_to_device(parameters), environment)
+    except AgentRefused:
+        return None
+
+
+def _call(path: Path, agent: Agent, verb: str, passed: dict[str, str], environment: dict[str, str]) -> AgentCall | None:
     if path.suffix == COMPILED:
-        return None if verb == "validate-all" else _compiled_call(agent, passed, environment)
+        return (
+            None
+            if verb == "validate-all"
+            else plugin_call((STONITH, "-t", agent.type, "-E", "-S"), passed, environment)
+        )
     if agent.type.startswith(EXTERNAL):
         word = {"monitor": "status", "status": "status"}.get(verb)
         if word is None:
             return None
-        return AgentCall(command=(str(path), word), environment={**environment, **passed, "PATH": GLUE_PATH})
+        return plugin_call((str(path), word), passed, environment)
     if verb not in HARMLESS:
         return None
-    lines = "".join(f"{name}={value}\n" for name, value in {"action": verb, **passed}.items())
-    return AgentCall(command=(str(path),), environment=environment, text=lines)
+    text, referring = input_of(verb, passed, {})
+    return AgentCall(command=(str(path),), environment=environment, text=text, parameters=referring)
 
 
-def _compiled_call(agent: Agent, passed: dict[str, str], environment: dict[str, str]) -> AgentCall:
-    command = ("/usr/sbin/stonith", "-t", agent.type, "-E", "-S")
-    return AgentCall(command=command, environment={**environment, **passed, "PATH": GLUE_PATH})
+def plugin_call(command: tuple[str, ...], passed: dict[str, str], environment: dict[str, str]) -> AgentCall:
+    """The call of a plug-in of cluster-glue, which gets its parameters as variables. Raises `AgentRefused`."""
+    variables = checked_environment({**environment, **passed, "PATH": GLUE_PATH})
+    return AgentCall(command=command, environment=variables, parameters=Parameters(variables=frozenset(passed)))

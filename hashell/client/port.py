@@ -11,6 +11,7 @@ from hashelld.cib.document import Cib
 from hashelld.model.action import Action
 from hashelld.model.ids import Version
 from hashelld.model.resource import Agent
+from hashelld.model.secret import Parameters
 from hashelld.wire.client import Answer, Changed, Request
 
 
@@ -116,6 +117,7 @@ class AgentCall(msgspec.Struct, frozen=True, kw_only=True):
     command: tuple[str, ...]
     environment: dict[str, str]
     text: str = ""
+    parameters: Parameters = Parameters()
     action: Action | None = None
     """For classes with answers of their own: what to do, from which the OCF code is made."""
     timeout_s: float = 60.0

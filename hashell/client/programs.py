@@ -50,7 +50,7 @@ class LocalPrograms:
     def run_agent(self, call: AgentCall) -> Ended:
         """Run an agent with the secrets that it needs; they are removed from its output."""
         try:
-            meant = told(call.environment, call.text, lambda name: read_secret(name, self._secrets))
+            meant = told(call.environment, call.text, call.parameters, lambda name: read_secret(name, self._secrets))
         except (SecretRefused, PermissionError) as refusal:
             return Ended(code=None, err=str(refusal))
         ended = self.run(call.command, text=meant.stdin, environment=meant.environment, timeout_s=call.timeout_s)

@@ -16,7 +16,7 @@ from hashell.client.demo_folder import demo_of, node_of, sockets_of
 from hashell.client.port import Ended
 from hashell.cluster import config_files
 from hashell.cluster.service import UNIT, service_line
-from hashell.cluster.ssh import COMMAND_S, READ_S, scp_to, ssh_to
+from hashell.cluster.ssh import COMMAND_S, READ_S, scp_to, ssh_to, unreachable
 from hashell.errors import HashellError, Refused, Unreachable
 from hashell.files import read_file
 from hashell.session import Session
@@ -124,6 +124,8 @@ class Machines:
     def run_at(self, address: str | None, line: str, text: str = "") -> Ended:
         """Run a command line with `text` as its input: by ssh at this address or name, or here if it is None."""
         self.require_login("This")
+        if address is not None and (refused := unreachable(address)):
+            return refused
         words = ("sh", "-c", line) if address is None else (*ssh_to(address), line)
         return self._session.programs.run(words, text=text, timeout_s=COMMAND_S)
 
@@ -142,6 +144,8 @@ class Machines:
         def read(node: str, script: str) -> Ended:
             if why := reasons[node == own]:
                 return Ended(code=None, err=why)
+            if node != own and (refused := unreachable(node)):
+                return refused
             return programs.run(("sh",) if node == own else (*ssh_to(node), "sh"), text=script, timeout_s=READ_S)
 
         return read
@@ -153,7 +157,7 @@ class Machines:
     def copy_to(self, node: str, path: str) -> Ended:
         """Copy a file of this machine, with its mode, to the same absolute path on a node."""
         self.require_login("This")
-        return self._session.programs.run(scp_to(node, path), timeout_s=COMMAND_S)
+        return unreachable(node) or self._session.programs.run(scp_to(node, path), timeout_s=COMMAND_S)
 
 
 class OtherMachines(Machines):

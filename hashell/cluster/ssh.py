@@ -9,6 +9,7 @@ from hashell.client.port import Ended
 from hashell.errors import Refused
 from hashell.grammar.kinds import Kind, node_candidates
 from hashell.outcomes import Outcome
+from hashelld.model.names import DESTINATION
 
 
 _OPTIONS: Final = ("-o", "BatchMode=yes", "-o", "ConnectTimeout=5")
@@ -27,12 +28,21 @@ Answers = list[tuple[str, Ended]]
 
 def ssh_to(address: str) -> tuple[str, ...]:
     """The words before a command line that is to run at this address."""
-    return ("ssh", *_OPTIONS, login(address))
+    return ("ssh", *_OPTIONS, "--", login(address))
 
 
 def scp_to(node: str, path: str) -> tuple[str, ...]:
     """The words that copy a file, with its mode, to the same absolute path on a node."""
-    return ("scp", *_OPTIONS, "-p", path, f"{login(node)}:{path}")
+    user, at, host = node.rpartition("@")
+    if ":" in host and not host.startswith("["):  # The path begins at the first colon outside of brackets.
+        node = f"{user}{at}[{host}]"
+    return ("scp", *_OPTIONS, "-p", "--", path, f"{login(node)}:{path}")
+
+
+def unreachable(node: str) -> Ended | None:
+    """The result for a name that is not given to ssh at all; None if it is."""
+    flaw = DESTINATION.flaw(node)
+    return Ended(code=None, err=flaw) if flaw else None
 
 
 def error_of(ended: Ended) -> str:

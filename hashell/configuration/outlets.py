@@ -6,10 +6,13 @@ from typing import Final
 
 import msgspec
 
+from hashell.client.device_calls import plugin_call
 from hashell.client.port import AgentCall, Ended
 from hashell.configuration.agents import cause_of, made_of
 from hashell.errors import Refused
 from hashell.session import Session
+from hashelld.agents.fence import input_of, plug_argument
+from hashelld.agents.kinds import AgentRefused, file_name
 from hashelld.agents.outlet import host_map, listed_in, plug_of, target_lines
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import fencing_devices
@@ -69,23 +72,26 @@ def _read(action: str, ended: Ended) -> tuple[str, str]:
 
 
 def _call(agent: Agent, parameters: dict[str, str], action: str, node: str) -> AgentCall:
+    try:
+        return _checked_call(agent, parameters, action, node)
+    except AgentRefused as refusal:
+        raise Refused(f"{agent} is not called: {refusal}.") from None
+
+
+def _checked_call(agent: Agent, parameters: dict[str, str], action: str, node: str) -> AgentCall:
+    name = file_name(agent.type.removeprefix(EXTERNAL), "fencing agent")
     passed, plug = told_to_device(parameters), plug_of(parameters, node)
     verb = parameters.get(f"pcmk_{action}_action", action)
     environment = {"PATH": _PATH, "LC_ALL": "C"}
     if agent.type.startswith("fence_"):
         target = {} if action in _FOR_ALL else target_lines(parameters, node, plug)
-        given = {"action": verb, **passed, **target}
-        if any(set(value) & set("\n\r\0") for value in given.values()):
-            raise Refused(f"A parameter of {agent} has more than one line.")
-        text = "".join(f"{name}={value}\n" for name, value in given.items())
-        return AgentCall(command=(f"/usr/sbin/{agent.type}",), environment=environment, text=text)
+        text, referring = input_of(verb, passed, target)
+        return AgentCall(command=(f"/usr/sbin/{name}",), environment=environment, text=text, parameters=referring)
     if action == "status":
         raise Refused(f"{agent} cannot tell the state of a node: use monitor to check the device itself.")
     target_word = () if action in _FOR_ALL else (plug,)
     if agent.type.startswith(EXTERNAL):
         program = f"/usr/lib/stonith/plugins/{agent.type}"
-        return AgentCall(
-            command=(program, _SCRIPT_VERBS.get(verb, verb), *target_word), environment=environment | passed
-        )
-    words = ("/usr/sbin/stonith", "-t", agent.type, "-E", *_COMPILED_VERBS[action], *target_word)
-    return AgentCall(command=words, environment=environment | passed)
+        return plugin_call((program, _SCRIPT_VERBS.get(verb, verb), *target_word), passed, environment)
+    words = ("/usr/sbin/stonith", "-t", name, "-E", *_COMPILED_VERBS[action], *map(plug_argument, target_word))
+    return plugin_call(words, passed, environment)

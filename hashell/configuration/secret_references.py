@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 
 import msgspec
 
 from hashell.grammar.secrecy import secrets_of
-from hashelld.cib.document import Cib, Object, Properties
+from hashelld.cib.document import Cib, Object
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity
+from hashelld.model.administration import Alert
+from hashelld.model.resource import Resource, pairs_of
 from hashelld.model.secret import SecretRefused, path_of, referred
 
 
@@ -25,7 +27,7 @@ def references(objects: Iterable[Object]) -> tuple[Reference, ...]:
     return tuple(
         Reference(found.id, parameter, name)
         for found in objects
-        if not isinstance(found, Properties)  # No agent gets them.
+        if isinstance(found, Resource)  # Nothing else has parameters.
         for parameter, value in secrets_of(found, lambda _name: True).items()
         if (name := referred(value)) is not None
     )
@@ -39,7 +41,7 @@ def flaws(cib: Cib, flaw_of: Callable[[str], str]) -> tuple[tuple[Reference, str
 
 def findings(cib: Cib, flaw_of: Callable[[str], str]) -> list[Diagnostic]:
     """The same as findings: an invalid name is an objection, an unusable file a warning."""
-    return [
+    found = [
         Diagnostic(
             severity=Severity.OBJECTION if _misnamed(one.name) else Severity.WARNING,
             code="secret",
@@ -50,6 +52,21 @@ def findings(cib: Cib, flaw_of: Callable[[str], str]) -> list[Diagnostic]:
         )
         for one, why in flaws(cib, flaw_of)
     ]
+    return [*found, *(one for item in cib.objects if isinstance(item, Alert) for one in _of_alert(item))]
+
+
+def _of_alert(alert: Alert) -> Iterator[Diagnostic]:
+    """Warn about what looks like a reference, but is none."""
+    for pair in pairs_of((*alert.params, *(one for recipient in alert.recipients for one in recipient.params))):
+        if referred(pair.value or "") is not None:
+            yield Diagnostic(
+                severity=Severity.WARNING,
+                code="secret",
+                message=f"{alert.id}: its agent gets {pair.name}={pair.value} as it is: only resources have secrets",
+                hint="let the agent read a file that only hacluster can read",
+                object=alert.id,
+                word=pair.name,
+            )
 
 
 def _misnamed(name: str) -> str:

@@ -5,7 +5,6 @@ Scripts (`stonith:external/X`) are called directly, compiled plug-ins (`stonith:
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
 from typing import Final
 
@@ -28,7 +27,9 @@ from hashelld.model.action import Action
 from hashelld.model.device import ASKS_CLUSTER, HEURISTICS, USELESS_PLUGINS, told_to_device
 from hashelld.model.history import OCF_ERR_CONFIGURED, OCF_ERR_GENERIC, OCF_ERR_INSTALLED, OCF_OK
 from hashelld.model.ids import Millis, NodeId
+from hashelld.model.names import DEVICE_PARAMETER
 from hashelld.model.resource import Agent
+from hashelld.model.secret import Parameters
 
 
 FENCE_DIR: Final = "/usr/sbin"
@@ -38,7 +39,6 @@ PLUG: Final = "plug"
 """Key in the meta of an `on` action: the device's name for the node."""
 GLUE_PATH: Final = f"/usr/share/cluster-glue:{SYSTEM_PATH}"
 
-_NAME: Final = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_-]*\Z")
 STONITH: Final = "/usr/sbin/stonith"
 _COMPILED_VERBS: Final = {
     "off": ("-T", "off"),
@@ -159,34 +159,50 @@ def _call(
             environment=checked_environment(
                 environment | options | {"HA_LOGTAG": f"{EXTERNAL}{name}", "PATH": GLUE_PATH}
             ),
+            parameters=Parameters(variables=frozenset(options)),
             timeout_ms=timeout_ms,
         )
     if not agent.type.startswith("fence_"):
         words = _COMPILED_VERBS.get(verb)
-        if words is None or agent.type in USELESS_PLUGINS or _NAME.match(agent.type) is None:
+        if words is None or agent.type in USELESS_PLUGINS or not DEVICE_PARAMETER.accepts(agent.type):
             raise AgentRefused(
                 f"{agent} does not fence: use stonith:fence_* or stonith:external/*", rc=OCF_ERR_INSTALLED
             )
         return Invocation(
-            argv=(STONITH, "-t", agent.type, "-E", *words, *((plug or target,) if target else ())),
+            argv=(STONITH, "-t", agent.type, "-E", *words, *((plug_argument(plug or target),) if target else ())),
             environment=checked_environment(environment | options | {"PATH": GLUE_PATH}),
+            parameters=Parameters(variables=frozenset(options)),
             timeout_ms=timeout_ms,
         )
+    stdin, referring = input_of(verb, options, target_lines(parameters, target, plug) if target else {})
     return Invocation(
         argv=(f"{FENCE_DIR}/{file_name(agent.type, 'fencing agent')}",),
         environment=checked_environment(environment),
-        stdin=_lines(verb, options, target_lines(parameters, target, plug) if target else {}),
+        stdin=stdin,
+        parameters=referring,
         timeout_ms=timeout_ms,
     )
 
 
-def _lines(verb: str, options: Mapping[str, str], target: Mapping[str, str]) -> str:
+def plug_argument(plug: str) -> str:
+    """The plug as an argument of the program `stonith`; raises AgentRefused if that would take it for an option."""
+    if plug.startswith("-"):
+        raise AgentRefused(f"the plug {plug!r} looks like an option: give it another name in pcmk_host_map")
+    return plug
+
+
+def input_of(verb: str, options: Mapping[str, str], target: Mapping[str, str]) -> tuple[str, Parameters]:
+    """The input of a fencing agent, and which of its lines are parameters.
+
+    Raises AgentRefused for a name or value that would begin another line, which could be another action.
+    """
     lines = {"action": verb, **options, **target}
     for name, value in lines.items():
-        if _NAME.match(name) is None or "\n" in value or "\r" in value or "\0" in value:
+        if not DEVICE_PARAMETER.accepts(name) or "\n" in value or "\r" in value or "\0" in value:
             raise AgentRefused(
                 f"parameter {name!r} cannot be passed to a fencing agent: a name may contain only letters, digits, '_' "
                 "and '-', and a value must be a single line",
                 rc=OCF_ERR_CONFIGURED,
             )
-    return "".join(f"{name}={value}\n" for name, value in lines.items())
+    text = "".join(f"{name}={value}\n" for name, value in lines.items())
+    return text, Parameters(lines=frozenset(options.keys() - target.keys()))

@@ -13,11 +13,12 @@ from hashelld.agents.shims import BY_PATH, LOG_PREFIX
 from hashelld.model.action import Action
 from hashelld.model.history import OCF_ERR_CONFIGURED
 from hashelld.model.ids import Millis, NodeId
+from hashelld.model.names import FILE
+from hashelld.model.secret import Parameters
 
 
 SYSTEM_PATH: Final = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 REASON_SHOWN_MAX: Final = 400
-_NAME: Final = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.@:+\\-]*\Z")
 _CONTROL: Final = re.compile(r"[\x00-\x1f\x7f-\x9f]+")
 
 Exists = Callable[[str], bool]
@@ -58,6 +59,7 @@ class Invocation(msgspec.Struct, frozen=True, kw_only=True):
     argv: tuple[str, ...]
     environment: dict[str, str] = {}
     stdin: str = ""
+    parameters: Parameters = Parameters()
     timeout_ms: Millis
 
 
@@ -82,7 +84,7 @@ def read_nothing(path: str) -> None:
 
 def file_name(text: str, what: str) -> str:
     """Return the text if it is a plain file name; raise AgentRefused for a path, `..` or control characters."""
-    if _NAME.match(text) is None:
+    if not FILE.accepts(text):
         raise AgentRefused(f"{what} {text!r} is not a plain file name: leave out the path")
     return text
 

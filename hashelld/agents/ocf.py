@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import sys
+from collections.abc import Iterable
 from typing import Final
 
 from hashelld.agents.kinds import (
@@ -19,6 +20,8 @@ from hashelld.agents.kinds import (
 from hashelld.model.action import Action
 from hashelld.model.history import OCF_ERR_GENERIC, OCF_OK, OCF_RUNNING_PROMOTED
 from hashelld.model.ids import NodeId
+from hashelld.model.names import OPERATION
+from hashelld.model.secret import Parameters
 
 
 OWN_PROVIDER: Final = "hashell"
@@ -42,13 +45,25 @@ def invocation(action: Action, node: NodeId, around: Surroundings) -> Invocation
     The agents of this package are started through /bin/sh, so that they run even if an installer removed their execute
     permission. HASHELL_PYTHON tells them which Python interpreter to use. OCF_ROOT is the same as for other agents.
     """
+    if flaw := OPERATION.flaw(action.operation):
+        raise AgentRefused(flaw)
     path = agent_path(action, around)
     environment = base_environment(node, around) | shim_environment(around) | _environment(action, node, around)
     argv: tuple[str, ...] = (path, action.operation)
     if action.agent is not None and action.agent.provider == OWN_PROVIDER:
         argv = ("/bin/sh", *argv)
         environment["HASHELL_PYTHON"] = sys.executable
-    return Invocation(argv=argv, environment=checked_environment(environment), timeout_ms=action.timeout_ms)
+    return Invocation(
+        argv=argv,
+        environment=checked_environment(environment),
+        parameters=as_variables(action.parameters),
+        timeout_ms=action.timeout_ms,
+    )
+
+
+def as_variables(names: Iterable[str]) -> Parameters:
+    """Where an agent finds the parameters with these names."""
+    return Parameters(variables=frozenset(f"OCF_RESKEY_{name}" for name in names))
 
 
 def agent_path(action: Action, around: Surroundings) -> str:

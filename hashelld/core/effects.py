@@ -9,6 +9,7 @@ import msgspec
 from hashelld.agents.kinds import Invocation
 from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId, Version
 from hashelld.model.incident import Incident
+from hashelld.model.secret import Parameters
 from hashelld.wire.access_tokens import AccessToken, TokenIs
 from hashelld.wire.attributes import KeptAttributes
 from hashelld.wire.client import Answer
@@ -129,9 +130,12 @@ class RunAgent(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     environment: dict[str, str] = {}
     stdin: str = ""
     timeout_ms: Millis
+    parameters: Parameters = Parameters()
     label: str = ""
     is_unprivileged: bool = False
-    """Run it as the user hacluster, if the daemon is root and the system has that user."""
+    """If the daemon is root, run it as the user hacluster. It gets no input."""
+    may_be_root: bool = False
+    """On a machine without hacluster, an unprivileged agent runs as root instead of nobody."""
 
     @classmethod
     def of(cls, called: Invocation, run: int, label: str) -> RunAgent:
@@ -141,6 +145,7 @@ class RunAgent(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
             argv=called.argv,
             environment=called.environment,
             stdin=called.stdin,
+            parameters=called.parameters,
             timeout_ms=called.timeout_ms,
             label=label,
         )

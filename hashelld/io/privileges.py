@@ -5,31 +5,15 @@ from __future__ import annotations
 import ctypes
 import gc
 import os
-import pwd
 import resource
-import shutil
 import signal
 from typing import Final
 
 
-ALERT_USER: Final = "hacluster"
-"""Pacemaker's user, which runs its alert agents."""
 PRIORITY: Final = 1
 """Lower than the beat thread's. Both are lower than the kernel's own urgent threads."""
 _PR_SET_PDEATHSIG, _PR_SET_CHILD_SUBREAPER = 1, 36
 _MCL_CURRENT, _MCL_FUTURE, _MCL_ONFAULT = 1, 2, 4
-
-
-def unprivileged(user: str = ALERT_USER) -> tuple[str, ...]:
-    """What to write before a command so that it runs as this user; empty if the daemon or the system cannot do that."""
-    program = shutil.which("setpriv", path="/usr/sbin:/usr/bin:/sbin:/bin")
-    if os.geteuid() != 0 or program is None:
-        return ()
-    try:
-        found = pwd.getpwnam(user)
-    except KeyError:
-        return ()
-    return (program, f"--reuid={found.pw_uid}", f"--regid={found.pw_gid}", "--init-groups", "--")
 
 
 def gather_orphans() -> None:

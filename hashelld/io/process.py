@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import errno
+import fcntl
 import os
 import select
 import signal
@@ -17,6 +18,7 @@ from hashelld.config.limits import AGENTS_MAX, KILL_AFTER_MS, OUTPUT_BYTES_MAX, 
 from hashelld.core.effects import RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.io.agents.spawning import spawn
+from hashelld.io.agents.unprivileged import Account, Accounts, launcher_input
 from hashelld.io.agents.watching import watch
 from hashelld.io.journal import NODE_VARIABLE, TOKEN_VARIABLE, Journal, members, signal_group
 from hashelld.io.secrets import Secrets
@@ -29,6 +31,8 @@ BASE_ENVIRONMENT: Final = {
     "LC_ALL": "C",
     "HOME": "/",
 }
+_F_SETPIPE_SZ: Final = 1031
+"""Portable builds of Python lack this constant."""
 _READS_PER_TURN_MAX: Final = 4
 """How many blocks are read from a pipe at a time, so that an agent that never stops writing cannot block the loop."""
 
@@ -86,6 +90,7 @@ class Processes:
     def __init__(self, journal: Journal, secrets: Secrets | None = None) -> None:
         self._journal = journal
         self._secrets = Secrets(SECRETS_DIR) if secrets is None else secrets
+        self._accounts = Accounts()
         self._epoll = select.epoll()
         self._runs: dict[int, _Run] = {}
         self._by_handle: dict[int, int] = {}
@@ -105,14 +110,19 @@ class Processes:
             resolved = self._secrets.resolve(effect)
         except SecretRefused as refusal:
             return AgentEnded(run=effect.run, rc=None, error=str(refusal))
-        error = self._objection(effect, resolved.stdin)
+        account = self._accounts.chosen(may_be_root=effect.may_be_root) if effect.is_unprivileged else None
+        error = self._objection(effect, resolved.stdin, account)
         if error:
             return AgentEnded(run=effect.run, rc=None, error=error)
         token = self._journal.begin(effect.run)
         own = {TOKEN_VARIABLE: token, NODE_VARIABLE: self._journal.state}
         environment = {**BASE_ENVIRONMENT, **resolved.environment, **own}
         try:
-            pid, outputs = _spawn(effect.argv, resolved.stdin, environment)
+            if account is None:
+                pid, outputs = _spawn(effect.argv, resolved.stdin, environment)
+            else:
+                wanted = launcher_input(effect.argv, environment)
+                pid, outputs = _spawn(account.launcher(), wanted, BASE_ENVIRONMENT | own)
         except (OSError, ValueError) as failure:
             self._journal.ended(effect.run)
             reason = failure.strerror if isinstance(failure, OSError) else str(failure)
@@ -174,13 +184,13 @@ class Processes:
         self._runs.clear()
         self._epoll.close()
 
-    def _objection(self, effect: RunAgent, stdin: str) -> str:
+    def _objection(self, effect: RunAgent, stdin: str, account: Account | None) -> str:
         path = effect.argv[0] if effect.argv else ""
         if len(self._runs) >= AGENTS_MAX:
             return f"{AGENTS_MAX} agents are already running, which is the maximum"
         if len(stdin.encode()) > STDIN_BYTES_MAX:
             return f"{path}: its input is longer than {STDIN_BYTES_MAX} bytes"
-        return _path_objection(path)
+        return _path_objection(path, os.geteuid() if account is None else account.uid)
 
     def _awaits_child(self, now: Millis, run: _Run) -> bool:
         """Kill the rest of the group, and watch a process that is still alive: the next agent must not meet it."""
@@ -264,6 +274,9 @@ def _source(text: str) -> int:
         return os.open("/dev/null", os.O_RDONLY | os.O_CLOEXEC)
     source, end = os.pipe2(os.O_CLOEXEC | os.O_NONBLOCK)
     try:
+        if len(text.encode()) > STDIN_BYTES_MAX:
+            with suppress(OSError):  # Too little is written then.
+                fcntl.fcntl(end, _F_SETPIPE_SZ, len(text.encode()))
         written = os.write(end, text.encode())
     finally:
         os.close(end)
@@ -274,15 +287,15 @@ def _source(text: str) -> int:
     return source
 
 
-def _path_objection(path: str) -> str:
+def _path_objection(path: str, uid: int) -> str:
     if not path.startswith("/") or ".." in path.split("/"):
         return f"{path or 'no program'}: an agent needs an absolute path without '..'"
     try:
         status = Path(path).stat()
     except OSError as failure:
         return f"{path}: {failure.strerror}"
-    if status.st_mode & stat.S_IWOTH or status.st_uid not in (0, os.geteuid()):
-        return f"{path}: other users can change it (it must belong to root or the daemon's user, mode 0755)"
+    if status.st_mode & stat.S_IWOTH or status.st_uid not in (0, uid):
+        return f"{path}: other users can change it (it must belong to root or the user who runs it, mode 0755)"
     return ""
 
 

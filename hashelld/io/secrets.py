@@ -25,7 +25,9 @@ class Secrets:
         """Fill in the secrets. `SecretRefused` says which secret cannot be used, and why."""
         if any(referred(word) is not None for word in effect.argv[1:]):
             raise SecretRefused("a secret cannot be used on a command line, because every user could read it there")
-        return told(effect.environment, effect.stdin, lambda name: self._read(path_of(self._directory, name)))
+        return told(
+            effect.environment, effect.stdin, effect.parameters, lambda name: self._read(path_of(self._directory, name))
+        )
 
     def _read(self, path: str) -> str:
         try:

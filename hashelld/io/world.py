@@ -54,7 +54,7 @@ from hashelld.io.inbox import Inbox
 from hashelld.io.journal import Journal
 from hashelld.io.logs import MESSAGES, Log
 from hashelld.io.pinging import Pinger
-from hashelld.io.privileges import lock_memory, raise_priority, unprivileged
+from hashelld.io.privileges import lock_memory, raise_priority
 from hashelld.io.process import Processes
 from hashelld.io.qdisk import QuorumDisk
 from hashelld.io.secrets import Secrets
@@ -85,7 +85,6 @@ class World:
         self.exit: Exit | None = None
         self._failed_at_once: list[Event] = []
         self._is_announcing = True
-        self._unprivileged = unprivileged()
         self._cut_off_until_ms: Millis = 0
         accepted = keys.load(config.keys)
         with ExitStack() as opened:
@@ -274,10 +273,8 @@ class World:
             self.note("io.attributes-unnoted", folder=str(self._state_folder), reason=failure.strerror)
 
     def _run_agent(self, effect: RunAgent) -> None:
-        if effect.is_unprivileged:
-            effect = msgspec.structs.replace(effect, argv=(*self._unprivileged, *effect.argv))
         if self.config.stand_in:
-            effect = msgspec.structs.replace(effect, argv=("/bin/sh", self.config.stand_in, *effect.argv))
+            effect = _stood_in(effect, self.config)
         failed = self.processes.spawn(self.clock.now(), effect)
         if failed is not None:
             self._failed_at_once.append(failed)
@@ -292,6 +289,16 @@ class World:
                 if self._is_announcing:
                     self._is_announcing = False
                     self.note("io.no-announce", address=address, reason=str(failure))
+
+
+def _stood_in(effect: RunAgent, config: DaemonConfig) -> RunAgent:
+    """The stand-in runs as the daemon's user. So it gets the event of an alert, but not the alert's own variables."""
+    environment = effect.environment
+    if effect.is_unprivileged:
+        event = {name: value for name, value in environment.items() if name.startswith("CRM_alert_")}
+        environment = to_settings(config).environment | event
+    argv = ("/bin/sh", config.stand_in, *effect.argv)
+    return msgspec.structs.replace(effect, argv=argv, environment=environment, is_unprivileged=False)
 
 
 def _end_orphans(journal: Journal) -> None:

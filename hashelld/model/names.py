@@ -35,6 +35,12 @@ class NameRule:
 
 NODE: Final = NameRule("node name", r"[\w:][\w.:+-]*", "use letters, digits and _ . : + -, and no - or . at the start")
 """A host name or an address. ssh hands it to the shell of a ProxyCommand, so it has none of a shell's characters."""
+DESTINATION: Final = NameRule(
+    "destination for ssh",
+    r"(?:ssh://)?(?:\w[\w.@\\-]*@)?[\w:\[][\w.:+%\[\]-]*",
+    "use a node's name or address, or USER@NODE; remove a node with such a name from the configuration",
+)
+"""A node as the user may name it, or as an earlier release or Pacemaker has stored it."""
 FILE: Final = NameRule("file name", _PLAIN, "use letters, digits and _ . @ : + -, and no - or . at the start")
 """The class or provider of an agent, a systemd unit, or the file of an agent that is about to run."""
 PATH: Final = NameRule("name of an agent", rf"/?{_PLAIN}(?:/{_PLAIN})*", FILE.advice)

@@ -28,6 +28,16 @@ class SecretRefused(Exception):
     """The secret cannot be used. The text says which secret and why, and never contains its value."""
 
 
+class Parameters(msgspec.Struct, frozen=True, kw_only=True):
+    """The names of those variables, and of those lines NAME=VALUE in an agent's input, that are its parameters.
+
+    Only these can refer to secrets. Others hold what users with fewer rights write, such as attributes of nodes.
+    """
+
+    variables: frozenset[str] = frozenset()
+    lines: frozenset[str] = frozenset()
+
+
 class Told(msgspec.Struct, frozen=True, kw_only=True):
     """An agent's input with the secrets filled in, and the secrets themselves, to mask them in its output."""
 
@@ -43,8 +53,8 @@ class Told(msgspec.Struct, frozen=True, kw_only=True):
         return text
 
 
-def told(environment: Mapping[str, str], stdin: str, read: Callable[[str], str]) -> Told:
-    """Replace references in variables and in lines NAME=VALUE with the secrets; `read` returns a secret by its name."""
+def told(environment: Mapping[str, str], stdin: str, parameters: Parameters, read: Callable[[str], str]) -> Told:
+    """Replace the references in an agent's parameters with the secrets; `read` returns a secret by its name."""
     found: dict[str, str] = {}
 
     def value_of(value: str) -> str:
@@ -57,9 +67,11 @@ def told(environment: Mapping[str, str], stdin: str, read: Callable[[str], str])
 
     def line_of(line: str) -> str:
         name, equals, value = line.partition("=")
-        return f"{name}={value_of(value)}" if equals else line
+        return f"{name}={value_of(value)}" if equals and name in parameters.lines else line
 
-    variables = {name: value_of(value) for name, value in environment.items()}
+    variables = {
+        name: value_of(value) if name in parameters.variables else value for name, value in environment.items()
+    }
     lines = "\n".join(map(line_of, stdin.split("\n")))
     return Told(environment=variables, stdin=lines, secrets=tuple(found.values()))
 

@@ -17,12 +17,13 @@ from hashelld.io.journal import Journal
 from hashelld.io.process import Processes
 from hashelld.io.secrets import Secrets
 from hashelld.model.ids import NodeId
-from hashelld.model.secret import SECRET_BYTES_MAX, SecretRefused
+from hashelld.model.secret import SECRET_BYTES_MAX, Parameters, SecretRefused
 from tests.agents.build import NODE, Around, action, agent
 from tests.io.build import CLOCK, script, until
 
 
 VALUE = "s3cret-of-the-bmc"
+P = Parameters(variables=frozenset({"p"}))
 
 
 @pytest.fixture
@@ -63,10 +64,17 @@ def test_an_ocf_agent_gets_a_secret_in_its_environment_and_its_output_is_masked(
     called = invocation(action("ocf:x:A", "start", password="secret:bmc", user="eve"), NODE, Around())
     assert called.environment["OCF_RESKEY_password"] == "secret:bmc"
     program = script(tmp_path, 'cat >/dev/null; echo "got $OCF_RESKEY_password of $OCF_RESKEY_user"; echo "$1" >&2')
-    ended = execute(tmp_path, folder, effect(argv=(program,), environment=called.environment))
+    ended = execute(
+        tmp_path, folder, effect(argv=(program,), environment=called.environment, parameters=called.parameters)
+    )
     assert (ended.rc, ended.stdout) == (0, "got ****** of eve\n")
     count = script(tmp_path, 'test "$OCF_RESKEY_password" = "' + VALUE + '"')
-    assert execute(tmp_path, folder, effect(argv=(count,), environment=called.environment)).rc == 0
+    assert (
+        execute(
+            tmp_path, folder, effect(argv=(count,), environment=called.environment, parameters=called.parameters)
+        ).rc
+        == 0
+    )
 
 
 def test_a_fence_agent_gets_a_secret_on_standard_input(tmp_path: Path, folder: Path) -> None:
@@ -74,9 +82,9 @@ def test_a_fence_agent_gets_a_secret_on_standard_input(tmp_path: Path, folder: P
     called = fencing(agent("stonith:fence_x"), parameters, "off", NodeId("n2"), "n2", NODE, Around(), 20_000)
     assert VALUE not in called.stdin
     program = script(tmp_path, f'read="$(cat)"; case "$read" in *password={VALUE}*) exit 0;; *) exit 4;; esac')
-    assert execute(tmp_path, folder, effect(argv=(program,), stdin=called.stdin)).rc == 0
+    assert execute(tmp_path, folder, effect(argv=(program,), stdin=called.stdin, parameters=called.parameters)).rc == 0
     loud = script(tmp_path, "cat >&2; exit 1")
-    ended = execute(tmp_path, folder, effect(argv=(loud,), stdin=called.stdin))
+    ended = execute(tmp_path, folder, effect(argv=(loud,), stdin=called.stdin, parameters=called.parameters))
     assert "password=******\n" in ended.stderr
     assert "username=hafence\n" in ended.stderr
     assert VALUE not in repr(ended)
@@ -85,7 +93,7 @@ def test_a_fence_agent_gets_a_secret_on_standard_input(tmp_path: Path, folder: P
 def test_an_external_plugin_gets_a_secret_in_its_environment(folder: Path) -> None:
     parameters = {"hostname": "n2", "password": "secret:bmc"}
     called = fencing(agent("stonith:external/x"), parameters, "off", NodeId("n2"), "n2", NODE, Around(), 20_000)
-    told = Secrets(str(folder)).resolve(effect(environment=called.environment))
+    told = Secrets(str(folder)).resolve(effect(environment=called.environment, parameters=called.parameters))
     assert told.environment["password"] == VALUE
     assert told.secrets == (VALUE,)
 
@@ -95,6 +103,15 @@ def test_values_that_are_not_references_are_left_alone(folder: Path) -> None:
     same = Secrets(str(folder)).resolve(plain)
     assert (same.environment, same.stdin, same.secrets) == (plain.environment, plain.stdin, ())
     assert Secrets("/nosuch").resolve(plain).secrets == ()
+
+
+@pytest.mark.parametrize("name", ["fence_x", "external/x", "apcmaster"])
+def test_the_target_and_the_action_of_a_device_are_no_references(folder: Path, name: str) -> None:
+    parameters = {"plug": "dynamic", "pcmk_on_action": "off" if name == "apcmaster" else "secret:bmc"}
+    node = NodeId("secret:bmc")
+    called = fencing(agent(f"stonith:{name}"), parameters, "on", node, node, node, Around(), 20_000)
+    run = effect(environment=called.environment, stdin=called.stdin, parameters=called.parameters)
+    assert Secrets(str(folder)).resolve(run).secrets == ()
 
 
 def spoil_mode(folder: Path) -> None:
@@ -130,7 +147,7 @@ def test_an_unsafe_secret_file_fails_the_action_with_a_clear_message(
     tmp_path: Path, folder: Path, reference: str, spoil: Callable[[Path], object], expected: str
 ) -> None:
     spoil(folder)
-    ended = execute(tmp_path, folder, effect(environment={"OCF_RESKEY_password": reference}))
+    ended = execute(tmp_path, folder, effect(environment={"p": reference}, parameters=P))
     assert ended.rc is None
     assert expected in ended.error
     assert VALUE not in ended.error
@@ -140,7 +157,7 @@ def test_an_unsafe_secret_file_fails_the_action_with_a_clear_message(
 def test_a_secret_file_of_another_user_is_refused(folder: Path) -> None:
     os.chown(folder / "bmc", 65534, 65534)
     with pytest.raises(SecretRefused, match="belong to root"):
-        Secrets(str(folder)).resolve(effect(environment={"p": "secret:bmc"}))
+        Secrets(str(folder)).resolve(effect(environment={"p": "secret:bmc"}, parameters=P))
 
 
 def test_secrets_on_a_command_line_are_refused(folder: Path) -> None:
@@ -158,7 +175,7 @@ def test_a_real_fence_agent(tmp_path: Path, folder: Path) -> None:
         called = fencing(
             agent("stonith:fence_dummy"), parameters, operation, NodeId("n2"), "n2", NODE, Around(), 20_000
         )
-        told = Secrets(str(folder)).resolve(effect(argv=called.argv, stdin=called.stdin))
+        told = Secrets(str(folder)).resolve(effect(argv=called.argv, stdin=called.stdin, parameters=called.parameters))
         ended = subprocess.run(called.argv, input=told.stdin, capture_output=True, text=True, check=False)
         assert ended.returncode == 0, ended.stderr
     assert "on" in status.read_text()

@@ -20,8 +20,9 @@ from tests.pacemaker.cluster import START, STOP, PacemakerCluster
 
 SSH = """\
 #!/bin/sh
-# ssh [-o OPTION]… HOST LINE: the test runs the line on that host.
+# ssh [-o OPTION]… -- HOST LINE: the test runs the line on that host.
 while [ "$1" = -o ]; do shift 2; done
+shift
 call=$(mktemp -d "{folder}/calls/new.XXXXXX")
 cat >"$call/in"
 printf %s "$1" >"$call/host"

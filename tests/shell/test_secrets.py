@@ -12,11 +12,12 @@ from hashell.client.secret_files import keep_secret, read_secret, secret_flaw, s
 from hashell.errors import Refused
 from hashell.options import Options
 from hashell.outcomes import Listing, Message, Table
-from hashelld.model.secret import SecretRefused, told
+from hashelld.model.secret import Parameters, SecretRefused, told
 from tests.shell.memory import WEB, Shell
 
 
 SECRET = WEB + "primitive safe ocf:test:Web params port=1 password=secret:bmc\n"
+PARAMETERS = Parameters(variables=frozenset({"p"}), lines=frozenset({"password"}))
 MISSING = {"bmc": "/etc/hashell/secrets/bmc: No such file or directory"}
 
 
@@ -63,6 +64,12 @@ def test_verify_and_commit_warn_of_a_missing_secret() -> None:
     assert not any("safe:" in warning for warning in said.warnings)
 
 
+def test_an_alert_has_no_secrets() -> None:
+    said = Shell(WEB).run("configure alert mail /bin/true attributes password=secret:mail")
+    assert isinstance(said, Message)
+    assert any("gets password=secret:mail as it is" in warning for warning in said.warnings)
+
+
 def test_an_invalid_name_is_refused_unless_forced() -> None:
     with pytest.raises(Refused, match="is not valid"):
         Shell(SECRET).run("configure primitive safe2 ocf:test:Web params port=1 password=secret:../../etc/shadow")
@@ -94,19 +101,21 @@ def test_the_folder_comes_from_the_daemons_configuration(tmp_path: Path) -> None
 
 
 def test_an_agent_without_its_secret_is_not_run() -> None:
-    call = AgentCall(command=("/bin/echo",), environment={"OCF_RESKEY_password": "secret:no-such-secret-anywhere"})
+    call = AgentCall(command=("/bin/echo",), environment={"p": "secret:no-such-secret-anywhere"}, parameters=PARAMETERS)
     ended = LocalPrograms().run_agent(call)
     assert ended.code is None
     assert "no-such-secret-anywhere" in ended.err
 
 
 def test_secrets_are_removed_from_the_output_of_agents() -> None:
-    meant = told({"p": "secret:a"}, "action=off\npassword=secret:b\n", {"a": "alpha!", "b": "beta!"}.__getitem__)
+    meant = told(
+        {"p": "secret:a"}, "action=off\npassword=secret:b\n", PARAMETERS, {"a": "alpha!", "b": "beta!"}.__getitem__
+    )
     assert meant.environment == {"p": "alpha!"}
     assert meant.stdin == "action=off\npassword=beta!\n"
     assert meant.without_secrets("alpha! and beta!") == "****** and ******"
     with pytest.raises(SecretRefused):
-        told({"p": "secret:a"}, "", lambda _name: (_ for _ in ()).throw(SecretRefused("no")))
+        told({"p": "secret:a"}, "", PARAMETERS, lambda _name: (_ for _ in ()).throw(SecretRefused("no")))
 
 
 def test_a_value_is_stashed_on_all_nodes_before_the_configuration_changes() -> None:

@@ -21,12 +21,12 @@ def fence(request: wire.FenceNode, cib: Cib, timeout_ms: int) -> wire.Answer:
     if cib.node(node) is None and cib.find(node) is None:  # Pacemaker would accept the confirmation for any name.
         return wire.Refused("unknown-node", f"There is no node '{node}' in this cluster.")
     if request.confirm:
-        ended = cli.run(("stonith_admin", "--confirm", node))
+        ended = cli.run(("stonith_admin", f"--confirm={node}"))
         if ended.code != cli.OK:
             return wire.Refused("invalid", f"Pacemaker did not accept the confirmation: {cli.reason(ended)}")
         return wire.Done(f"{node} is confirmed as powered off.")
     is_off = (request.operation or properties(cib).fence_operation) == "off"
-    command = ("stonith_admin", "--fence" if is_off else "--reboot", node)
+    command = ("stonith_admin", f"--fence={node}" if is_off else f"--reboot={node}")
     process = cli.begin(command)
     began_s = time.monotonic()
     if not cli.has_ended(process, max(0.1, timeout_ms / 1000 - MARGIN_S)):

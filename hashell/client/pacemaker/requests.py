@@ -1,4 +1,7 @@
-"""Requests to a running Pacemaker that are not commits: clean up, set an attribute, grant a ticket."""
+"""Requests to a running Pacemaker that are not commits: clean up, set an attribute, grant a ticket.
+
+A value is joined to its option: Pacemaker's tools split a word of its own that begins with a hyphen into options.
+"""
 
 from __future__ import annotations
 
@@ -20,8 +23,8 @@ LOOK_S: Final = 0.03
 def clean_up(request: wire.Cleanup) -> wire.Answer:
     """Forget failures, and probe where there were some; in a refresh, everywhere."""
     command = ["crm_resource", "--refresh" if request.is_refresh else "--cleanup"]
-    command += ["--resource", request.resource] if request.resource else []
-    command += ["--node", request.node] if request.node else []
+    command += [f"--resource={request.resource}"] if request.resource else []
+    command += [f"--node={request.node}"] if request.node else []
     ended = cli.run(command)
     if ended.code == cli.NO_SUCH:
         what = " or ".join(f"'{name}'" for name in (request.resource, request.node) if name)
@@ -33,8 +36,8 @@ def clean_up(request: wire.Cleanup) -> wire.Answer:
 
 def set_attribute(request: wire.SetAttribute, reader: Reader) -> wire.Answer:
     """Set or delete a transient attribute, and return when the CIB shows it."""
-    command = ["attrd_updater", "--name", request.name, "--node", request.node]
-    command += ["--delete"] if request.value is None else ["--update", request.value]
+    command = ["attrd_updater", f"--name={request.name}", f"--node={request.node}"]
+    command += ["--delete"] if request.value is None else [f"--update={request.value}"]
     command += ["--delay", f"{request.delay_ms // 1000}"] if request.delay_ms else []
     ended = cli.run(command)
     if ended.code != cli.OK:
@@ -54,7 +57,7 @@ def set_ticket(request: wire.SetTicket) -> wire.Answer:
         wish = "--standby" if request.is_standby else "--activate"
     else:
         wish = "--grant" if request.is_granted else "--revoke"
-    ended = cli.run(("crm_ticket", "--ticket", request.ticket, wish, "--force"))
+    ended = cli.run(("crm_ticket", f"--ticket={request.ticket}", wish, "--force"))
     if ended.code != cli.OK:
         return wire.Refused("invalid", f"The ticket {request.ticket} was not changed: {cli.reason(ended)}")
     return wire.Done()

@@ -99,7 +99,7 @@ def _at_work(view: ClusterView) -> tuple[tuple[wire.Fenced, ...], tuple[str, ...
     A DC that has just died is still named in the CIB, and does not answer.
     """
     history = Reading(fencing_history.COMMAND)
-    dc = None if view.dc is None else Reading(("crmadmin", "--status", view.dc))
+    dc = None if view.dc is None else Reading(("crmadmin", f"--status={view.dc}"))
     fenced, under_way = fencing_history.events_in(history.ended(HISTORY_S))
     told = "" if dc is None else dc.ended(DC_S).out
     if "S_" not in told:

@@ -166,7 +166,7 @@ def _break(watch: Watch, task: Task) -> None:
     if agent.standard == "systemd" and not task.is_demo:
         watch.begin(f"systemctl kill {agent.type} on {task.node}")
         ended = programs.run(
-            ("systemctl", "kill", "--signal=SIGKILL", f"{agent.type.removesuffix('.service')}.service")
+            ("systemctl", "kill", "--signal=SIGKILL", "--", f"{agent.type.removesuffix('.service')}.service")
         )
         if ended.code != 0:
             raise Refused(f"{name} was not killed: {ended.err.strip() or 'systemctl failed'}.")

@@ -57,7 +57,8 @@ def configure_primitive(session: Session, statement: Rest) -> Outcome:
     """Define a resource that an agent starts, stops and monitors.
 
     A parameter with the value secret:NAME is read from the file /etc/hashell/secrets/NAME on the node that runs the
-    agent. The file has one line and mode 0600, and is the same on every node; `resource secret` creates it.
+    agent. The file has one line and mode 0600, and is the same on every node; `resource secret` creates it. In meta
+    attributes, attributes of nodes and alerts, secret:NAME is plain text.
     """
     return _add(session, "primitive", statement)
 

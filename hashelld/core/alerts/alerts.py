@@ -11,6 +11,7 @@ from typing import Final
 
 from hashelld.agents.kinds import shim_environment
 from hashelld.cib.numbers import node_numbers
+from hashelld.cib.properties import enforces_acls
 from hashelld.core.alerts import messages
 from hashelld.core.alerts.messages import Message
 from hashelld.core.alerts.recipients import Recipient, Recipients, recipients_of
@@ -95,7 +96,7 @@ class Alerts:
         """An alert agent ended. If it failed, the log says so; nothing else depends on it."""
         recipient = self._running.pop(event.run)
         if event.rc != 0:
-            reason = "it took too long" if event.rc is None else f"exit code {event.rc}"
+            reason = (event.error or "it took too long") if event.rc is None else f"exit code {event.rc}"
             output = (event.stderr or event.stdout).strip().rpartition("\n")[2]
             self._state.note("alert.failed", alert=recipient.alert, reason=f"{reason}: {output}" if output else reason)
 
@@ -119,6 +120,8 @@ class Alerts:
                     timeout_ms=recipient.timeout_ms,
                     label=f"{recipient.alert} alert",
                     is_unprivileged=True,
+                    # Without access rights, whoever may write an alert may also write a resource.
+                    may_be_root=not enforces_acls(self._state.log.cib),
                 )
             )
 

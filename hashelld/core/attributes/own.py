@@ -17,6 +17,7 @@ from hashelld.core.lrm.queues import LrmOutput
 from hashelld.core.state import NodeState
 from hashelld.model.history import fail_count_name, read_fail_count_name
 from hashelld.model.ids import NO_INCARNATION, Incarnation, Millis
+from hashelld.model.names import ATTRIBUTE
 from hashelld.model.score import INFINITY, format_score, parse_score
 from hashelld.wire.attributes import KeptAttributes, Reading, Write
 from hashelld.wire.client import SetAttribute
@@ -32,6 +33,8 @@ def flaw_of(change: SetAttribute) -> str:
     text = change.name + (change.value or "")
     if not change.name or len(text) > ATTRIBUTE_LENGTH_MAX or "\0" in text:
         return f"an attribute has a name, and {ATTRIBUTE_LENGTH_MAX} characters with it at most"
+    if change.value is not None and (flaw := ATTRIBUTE.flaw(change.name)):  # An earlier daemon may have left one.
+        return flaw
     count = 0 if read_fail_count_name(change.name) is None else parse_score(change.value or "0")
     if count is None or count < 0:
         return f"'{change.value}' is not a count: a number from 0, or INFINITY"

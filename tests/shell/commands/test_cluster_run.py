@@ -62,6 +62,23 @@ def test_a_command_on_every_node() -> None:
         shell.run("cluster run true")
 
 
+@pytest.mark.parametrize("name", ["-oLogLevel=DEBUG3", "$(id)", "a/b"])
+def test_a_stored_name_that_is_no_host_never_reaches_ssh(name: str, tmp_path: Path) -> None:
+    shell = Shell(f"node node1\nnode node2\nnode '{name}'\n")
+    for line in ("cluster run true", f"cluster copy {tmp_path}", "cluster diff /etc/hosts"):
+        with pytest.raises(Refused, match="is not a valid destination for ssh"):
+            shell.run(line)
+    remote = [words for words in shell.programs.ran if words[0] != "sh"]
+    assert {words[-3] for words in remote} == {"--"}
+    assert name not in repr(remote)
+
+
+def test_scp_gets_an_ipv6_address_in_brackets(tmp_path: Path) -> None:
+    shell = Shell()
+    shell.run(f"cluster copy {tmp_path} admin@2001:db8::2")
+    assert shell.programs.ran[0][-1] == f"admin@[2001:db8::2]:{tmp_path}"
+
+
 def test_a_file_is_copied_to_the_other_nodes(tmp_path: Path) -> None:
     shell = Shell()
     (tmp_path / "x").write_text("")
