@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
 import msgspec
 
 from hashell.errors import HashellError, Refused
-from hashelld.cib.document import Cib, Object
+from hashelld.cib.document import Cib, Object, key_of
 from hashelld.cib.edit import Delete, Edit, EditRefused, Put, apply
 from hashelld.model.ids import Version
+from hashelld.model.wording import stated
 from hashelld.wire import client as wire
 
 
@@ -199,14 +200,13 @@ def edited(cib: Cib, edits: tuple[Edit, ...]) -> Cib:
 
 def _conflict(conflict: wire.Conflict, edits: tuple[Edit, ...]) -> str:
     """Who changed which objects, with both versions of each; secrets are masked."""
-    from hashell.grammar.secrecy import masked_object, secrets_of
+    from hashell.grammar.secrecy import masked_beside
     from hashelld.cib.lang.format import format_object
 
     def indented(item: Object | None, other: Object | None = None) -> list[str]:
         if item is None:
             return ["  (deleted)"]
-        known = {} if other is None else secrets_of(other)
-        return [f"  {line}" for line in format_object(masked_object(item, known)).splitlines()]
+        return [f"  {line}" for line in format_object(masked_beside(item, other)).splitlines()]
 
     ours = {edit.object.id: edit.object for edit in edits if isinstance(edit, Put)}
     by = conflict.by
@@ -233,3 +233,13 @@ def _merged(draft: Draft, applied: wire.CibIs, *, prefers_ours: bool | None) -> 
     )
     merged = edited(applied.cib, (*edits, *ours))
     return Draft(base=applied.version, original=applied.cib, cib=merged, made_by="merge"), names
+
+
+def refuse_stars(before: Cib, objects: Iterable[Object]) -> None:
+    """Raise `Refused` if a new value has the stars that were shown in the place of a secret."""
+    from hashell.grammar.secrecy import starred
+
+    hidden = [f"{one.id}: {name}" for one in objects for name in starred(one, before.find(key_of(one)))]
+    if hidden:
+        masked_ones = stated(hidden, "is masked with stars instead of the secret")
+        raise Refused(f"{masked_ones}. To see secrets: --show-secrets")

@@ -13,6 +13,7 @@ from hashell.client.connect import FILE, BackEnd, choose, connect, keep_files_in
 from hashell.client.variables import FILE as CIB_FILE
 from hashell.client.variables import SHADOW, file_named, refuse_others, shadow_named
 from hashell.errors import Failed, HashellError, Refused, TimedOut, Usage, report_of, unwritten
+from hashell.outlet.streams import complain, complain_in_json, say
 from hashell.settings import HASHELLD, PACEMAKER, prefer
 from hashell.start import EXIT_INTERRUPTED, EXIT_PIPE, collect_less_often
 
@@ -134,7 +135,7 @@ def main(argv: list[str]) -> int:
         sys.stdout.flush()
     except HashellError as error:
         if _is_check(argv):
-            sys.stdout.write(f"HASHELL UNKNOWN - {str(error).partition(chr(10))[0]}\n")
+            say(f"HASHELL UNKNOWN - {str(error).partition(chr(10))[0]}\n")
             return EXIT_UNKNOWN
         _complain(str(error), error.kind, error.exit_code, as_json="--json" in argv, label=error.label)
         return error.exit_code
@@ -169,7 +170,7 @@ def _run(argv: list[str]) -> int:
     if "version" in arguments.flags:
         from hashelld import __version__
 
-        sys.stdout.write(f"hashell {__version__}\n")
+        say(f"hashell {__version__}\n")
         return 0
     if "help" in arguments.flags and not arguments.words:
         from hashell.grammar.helptext import usage_help
@@ -231,7 +232,7 @@ def _prompt_or_script(session: Session, back_end: BackEnd, *, commits: bool = Fa
     from hashell.terminal.prompt.prompt import run_prompt
 
     if back_end.kind == HASHELLD:
-        sys.stderr.write(trouble_with(back_end.path))
+        complain(trouble_with(back_end.path))
     return run_prompt(session, lambda: session.live_client.another(), _run_line)
 
 
@@ -293,8 +294,7 @@ def _add_stores(session: Session, arguments: Arguments, cluster: str) -> None:
 
 
 def _ask_user(question: str) -> bool:
-    sys.stderr.write(f"{question} [y/N] ")
-    sys.stderr.flush()
+    complain(f"{question} [y/N] ")
     return sys.stdin.readline().strip().lower() in ("y", "yes")
 
 
@@ -376,8 +376,7 @@ def _complete(session: Session, line: str) -> int:
     """Print the completions for a line, one on each line, with a tab before its description."""
     from hashell.grammar.complete import complete
 
-    for candidate in complete(line, len(line), session):
-        sys.stdout.write(f"{candidate.text}\t{candidate.description}\n")
+    say("".join(f"{one.text}\t{one.description}\n" for one in complete(line, len(line), session)))
     return 0
 
 
@@ -409,7 +408,7 @@ def _tab(shell: str, line: str, details: list[str]) -> int:
             choice = program_choice(line, scope_of)
         finally:
             signal.setitimer(signal.ITIMER_REAL, 0)
-    sys.stdout.writelines(f"{one}\n" for one in answer(shell, choice, line, details))
+    say("".join(f"{one}\n" for one in answer(shell, choice, line, details)))
     return 0
 
 
@@ -422,20 +421,17 @@ def _quick_names(arguments: Arguments, back_end: BackEnd) -> bool:
     *before, partial = arguments.values["names"].split(" ")
     names = names_of_file(back_end.identity) if back_end.kind == FILE else names_of_daemon(back_end.path)
     fitting = sorted(name for name in names or () if name.startswith(partial) and name not in before)
-    sys.stdout.write("".join(f"{name}\t\n" for name in fitting))
+    say("".join(f"{name}\t\n" for name in fitting))
     return bool(fitting)
 
 
 def _complain(text: str, kind: str, code: int, *, as_json: bool, label: str = HashellError.label) -> None:
     """Report an error on standard error: standard output is for results only."""
     if as_json:
-        import json
-
-        told = json.dumps({"schema": 1, "type": "error", "kind": kind, "exit_code": code, "text": text})
-        sys.stderr.write(f"{told}\n")
+        complain_in_json({"schema": 1, "type": "error", "kind": kind, "exit_code": code, "text": text})
     elif sys.stderr.isatty():
         from hashell.views.render import tell
 
         tell(f"{label}: {text}")
     else:
-        sys.stderr.write(f"{label}: {text}\n")
+        complain(f"{label}: {text}\n")

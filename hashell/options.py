@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import msgspec
 
+from hashell.outlet.clear_text import is_clear
+
 
 class Options(msgspec.Struct, kw_only=True):
     """Options that apply to all commands of a session."""
@@ -26,11 +28,16 @@ class Options(msgspec.Struct, kw_only=True):
     wait_ms: int = 600_000
     """How long to wait at most."""
     shows_secrets: bool = True
-    """Print secrets such as passwords. On a terminal this is off, unless the user asks for it."""
+    """For a session: its output goes to a pipe or a file. While a command runs: that command prints secrets."""
     asks_for_secrets: bool = False
-    """The user has given --show-secrets. Without it, a dry run masks them also in a pipe: it often ends in a log."""
+    """The user has given --show-secrets. Then every command prints them, also in a dry run."""
     width: int = 80
     """The columns for texts that commands lay out themselves, such as help."""
+
+    def choose_secrecy(self, command: str) -> None:
+        """Turn the session's `shows_secrets` into that of a command, given by its full name."""
+        is_listed = not self.dry_run and is_clear(command, is_piped=self.shows_secrets)
+        self.shows_secrets = self.asks_for_secrets or is_listed
 
 
 class Window(msgspec.Struct, frozen=True, kw_only=True):

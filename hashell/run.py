@@ -7,17 +7,19 @@ from typing import cast
 import msgspec
 
 from hashell.changing.gate import Gate
-from hashell.errors import Refused
+from hashell.errors import HashellError, Refused
 from hashell.grammar.bind import Call, Target, call_of
 from hashell.grammar.registry import EVERYWHERE, Command
 from hashell.options import Options
-from hashell.outcomes import Checked, Listing, Message, Outcome, Planned, Readiness, Simulation
+from hashell.outcomes import Checked, Listing, Message, Outcome, Readiness, Simulation
+from hashell.outlet.typed import without_secrets
 from hashell.session import Session
 from hashelld.wire.client import StatusIs
 
 
 CONFIGURE = "configure"
 DRY_RUN = "dry_run"
+PCS = "pcs"
 _COPIES = frozenset(
     {"configure save", "configure graph", "cib export", "cib new", "cluster export", "report", "simulate"}
 )
@@ -50,6 +52,9 @@ def run_line(session: Session, line: str, status: StatusIs | None = None) -> Ran
     outer, session.needs_file = session.needs_file, not session.is_dirty
     try:
         return _run(session, call_of(line, session))
+    except HashellError as error:
+        mask_error(session, error)
+        raise
     finally:
         session.needs_file = outer
 
@@ -70,19 +75,24 @@ def _run(session: Session, wanted: Call | Target | None) -> Ran:
     session.options.wait_ms = wanted.wait_ms or before.wait_ms
     session.options.wait = session.options.wait or wanted.options.get("wait") is True
     session.options.dry_run = before.dry_run or wanted.options.get(DRY_RUN) is True
+    session.options.asks_for_secrets |= wanted.options.get("show_secrets") is True
+    if wanted.command.path != PCS:  # It knows which of its own commands is meant.
+        session.options.choose_secrecy(wanted.command.path)
     try:
-        return Ran(_masked(session, _through_gate(session, wanted)), session.options.json)
+        return Ran(shown(session, _through_gate(session, wanted)), session.options.json)
     finally:
         session.options, session.gate = before, outer
 
 
-def _masked(session: Session, outcome: Outcome | None) -> Outcome | None:
-    """The actions of a plan carry the parameters of their resources, which --json prints."""
-    if not isinstance(outcome, Planned) or session.options.shows_secrets:
-        return outcome
-    from hashell.configuration.masking import masked_transition
+def shown(session: Session, outcome: Outcome | None) -> Outcome | None:
+    """An outcome as it may leave: without secrets, unless this command prints them."""
+    return outcome if session.options.shows_secrets else without_secrets(outcome, session.known_secrets())
 
-    return msgspec.structs.replace(outcome, transition=masked_transition(outcome.transition))
+
+def mask_error(session: Session, error: HashellError) -> None:
+    """Take the secrets out of an error's text. It often ends in a log, so that holds for every command."""
+    if not session.options.asks_for_secrets:
+        error.args = (session.known_secrets().masked(str(error)),)
 
 
 def _through_gate(session: Session, call: Call) -> Outcome | None:
@@ -99,8 +109,6 @@ def _through_gate(session: Session, call: Call) -> Outcome | None:
     from hashell.changing.dry_run import rehearse
 
     session.options.wait = False
-    if call.command.changes and not session.options.asks_for_secrets:
-        session.options.shows_secrets = False
     options = {name: value for name, value in call.options.items() if name not in (DRY_RUN, "wait")}
     if call.command.has_own_dry_run:
         options[DRY_RUN] = True

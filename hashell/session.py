@@ -13,15 +13,20 @@ from typing import TYPE_CHECKING, Final, NoReturn, TypeVar
 import msgspec
 
 from hashell import retry
-from hashell.draft import Conflicted, Draft, Drafts, Settled, Stayed, edited
-from hashell.errors import NoSuch, Refused, SignedOut, TimedOut, Usage
+from hashell.draft import Conflicted, Draft, Drafts, Settled, Stayed, edited, refuse_stars
+from hashell.errors import HashellError, NoSuch, Refused, SignedOut, TimedOut, Usage
 from hashell.intent import Event, Intent, intent_of, is_change
 from hashell.names import refuse_new_options, refuse_option
 from hashell.options import Options, Window
+from hashell.outlet.free_text import heard
+from hashell.outlet.typed import known_in
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.edit import Edit, Put, touched
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import Version
+from hashelld.model.secrecy.known import Known
+from hashelld.model.secrecy.names import is_secret
+from hashelld.model.secrecy.texts import masked_command, secrets_of_command
 from hashelld.wire import client as wire
 
 
@@ -145,6 +150,9 @@ class Session:
 
         Raises `Refused` if the cluster refuses, and `TimedOut` if the result is unknown.
         """
+        return self._heard(self._answer(request, timeout_ms), lambda: self._applied or self._fresh_cib())
+
+    def _answer(self, request: wire.Request, timeout_ms: int = 10_000) -> wire.Answer:
         if self.file and self.needs_file and not os.path.exists(self.file):  # noqa: PTH110 - pathlib is slow to load
             raise NoSuch(f"{self.file}: No such file or directory")
         if isinstance(request, wire.SetAttribute) and request.value is not None:
@@ -158,23 +166,43 @@ class Session:
             raise {"lost": TimedOut, "token": SignedOut}.get(answer.code, Refused)(text)
         return answer
 
+    def _heard(self, answer: wire.Answer, applied: Callable[[], wire.CibIs]) -> wire.Answer:
+        """The answer without secrets in what agents said and users typed."""
+
+        def readable() -> Cib:
+            try:
+                return applied().cib
+            except HashellError:
+                return Cib()
+
+        return answer if self.options.asks_for_secrets else heard(answer, readable)
+
+    def _fresh_cib(self) -> wire.CibIs:
+        return self.expect(wire.GetCib(), wire.CibIs)
+
+    def known_secrets(self) -> Known:
+        """The secrets that the current command has seen: in the configuration, the draft, the status and its line."""
+        nodes = () if self._status is None else self._status.nodes
+        cibs = (None if self._applied is None else self._applied.cib, self.drafts.cib)
+        attributes = (text for view in nodes for name, text in view.status.attributes.items() if is_secret(name))
+        more = (*secrets_of_command(self.command_line), *attributes)
+        return known_in(*(cib for cib in cibs if cib is not None), more=more, nodes=(view.node for view in nodes))
+
     def expect(self, request: wire.Request, kind: type[A], timeout_ms: int = 10_000) -> A:
         """Send a request that needs an answer of this type."""
-        answer = self.ask(request, timeout_ms)
-        if isinstance(answer, kind):
-            return answer
-        raise Refused(f"hashelld answered {type(answer).__name__} to {type(request).__name__}: is it another version?")
+        return _expected(request, self.ask(request, timeout_ms), kind)
 
     def applied(self) -> wire.CibIs:
         """The applied configuration with its version."""
         if self._applied is None:
-            self._applied = self.expect(wire.GetCib(), wire.CibIs)
+            self._applied = self._fresh_cib()
         return self._applied
 
     def status(self) -> wire.StatusIs:
         """The status of the cluster."""
         if self._status is None:
-            self._status = self.expect(wire.GetStatus(), wire.StatusIs)
+            request = wire.GetStatus()
+            self._status = _expected(request, self._heard(self._answer(request), self.applied), wire.StatusIs)
         return self._status
 
     def cib(self) -> Cib:
@@ -370,6 +398,7 @@ class Session:
     def edit(self, edits: tuple[Edit, ...]) -> Draft:
         """Apply edits to the draft, as one step for `undo`."""
         after = edited(self.draft.cib, edits)
+        refuse_stars(self.draft.cib, _put(edits))
         refuse_new_options(self.draft.cib.objects, after.objects)
         return self.drafts.change(after, self.command_line)
 
@@ -424,11 +453,16 @@ class Session:
         ids = touched(edits)
         if base is None:  # Edits with a base come from a draft or a shadow, and were looked at when they were made.
             refuse_new_options((one for one in self.applied().cib.objects if one.id in ids), _put(edits))
+            refuse_stars(self.applied().cib, _put(edits))
         self.touched |= ids
         if self.options.wait and self.client.has_cluster:
             self.before = self.before or self.status()
         request = wire.MakeCommit(
-            id=os.urandom(16).hex(), base=since, edits=edits, command=self._log_line(), force=self.options.force
+            id=os.urandom(16).hex(),
+            base=since,
+            edits=edits,
+            command=masked_command(self.command_line),
+            force=self.options.force,
         )
         try:
             answer = self.ask(request, COMMIT_TIMEOUT_MS)
@@ -454,12 +488,6 @@ class Session:
         stored = self.applied().cib
         return difference(stored, without_own(stored, edited(stored, edits), self.status().cluster))
 
-    def _log_line(self) -> str:
-        """The command line for the log, without secrets."""
-        from hashell.grammar.secrecy import without_secrets
-
-        return without_secrets(self.command_line)
-
     def enter(self, level: str) -> None:
         """Go to a level. To leave `configure` with uncommitted changes, `on_leave` must commit or discard them."""
         if self.level == "configure" and level != "configure":
@@ -469,6 +497,12 @@ class Session:
                 raise Usage("The draft has uncommitted changes: commit or discard them.")
             self.discard()
         self.level = level
+
+
+def _expected(request: wire.Request, answer: wire.Answer, kind: type[A]) -> A:
+    if isinstance(answer, kind):
+        return answer
+    raise Refused(f"hashelld answered {type(answer).__name__} to {type(request).__name__}: is it another version?")
 
 
 def _put(edits: tuple[Edit, ...]) -> tuple[Object, ...]:

@@ -9,6 +9,7 @@ from collections.abc import Callable
 from typing import Final, NoReturn
 
 from hashell.errors import report_of
+from hashell.outlet.streams import complain
 
 
 EXIT_INTERRUPTED: Final = 130
@@ -36,7 +37,7 @@ def run_program(main: Callable[[], int]) -> NoReturn:
     except KeyboardInterrupt:
         code = EXIT_INTERRUPTED
     except Exception as bug:  # noqa: BLE001 - users see one line, not a traceback
-        sys.stderr.write(f"{report_of(bug)}\n")
+        complain(f"{report_of(bug)}\n")
         code = 1
     sys.stderr.flush()
     os._exit(code)  # Everything is closed. To take the interpreter apart would cost as much as many a command.

@@ -6,7 +6,6 @@ from collections.abc import Iterable, Sequence
 from typing import Final
 
 from hashell.errors import HashellError
-from hashell.grammar.secrecy import repeated
 from hashell.intent import Intent
 from hashell.outcomes import Change, Planned
 from hashell.planning.changes import Placement
@@ -19,6 +18,7 @@ from hashelld.model.duration import format_duration
 from hashelld.model.history import read_fail_count_name
 from hashelld.model.ids import without_number
 from hashelld.model.resource import Group
+from hashelld.model.secrecy.texts import masked_value
 from hashelld.model.wording import by_count, listed, shortened
 from hashelld.wire import client as wire
 
@@ -159,4 +159,4 @@ def _setting(request: wire.SetAttribute) -> str:
     if (failed := read_fail_count_name(request.name)) is not None:
         return f"set the fail count of {failed[1]} of {failed[0]} on {request.node} to {request.value or 0}"
     what = f"the transient attribute {request.name} of {request.node}"
-    return f"delete {what}" if request.value is None else f"set {what} to {repeated(request.name, request.value)}"
+    return f"delete {what}" if request.value is None else f"set {what} to {masked_value(request.name, request.value)}"

@@ -54,7 +54,7 @@ class LocalPrograms:
         except (SecretRefused, PermissionError) as refusal:
             return Ended(code=None, err=str(refusal))
         ended = self.run(call.command, text=meant.stdin, environment=meant.environment, timeout_s=call.timeout_s)
-        out, err = meant.without_secrets(ended.out), meant.without_secrets(ended.err)
+        out, err = meant.without_secrets(ended.out, is_data=ended.code == 0), meant.without_secrets(ended.err)
         if call.action is None or ended.code is None:
             return Ended(code=ended.code, out=out, err=err)
         code, reason = interpret(call.action, ended.code, out, err, os.path.exists)

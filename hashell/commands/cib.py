@@ -89,7 +89,7 @@ def cib_list(session: Session) -> Outcome:
 def cib_diff(session: Session, shadow: ShadowName = "", *, show_secrets: ShowSecrets = False) -> Outcome:
     """Show how a shadow (by default the one in use) differs from the cluster's configuration."""
     name, saved = _meant(session, shadow)
-    text = unified(*shown_pair(session, session.live.cib, saved.cib, is_asked_for=show_secrets), "cluster", name)
+    text = unified(*shown_pair(session, session.live.cib, saved.cib), "cluster", name)
     return (
         Listing(text=text, language="diff")
         if text

@@ -9,6 +9,7 @@ from typing import Annotated
 from msgspec.structs import replace
 
 from hashell.configuration.lifetimes import now_of
+from hashell.configuration.masking import shown, shown_pair
 from hashell.configuration.objects import settle
 from hashell.configuration.selection import Selector
 from hashell.errors import Refused, Usage
@@ -16,7 +17,6 @@ from hashell.grammar.kinds import Kind, Limit, ShowSecrets, always, flag, node_c
 from hashell.grammar.offers import Stem
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
-from hashell.grammar.secrecy import masked
 from hashell.options import Window
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
 from hashell.session import Session
@@ -165,7 +165,7 @@ def history_show(
     if missing:
         raise Refused(f"There was no {', '.join(missing)} then, or it is older than the log.")
     chosen = Cib(tuple(o for o in cib.objects if not wanted or o.id in wanted))
-    seen = chosen if show_secrets else masked(chosen)
+    seen = shown(session, chosen)
     if "xml" in selection:
         from hashell.configuration.files import as_xml
 
@@ -185,8 +185,7 @@ def history_diff(
     at = find(entries, version)
     first, last = (at - 1, at) if other is None else (at, find(entries, other))
     (old, unknown), (new, _later) = at_version(entries, first, now), at_version(entries, last, now)
-    if not show_secrets:
-        old, new = masked(old), masked(new, old)
+    old, new = shown_pair(session, old, new)
     names = str(entries[first].version) if first >= 0 else "before the log", str(entries[last].version)
     lines = []
     if other is None:

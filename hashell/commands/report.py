@@ -7,32 +7,31 @@ import platform
 import re
 import time
 import zlib
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from pathlib import Path as FilePath
 from typing import Annotated, Final
 
 import msgspec
-from msgspec.structs import replace
 
 from hashell.client.demo_folder import demo_of
 from hashell.errors import HashellError, Refused, Usage
 from hashell.files import create_file, install_file, is_pipe_or_terminal, write_file
 from hashell.grammar.kinds import number, path
 from hashell.grammar.registry import command
-from hashell.grammar.secrecy import STARS, is_secret, masked, masked_object, secrets_of
 from hashell.outcomes import Message, Outcome
+from hashell.outlet.typed import known_in, without_secrets
 from hashell.session import Session
 from hashelld import __version__
 from hashelld.cib.document import Cib
-from hashelld.cib.edit import Edit, Put
 from hashelld.cib.lang.format import format_cib
-from hashelld.cib.view import NodeView
 from hashelld.cib.xml.write import XmlImpossible, write_xml
+from hashelld.model.controls import clean, clean_json
+from hashelld.model.secrecy.names import STARS
+from hashelld.model.secrecy.values import secrets_in
 from hashelld.wire.client import (
     PROTOCOL,
     GetHistory,
     GetLog,
-    HistoryEntry,
     HistoryIs,
     LogIs,
     StatusIs,
@@ -41,11 +40,6 @@ from hashelld.wire.client import (
 
 FOLDER: Final = "hashell-report"
 ENTRIES_ASKED: Final = 1_000
-_SECRET_LENGTH_MIN: Final = 3
-"""A shorter value is masked where it has a name only: elsewhere it may be anything."""
-_NAMED: Final = re.compile(r"[\w-]+(?==)")
-_VALUE: Final = re.compile(r'=(?:\\".*?\\"|"(?:[^"\\]|\\.)*"|[^\s",;\\]+)')
-"""Bare, in quotes, or in quotes within a text that is in quotes itself."""
 _BLOCK: Final = 512
 _README: Final = """\
 A report of the cluster {cluster}, as {node} saw it at {moment}.
@@ -59,7 +53,7 @@ daemon.log         the newest lines of the log of {node}'s {software}
 versions.txt       of the programs, and of the machine on which this was made
 
 Values whose names tell that they are secrets (passwd, password, secret, token, ...) are
-replaced by {stars}, and wherever the same values stand elsewhere, they are replaced, too.
+replaced by {stars}, and so are the same values elsewhere, unless they are names or ordinary words.
 Names of nodes, addresses and paths are as they are: check the contents before you send it.
 {notes}"""
 
@@ -79,6 +73,7 @@ def report(session: Session, file: Archive | None = None, *, lines: Lines = 1_00
         raise Usage("report FILE: an archive is not printed")
     if lines < 0:
         raise Usage("--lines needs a number that is not negative")
+    session.options.asks_for_secrets = False  # The archive is meant for others.
     with session.progress.waiting("collecting configuration, status, history and log"):
         status, cib = session.status(), session.applied().cib
         known = session.expect(GetHistory(ENTRIES_ASKED, with_incidents=True, with_agents=True), HistoryIs)
@@ -116,7 +111,7 @@ def contents(
 ) -> dict[str, bytes]:
     """The files of the archive in their order, without secrets."""
     entries = known.entries
-    scrub = Scrubber(_secrets(status, cib, entries))
+    secrets = known_in(cib, more=secrets_in((entries, status)), nodes=(view.node for view in status.nodes))
     is_told = not isinstance(log, str)
     moment = time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime(status.wall_ms // 1000))
     readme = _README.format(
@@ -127,85 +122,29 @@ def contents(
         stars=STARS,
         notes="" if is_told else f"\nThere is no daemon.log: {log}\n",
     )
-    masked_cib = masked(cib)
+    masked_cib = without_secrets(cib, secrets)
     texts = {
         "README": readme,
         "configuration.crm": format_cib(masked_cib),
         "configuration.xml": _xml(masked_cib),
-        "daemon.log": "".join(f"{line}\n" for line in log) if is_told else "",
-        "history.json": _json([_masked_entry(entry) for entry in entries]),
-        "incidents.json": _json(known.incidents) if known.incidents else "",
-        "status.json": _json(_masked_status(status)),
+        "daemon.log": "".join(f"{secrets.masked_free(line)}\n" for line in log) if is_told else "",
+        "history.json": _json(without_secrets(entries, secrets)),
+        "incidents.json": _json(without_secrets(known.incidents, secrets)) if known.incidents else "",
+        "status.json": _json(without_secrets(status, secrets)),
         "versions.txt": _versions(status, software),
     }
-    return {name: scrub.text(text).encode(errors="replace") for name, text in texts.items() if text}
-
-
-class Scrubber:
-    """Takes secrets out of texts: known values wherever they stand, and values with names that tell."""
-
-    __slots__ = ("_known",)
-
-    def __init__(self, secrets: Iterable[str]) -> None:
-        written = {form for secret in secrets for form in _forms(secret)}
-        found = sorted((one for one in written if len(one) >= _SECRET_LENGTH_MIN), key=lambda one: (-len(one), one))
-        self._known = re.compile("|".join(map(re.escape, found))) if found else None
-
-    def text(self, text: str) -> str:
-        """The text with stars for secrets."""
-        if self._known is not None:
-            text = self._known.sub(STARS, text)
-        parts: list[str] = []
-        end = 0
-        for found in _NAMED.finditer(text):
-            value = _VALUE.match(text, found.end()) if is_secret(found[0]) else None
-            if value is not None and found.start() >= end:
-                parts += [text[end : found.end()], f"={STARS}"]
-                end = value.end()
-        return "".join((*parts, text[end:]))
-
-
-def _forms(secret: str) -> tuple[str, ...]:
-    """A value as it stands in plain text and in JSON."""
-    return (secret, msgspec.json.encode(secret).decode()[1:-1])
-
-
-def _secrets(status: StatusIs, cib: Cib, entries: tuple[HistoryEntry, ...]) -> list[str]:
-    """Every value that is or was a secret."""
-    found = [value for one in cib.objects for value in secrets_of(one).values()]
-    for entry in entries:
-        found += [v for edit in entry.edits if isinstance(edit, Put) for v in secrets_of(edit.object).values()]
-    for view in status.nodes:
-        found += [value for name, value in view.status.attributes.items() if is_secret(name)]
-    return found
-
-
-def _masked_entry(entry: HistoryEntry) -> HistoryEntry:
-    return replace(entry, edits=tuple(_masked_edit(edit) for edit in entry.edits))
-
-
-def _masked_edit(edit: Edit) -> Edit:
-    return replace(edit, object=masked_object(edit.object)) if isinstance(edit, Put) else edit
-
-
-def _masked_status(status: StatusIs) -> StatusIs:
-    return replace(status, nodes=tuple(map(_masked_view, status.nodes)))
-
-
-def _masked_view(view: NodeView) -> NodeView:
-    attributes = {name: STARS if is_secret(name) else value for name, value in view.status.attributes.items()}
-    return replace(view, status=replace(view.status, attributes=attributes))
+    return {name: clean(text).encode(errors="replace") for name, text in texts.items() if text}
 
 
 def _xml(cib: Cib) -> str:
     try:
-        return write_xml(cib)
+        return write_xml(cib, is_exact=False)
     except XmlImpossible as impossible:
         return f"<!-- {impossible} -->\n"
 
 
 def _json(value: object) -> str:
-    return msgspec.json.format(msgspec.json.encode(value), indent=2).decode() + "\n"
+    return clean_json(msgspec.json.format(msgspec.json.encode(value), indent=2).decode()) + "\n"
 
 
 def _versions(status: StatusIs, software: str) -> str:

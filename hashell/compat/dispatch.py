@@ -9,7 +9,17 @@ from typing import Final
 
 from hashell.client.variables import shadow_named
 from hashell.compat.connection import session_here, with_shadows
-from hashell.compat.run import ERROR, USAGE, Answer, BadOptions, ToolFailed, complaint, print_answer, run_tool
+from hashell.compat.run import (
+    ERROR,
+    USAGE,
+    Answer,
+    BadOptions,
+    ToolFailed,
+    command_of,
+    complaint,
+    print_answer,
+    run_tool,
+)
 from hashell.compat.run import NOT_CONNECTED as NO_CONNECTION
 from hashell.errors import HashellError, Unreachable
 from hashell.options import Options
@@ -77,7 +87,10 @@ def main() -> int:
 
         return program.main(words)
     if name == "crm_shadow":
-        return print_answer(shadow_answer(tuple(words), lambda: with_shadows(session_here(Options(yes=True)), "")))
+        from hashell.compat.pacemaker.crm_shadow import OPTIONS
+
+        answer = shadow_answer(tuple(words), lambda: with_shadows(session_here(Options(yes=True)), ""))
+        return print_answer(answer, command_of(name, tuple(words), OPTIONS))
     try:
         answer = answered(name, tuple(words), _session(name))
     except HashellError as refusal:  # The settings or the variables are wrong.

@@ -9,7 +9,9 @@ from typing import Final
 
 import msgspec
 
-from hashelld.agents.shims.options import OptionsRefused, read_options
+from hashell.outlet.clear_text import ALWAYS, is_clear
+from hashell.outlet.streams import complain, say
+from hashelld.agents.shims.options import Known, OptionsRefused, read_options
 from hashelld.agents.shims.parse import about
 
 
@@ -64,13 +66,22 @@ def run_tool(module: str, function: str, cluster: object, words: tuple[str, ...]
     return answer
 
 
+def command_of(name: str, words: tuple[str, ...], known: Known) -> str:
+    """The name of a tool with the long option that says what it does, such as `crm_resource --query-xml`."""
+    try:
+        command = read_options(words, known, is_agent=bool(os.environ.get("OCF_RESOURCE_INSTANCE"))).command
+    except OptionsRefused:
+        return name
+    return f"{name} {known.shown(command)}" if command in known.commands and command else name
+
+
 def complaint(name: str, reason: object, code: int) -> Answer:
     """The answer of a tool that has failed."""
     return Answer(err=f"{name}: {reason}\n", code=code)
 
 
-def print_answer(answer: Answer) -> int:
-    """Print an answer, and return its exit code."""
-    sys.stdout.write(answer.out)
-    sys.stderr.write(answer.err)
+def print_answer(answer: Answer, command: str = "") -> int:
+    """Print an answer, and return its exit code. The name of the `command` decides whether secrets are printed."""
+    say(answer.out, is_clear=is_clear(command, is_piped=not sys.stdout.isatty()), is_exact=command in ALWAYS)
+    complain(answer.err)
     return answer.code

@@ -10,7 +10,6 @@ from hashell.client.demo_folder import demo_of
 from hashell.configuration import older_agents
 from hashell.configuration.secret_references import findings
 from hashell.errors import NEXT_ERROR, Refused, Unreachable
-from hashell.grammar.secrecy import secrets_of
 from hashell.session import Session
 from hashell.settings import HASHELLD
 from hashelld.cib.document import OP_DEFAULTS, Cib, Properties
@@ -23,6 +22,8 @@ from hashelld.cib.unsupported import UNSUPPORTED, unsupported_findings
 from hashelld.cib.verify.configuration import verify
 from hashelld.cib.verify.ignored import beyond_hashelld
 from hashelld.model.resource import Agent, Clone, Primitive, Template
+from hashelld.model.secrecy.texts import REFERENCE
+from hashelld.model.secrecy.values import texts_in
 
 
 class Origin(msgspec.Struct, frozen=True):
@@ -177,7 +178,7 @@ def _demo_findings(session: Session, before: Cib, after: Cib) -> tuple[Diagnosti
 
 def _secret_findings(session: Session, cib: Cib) -> list[Diagnostic]:
     """The problems of secrets that a configuration refers to. For a CIB file, they need not exist on this machine."""
-    if not any("secret:" in value for found in cib.objects for value in secrets_of(found, lambda _name: True).values()):
+    if not texts_in(cib, (REFERENCE.encode(),)):
         return []
     is_here = session.client.has_cluster or bool(session.shadow)
     return findings(cib, session.programs.secret_flaw if is_here else lambda _name: "")

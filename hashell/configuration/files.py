@@ -9,7 +9,7 @@ from typing import Annotated
 import msgspec
 
 from hashell.configuration.checks import Origin, refuse, resolver, told
-from hashell.configuration.masking import refuse_stars
+from hashell.draft import refuse_stars
 from hashell.errors import Refused
 from hashell.files import name_of, read_file
 from hashell.grammar.kinds import choice
@@ -52,7 +52,7 @@ def read_text(session: Session, path: str, way: LoadMode) -> Loaded:
     name = name_of(path)
     if text.lstrip().startswith("<"):
         read, notes = from_xml(text, name, None if way == "replace" else session.draft.cib)
-        refuse_stars(read)
+        refuse_stars(session.draft.cib, read.objects)
         named = tuple(key_of(o) for o in read.objects)
         base = _base(session.draft.cib, way, named)
         edits, spelled = respelled(
@@ -70,7 +70,7 @@ def read_text(session: Session, path: str, way: LoadMode) -> Loaded:
     refuse(sorted((*found, *more), key=lambda d: (d.line, d.column)), origin)
     edits, spelled = respelled(base, edits, session.agents.metadata)
     after, left_out = accepted(apply(base, edits))
-    refuse_stars(after)
+    refuse_stars(session.draft.cib, after.objects)
     return Loaded(after, named, origin, (*told((*found, *more), origin), *spelled, *left_out))
 
 
@@ -91,7 +91,7 @@ def _merged(before: Cib, new: Object) -> Object:
 def as_xml(cib: Cib) -> str:
     """The configuration as Pacemaker's XML; `Refused` if XML cannot express it."""
     try:
-        return write_xml(cib)
+        return write_xml(cib, is_exact=False)
     except XmlImpossible as impossible:
         raise Refused(f"{impossible}") from None
 

@@ -6,11 +6,12 @@ from collections.abc import Callable, Iterable, Iterator
 
 import msgspec
 
-from hashell.grammar.secrecy import secrets_of
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.model.administration import Alert
-from hashelld.model.resource import Resource, pairs_of
+from hashelld.model.resource import AttributeSet, Primitive, Resource, Template, pairs_of
+from hashelld.model.secrecy.texts import REFERENCE
+from hashelld.model.secrecy.values import texts_in
 from hashelld.model.secret import SecretRefused, path_of, referred
 
 
@@ -28,9 +29,14 @@ def references(objects: Iterable[Object]) -> tuple[Reference, ...]:
         Reference(found.id, parameter, name)
         for found in objects
         if isinstance(found, Resource)  # Nothing else has parameters.
-        for parameter, value in secrets_of(found, lambda _name: True).items()
-        if (name := referred(value)) is not None
+        for parameter, value in texts_in(_parameters(found), (REFERENCE.encode(),))
+        if parameter and (name := referred(value)) is not None
     )
+
+
+def _parameters(item: Resource) -> tuple[AttributeSet, ...]:
+    operations = item.operations if isinstance(item, Primitive | Template) else ()
+    return (*item.params, *(one for operation in operations for one in operation.params))
 
 
 def flaws(cib: Cib, flaw_of: Callable[[str], str]) -> tuple[tuple[Reference, str], ...]:

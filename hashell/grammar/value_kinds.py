@@ -8,9 +8,9 @@ from typing import Annotated, Final
 from hashell.grammar.kinds import Kind
 from hashell.grammar.offers import Hint, Offers, Stem, unused
 from hashell.grammar.scope import Scope
-from hashell.grammar.secrecy import repeated
 from hashell.outcomes import Candidate
 from hashelld.model.resource import Clone, Primitive, Template, pairs_of
+from hashelld.model.secrecy.texts import masked_value
 
 
 PARAMS, META, UTILIZATION, ATTRIBUTES, TRANSIENT = "params", "meta", "utilization", "attributes", "transient"
@@ -40,7 +40,7 @@ def _given(scope: Scope, section: str, owner: str, *, is_node: bool = False) -> 
 
 def _current(name: str, value: str | None) -> list[Candidate]:
     """The value that is set, unless it is a secret."""
-    return [Candidate(value, "the value now")] if value and repeated(name, value) == value else []
+    return [Candidate(value, "the value now")] if value and masked_value(name, value) == value else []
 
 
 def _kinds(section: str, called: str, *, is_node: bool = False) -> tuple[Kind, Kind]:
@@ -50,7 +50,7 @@ def _kinds(section: str, called: str, *, is_node: bool = False) -> tuple[Kind, K
         from hashell.grammar.values import names_of
 
         given = _given(scope, section, before[0], is_node=is_node)
-        yield from (Candidate(name, f"now {repeated(name, value)}") for name, value in given.items())
+        yield from (Candidate(name, f"now {masked_value(name, value)}") for name, value in given.items())
         yield from names_of(known(scope, section, before[0])) if before[1] == _SET else ()
 
     def values(scope: Scope, before: tuple[str, ...]) -> Offers:
@@ -77,7 +77,7 @@ def value_paths(scope: Scope, _before: tuple[str, ...]) -> Iterator[Candidate]:
 
     for resource in scope.cib().resources:
         for pair in (*pairs_of(resource.params), *pairs_of(resource.meta)):
-            yield Candidate(f"{resource.id}.{pair.name}", repeated(pair.name, pair.value or ""))
+            yield Candidate(f"{resource.id}.{pair.name}", masked_value(pair.name, pair.value or ""))
         for operation in resource.operations if isinstance(resource, Primitive | Template) else ():
             for option in operation.options:
                 yield Candidate(f"{resource.id}.{operation.name}.{option.name}", option.value or "")

@@ -15,13 +15,13 @@ from hashell.errors import HashellError
 from hashell.grammar import machine
 from hashell.grammar.offers import ABSOLUTE_FILES, Hint, Offers, OfNode, Past, Stem, pair, several, words
 from hashell.grammar.scope import Scope
-from hashell.grammar.secrecy import is_secret
 from hashell.outcomes import Candidate
 from hashelld.cib.resources import effective_agent, fencing_devices
 from hashelld.model.device import FENCING_DEVICE
 from hashelld.model.option import Option, OptionKind
 from hashelld.model.options import META_ATTRIBUTES, NODE_ATTRIBUTES, OPERATION_ATTRIBUTES, OPERATION_NAMES
 from hashelld.model.resource import AttributeSet, Primitive, Template, pairs_of
+from hashelld.model.secrecy.names import is_secret
 
 
 if TYPE_CHECKING:

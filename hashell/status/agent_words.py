@@ -4,10 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from msgspec.structs import replace
-
 from hashell.errors import HashellError
-from hashell.grammar.secrecy import STARS, secrets_of
 from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import members_of
@@ -23,16 +20,13 @@ MISSED_TRIES_MAX: Final = 2
 
 
 def agent_words(session: Session, resource: ResourceId, node: NodeId | None = None) -> tuple[Said, ...]:
-    """The words by node, the newest last. Passwords among the parameters are replaced by stars."""
+    """The words by node, the newest last."""
     if not session.client.has_cluster:
         return ()
     cib = session.applied().cib
     views = [view for view in session.status().nodes if view.online and node in (None, view.node)]
     told = _asked(session, resource, [view.node for view in views])
-    found = [one for view in views for one in told.get(view.node) or _reasons(cib, resource, view)]
-    secrets = {value for item in cib.objects for value in secrets_of(item).values() if value} if found else set()
-    hidden = () if session.options.asks_for_secrets else tuple(sorted(secrets, key=len, reverse=True))
-    return tuple(replace(one, lines=tuple(_without(line, hidden) for line in one.lines)) for one in found)
+    return tuple(one for view in views for one in told.get(view.node) or _reasons(cib, resource, view))
 
 
 def _asked(session: Session, resource: ResourceId, nodes: list[NodeId]) -> dict[NodeId, tuple[Said, ...]]:
@@ -58,9 +52,3 @@ def _reasons(cib: Cib, resource: ResourceId, view: NodeView) -> tuple[Said, ...]
         for one in sorted((*view.status.past_failures, *view.status.operations), key=lambda one: one.call)
         if one.is_failed and one.reason and without_number(one.resource) in names
     )
-
-
-def _without(line: str, secrets: tuple[str, ...]) -> str:
-    for secret in secrets:
-        line = line.replace(secret, STARS)
-    return line

@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from typing import Final
 
 from hashell.errors import NoSuch
-from hashell.grammar.secrecy import without_secrets
 from hashelld.cib.document import Cib, Object, candidate_keys, key_of
 from hashelld.cib.edit import Delete, Edit, Put
+from hashelld.model.secrecy.texts import masked_command
 from hashelld.wire.client import HistoryEntry
 
 
@@ -32,9 +32,9 @@ def author_of(entry: HistoryEntry) -> tuple[str, str]:
 def told(entry: HistoryEntry) -> str:
     """What an entry says, without secrets: the command of a commit, unless that was just `commit`."""
     if not entry.edits:
-        return without_secrets(entry.text or (entry.author.command if entry.author else "") or entry.kind)
+        return masked_command(entry.text or (entry.author.command if entry.author else "") or entry.kind)
     if entry.text:
-        return _changed(entry) if _is_committing(entry.text) else without_secrets(entry.text)
+        return _changed(entry) if _is_committing(entry.text) else masked_command(entry.text)
     program = entry.author.command if entry.author is not None else ""  # Pacemaker knows only that.
     return f"{_changed(entry)} (with {program})" if len(program.split()) == 1 else _changed(entry)
 
@@ -61,7 +61,7 @@ def _is_committing(command: str) -> bool:
 def _changed(entry: HistoryEntry) -> str:
     """What a commit has changed. An older daemon does not say, and its edits do not tell what is new."""
     if entry.words:
-        return without_secrets(entry.words)
+        return masked_command(entry.words)
     put = [edit.object.id for edit in entry.edits if isinstance(edit, Put)]
     gone = [edit.id for edit in entry.edits if isinstance(edit, Delete) and edit.id not in put]
     return "; ".join(f"{verb} {' '.join(names)}" for verb, names in (("set", put), ("deleted", gone)) if names)

@@ -9,13 +9,16 @@ import msgspec
 
 from hashell.errors import HashellError, Refused
 from hashell.outcomes import StatusReport
+from hashell.outlet.typed import without_controls
 from hashell.run import run_line
 from hashell.session import Session
 from hashell.status.changes import Changes
 from hashell.status.events import events, logged
 from hashell.views.events import Event, line_of, lines_of
 from hashell.views.render import theme_of
+from hashelld.model.controls import clean_json
 from hashelld.model.ids import Version
+from hashelld.model.secrecy.values import masked
 from hashelld.wire.client import GetHistory, HistoryIs
 
 
@@ -61,7 +64,7 @@ class News:
         return self._wanted([*map(logged, entries), *self._changes.since_last(_report(session))])
 
     def _wanted(self, found: list[Event]) -> list[Event]:
-        return [event for event in found if self._wants_routine or not event.is_routine]
+        return [masked(event) for event in found if self._wants_routine or not event.is_routine]
 
 
 def _writer(stream: TextIO, *, as_json: bool) -> Callable[[Iterable[Event]], None]:
@@ -69,7 +72,8 @@ def _writer(stream: TextIO, *, as_json: bool) -> Callable[[Iterable[Event]], Non
 
     def line(event: Event) -> str:
         if as_json:
-            return msgspec.json.encode(event).decode() + "\n"
+            return clean_json(msgspec.json.encode(event).decode()) + "\n"
+        event = without_controls(event)
         return "\n".join(lines_of(event, theme) if stream.isatty() else [line_of(event, theme)]) + "\n"
 
     def write(found: Iterable[Event]) -> None:

@@ -1,8 +1,7 @@
-"""Lay out text: display width, wrapping, tables; and remove control characters from texts of agents and peers."""
+"""Lay out text: display width, wrapping, tables."""
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Sequence
 from functools import lru_cache
 from typing import Final
@@ -11,11 +10,9 @@ from unicodedata import combining, east_asian_width
 import msgspec
 
 from hashell.views.theme import Style, Theme
-from hashelld.model.pattern import pattern
+from hashelld.model.controls import clean
 
 
-_SEQUENCES: Final = pattern(r"\x1b(?:\[[0-?]*[ -/]*[@-~]|[\]PX^_][^\x07\x1b]*(?:\x07|\x1b\\)?|.)?", re.DOTALL)
-_CONTROLS: Final = pattern("[\x00-\x08\x0b-\x1f\x7f-\x9f\u200e\u200f\u202a-\u202e\u2066-\u2069]")
 WIDTHS_MAX: Final = 512
 COLUMN_MIN: Final = 12
 """Columns are squeezed to this, and to half of it where a table does not fit otherwise."""
@@ -27,13 +24,6 @@ class Cell(msgspec.Struct, frozen=True):
     text: str
     style: Style = Style.PLAIN
     indent: int = 0
-
-
-def clean(text: str) -> str:
-    """The text without escape sequences, control characters and direction overrides; line breaks and tabs stay."""
-    if text.isprintable():
-        return text
-    return _CONTROLS.sub("", _SEQUENCES.sub("", text))
 
 
 def one_line(text: str) -> str:

@@ -6,7 +6,6 @@ import re
 from typing import Final
 
 from hashell.outcomes import Listing
-from hashell.views.layout import clean
 from hashell.views.theme import Style, Theme
 from hashelld.model.pattern import pattern
 
@@ -21,7 +20,7 @@ _TAGS: Final = pattern(r"(</?[\w.-]+|/?>|[\w:.-]+(?==))")
 
 
 def render_listing(listing: Listing, theme: Theme) -> list[str]:
-    """The listing's lines. They are coloured and cleaned only for a terminal."""
+    """The listing's lines. They are coloured only for a terminal."""
     text = listing.text.removesuffix("\n")
     if not theme.has_colour:
         return text.split("\n") if text else []
@@ -30,7 +29,7 @@ def render_listing(listing: Listing, theme: Theme) -> list[str]:
 
         return painted_diff(text.split("\n"), theme)
     paint = {"crm": _crm, "xml": _xml}.get(listing.language, _plain)
-    return [paint(clean(line), theme) for line in text.split("\n")] if text else []
+    return [paint(line, theme) for line in text.split("\n")] if text else []
 
 
 def render_diff(diff: str, theme: Theme) -> list[str]:

@@ -6,7 +6,8 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
-from hashell.views.layout import clean, width_of, wrap
+from hashell.views.layout import width_of, wrap
+from hashelld.model.controls import clean
 
 
 _MARKS: Final = re.compile(r"(?P<before>(?:\s*│)?\s*)(?P<marks>\^+)(?: (?P<hint>.*))?$")

@@ -10,10 +10,13 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING, Final, TextIO
 
 from hashell.outcomes import Outcome
+from hashell.outlet.streams import complain, safe
+from hashell.outlet.typed import without_controls
 from hashell.views.layout import one_line, pad, paragraph
 from hashell.views.render import render, theme_of
 from hashell.views.steps import Step, StepState
 from hashell.views.theme import Style
+from hashelld.model.secrecy.values import masked
 
 
 if TYPE_CHECKING:
@@ -64,6 +67,7 @@ class Progress:
 
         A wait inside another one replaces the text for its duration, and the elapsed time runs on.
         """
+        text = safe(text)
         if self._terminal is None or not self._spins:
             try:
                 yield
@@ -88,6 +92,7 @@ class Progress:
 
     def update(self, text: str) -> None:
         """Inside `waiting`, say what holds the command up. A terminal without a spinner gets it as a plain line."""
+        text = safe(text)
         if self._spinner is not None:
             self._spinner.text = text
         elif self._terminal is not None:
@@ -98,6 +103,7 @@ class Progress:
 
     def steps(self, text: str, steps: Sequence[Step]) -> None:
         """Inside `waiting`, show the actions that run and those that have ended. `text` says what is waited for."""
+        text, steps = safe(text), without_controls(masked(tuple(steps)))
         if self._spinner is not None:
             self._spinner.text, self._spinner.steps = text, steps
         elif self._log is not None:
@@ -117,14 +123,14 @@ class Progress:
     def heading(self, text: str) -> None:
         """The title of the next step, after an empty line."""
         self._write("")
-        for line in paragraph(self._theme, text):
+        for line in paragraph(self._theme, safe(text)):
             self._write(self._theme.paint(line, Style.HEADING))
 
     def event(self, text: str, measured: str = "") -> None:
         """An event that has just happened; `measured` is its duration."""
         stamp = f"{self._elapsed_s():6.2f} s"
         lines = paragraph(
-            self._theme, f"{text}{': ' if measured else ''}{measured}", indent=" " * (COLUMN + 1), first=""
+            self._theme, f"{safe(text)}{': ' if measured else ''}{measured}", indent=" " * (COLUMN + 1), first=""
         )
         first = lines[0]
         if measured and first.endswith(measured):
@@ -135,25 +141,25 @@ class Progress:
 
     def text(self, text: str, indent: str = "") -> None:
         """Text without times."""
-        for line in text.split("\n"):
+        for line in safe(text).split("\n"):
             self._write(indent + line)
 
     def warn(self, text: str) -> None:
         """A warning on standard error, also during a wait."""
         if self._spinner is not None:
-            self._spinner.write_above(sys.stderr, f"warning: {text}\n")
+            self._spinner.write_above(sys.stderr, f"warning: {safe(text)}\n")
         else:
             self._erase_plain()
-            sys.stderr.write(f"warning: {text}\n")
+            complain(f"warning: {text}\n")
 
     def paragraph(self, text: str) -> None:
         """A sentence, wrapped at the width of the screen."""
-        for line in paragraph(self._theme, text, indent="  ", first=""):
+        for line in paragraph(self._theme, safe(text), indent="  ", first=""):
             self._write(line)
 
     def outcome(self, outcome: Outcome) -> None:
         """The outcome of a command, as the command would show it."""
-        for line in render(outcome, self._theme):
+        for line in render(masked(outcome), self._theme):
             self._write(line)
 
     def _elapsed_s(self) -> float:

@@ -26,8 +26,10 @@ from hashell.outcomes import (
     Table,
     Why,
 )
-from hashell.views.layout import clean
+from hashell.outlet.streams import complain, safe
+from hashell.outlet.typed import without_controls
 from hashell.views.theme import Theme
+from hashelld.model.controls import clean_json
 
 
 WIDTH_DEFAULT = 80
@@ -57,7 +59,7 @@ _VIEWS: Final = {
 def render(outcome: Outcome, theme: Theme) -> list[str]:
     """The outcome's lines."""
     module, name = _VIEWS[type(outcome)]
-    lines: list[str] = getattr(import_module(module), name)(outcome, theme)
+    lines: list[str] = getattr(import_module(module), name)(without_controls(outcome), theme)
     return lines
 
 
@@ -76,7 +78,7 @@ def show(outcome: Outcome, stream: TextIO, *, as_json: bool = False, is_tty: boo
     if has_errors:
         tell_warnings(outcome)
     if aside:
-        tell(clean(aside))
+        tell(aside)
 
 
 def tell_warnings(outcome: Outcome) -> None:
@@ -89,12 +91,13 @@ def tell_warnings(outcome: Outcome) -> None:
 
 def tell(*messages: str) -> None:
     """Write errors and warnings to standard error; on a terminal, in lines that fit."""
+    messages = tuple(map(safe, messages))
     if messages and sys.stderr.isatty():
         from hashell.views.messages import fitted
 
         columns = _terminal_width(sys.stderr)
         messages = tuple(fitted(one, columns) for one in messages)
-    sys.stderr.writelines(f"{one}\n" for one in messages)
+    complain("".join(f"{one}\n" for one in messages))
 
 
 def warn(warnings: tuple[str, ...]) -> None:
@@ -108,7 +111,7 @@ def _warned(warnings: tuple[str, ...]) -> Iterator[str]:
     for warning in warnings:
         kind = _kind(warning)
         if shown[kind] < ALIKE_MAX or not kind:
-            yield f"warning: {clean(warning)}"
+            yield f"warning: {warning}"
         elif shown[kind] == ALIKE_MAX:
             yield f"warning: {counts[kind] - ALIKE_MAX} more like these [{kind}]; to see all: --json"
         shown[kind] += 1
@@ -125,7 +128,7 @@ def written(outcome: Outcome, theme: Theme, *, as_json: bool = False) -> str:
     if as_json:
         from hashell.views.as_json import to_json
 
-        return to_json(outcome).decode() + "\n"
+        return clean_json(to_json(outcome).decode()) + "\n"
     lines = render(outcome, theme)
     return "\n".join(lines) + "\n" if lines else ""
 

@@ -14,8 +14,8 @@ from rich.segment import Segment
 from rich.style import Style as RichStyle
 from rich.text import Text
 
-from hashell.views.layout import clean
 from hashell.views.theme import Style, Theme
+from hashelld.model.controls import clean
 
 
 def style_of(theme: Theme, style: Style) -> RichStyle:

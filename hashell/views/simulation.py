@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from typing import Final
 
 from hashell.outcomes import Planned, Simulated, Simulation
-from hashell.views.layout import Cell, clean, columns, one_line, paragraph
+from hashell.views.layout import Cell, columns, one_line, paragraph
 from hashell.views.plan import NAMES_MAX, render_blocked, render_changes
 from hashell.views.theme import Style, Theme
 from hashelld.model.action import Action, ActionKind
@@ -25,7 +25,7 @@ def render_simulation(simulation: Simulation, theme: Theme) -> list[str]:
     for one in simulation.files:
         if lines:
             lines.append("")
-        lines.append(theme.paint(clean(one.file), Style.HEADING))
+        lines.append(theme.paint(one.file, Style.HEADING))
         if one.about:
             lines += paragraph(theme, one_line(one.about), indent="  ", first="  ")
         for note in one.notes:
@@ -36,7 +36,7 @@ def render_simulation(simulation: Simulation, theme: Theme) -> list[str]:
 
 def _simulated(one: Simulated, theme: Theme) -> list[str]:
     if one.error:
-        return paragraph(theme, clean(one.error), indent="  ", first="  ")
+        return paragraph(theme, one.error, indent="  ", first="  ")
     lines: list[str] = []
     for sentence in one.assumed:
         lines += paragraph(theme, one_line(f"if {sentence}"), indent="     ", first="  ")

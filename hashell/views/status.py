@@ -8,10 +8,11 @@ from typing import Final
 
 from hashell.outcomes import UNKNOWN, Instance, NodeLine, OperationLine, StatusReport
 from hashell.views.findings import render_findings
-from hashell.views.layout import Cell, blocks, clean, columns, one_line, table_width, width_of
+from hashell.views.layout import Cell, blocks, columns, one_line, table_width, width_of
 from hashell.views.theme import Style, Theme
 from hashell.views.times import since
 from hashell.views.unknown import doubt_of, role_of
+from hashelld.model.controls import clean
 from hashelld.model.ids import NO_EPOCH, NO_VERSION, NodeId
 from hashelld.model.score import format_score
 from hashelld.model.wording import counted

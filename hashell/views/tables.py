@@ -3,19 +3,19 @@
 from __future__ import annotations
 
 from hashell.outcomes import Incidents, Message, Table
-from hashell.views.layout import Cell, clean, columns, paragraph
+from hashell.views.layout import Cell, columns, paragraph
 from hashell.views.theme import Style, Theme
 
 
 def render_said(said: Message, theme: Theme) -> list[str]:
     """The lines of the message, unchanged; then what the cluster does."""
-    lines = clean(said.text).replace("→", theme.mark("arrow")).split("\n") if said.text else []
-    return [*lines, *(line for part in clean(said.effect).splitlines() for line in paragraph(theme, part))]
+    lines = said.text.replace("→", theme.mark("arrow")).split("\n") if said.text else []
+    return [*lines, *(line for part in said.effect.splitlines() for line in paragraph(theme, part))]
 
 
 def render_table(table: Table, theme: Theme) -> list[str]:
     """Title, header, rows and note."""
-    lines = [theme.paint(clean(table.title), Style.HEADING)] if table.title else []
+    lines = [theme.paint(table.title, Style.HEADING)] if table.title else []
     indent = "  " if table.title else ""
     if table.rows:
         arrow = theme.mark("arrow")
@@ -26,7 +26,7 @@ def render_table(table: Table, theme: Theme) -> list[str]:
         ]
         lines += columns(theme, [header, *body], indent=indent)
     for note in table.note.split("\n") if table.note else ():
-        lines += [theme.paint(line, Style.DIM) for line in paragraph(theme, clean(note), indent=indent)]
+        lines += [theme.paint(line, Style.DIM) for line in paragraph(theme, note, indent=indent)]
     return lines
 
 

@@ -20,6 +20,7 @@ from hashelld.cib.xml.tree import Element, writable
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import Agent
 from hashelld.model.score import parse_score
+from hashelld.model.secrecy.texts import masked_value
 from hashelld.policy.placing.location_scores import apply_locations
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
@@ -217,7 +218,7 @@ def _primitive(situation: Situation, item: Item, numbers: dict[NodeId, str]) -> 
 
 def shown_attributes(node: Node) -> dict[str, str]:
     """The permanent and the transient attributes of a node that is online, without those that the cluster sets."""
-    values = node.attributes if node.is_online else {}
+    values = {name: masked_value(name, text) for name, text in node.attributes.items()} if node.is_online else {}
     return {name: value for name, value in sorted(values.items()) if not name.startswith(_HIDDEN)}
 
 

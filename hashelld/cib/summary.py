@@ -7,6 +7,7 @@ from typing import Final
 
 from hashelld.cib.document import Cib, Object, Properties, candidate_keys, key_of
 from hashelld.cib.edit import Edit, Put
+from hashelld.model.secrecy.texts import masked_value
 from hashelld.model.wording import listed
 
 
@@ -48,7 +49,9 @@ def _changes(old: Object | None, new: Object | None) -> Iterator[tuple[str, str]
         return
     was, now = _values(old), _values(new)
     if was != now:
-        yield from (("set", f"{name}={value}") for name, value in now.items() if was.get(name) != value)
+        yield from (
+            ("set", f"{name}={masked_value(name, value)}") for name, value in now.items() if was.get(name) != value
+        )
         yield from (("unset", name) for name in was if name not in now)
     else:
         yield "added" if old is None else "reordered" if old == new else "changed", new.id

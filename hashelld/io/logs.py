@@ -19,6 +19,8 @@ from hashelld.core.log_events import MESSAGES as CORE_MESSAGES
 from hashelld.core.log_sentences import sentence_of
 from hashelld.io.journald import Journald
 from hashelld.io.log_file import LogFile
+from hashelld.model.controls import clean_json
+from hashelld.model.secrecy.values import masked
 
 
 MESSAGES: Final[dict[str, tuple[Level, str]]] = {
@@ -95,6 +97,7 @@ class Log:
         """Write one line. If stderr is closed or full, it is lost. The next line has the number of lost ones."""
         if _ORDER.index(note.level) < self._least:
             return
+        note = Note(note.event, masked(note.fields), note.level)
         self._to_stream(note)
         if self._file is not None:
             self._to_file(self._file, note)
@@ -145,7 +148,7 @@ def format_note(note: Note, wall_ms: int, form: Form = Form.LOGFMT, origin: str 
     head: dict[str, object] = {"time": moment, "level": note.level.value, "event": note.event}
     fields = {**head, **note.fields}
     if form is Form.JSON:
-        return msgspec.json.encode({name: _plain(value) for name, value in fields.items()}).decode()
+        return clean_json(msgspec.json.encode({name: _plain(value) for name, value in fields.items()}).decode())
     return " ".join(f"{_key(name)}={_value(value)}" for name, value in fields.items())
 
 

@@ -223,8 +223,8 @@ class Processes:
         return AgentEnded(
             run=run.effect.run,
             rc=None if run.is_killed else (code if code >= 0 else 128 - code),
-            stdout=run.resolved.without_secrets(stdout.text),
-            stderr=run.resolved.without_secrets(stderr.text),
+            stdout=run.resolved.without_secrets(stdout.text, self._secrets.nodes, is_data=code == 0),
+            stderr=run.resolved.without_secrets(stderr.text, self._secrets.nodes),
             duration_ms=now - run.begun_ms,
         )
 

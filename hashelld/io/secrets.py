@@ -16,10 +16,12 @@ from hashelld.model.secret import SECRET_BYTES_MAX, SecretRefused, Told, flaw, p
 class Secrets:
     """The files of one directory, each with one secret. They are read again for every agent."""
 
-    __slots__ = ("_directory",)
+    __slots__ = ("_directory", "nodes")
 
-    def __init__(self, directory: str) -> None:
+    def __init__(self, directory: str, nodes: tuple[str, ...] = ()) -> None:
         self._directory = directory
+        self.nodes = nodes
+        """The names of the nodes. They stay readable in the output of agents, even if one is a password, too."""
 
     def resolve(self, effect: RunAgent) -> Told:
         """Fill in the secrets. `SecretRefused` says which secret cannot be used, and why."""

@@ -106,7 +106,7 @@ class World:
             stored, folder = self.store.load(), self._state_folder
             attributes = inherit_attributes(folder, stored.previous_counter, stored.incarnation.counter)
             self.stored = msgspec.structs.replace(stored, devices=started_devices(folder), attributes=attributes)
-            self.processes = Processes(self.journal, Secrets(config.secrets))
+            self.processes = Processes(self.journal, Secrets(config.secrets, tuple(one.name for one in config.nodes)))
             opened.callback(self.processes.close)
             self.pings = Pinger()
             opened.callback(self.pings.close)

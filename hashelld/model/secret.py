@@ -6,21 +6,19 @@ The configuration, the history and the log contain only the reference. The file 
 from __future__ import annotations
 
 import stat
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import Final
 
 import msgspec
 
 from hashelld.model.pattern import pattern
+from hashelld.model.secrecy.known import Known
+from hashelld.model.secrecy.texts import REFERENCE, secrets_of_value
 from hashelld.model.text import TextRefused, decoded
 
 
 SECRETS_DIR: Final = "/etc/hashell/secrets"
 SECRET_BYTES_MAX: Final = 4_096
-STARS: Final = "******"
-HIDDEN_LENGTH_MIN: Final = 4
-"""Shorter secrets are not masked in an agent's output: they would match by accident everywhere."""
-_PREFIX: Final = "secret:"
 _NAME: Final = pattern(r"[A-Za-z0-9_][A-Za-z0-9_.-]{0,63}\Z")
 
 
@@ -45,12 +43,18 @@ class Told(msgspec.Struct, frozen=True, kw_only=True):
     stdin: str
     secrets: tuple[str, ...] = ()
 
-    def without_secrets(self, text: str) -> str:
-        """The agent's output with each secret replaced by stars."""
-        for secret in self.secrets:
-            if len(secret) >= HIDDEN_LENGTH_MIN:
-                text = text.replace(secret, STARS)
-        return text
+    def without_secrets(self, text: str, nodes: Iterable[str] = (), *, is_data: bool = False) -> str:
+        """The agent's output with stars for its secrets, also for those that the configuration has in clear text.
+
+        `is_data`: the cluster reads the text, as it does a device's list of nodes. Ordinary words stay in it.
+        """
+        if not text:
+            return text
+        given = {name.removeprefix("OCF_RESKEY_"): value for name, value in self.environment.items()}
+        lines = (line.partition("=")[::2] for line in self.stdin.split("\n"))
+        secrets = [secret for name, value in (*given.items(), *lines) for secret in secrets_of_value(name, value)]
+        known = Known((*self.secrets, *secrets), (*nodes, given.get("OCF_RESOURCE_INSTANCE", "")))
+        return known.without_rare(text) if is_data else known.masked_free(text)
 
 
 def told(environment: Mapping[str, str], stdin: str, parameters: Parameters, read: Callable[[str], str]) -> Told:
@@ -78,7 +82,7 @@ def told(environment: Mapping[str, str], stdin: str, parameters: Parameters, rea
 
 def referred(value: str) -> str | None:
     """The name of the secret to which a value refers; None if the value is not a reference."""
-    return value.removeprefix(_PREFIX) if value.startswith(_PREFIX) else None
+    return value.removeprefix(REFERENCE) if value.startswith(REFERENCE) else None
 
 
 def path_of(directory: str, name: str) -> str:

@@ -8,6 +8,7 @@ import msgspec
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit
 from hashelld.model.ids import Incarnation, NodeId, ResourceId, Version
+from hashelld.model.secrecy.texts import masked_command
 
 
 LOWEST: Final = "lowest"
@@ -58,6 +59,10 @@ class Electorate(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
         return msgspec.structs.replace(self, votes=votes, tie_breaker=tie_breaker)
 
 
+_READ_LENGTH: Final = 4 * COMMAND_LENGTH_MAX
+"""A command is masked before it is cut: the name of a secret may follow its value."""
+
+
 class Author(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """The author of a commit, according to the kernel's peer credentials and the shell."""
 
@@ -75,7 +80,7 @@ class Author(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
 
     def signature(self, command: str = "") -> "Author":
         """The part of the author that is stored."""
-        stored = command[:COMMAND_LENGTH_MAX] or self.command
+        stored = masked_command(command[:_READ_LENGTH])[:COMMAND_LENGTH_MAX] or self.command
         return Author(user=self.user, uid=self.uid, node=self.node, pid=self.pid, command=stored)
 
 

@@ -26,7 +26,9 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("client",),
         ("grammar", "views"),
         ("settings",),
-        ("files", "outcomes", "options", "start"),
+        ("files", "options", "start"),
+        ("outlet",),
+        ("outcomes",),
         ("errors", "survival", "packaging"),
     ),
     "hashelld": (

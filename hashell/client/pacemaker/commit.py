@@ -86,11 +86,12 @@ class Commits:
         """Send the patch. A text says why it was not applied this time."""
         try:
             patch = patch_of(now, after)
+            written = patch.text(now.version)
         except XmlImpossible as impossible:
             return wire.Refused("invalid", f"The change cannot be written as XML: {impossible}")
         if patch.is_empty:
             return wire.Committed(now.version)
-        sent = Sent(now.version, now.cib, after, request.edits, patch.text(now.version))
+        sent = Sent(now.version, now.cib, after, request.edits, written)
         self._sent[request.id] = sent
         while len(self._sent) > CACHED_MAX:
             self._sent.popitem(last=False)

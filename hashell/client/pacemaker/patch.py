@@ -32,7 +32,8 @@ class Patch:
         source = Element("source", {"admin_epoch": number, "epoch": str(epoch)})
         target = Element("target", {"admin_epoch": number, "epoch": str(epoch + 1)})
         version = Element("version", {}, children=[source, target])
-        return text_of(Element("diff", {"format": "2"}, children=[version, *self._first, *self._added]))
+        patch = Element("diff", {"format": "2"}, children=[version, *self._first, *self._added])
+        return text_of(patch, is_exact=True)
 
     @property
     def is_empty(self) -> bool:

@@ -18,6 +18,7 @@ from hashell.cluster.init.questions import Ask, ask_members, ask_name, first_add
 from hashell.cluster.init.steps import Plan, Steps
 from hashell.errors import HashellError, Refused, TimedOut
 from hashell.outcomes import Message, Outcome
+from hashell.outlet.streams import complain
 from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
 from hashell.settings import HASHELLD
@@ -94,8 +95,7 @@ def set_up(steps: Steps, plan: Plan, facts: Mapping[str, Facts], progress: Progr
 
 
 def _ask_on_terminal(question: str, default: str) -> str:
-    sys.stderr.write(f"{question}{f' [{default}]' if default else ''}: ")
-    sys.stderr.flush()
+    complain(f"{question}{f' [{default}]' if default else ''}: ")
     line = sys.stdin.readline()
     if not line:
         raise Refused("Nothing was done.")

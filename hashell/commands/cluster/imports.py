@@ -18,7 +18,6 @@ from hashell.grammar.kinds import Kind, flag, host_candidates, word
 from hashell.grammar.offers import Hint, Past
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
-from hashell.grammar.secrecy import masked
 from hashell.migration.account import without_effect
 from hashell.migration.imported import Imported
 from hashell.migration.sources import KINDS, STOP, Order, convert, kind_of, own_name
@@ -30,6 +29,7 @@ from hashelld.cib.lang.format import format_cib
 from hashelld.cib.lang.lower import read_cib
 from hashelld.model.address import is_address
 from hashelld.model.ids import is_id
+from hashelld.model.secrecy.values import masked
 from hashelld.model.wording import listed
 
 

@@ -9,9 +9,9 @@ from msgspec.structs import replace
 
 from hashell.configuration.changes import CONFIGURE, change_draft
 from hashell.configuration.checks import Origin, attempt, check_change, refuse, resolver, told
-from hashell.configuration.masking import refuse_stars
 from hashell.configuration.redefinition import redefined
-from hashell.grammar.secrecy import STARS, repeated, unmasked
+from hashell.draft import refuse_stars
+from hashell.grammar.secrecy import unmasked
 from hashell.outcomes import Outcome
 from hashell.session import Session
 from hashelld.cib.containing import following
@@ -27,6 +27,8 @@ from hashelld.cib.spelling import respelled
 from hashelld.cib.upgrade import accepted, is_refused
 from hashelld.model.options import meta_attribute, operation_attribute
 from hashelld.model.resource import value_of
+from hashelld.model.secrecy.names import STARS
+from hashelld.model.secrecy.texts import masked_value
 from hashelld.model.wording import stated
 
 
@@ -49,7 +51,7 @@ def add(session: Session, keyword: str, rest: str, mode: Mode = Mode.CREATE) -> 
     edits, left_out = _accepted(base, edits)
     origin = Origin(text, tuple(statements))
     refuse((*found, *more), origin)
-    refuse_stars(Cib(tuple(edit.object for edit in edits if isinstance(edit, Put))))
+    refuse_stars(session.draft.cib, (edit.object for edit in edits if isinstance(edit, Put)))
     done = _done(session, keyword, statements, edits, is_again=bool(again))
     more_edits = following(session.draft.cib, edits)
     said = change_draft(session, (*edits, *more_edits), done, origin=origin)
@@ -88,7 +90,7 @@ def _value(cib: Cib, said: Properties, name: str) -> str:
         found = properties(cib).values.given_or_default(name)
     elif found is None and (option := (meta_attribute if said.kind == RSC_DEFAULTS else operation_attribute)(name)):
         found = option.default
-    return "not set" if found is None else repeated(name, found) or '""'
+    return "not set" if found is None else masked_value(name, found) or '""'
 
 
 def _with_old_parts(before: Cib, edits: tuple[Edit, ...]) -> tuple[Edit, ...]:

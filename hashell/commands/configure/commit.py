@@ -17,7 +17,7 @@ from hashelld.model.wording import counted
 @command(CONFIGURE, "diff", examples=("configure diff",))
 def configure_diff(session: Session, *, show_secrets: ShowSecrets = False) -> Outcome:
     """Print what the draft changes, as a diff."""
-    text = _difference(session, is_asked_for=show_secrets)
+    text = _difference(session)
     return Listing(text=text, language="diff") if text else Message(text="The draft changes nothing.")
 
 
@@ -73,6 +73,6 @@ def configure_commit(session: Session) -> Outcome:
     )
 
 
-def _difference(session: Session, *, is_asked_for: bool = False) -> str:
+def _difference(session: Session) -> str:
     draft = session.draft
-    return unified(*shown_pair(session, draft.original, draft.cib, is_asked_for=is_asked_for), "applied", "draft")
+    return unified(*shown_pair(session, draft.original, draft.cib), "applied", "draft")

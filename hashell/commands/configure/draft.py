@@ -8,10 +8,10 @@ from hashell.configuration.changes import CONFIGURE
 from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import flag
 from hashell.grammar.registry import command
-from hashell.grammar.secrecy import without_secrets
 from hashell.outcomes import Message, Outcome
 from hashell.session import Session
 from hashell.views.times import TO_THE_MINUTE, local_time
+from hashelld.model.secrecy.texts import masked_command
 
 
 @command(CONFIGURE, "undo", examples=("undo",), changes=True)
@@ -80,6 +80,6 @@ def configure_resume(session: Session) -> Outcome:
 
 def _taken(session: Session, what: str, line: str) -> Message:
     """The command that was undone or done again, and whether the draft still changes something."""
-    told = without_secrets(line)
+    told = masked_command(line)
     left = "differs from the cluster's configuration" if session.is_dirty else "changes nothing"
     return Message(text=f"{what}: {told}\nThe draft {left}.", data={"command": told})

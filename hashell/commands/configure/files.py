@@ -20,6 +20,8 @@ from hashell.session import Session
 from hashelld.cib.diff import difference, unified
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.lang.format import format_cib
+from hashelld.model.controls import SIGNS
+from hashelld.model.secrecy.values import rewritten
 from hashelld.model.wording import counted
 
 
@@ -113,6 +115,9 @@ def configure_load(session: Session, mode: LoadMode, path: Path) -> Outcome:
     return msgspec.structs.replace(said, warnings=(*loaded.warnings, *said.warnings))
 
 
+_NOT_IN_XML = "XML has spaces in place of control characters; a file in the configure language keeps them"
+
+
 @command(
     CONFIGURE,
     "save",
@@ -125,16 +130,21 @@ def configure_save(session: Session, path: Path, *selection: Selector) -> Outcom
     It is saved as CIB XML if the file name ends in .xml or `xml` is given. Passwords are saved in clear text
     (obscure:PATTERN masks values with such a name); a new file is readable only by its owner.
     """
+    from hashelld.cib.xml.tree import writable
+
     words, patterns = patterns_in(selection)
     chosen = selected(session, words)
     whole = obscured(session.cib(), patterns)
     cib = part(whole, chosen)
     is_xml = path.endswith(".xml") or "xml" in selection
     text = as_xml(cib) if is_xml else format_cib(whole, chosen)
+    lost = (_NOT_IN_XML,) if is_xml and rewritten(cib, lambda _name, one: writable(one), SIGNS) is not cib else ()
     if path == "-":
-        return Listing(text=text, language="xml" if is_xml else "crm")
+        told = "".join(f"warning: {one}" for one in lost)
+        return Listing(text=text, language="xml" if is_xml else "crm", told=told)
     replace_file(path, text, new_mode=PRIVATE)
     return Message(
         text=f"Wrote {counted(len(cib.objects), 'object')} into {path}.",
         data={"path": path, "objects": len(cib.objects)},
+        warnings=lost,
     )

@@ -12,7 +12,6 @@ from hashell.grammar import offers
 from hashell.grammar.kinds import Cascade, GroupRef, Kind, ObjectRef, choice, flag, resource_candidates, word
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
-from hashell.grammar.secrecy import repeated
 from hashell.grammar.value_kinds import ValueAtPath, value_paths
 from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session import Session
@@ -21,6 +20,7 @@ from hashelld.cib.document import Cib, Properties, key_of
 from hashelld.cib.edit import Delete, Put
 from hashelld.model.node import Node
 from hashelld.model.resource import Primitive
+from hashelld.model.secrecy.texts import masked_value
 from hashelld.model.wording import counted, stated
 
 
@@ -58,7 +58,7 @@ Membership = Annotated[str, choice("add:put primitives into the group", "remove:
 def configure_set(session: Session, path: ValuePath, value: ValueAtPath) -> Outcome:
     """Change one value by its path: RESOURCE.NAME, RESOURCE.params.NAME, RESOURCE.OPERATION.[INTERVAL.]OPTION."""
     edits = attempt(lambda: change.set_path(session.draft.cib, path, value))
-    return change_draft(session, edits, f"{path} is {repeated(path.rpartition('.')[2], value)}.")
+    return change_draft(session, edits, f"{path} is {masked_value(path.rpartition('.')[2], value)}.")
 
 
 @command(CONFIGURE, "unset", examples=("configure unset web.port", "configure unset web.monitor.timeout"), remote=True)

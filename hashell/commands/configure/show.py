@@ -51,7 +51,7 @@ def configure_show(
     """
     words, patterns = patterns_in(selection)
     chosen = selected(session, words)
-    cib = obscured(shown(session, session.cib(), is_asked_for=show_secrets), patterns)
+    cib = obscured(shown(session, session.cib()), patterns)
     if "xml" in selection:
         from hashell.configuration.files import as_xml
 

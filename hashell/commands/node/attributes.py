@@ -7,12 +7,10 @@ from collections.abc import Mapping
 from msgspec.structs import replace
 
 from hashell.configuration.changes import set_at_once
-from hashell.configuration.masking import shown_values
 from hashell.configuration.objects import with_attribute
 from hashell.errors import Incomplete, Refused
 from hashell.grammar.kinds import NodeRef, SetVerb
 from hashell.grammar.registry import command
-from hashell.grammar.secrecy import repeated
 from hashell.grammar.value_kinds import (
     AttributeName,
     AttributeValue,
@@ -26,6 +24,7 @@ from hashell.session import Session
 from hashelld.cib.edit import Edit, Put
 from hashelld.model.node import Node
 from hashelld.model.resource import pairs_of, value_of, with_value
+from hashelld.model.secrecy.texts import masked_value
 from hashelld.wire.client import Done, SetAttribute
 
 
@@ -46,7 +45,7 @@ def node_attribute(
     found = session.cib().node(node)
     sets = found.attributes if found else ()
     if action == "show":
-        given = shown_values(session, {p.name: p.value or "" for p in pairs_of(sets)})
+        given = {p.name: p.value or "" for p in pairs_of(sets)}
         return _pairs(node, "attribute", given, name)
     option = option_name("attribute", action, name, value)
     if action == "delete" and value_of(sets, option) is None:
@@ -98,7 +97,7 @@ def node_status_attr(
     """Set, delete or show a transient attribute of a node. It lasts until the node reboots or leaves the cluster."""
     transient = next((view.status.attributes for view in session.status().nodes if view.node == node), {})
     if action == "show":
-        return _pairs(node, "transient attribute", shown_values(session, transient), name)
+        return _pairs(node, "transient attribute", transient, name)
     option = option_name("status-attr", action, name, value)
     if action == "delete" and option not in transient:
         raise Refused(f"{node} has no transient attribute '{option}'.")
@@ -114,7 +113,7 @@ def _pairs(node: str, what: str, given: Mapping[str, str], name: str | None) -> 
 
 
 def _told(node: str, name: str, value: str | None) -> str:
-    return f"Deleted {name} of {node}." if value is None else f"{name} of {node} is {repeated(name, value)}."
+    return f"Deleted {name} of {node}." if value is None else f"{name} of {node} is {masked_value(name, value)}."
 
 
 def option_name(what: str, verb: str, name: str | None, value: str | None) -> str:

@@ -9,12 +9,10 @@ from msgspec.structs import replace
 
 from hashell.commands.configure.agents import PrimitiveRef
 from hashell.configuration.changes import set_at_once
-from hashell.configuration.masking import shown_values
 from hashell.configuration.objects import resource_of
 from hashell.errors import Incomplete, Refused
 from hashell.grammar.kinds import ResourceRef, SetVerb
 from hashell.grammar.registry import command
-from hashell.grammar.secrecy import repeated
 from hashell.grammar.value_kinds import MetaName, MetaValue, NeedName, NeedValue, ParameterName, ParameterValue
 from hashell.outcomes import Outcome, Table
 from hashell.session import Session
@@ -27,6 +25,7 @@ from hashelld.model.resource import (
     value_of,
     with_value,
 )
+from hashelld.model.secrecy.texts import masked_value
 
 
 class _Kind(msgspec.Struct, frozen=True):
@@ -112,7 +111,7 @@ def _tuned(
     """`set NAME VALUE`, `delete NAME` or `show [NAME]` of one kind of a resource's sets."""
     if verb == "show":
         sets = kind.sets_of(resource_of(session.cib(), resource))
-        given = shown_values(session, {p.name: p.value or "" for p in pairs_of(sets)})
+        given = {p.name: p.value or "" for p in pairs_of(sets)}
         return _pairs(resource, tuple(given.items()), name)
     if name is None or (verb == "set") != (value is not None):
         needed = "a name and a value to set" if verb == "set" else "a name to delete, and no value"
@@ -135,4 +134,4 @@ def _pairs(resource: str, pairs: tuple[tuple[str, str], ...], name: str | None) 
 def _told(resource: str, option: str, value: str | None) -> str:
     if value is None:
         return f"Deleted {option} of {resource}."
-    return f"{option} of {resource} is {repeated(option, value)}."
+    return f"{option} of {resource} is {masked_value(option, value)}."

@@ -15,6 +15,7 @@ from hashell.compat.crmsh.declared import Call, Reply
 from hashell.compat.pacemaker.cluster import Cluster, LiveCluster
 from hashell.compat.pacemaker.run import answered
 from hashell.compat.run import ERROR, Answer
+from hashell.configuration.masking import shown
 from hashell.configuration.objects import resource_of
 from hashell.errors import NoSuch, Refused, Usage
 from hashell.grammar.mistake import did_you_mean
@@ -28,6 +29,7 @@ from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.node import Node
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Primitive, value_of
+from hashelld.model.secrecy.texts import masked_value
 
 
 LIMIT_S: Final = 30.0
@@ -145,7 +147,7 @@ def resource_value(field: str) -> Callable[[Session, Call], Answer | None]:
         if len(call.names) != 3 or call.names[1] not in ("show", "get"):
             return None
         name, _, wanted = call.names
-        value = value_of(getattr(resource_of(session.cib(), name), field, ()), wanted)
+        value = value_of(getattr(resource_of(shown(session, session.cib()), name), field, ()), wanted)
         return Answer(err=f"Attribute '{wanted}' not found for '{name}'\n") if value is None else Answer(f"{value}\n")
 
     return show
@@ -161,6 +163,7 @@ def node_value(field: str, scope: str) -> Callable[[Session, Call], Answer | Non
         value = _of_node(session, name, field, wanted)
         if value is None:
             return Answer(err="crm_attribute: Error performing operation: No such device or address\n", code=ERROR)
+        value = value if session.options.shows_secrets else masked_value(wanted, value)
         return Answer(f"scope={scope}  name={wanted} value={value}\n")
 
     return show
@@ -190,7 +193,7 @@ def fail_count(session: Session, call: Call) -> Answer | None:
 
 def nodes(session: Session, call: Call) -> Answer:
     """`node1(1): member`, with the attributes below."""
-    cib, views = session.cib(), {view.node: view for view in session.view().nodes}
+    cib, views = shown(session, session.cib()), {view.node: view for view in session.view().nodes}
     numbers = node_numbers(cib, *views)
     lines = []
     for name in sorted(numbers):
@@ -225,7 +228,7 @@ def cluster_properties(session: Session, call: Call) -> Answer | None:
         return None
     from hashelld.cib.properties import properties
 
-    given = properties(session.as_tools_show(session.cib())).values
+    given = properties(shown(session, session.as_tools_show(session.cib()))).values
     values = [given.given_or_default(name) for name in call.names]
     if call.keywords:
         values = [str(bool(parse_boolean(value or ""))).lower() for value in values]
@@ -237,12 +240,13 @@ def cluster_properties(session: Session, call: Call) -> Answer | None:
 def configuration(session: Session, call: Call) -> Answer:
     """The selected statements, or their XML. All of them come in crmsh's order, and with masked passwords."""
     from hashell.configuration.selection import part, patterns_in
-    from hashell.grammar.secrecy import masked, obscured
+    from hashell.grammar.secrecy import obscured
+    from hashelld.model.secrecy.values import masked
 
     cib = session.as_tools_show(session.cib())
     words, patterns = patterns_in(tuple(call.names))
     chosen = _selected(session, cib, words)
-    cib = obscured(cib, patterns) if call.names else masked(cib)
+    cib = obscured(shown(session, cib), patterns) if call.names else masked(cib)
     if "xml" in call.names:
         from hashell.configuration.files import as_xml
 

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Final
 
-from hashell.compat.crmsh.declared import Row, Words, divided, taken
+from hashell.compat.crmsh.declared import Call, Reply, Row, Words, divided, taken
 from hashell.compat.crmsh.table import INSTEAD, ROWS
 from hashell.compat.run import Answer
 from hashell.errors import HashellError, Refused
@@ -14,7 +14,9 @@ from hashell.grammar.bind import resolve
 from hashell.grammar.registry import EVERYWHERE, LEVELS
 from hashell.grammar.words import join, split
 from hashell.outcomes import Message
-from hashell.run import Ran, run_line
+from hashell.outlet.streams import complain, say
+from hashell.outlet.typed import without_secrets
+from hashell.run import Ran, mask_error, run_line
 from hashell.session import Session
 from hashell.views.render import show
 
@@ -39,12 +41,11 @@ def run(session: Session, line: str, place: str = "", rows: Mapping[str, Row] = 
     try:
         answer = _answered(session, line, rows)
     except HashellError as error:
-        sys.stdout.flush()
-        sys.stderr.write(f"ERROR: {place}{str(error).replace('add --yes', 'use crm -F')}\n")
+        mask_error(session, error)
+        complain(f"ERROR: {place}{str(error).replace('add --yes', 'use crm -F')}\n")
         return False
-    sys.stdout.write(answer.out)
-    sys.stdout.flush()
-    sys.stderr.write(answer.err)
+    say(answer.out, is_clear=True)  # `_answer_of` has masked it.
+    complain(answer.err)
     return not answer.code
 
 
@@ -101,16 +102,29 @@ def _command_of(session: Session, line: str, words: Words) -> tuple[str, Words]:
 def _carried_out(session: Session, row: Row, path: str, words: Words) -> Answer:
     own = [[*path.split(), *words]]
     call, options = divided(row, path, words)
-    reply = None if row.function is None or (row.answers and options) else row.function(session, call)
+    reply = None if row.function is None or (row.answers and options) else _answer_of(session, row.function, path, call)
     if isinstance(reply, Answer):
         return reply
     answer = Answer()
     for command in own if reply is None else [[*one, *options] for one in reply]:
-        sys.stderr.write(answer.err)
+        complain(answer.err)
         answer = _shown(run_line(session, join(["hashell", *command] if session.level else command)))
         if answer.code:
             break
     return answer
+
+
+def _answer_of(session: Session, function: Callable[[Session, Call], Reply], path: str, call: Call) -> Reply:
+    """Call the function of a row. It prints secrets where hashell's command of the same name does."""
+    is_piped = session.options.shows_secrets
+    session.options.choose_secrecy(path)
+    try:
+        reply = function(session, call)
+        if isinstance(reply, Answer) and not session.options.shows_secrets:
+            return without_secrets(reply, session.known_secrets())
+        return reply
+    finally:
+        session.options.shows_secrets = is_piped
 
 
 def _shown(ran: Ran) -> Answer:

@@ -18,6 +18,7 @@ from hashell.files import name_of, read_file
 from hashell.grammar.pasted import script
 from hashell.grammar.words import join
 from hashell.options import Options
+from hashell.outlet.streams import complain, say
 from hashell.session import Session
 from hashelld.model.text import COMMANDS
 
@@ -32,19 +33,19 @@ def main(words: list[str]) -> int:
         arguments = read_arguments(words, os.environ)
         return _run(arguments)
     except Usage as error:
-        sys.stderr.write(f"{USAGE}crm: error: {error}\n")
+        complain(f"{USAGE}crm: error: {error}\n")
         return WRONG_USAGE
     except HashellError as error:
-        sys.stderr.write(f"ERROR: {error}\n")
+        complain(f"ERROR: {error}\n")
         return 1
 
 
 def _run(arguments: Arguments) -> int:
     if "version" in arguments.flags:
-        sys.stdout.write(f"{VERSION}\n")
+        say(f"{VERSION}\n")
         return 0
     if "help" in arguments.flags:
-        sys.stdout.write(USAGE)
+        say(USAGE)
         return 0
     is_level = len(arguments.words) == 1 and bool(level_of(arguments.words[0]))
     file = arguments.values.get("file")
@@ -68,22 +69,21 @@ def _run(arguments: Arguments) -> int:
 def _tell_commit(session: Session, arguments: Arguments) -> None:
     """With -d, say that a line has committed something: programs tell by this whether anything has changed."""
     if session.committed is not None and "debug" in arguments.flags:
-        sys.stdout.write(f"DEBUG: CIB commit successful at version {session.committed}\n")
+        say(f"DEBUG: CIB commit successful at version {session.committed}\n")
     session.committed = None
 
 
 def _session(arguments: Arguments) -> Session:
     forced = "force" in arguments.flags
     is_asked = sys.stdin.isatty() and "no" not in arguments.flags
-    options = Options(force=forced, yes=forced, wait="wait" in arguments.flags, shows_secrets=True)
+    options = Options(force=forced, yes=forced, wait="wait" in arguments.flags, shows_secrets=not sys.stdout.isatty())
     session = session_here(options, _ask if is_asked else None)
     shadow = arguments.values.get("shadow") or shadow_named(os.environ)
     return with_shadows(session, "" if shadow == LIVE else shadow)
 
 
 def _ask(question: str) -> bool:
-    sys.stderr.write(f"{question} (y/n)? ")
-    sys.stderr.flush()
+    complain(f"{question} (y/n)? ")
     return sys.stdin.readline().strip().lower().startswith("y")
 
 

@@ -5,12 +5,15 @@ from __future__ import annotations
 from collections.abc import Callable
 from pathlib import Path
 
+from msgspec.structs import replace
+
 from hashell.client.offline import OfflineClient
 from hashell.compat.pacemaker.cluster import LiveCluster
 from hashell.compat.pacemaker.documents import parsed
 from hashell.compat.run import ERROR, INVALID, NOT_CONNECTED, ToolFailed
 from hashell.files import NotWritten, write_file
 from hashell.options import Options
+from hashell.outlet.free_text import heard_nodes
 from hashell.session import Session
 from hashelld.answers.times import LastChange
 from hashelld.cib.edit import Edit
@@ -37,9 +40,10 @@ class CibFile:
     def view(self) -> ClusterView:
         """The recorded configuration and state."""
         try:
-            return read_view(self._read(), None)
+            view = read_view(self._read(), None)
         except XmlRefused as refusal:
             raise ToolFailed(INVALID, f"{self._path}: {refusal}") from None
+        return replace(view, nodes=heard_nodes(view.nodes, view.cib))
 
     def status(self) -> None:
         """A file has no daemon."""

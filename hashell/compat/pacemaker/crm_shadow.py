@@ -12,6 +12,7 @@ from hashell.compat.pacemaker.documents import document_here
 from hashell.compat.run import ERROR, NOT_FOUND, USAGE, Answer, ToolFailed
 from hashell.files import read_file
 from hashell.outcomes import Listing, Message
+from hashell.outlet.streams import say
 from hashell.run import run_line
 from hashell.session import Session
 from hashelld.agents.shims.declared import COMMON, VERBOSE
@@ -82,7 +83,7 @@ def _enter(name: str, *, is_batch: bool) -> Answer:
     shell = os.environ.get("SHELL")
     if is_batch or not shell:
         return Answer(f"To work on the shadow, run:\n  {SHADOW}={name} ; export {SHADOW}\n")
-    os.write(1, f"This shell works on the shadow {name}. Leave it with Ctrl-D.\n".encode())
+    say(f"This shell works on the shadow {name}. Leave it with Ctrl-D.\n")
     words = [shell, "--norc", "--noprofile"] if shell.endswith("bash") else [shell]  # These would replace the prompt.
     try:
         os.execve(shell, words, {**os.environ, SHADOW: name, "PS1": f"shadow[{name}] # "})  # noqa: S606 - the user's

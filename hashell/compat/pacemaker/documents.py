@@ -9,13 +9,16 @@ from hashell.draft import edited
 from hashell.session import Session
 from hashelld.answers.own_properties import without_own
 from hashelld.cib.diff import difference
-from hashelld.cib.document import Cib
+from hashelld.cib.document import Cib, key_of
+from hashelld.cib.edit import Edit, Put
 from hashelld.cib.schema import VALIDATE_WITH
 from hashelld.cib.view import ClusterView
 from hashelld.cib.xml.document import read_whole
-from hashelld.cib.xml.tree import Element, XmlImpossible, XmlRefused, read_tree
+from hashelld.cib.xml.tree import Element, XmlImpossible, XmlRefused, read_tree, writable
 from hashelld.cib.xml.write import write_xml
 from hashelld.cib.xml.write_status import written_view
+from hashelld.model.controls import SIGNS
+from hashelld.model.secrecy.values import rewritten
 
 
 def document_of(view: ClusterView, serial: int) -> Element:
@@ -53,7 +56,16 @@ def as_stored(session: Session, wanted: Cib) -> Cib:
         without_own(stored, Cib(tuple(found for found in cib.objects if found not in unconfigured)), cluster)
         for cib in (before, wanted)
     )
-    return edited(stored, difference(old, new))
+    edits = tuple(edit for edit in difference(old, new) if not _is_as_printed(old, edit))
+    return edited(stored, edits)
+
+
+def _is_as_printed(old: Cib, edit: Edit) -> bool:
+    """XML has spaces for control characters. An object that comes back so has not been changed."""
+    if not isinstance(edit, Put):
+        return False
+    known = old.find(key_of(edit.object))
+    return known != edit.object == rewritten(known, lambda _name, text: writable(text), SIGNS)
 
 
 def parsed(tree: Element) -> Cib:

@@ -8,11 +8,22 @@ import sys
 from hashell.client.one_shot import OneShotClient
 from hashell.client.variables import FILE, refuse_others, shadow_named
 from hashell.compat.pacemaker.cluster import Cluster, LiveCluster
-from hashell.compat.run import NOT_FOUND, USAGE, Answer, BadOptions, ToolFailed, complaint, print_answer, run_tool
+from hashell.compat.run import (
+    NOT_FOUND,
+    USAGE,
+    Answer,
+    BadOptions,
+    ToolFailed,
+    command_of,
+    complaint,
+    print_answer,
+    run_tool,
+)
 from hashell.errors import NoSuch, Refused
 from hashell.options import Options
 from hashell.session import Session
 from hashelld.agents import shims
+from hashelld.agents.shims.declared_resource import RESOURCE
 from hashelld.agents.shims.parse import understand
 from hashelld.agents.shims.requests import Set
 from hashelld.wire.client import AgentAsk, AgentTold
@@ -92,4 +103,5 @@ def main() -> int:
         cluster = _shadow(socket, shadow) if shadow else _cluster_of(socket, os.environ.get(FILE, ""))
     except Refused as refusal:
         return print_answer(complaint(name, refusal, NOT_FOUND if isinstance(refusal, NoSuch) else USAGE))
-    return print_answer(answered(cluster, name, tuple(words)))
+    command = command_of(name, tuple(words), RESOURCE) if name == "crm_resource" else name
+    return print_answer(answered(cluster, name, tuple(words)), command)

@@ -10,13 +10,14 @@ from msgspec.structs import replace
 
 from hashell.configuration.objects import CLI_BAN, CLI_PREFER
 from hashell.grammar.scope import AgentSource
-from hashell.grammar.secrecy import masked_object, repeated
 from hashell.grammar.words import join
 from hashelld.cib.document import DEFAULT_SETS, PROPERTY, Cib, Object, Properties, key_of
 from hashelld.cib.lang.format import format_object
 from hashelld.model.constraint import Location
 from hashelld.model.node import Node
 from hashelld.model.resource import AttributeSet, Bundle, Clone, Group, Operation, Primitive, Resource, pairs_of
+from hashelld.model.secrecy.texts import masked_value
+from hashelld.model.secrecy.values import masked
 
 
 _SHOWN_MAX: Final = 6
@@ -77,7 +78,7 @@ def _created(item: Object, agents: AgentSource) -> Iterator[str]:
         yield join(["configure", item.kind, *(f"{pair.name}={pair.value}" for pair in item.set.pairs)])
         return
     brief = _without_advice(item, agents) if isinstance(item, Primitive) else item
-    text = format_object(masked_object(brief))
+    text = format_object(masked(brief))
     yield "configure " + " ".join(line.strip().rstrip("\\").rstrip() for line in text.splitlines())
     if isinstance(item, Primitive) and isinstance(brief, Primitive) and len(brief.operations) < len(item.operations):
         yield join(["configure", "default-timeouts", item.id])
@@ -158,7 +159,7 @@ def _differences(
         elif value is None:
             yield f"{command} {join([name, 'delete', key])}"
         else:
-            yield f"{command} {join([name, 'set', key, repeated(key, value)])}"
+            yield f"{command} {join([name, 'set', key, masked_value(key, value)])}"
 
 
 def _options(old: Properties, new: Properties) -> Iterator[str]:

@@ -24,7 +24,7 @@ HARMLESS: Final = {
     "--no-default-ops": "A device gets only its monitor without it, too.",
     "--nodesc": "It only shortens the output.",
     "--request-timeout": "It limits requests to pcsd, and there is no pcsd.",
-    "--show-secrets": "Values are shown as they stand in the configuration.",
+    "--show-secrets": "A pipe gets the secrets anyway, and with this option a terminal does, too.",
     "--skip-offline": "It is about files that pcsd copies, and there is no pcsd.",
     "--to": "A report has the whole history, and the newest part of the log.",
     "--wait": "The command waits by itself, or changes nothing.",

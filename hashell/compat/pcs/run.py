@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from hashell.compat.pacemaker.cluster import LiveCluster
 from hashell.compat.pcs.as_values import as_values
-from hashell.compat.pcs.job import Asking, Changed, Function, Job, Own, Shown
+from hashell.compat.pcs.job import Asking, Changed, Function, Job, Own, Reply, Shown
 from hashell.compat.pcs.line import WAIT, Line, parse
 from hashell.compat.pcs.new_file import existing
 from hashell.compat.pcs.options import HARMLESS, admitted
@@ -34,11 +34,14 @@ from hashelld.cib.edit import EditRefused
 from hashelld.model.duration import parse_duration
 from hashelld.model.ids import NO_VERSION
 from hashelld.model.resource import Agent
+from hashelld.model.secrecy.values import masked
 from hashelld.wire.client import CibIs, StatusIs
 
 
 OWN: Final = "hashell's own command: "
 _HELP: Final = "help"
+_CONFIGS: Final = "reading.configs:"
+"""The functions that print a part of the configuration."""
 _WITHOUT_DAEMON: Final = ("daemons:",)
 """The functions that also work while no daemon answers."""
 
@@ -58,6 +61,8 @@ def run(session: Session, words: tuple[str, ...]) -> Outcome:
     if not row.function:
         typed = " ".join(line.words[: len(line.words) - len(rest)])
         raise PcsRefused(f"hashell has no counterpart for 'pcs {typed}'. Instead: {row.own}")
+    session.options.asks_for_secrets |= "--show-secrets" in line.options
+    session.options.choose_secrecy("pcs config" if row.function.startswith(_CONFIGS) else f"pcs {row.path}")
     with _advised(row):
         return _carried_out(session, row, Line(rest, admitted(row, rest, line.options)))
 
@@ -113,8 +118,7 @@ def _done(session: Session, row: Row, line: Line) -> Outcome:
     outcome: Outcome = Message(text="")
     while function is not None:
         job = _job(session, row, line)
-        values = as_values(row.function, job) if session.options.json else None
-        reply, function = values or function(job), None
+        reply, function = _reply(session, row, function, job), None
         match reply:
             case Shown():
                 outcome = _listing(reply)
@@ -126,6 +130,18 @@ def _done(session: Session, row: Row, line: Line) -> Outcome:
                 outcome = _committed(session, job, reply)
                 _await(session, job, reply)
     return outcome
+
+
+def _reply(session: Session, row: Row, function: Function, job: Job) -> Reply:
+    """Some commands print or change, depending on their words. Only printing may see stars in place of secrets."""
+
+    def reply_to(job: Job) -> Reply:
+        return (as_values(row.function, job) if session.options.json else None) or function(job)
+
+    reply = reply_to(job)
+    if isinstance(reply, Shown) and row.function.startswith(_CONFIGS) and not session.options.shows_secrets:
+        return reply_to(replace(job, cib=masked(job.cib)))
+    return reply
 
 
 def _job(session: Session, row: Row, line: Line) -> Job:

@@ -38,8 +38,9 @@ PACEMAKER_STACK: Final = Stack(
     ),
     start=(
         # The configuration has to be there at the first moment: an old one would not say that nobody may act yet.
-        f"systemctl is-active --quiet pacemaker || {{ rm -f {_CIB}/cib.xml.sig && cat >{_CIB}/cib.xml"
-        f" && chown hacluster:haclient {_CIB}/cib.xml && chmod 600 {_CIB}/cib.xml"
+        f"systemctl is-active --quiet pacemaker || {{ rm -f {_CIB}/cib.xml.sig {_CIB}/cib.xml"
+        f" && (umask 077 && cat >{_CIB}/cib.xml)"
+        f" && chown hacluster:haclient {_CIB}/cib.xml"
         " && systemctl enable --now corosync pacemaker"
         " && if grep -q '^[[:space:]]*device' /etc/corosync/corosync.conf; then"
         " systemctl enable --now corosync-qdevice; fi; }"

@@ -13,11 +13,12 @@ from hashell.terminal.mon.panes import Kind, Pane, lines_of
 from hashell.terminal.mon.state import Monitor
 from hashell.views.events import line_of
 from hashell.views.findings import render_findings
-from hashell.views.layout import clean, one_line, pad, paragraph
+from hashell.views.layout import one_line, pad, paragraph
 from hashell.views.status import head_lines
 from hashell.views.steps import fitting
 from hashell.views.theme import Style, Theme
 from hashell.views.times import TIME_OF_DAY, local_time
+from hashelld.model.controls import clean
 from hashelld.model.wording import counted
 
 

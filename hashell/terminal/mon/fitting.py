@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from hashell.views.layout import clean, width_of
+from hashell.views.layout import width_of
 from hashell.views.theme import Style, Theme
+from hashelld.model.controls import clean
 
 
 def shown_width(line: str) -> int:

@@ -10,9 +10,10 @@ from hashell.terminal.mon.fitting import cut, shown_width
 from hashell.terminal.mon.keys import Proposal, changes_for
 from hashell.terminal.mon.panes import Kind, Pane
 from hashell.terminal.mon.state import Monitor
-from hashell.views.layout import clean, one_line, paragraph, width_of
+from hashell.views.layout import one_line, paragraph, width_of
 from hashell.views.messages import fitted
 from hashell.views.theme import Style, Theme
+from hashelld.model.controls import clean
 from hashelld.model.wording import counted
 
 

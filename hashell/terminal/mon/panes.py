@@ -15,11 +15,12 @@ from hashell.terminal.mon.jobs import Result
 from hashell.terminal.mon.keys import help_lines
 from hashell.terminal.mon.rows import Item, Sort, rows_of
 from hashell.views.findings import render_findings
-from hashell.views.layout import clean, one_line, paragraph, width_of
+from hashell.views.layout import one_line, paragraph, width_of
 from hashell.views.messages import fitted
 from hashell.views.render import render
 from hashell.views.theme import Style, Theme
 from hashell.views.times import WITHOUT_YEAR, local_time
+from hashelld.model.controls import clean
 from hashelld.model.ids import without_number
 from hashelld.model.incident import FAILURE
 

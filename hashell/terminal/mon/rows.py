@@ -11,11 +11,12 @@ import msgspec
 
 from hashell.outcomes import UNKNOWN, Instance, NodeLine, StatusReport
 from hashell.views.findings import style_of
-from hashell.views.layout import Cell, clean, columns, table_width
+from hashell.views.layout import Cell, columns, table_width
 from hashell.views.render import WIDTH_PIPE
 from hashell.views.status import AGENT_AT, instance_cells, node_cells
 from hashell.views.theme import Style, Theme
 from hashell.views.unknown import role_of
+from hashelld.model.controls import clean
 
 
 class Sort(Enum):

@@ -10,7 +10,6 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashell.grammar.secrecy import without_secrets
 from hashell.outcomes import NOTE, StatusReport
 from hashell.terminal.mon import jobs
 from hashell.terminal.mon.keys import CHANGES, Proposal, proposal_for
@@ -18,6 +17,7 @@ from hashell.terminal.mon.panes import Kind, Pane, description_of, why_of
 from hashell.terminal.mon.rows import Item, Row, Sort, filtered, matches, nearest, rows_of
 from hashell.views.events import Event
 from hashell.views.theme import Theme
+from hashelld.model.secrecy.texts import masked_command
 
 
 EVENTS_MAX: Final = 200
@@ -166,7 +166,7 @@ class Monitor:
         if line in _LEAVING:
             self.is_finished = True
         elif line:
-            self.pane = Pane(kind=Kind.OUTPUT, title=without_secrets(line), lines=(line,))
+            self.pane = Pane(kind=Kind.OUTPUT, title=masked_command(line), lines=(line,))
             self._begin(self.pane)
 
     # Keys.

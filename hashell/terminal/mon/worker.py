@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import io
 import queue
-import sys
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -20,6 +19,8 @@ from hashell.client.follow import Follower
 from hashell.client.port import Client
 from hashell.errors import HashellError, message_of
 from hashell.outcomes import StatusReport
+from hashell.outlet.streams import complain, safe
+from hashell.outlet.typed import without_controls
 from hashell.run import run_line
 from hashell.session import Session
 from hashell.terminal.follow import News
@@ -72,11 +73,11 @@ class Worker(Follower):
         if not any(thread.is_alive() for thread in self._changing):
             return
         try:
-            sys.stderr.write("Waiting for the last command to finish. To leave without waiting: Ctrl-C\n")
+            complain("Waiting for the last command to finish. To leave without waiting: Ctrl-C\n")
             for thread in self._changing:
                 thread.join()
         except KeyboardInterrupt:
-            sys.stderr.write("The cluster still carries out the last command.\n")
+            complain("The cluster still carries out the last command.\n")
 
     def submit(self, job: Job) -> None:
         """Begin a job."""
@@ -108,7 +109,7 @@ class Worker(Follower):
 
     def on_lost(self, error: Exception) -> None:
         """Tell that the screen is not current."""
-        self._tell(Lost(message_of(error)))
+        self._tell(Lost(safe(message_of(error))))
 
     def _look_if_due(self, before: StatusReport) -> None:
         """Ask without an event. A report of hundreds of resources is costly, so it is only made if it may differ."""
@@ -131,8 +132,8 @@ class Worker(Follower):
         """Tell the present configuration with this status."""
         outcome = run_line(self._session, "status", status).outcome
         assert isinstance(outcome, StatusReport), "status has one kind of outcome"
-        self._report = outcome
-        self._tell(Looked(outcome))
+        self._report = replace(outcome, status=status)  # The next report is made from it, so it must not be masked.
+        self._tell(Looked(without_controls(outcome)))
         self._looked_s = time.monotonic()
 
     def _read_news(self) -> None:
@@ -142,7 +143,7 @@ class Worker(Follower):
         else:
             events = self._news.fresh(self._session)
         if events:
-            self._tell(Happened(tuple(events)))
+            self._tell(Happened(without_controls(tuple(events))))
 
     def _serve(self, job: Job) -> None:
         try:
@@ -161,7 +162,7 @@ class Worker(Follower):
         if self._ended.is_set():
             return False
         self._tell(Waits(ticket, "waiting for your answer"))
-        self._tell(Asks(ticket, question, answers.put))
+        self._tell(Asks(ticket, safe(question), answers.put))
         is_agreed = answers.get()
         self._tell(Waits(ticket, ""))
         return is_agreed
@@ -225,4 +226,4 @@ class _Telling(Progress):
             self.update("")
 
     def update(self, text: str) -> None:
-        self._tell(Waits(self._ticket, text))
+        self._tell(Waits(self._ticket, safe(text)))

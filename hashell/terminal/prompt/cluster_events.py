@@ -14,6 +14,8 @@ from hashell.client.port import Client
 from hashell.errors import Unreachable, message_of
 from hashell.grammar.scope import AgentSource
 from hashell.outcomes import StatusReport
+from hashell.outlet.free_text import heard
+from hashell.outlet.typed import without_controls
 from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.model.ids import Version
@@ -101,7 +103,8 @@ class Watch(Follower):
                 from hashell.planning.failovers import read_past
                 from hashell.status.overview import report_of
 
-                self.report = report_of(status, cib.cib, past=read_past(client, status), has_cluster=not self._is_file)
+                told, past = heard(status, lambda: cib.cib), read_past(client, status)
+                self.report = without_controls(report_of(told, cib.cib, past=past, has_cluster=not self._is_file))
             self._changed()
 
 

@@ -13,8 +13,9 @@ from hashell.grammar.scope import Scope
 from hashell.grammar.statements import STATEMENTS
 from hashell.grammar.words import Word, split
 from hashell.outcomes import Candidate
-from hashell.views.layout import Cell, clean, columns, paragraph
+from hashell.views.layout import Cell, columns, paragraph
 from hashell.views.theme import Style, Theme
+from hashelld.model.controls import clean
 from hashelld.model.metadata import Parameter
 
 

@@ -8,6 +8,7 @@ from pathlib import Path
 from prompt_toolkit.history import FileHistory, History, InMemoryHistory
 
 from hashell.files import NotWritten, make_folder, prepare_log
+from hashelld.model.secrecy.texts import masked_command
 
 
 _SECRET = re.compile(r"passw|secret|token|key=", re.IGNORECASE)
@@ -15,7 +16,7 @@ _SECRET = re.compile(r"passw|secret|token|key=", re.IGNORECASE)
 
 def is_secret(line: str) -> bool:
     """Does the line seem to contain a secret?"""
-    return _SECRET.search(line) is not None
+    return _SECRET.search(line) is not None or masked_command(line) != line
 
 
 class HistoryWithoutSecrets(FileHistory):

@@ -10,7 +10,7 @@ from html import escape
 from typing import Final
 from urllib.parse import quote, urlencode
 
-from hashell.views.layout import clean
+from hashelld.model.controls import clean
 
 
 _VOID: Final = frozenset({"br", "hr", "img", "input", "link", "meta"})

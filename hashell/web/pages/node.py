@@ -5,7 +5,6 @@ from __future__ import annotations
 from typing import Final
 
 from hashell.errors import NoSuch
-from hashell.grammar.secrecy import repeated
 from hashell.outcomes import NodeLine, StatusReport
 from hashell.session import Session
 from hashell.status.overview import report
@@ -18,6 +17,7 @@ from hashell.web.pages.problems import problem_list
 from hashell.web.pages.record import past_of
 from hashell.web.pages.resource import operation_table
 from hashell.web.values import Page, Viewer
+from hashelld.model.secrecy.texts import masked_value
 
 
 _STATES: Final = frozenset({"STANDBY", "OFFLINE", "PAUSED"})
@@ -78,5 +78,5 @@ def _attributes(shown: StatusReport, name: str) -> Html:
     pairs = next((view.status.attributes for view in shown.status.nodes if view.node == name), {})
     if not pairs:
         return joined()
-    rows = [(key, repeated(key, value)) for key, value in sorted(pairs.items())]
+    rows = [(key, masked_value(key, value)) for key, value in sorted(pairs.items())]
     return section("Attributes", grid(("name", "value"), rows, label="Attributes"))

@@ -9,6 +9,7 @@ from enum import Enum
 import msgspec
 
 from hashelld.cib.lang.source import Source
+from hashelld.model.secrecy.texts import masked_text
 
 
 class Severity(Enum):
@@ -75,6 +76,9 @@ def render(diagnostic: Diagnostic, source_text: str = "") -> str:
     shown = _printable(Source(source_text).line(diagnostic.line))
     number = str(diagnostic.line)
     before, marked = shown[: diagnostic.column - 1], shown[diagnostic.column - 1 :][: diagnostic.length]
+    if (hidden := masked_text(shown)) != shown:
+        before, until = masked_text(before), masked_text(before + marked)
+        shown, marked = hidden, until[len(before) :]
     mark = " " * _width(before) + "^" * max(1, _width(marked))
     hint = f" {diagnostic.hint}" if diagnostic.hint else ""
     return f"{head}\n  {number} │ {shown}\n  {' ' * len(number)} │ {mark}{hint}"

@@ -69,4 +69,4 @@ def raise_epoch(root: Element) -> None:
 def write_document(document: XmlDocument) -> str:
     """Write a document as text. Reading the text gives an equal document. Raises `XmlImpossible`."""
     children = [configuration(document.cib), read_tree(document.status)]
-    return text_of(Element("cib", dict(document.attributes), children=children))
+    return text_of(Element("cib", dict(document.attributes), children=children), is_exact=True)

@@ -13,6 +13,7 @@ from xml.parsers import expat
 
 import msgspec
 
+from hashelld.model.controls import UNSEEN, is_plain
 from hashelld.model.pattern import pattern
 
 
@@ -22,7 +23,7 @@ ELEMENTS_MAX: Final = 2_000_000
 _ESCAPES: Final = str.maketrans(
     {"&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;", "\n": "&#10;", "\r": "&#13;", "\t": "&#9;"}
 )
-_SPECIAL: Final = re.compile('[&<>"\n\r\t\x00-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff\ud800-\udfff]')
+_SPECIAL: Final = re.compile('[&<>"]')
 _ILLEGAL: Final = pattern("[\x00-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff\ud800-\udfff]")
 
 
@@ -162,16 +163,23 @@ class _Builder:
         raise XmlRefused(self.parser.CurrentLineNumber, "a document type (DOCTYPE) is not allowed: remove it")
 
 
-def text_of(element: Element) -> str:
-    """Write an element as text, one element per line, indented by two spaces; raises `XmlImpossible`."""
+def text_of(element: Element, *, is_exact: bool = False) -> str:
+    """Write an element as text, one element per line, indented by two spaces.
+
+    A character that XML cannot contain becomes a space: one stored value must not break the tools for everybody.
+    With `is_exact`, for a text that takes the place of the configuration, it raises `XmlImpossible`.
+    """
     lines: list[str] = []
     _write_lines(lines, element, "")
-    return "".join(lines)
+    text = "".join(lines)
+    if is_exact:
+        _refuse_illegal(text)
+    return writable(text)
 
 
 def writable(text: str) -> str:
     """The text with a space for each character that XML cannot contain, such as the ESC in an agent's colours."""
-    return _ILLEGAL.sub(" ", text)
+    return text if is_plain(text) else _ILLEGAL.sub(" ", text)
 
 
 def _write_lines(lines: list[str], element: Element, pad: str) -> None:
@@ -194,19 +202,17 @@ def _write_lines(lines: list[str], element: Element, pad: str) -> None:
 
 def _comment_line(pad: str, text: str) -> str:
     """Write a comment. Two hyphens would end it, so a space is put between them."""
-    _refuse_illegal(text)
     body = re.sub(r"-(?=-|\Z)", "- ", text)
     return f"{pad}<!--{body}-->\n"
 
 
 def _escaped(value: str) -> str:
-    if _SPECIAL.search(value) is None:
+    if value.isprintable() and _SPECIAL.search(value) is None:
         return value
-    _refuse_illegal(value)
-    return value.translate(_ESCAPES)
+    return UNSEEN.sub(lambda found: f"&#{ord(found[0])};", value.translate(_ESCAPES))
 
 
 def _refuse_illegal(text: str) -> None:
-    illegal = _ILLEGAL.search(text)
+    illegal = None if is_plain(text) else _ILLEGAL.search(text)
     if illegal is not None:
         raise XmlImpossible(f"the character U+{ord(illegal.group()):04X} cannot be written in XML")

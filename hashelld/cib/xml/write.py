@@ -28,10 +28,10 @@ _ALWAYS: Final = ("crm_config", "nodes", "resources", _CONSTRAINTS)
 """Sections that are written even if they are empty."""
 
 
-def write_xml(cib: Cib) -> str:
+def write_xml(cib: Cib, *, is_exact: bool = True) -> str:
     """Write a complete `<cib>` with an empty status section; raises `XmlImpossible`."""
     attributes = {**SCHEMA, "epoch": "1", "num_updates": "0", "admin_epoch": "0"}
-    return text_of(Element("cib", attributes, children=[configuration(cib), Element("status", {})]))
+    return text_of(Element("cib", attributes, children=[configuration(cib), Element("status", {})]), is_exact=is_exact)
 
 
 def configuration(cib: Cib) -> Element:

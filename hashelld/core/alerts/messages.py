@@ -10,6 +10,7 @@ from typing import Final
 import msgspec
 
 from hashelld.model.history import ActionResult, OpStatus
+from hashelld.model.secrecy.texts import masked_value
 from hashelld.wire.client import Fenced
 
 
@@ -116,6 +117,11 @@ def of_operation(node: str, result: ActionResult) -> Message | None:
     return Message(RESOURCES, result.ended_ms, variables)
 
 
+def _shown(name: str, attributes: Mapping[str, str]) -> str:
+    """An alert is sent on, by mail or otherwise, so it has stars for a secret."""
+    return masked_value(name, attributes.get(name, ""))
+
+
 def of_attributes(
     at_ms: int, node: str, number: str, before: Mapping[str, str], now: Mapping[str, str]
 ) -> list[Message]:
@@ -125,7 +131,12 @@ def of_attributes(
         Message(
             ATTRIBUTES,
             at_ms,
-            {"node": node, "nodeid": number, "attribute_name": name, "attribute_value": now.get(name, "")},
+            {
+                "node": node,
+                "nodeid": number,
+                "attribute_name": name,
+                "attribute_value": _shown(name, now),
+            },
             name,
         )
         for name in changed

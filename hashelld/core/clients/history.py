@@ -12,6 +12,7 @@ from hashelld.cib.summary import Summaries
 from hashelld.core.earlier import is_of_agent
 from hashelld.core.log import BY_ADMIN, TAKEOVER_DELAY
 from hashelld.core.state import NodeState
+from hashelld.model.secrecy.texts import masked_command
 from hashelld.model.wording import listed
 from hashelld.wire.client import HistoryEntry
 from hashelld.wire.log import (
@@ -112,4 +113,6 @@ def _history_entry(entry: Entry) -> HistoryEntry:
         case Barrier():
             text = f"{entry.version.epoch.node} became DC"
     kind, author = type(change).__name__.lower(), author_of(change)
+    # Earlier releases stored some commands with their secrets.
+    text, author = masked_command(text), author and replace(author, command=masked_command(author.command))
     return HistoryEntry(version=entry.version, at_ms=entry.at_ms, kind=kind, text=text, author=author, edits=edits)

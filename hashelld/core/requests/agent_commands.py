@@ -29,6 +29,7 @@ from hashelld.core.fencing.watchdog import counts_on_watchdogs
 from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId, without_number
 from hashelld.model.resource import Group
+from hashelld.model.secrecy.texts import masked_words
 from hashelld.wire.client import AgentAsk, AgentTold, MakeCommit
 from hashelld.wire.log import BY_TOOL, FOR_RESOURCE
 
@@ -153,7 +154,7 @@ class AgentCommands:
             id=f"{BY_TOOL}{self._own}-{self._machines.state.incarnation.token}-{self._commits}{agent}",
             base=self._machines.state.log.acknowledged,
             edits=edits,
-            command=" ".join(ask.words),
+            command=masked_words(ask.words),
             force=True,
         )
 

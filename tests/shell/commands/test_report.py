@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from hashell.commands.report import Scrubber, archive, contents
+from hashell.commands.report import archive, contents
 from hashell.errors import Refused, Usage
 from hashell.outcomes import Message
 from hashelld.wire import client as wire
@@ -142,18 +142,3 @@ def test_archives_of_the_same_data_are_identical(shell: Shell) -> None:
     assert one == two
     with tarfile.open(fileobj=io.BytesIO(archive(files, 1, is_packed=False))) as opened:
         assert [one.mtime for one in opened.getmembers()] == [1] * len(files)
-
-
-@pytest.mark.parametrize(
-    ("text", "expected"),
-    [
-        ("password=x y=1", "password=****** y=1"),
-        ('out="passwd=\\"a b\\" z"', 'out="passwd=****** z"'),
-        ("api_key=abc,port=1", "api_key=******,port=1"),
-        ("known stands here: known", "****** stands here: ******"),
-        ("passwd_file=/etc/x", "passwd_file=/etc/x"),
-        ("ab is too short", "ab is too short"),
-    ],
-)
-def test_secrets_are_removed_from_texts(text: str, expected: str) -> None:
-    assert Scrubber(["known", "ab"]).text(text) == expected

@@ -9,9 +9,10 @@ import pytest
 from hashell.outcomes import (
     Table,
 )
-from hashell.views.layout import Cell, clean, columns, one_line, paragraph, table_width, width_of, wrap
+from hashell.views.layout import Cell, columns, one_line, paragraph, table_width, width_of, wrap
 from hashell.views.render import show, theme_of
 from hashell.views.theme import Style, Theme
+from hashelld.model.controls import clean
 from tests.shell.views.scene import TROUBLE
 
 

@@ -13,9 +13,10 @@ from hashell.grammar.helptext import command_help, level_help, usage_help
 from hashell.grammar.registry import all_commands
 from hashell.outcomes import Listing
 from hashell.views.as_json import to_json
-from hashell.views.layout import clean, width_of
+from hashell.views.layout import width_of
 from hashell.views.render import render
 from hashell.views.theme import Theme
+from hashelld.model.controls import clean
 from tests.shell.memory import Shell
 
 

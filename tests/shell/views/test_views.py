@@ -23,10 +23,11 @@ from hashell.outcomes import (
 )
 from hashell.planning.preview import planned
 from hashell.views.as_json import SCHEMA, plain, to_json
-from hashell.views.layout import clean, width_of
+from hashell.views.layout import width_of
 from hashell.views.render import render, show
 from hashell.views.theme import Theme
 from hashelld.model.action import Action, ActionKind
+from hashelld.model.controls import clean
 from hashelld.policy.explanation import Contribution, Explanation, NodeScore, PartExplained
 from hashelld.policy.graph import Blocked, Transition
 from tests.shell.views.scene import TROUBLE

@@ -6,8 +6,8 @@ from hashell.terminal.mon.drawing import Drawing
 from hashell.terminal.mon.jobs import Done, Job, Looked
 from hashell.terminal.mon.state import Monitor
 from hashell.terminal.mon.worker import run_job
-from hashell.views.layout import clean
 from hashell.views.theme import Theme
+from hashelld.model.controls import clean
 from tests.shell.memory import WEB, Shell
 
 

@@ -1,0 +1,1 @@
+"""Where output leaves: secrets become stars, and control characters are taken out."""

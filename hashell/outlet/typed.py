@@ -1,0 +1,39 @@
+"""Outcomes and other typed values on their way out. They are masked before a view cuts, wraps or paints them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import TypeVar
+
+from msgspec.structs import replace
+
+from hashell.outcomes import Help, Table
+from hashelld.cib.document import Cib
+from hashelld.model import controls
+from hashelld.model.secrecy.known import Known
+from hashelld.model.secrecy.texts import masked_value
+from hashelld.model.secrecy.values import SIGNS, rewritten, secrets_in
+
+
+T = TypeVar("T")
+
+
+def known_in(*cibs: Cib, more: Iterable[str] = (), nodes: Iterable[str] = ()) -> Known:
+    """The secrets of these configurations, and `more`. The names of their objects and of `nodes` stay readable."""
+    names = (*nodes, *(found.id for cib in cibs for found in cib.objects))
+    return Known((*secrets_in(cibs), *more), names)
+
+
+def without_secrets(value: T, known: Known) -> T:
+    """The value with stars for what has the name of a secret, and for known secrets wherever they stand."""
+    if isinstance(value, Help):
+        return value
+    if isinstance(value, Table) and value.columns == ("name", "value"):
+        value = replace(value, rows=tuple((name, masked_value(name, text)) for name, text in value.rows))
+    signs = (*SIGNS, *(secret.encode(errors="replace").lower() for secret in known.rare))
+    return rewritten(value, lambda name, text: known.masked(masked_value(name, text)), signs)
+
+
+def without_controls(value: T) -> T:
+    """The value without control characters. JSON does not need this: it has a way to write them."""
+    return rewritten(value, lambda _name, text: controls.clean(text), controls.SIGNS)
