@@ -245,7 +245,11 @@ def test_a_node_is_fenced(cluster: PacemakerCluster):
     assert "no node 'node9'" in cluster.shell("node1", "--yes", "node", "fence", "node9").err
     cluster.shell("node1", "--yes", "node", "fence", "node3", "--off").ok()
     wait_until(lambda: not cluster["node3"].pid, LIMIT_S, "node3 is off")
-    told = ("stonith_admin", "--history", "node3", "--output-as=xml")
-    wait_until(lambda: 'status="success"' in cluster.run("node1", *told).out, LIMIT_S, "the fencer is done", 0.5)
-    assert 'action="off"' in cluster.run("node1", *told).out
+
+    def is_recorded() -> bool:
+        """If node3 was the DC, the next DC reboots it as well; without --verbose, only that would be listed."""
+        told = cluster.run("node1", "stonith_admin", "--history", "node3", "--verbose", "--output-as=xml").out
+        return any('action="off"' in line and 'status="success"' in line for line in told.splitlines())
+
+    wait_until(is_recorded, LIMIT_S, "the fencer has switched node3 off", 0.5)
     assert "node3" in cluster.shell("node1", "node", "fence-history").ok().out
