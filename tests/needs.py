@@ -58,6 +58,7 @@ PACKAGES = {
     "mariadbd": "mariadb-server",
     "/usr/lib/galera/*": "galera-4",
     "rsync": "rsync",
+    "ldconfig": "libc-bin",
     "redis-server": "redis-server",
     "haproxy": "haproxy",
     "mkfs.xfs": "xfsprogs",

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable
+from functools import cache
 from typing import Annotated
 
 from msgspec.structs import replace
@@ -23,7 +23,7 @@ from hashell.session import Session
 from hashell.status.entries import at_version, author_of, find, ids_of, in_words, told
 from hashell.status.events import events, logged
 from hashell.status.results import answer_of, answer_told, operations_between
-from hashell.status.window import is_shown, moment_of
+from hashell.status.window import is_shown, matches, moment_of
 from hashell.views.events import Event
 from hashell.views.times import WITHOUT_YEAR, local_time
 from hashelld.cib.diff import unified
@@ -291,10 +291,7 @@ def history_exclude(session: Session, pattern: Pattern | None = None) -> Outcome
     if pattern == CLEAR:
         hidden = ()
     elif pattern is not None:
-        try:
-            re.compile(pattern)
-        except re.error as error:
-            raise Usage(f"'{pattern}' is not a regular expression: {error}") from None
+        matches(pattern, "")  # Refuse an invalid pattern now.
         hidden = (*hidden, pattern)
     session.window = replace(session.window, hidden=hidden)
     return Message(text=f"Hidden: {' '.join(hidden) or 'nothing'}.", data={"hidden": list(hidden)})
@@ -335,11 +332,13 @@ def _told(session: Session, is_meant: Callable[[Event], bool], limit: int, since
 
 def concerning(names: set[str]) -> Callable[[Event], bool]:
     """Events of these names; one that is not a name may be a regular expression."""
-    try:
-        patterns = [re.compile(name) for name in names]
-    except re.error as error:
-        raise Usage(f"'{' '.join(sorted(names))}': {error}") from None
-    return lambda event: any(pattern.fullmatch(name) for pattern in patterns for name in event.names)
+
+    @cache
+    def is_meant(name: str) -> bool:
+        return name in names or any(matches(pattern, name, is_whole=True) for pattern in names)
+
+    is_meant("")  # Refuse an invalid pattern even if nothing has happened.
+    return lambda event: any(map(is_meant, event.names))
 
 
 def _headline(entry: HistoryEntry) -> str:

@@ -164,6 +164,22 @@ Some options of Pacemaker are accepted and kept, but hashelld does not carry the
 which. On a cluster of hashelld, `configure verify` and the commit warn when one of them is not at its default. They do
 not warn for a CIB file, which may be meant for Pacemaker.
 """
+_PATTERNS: Final = r"""
+`location ID /PATTERN/ …` is for all resources whose id matches, and `/!PATTERN/` for all others; in its rules, `%1` to
+`%9` stand for what the groups have matched. `fencing_topology pattern:PATTERN …` is for all nodes whose name matches.
+
+A pattern is an extended regular expression of POSIX, as in Pacemaker; see regex(7). It matches anywhere in the name
+unless it is anchored with `^` and `$`. `\<`, `\>`, `\b`, `\w` and `\s` work as they do in `grep -E`.
+
+```text
+configure location webs /^web[[:digit:]]+$/ -inf: node3
+```
+
+hashelld also understands a pattern that relies on Python's syntax, such as `\d` or `(?!…)`. Pacemaker does not, so
+`configure verify` names it. A pattern that has a part of each, such as `[[:alpha:]]\d`, is read as POSIX's.
+
+Matching takes bounded time; see [hashell-limits(7)](hashell-limits.7.md).
+"""
 _OLD: Final = """
 What current versions of Pacemaker refuse is changed when you load or type it, and you are told: properties such as
 `expected-quorum-votes` are left out, and `default-resource-stickiness` becomes `rsc_defaults resource-stickiness`.
@@ -288,6 +304,8 @@ def configure_page() -> str:
         _LANGUAGE.strip(),
         "## STATEMENTS",
         *(part for one in statements for part in _explained(one)),
+        "## PATTERNS",
+        _PATTERNS.strip(),
         "## OLD CONFIGURATIONS",
         _OLD.strip(),
         "## CLUSTER PROPERTIES",

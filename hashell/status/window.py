@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import time
 from typing import Final
 
@@ -10,6 +9,8 @@ from hashell.errors import Usage
 from hashell.options import Window
 from hashell.views.events import Event
 from hashelld.model.duration import parse_duration
+from hashelld.model.regex.matching import TooManySteps, first_match, matches_whole, regex
+from hashelld.model.regex.program import BadPattern
 
 
 _FORMS: Final = ("%Y-%m-%d %H:%M:%S", "%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M:%S", "%Y-%m-%dT%H:%M", "%Y-%m-%d")
@@ -20,7 +21,17 @@ def is_shown(event: Event, window: Window) -> bool:
     """Is an event in the window, and not hidden?"""
     is_inside = window.since_ms <= event.at_ms and not 0 < window.until_ms < event.at_ms
     text = f"{event.what} {event.text}\n{event.kind} {event.told}"
-    return is_inside and not any(re.search(pattern, text) for pattern in window.hidden)
+    return is_inside and not any(matches(pattern, text) for pattern in window.hidden)
+
+
+def matches(pattern: str, text: str, *, is_whole: bool = False) -> bool:
+    """Does a user's regular expression match in a text, or all of it? Raises `Usage` if it cannot be used."""
+    try:
+        return matches_whole(regex(pattern), text) if is_whole else first_match(regex(pattern), text) is not None
+    except BadPattern as error:
+        raise Usage(f"'{pattern}' is not a regular expression: {error}") from None
+    except TooManySteps as error:
+        raise Usage(f"{error}; write a simpler one") from None
 
 
 def moment_of(text: str, now_ms: int) -> int:

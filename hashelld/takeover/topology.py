@@ -6,11 +6,11 @@ fenced by these alone: other devices, and its watchdog, count only if `chosen_le
 
 from __future__ import annotations
 
-import re
-
 from hashelld.cib.document import Cib
 from hashelld.model.administration import FencingLevel, Topology
 from hashelld.model.ids import NodeId, ResourceId
+from hashelld.model.regex.matching import TooManySteps, search
+from hashelld.model.regex.program import BadPattern
 from hashelld.model.resource import value_of
 
 
@@ -34,8 +34,8 @@ def _fits(cib: Cib, target: NodeId, level: FencingLevel) -> bool:
         return level.target.lower() == target.lower()
     if level.pattern is not None:
         try:
-            return re.search(level.pattern, target) is not None
-        except re.error:  # `verify` has reported this pattern; it matches no node.
+            return search(level.pattern, target) is not None
+        except (BadPattern, TooManySteps):  # `verify` has reported this pattern; it matches no node.
             return False
     if level.attribute is not None:
         node = cib.node(target)

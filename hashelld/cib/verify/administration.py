@@ -6,8 +6,8 @@ from typing import Final
 
 from hashelld.cib.lang.diagnostic import suggest
 from hashelld.cib.rights.xpath import XPathRefused, parse_xpath, unquoted_words
-from hashelld.cib.verify.constraints import check_pattern
 from hashelld.cib.verify.findings import Findings
+from hashelld.cib.verify.patterns import check_pattern
 from hashelld.model.administration import AclRole, AclTarget, Alert, Permission, Topology
 from hashelld.model.duration import parse_duration
 from hashelld.model.resource import Bundle, Tag, pairs_of
@@ -71,7 +71,7 @@ def check_topology(findings: Findings, topology: Topology) -> None:
             unknown.add(level.target)
             _tell_target(findings, topology, level.target)
         if level.pattern is not None:
-            check_pattern(findings, topology, level.pattern)
+            check_pattern(findings, topology, level.pattern, (node.id for node in findings.cib.nodes))
         if len(set(level.devices)) < len(level.devices):
             message = f"fencing level {level.index}: a device is listed twice"
             findings.objection(topology, "duplicate-device", message, level.devices[0])

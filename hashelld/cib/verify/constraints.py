@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import re
 from typing import Final
 
-from hashelld.cib.document import Object
 from hashelld.cib.lang.constraints import KINDS, LOSS_POLICIES
 from hashelld.cib.lang.sets import ACTIONS
 from hashelld.cib.verify.findings import REMOTE, Findings
+from hashelld.cib.verify.patterns import check_pattern
 from hashelld.cib.verify.rules import check_rules
 from hashelld.model.constraint import Colocation, Constraint, Location, Order, TicketConstraint
 from hashelld.model.option import parse_boolean
@@ -177,12 +176,3 @@ def _check_ends(findings: Findings, constraint: Constraint, *ends: str | None, a
         findings.error(
             constraint, "self-reference", f"{constraint.id} relates '{resources[0]}' to itself", resources[0]
         )
-
-
-def check_pattern(findings: Findings, item: Object, pattern: str) -> None:
-    """Warn about an invalid regular expression, which matches nothing."""
-    try:
-        re.compile(pattern)
-    except re.error as error:
-        message = f"{item.id}: the pattern '{pattern}' is not a valid regular expression: {error}"
-        findings.warning(item, "bad-pattern", message, pattern)

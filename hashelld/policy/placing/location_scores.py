@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import re
 
+from hashelld.cib.properties import INFRASTRUCTURE
 from hashelld.model.constraint import Location
+from hashelld.model.regex.matching import search
+from hashelld.model.regex.program import BadPattern
 from hashelld.model.rule import Rule
 from hashelld.model.score import INFINITY, Score, add, format_score
 from hashelld.model.wording import counted
@@ -162,16 +165,16 @@ class _Locating:
 
     def _apply_pattern(self, text: str) -> None:
         is_inverted = text.startswith("!")
-        try:
-            pattern = re.compile(text[1:] if is_inverted else text)
-        except re.error:
-            return
+        # Where Pacemaker runs the cluster, the plan has to foresee what Pacemaker makes of the pattern.
+        stack = self._situation.settings.values.given(INFRASTRUCTURE)
+        only_posix = self._situation.view.can_reach and stack == "corosync"
         for item in self._situation.top:
-            found = pattern.search(item.id)
-            if is_inverted and found is None:
-                self._apply(item, None, None)
-            elif found is not None and not is_inverted:
-                self._apply(item, None, None, (found.group(0), *(group or "" for group in found.groups())))
+            try:
+                found = search(text.removeprefix("!"), item.id, only_posix=only_posix)
+            except BadPattern:  # `verify` reports it. After `TooManySteps` there is no plan: a ban may be missing.
+                return
+            if (found is None) == is_inverted:
+                self._apply(item, None, None, found or ())
 
     def _apply(self, item: Item, role: str | None, score: str | None, submatches: tuple[str, ...] = ()) -> None:
         constraint = self._constraint
