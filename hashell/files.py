@@ -20,13 +20,15 @@ import sys
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
-from typing import Final
+from typing import BinaryIO, Final, TextIO
 
 from hashell.errors import Refused
+from hashelld.config.reading import all_of, content_of
 from hashelld.model.text import Form, TextRefused, form_of, text_of
 
 
-BYTES_MAX: Final = 64 * 1024 * 1024
+_LINE_LENGTH: Final = 1 << 20
+"""More than any terminal gives in one line."""
 KERNEL_LINKS: Final = 40
 """Links in a row that are followed; the kernel has the same limit."""
 PRIVATE: Final = 0o600
@@ -62,16 +64,21 @@ def read_file(path: str, form: Form | None = None) -> str:
 def read_bytes(path: str) -> bytes:
     """The content of a file; `Refused` if it cannot be read or is too long."""
     try:
-        if path == "-":
-            data = sys.stdin.buffer.read(BYTES_MAX + 1)
-        else:
-            with open(path, "rb") as file:
-                data = file.read(BYTES_MAX + 1)
+        return content_of(path, takes_pipe=True) if path != "-" else all_of(_standard_input().read)
     except OSError as error:
         raise Refused(f"{name_of(path)}: {error.strerror}") from None
-    if len(data) > BYTES_MAX:
-        raise Refused(f"{name_of(path)} is longer than {BYTES_MAX} bytes")
-    return data
+
+
+def typed_line(stream: TextIO | None = None) -> str:
+    """The next line from a terminal, by default from standard input; empty at its end."""
+    return (stream or sys.stdin).readline(_LINE_LENGTH)
+
+
+def _standard_input() -> BinaryIO:
+    stream: TextIO | None = sys.stdin
+    if stream is None:
+        raise OSError(errno.EBADF, "it is closed")
+    return stream.buffer
 
 
 def name_of(path: str) -> str:

@@ -294,8 +294,10 @@ def _add_stores(session: Session, arguments: Arguments, cluster: str) -> None:
 
 
 def _ask_user(question: str) -> bool:
+    from hashell.files import typed_line
+
     complain(f"{question} [y/N] ")
-    return sys.stdin.readline().strip().lower() in ("y", "yes")
+    return typed_line().strip().lower() in ("y", "yes")
 
 
 def _one_shot(session: Session, words: list[str], back_end: BackEnd) -> int:

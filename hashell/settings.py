@@ -134,18 +134,14 @@ def settings_path(environment: Mapping[str, str]) -> str | None:
 
 def read_settings(path: str | None) -> dict[str, str]:
     """Read the settings file, with lines `name = value`. Unknown names and values are ignored."""
-    if path is None:
+    if path is None or not os.access(path, os.R_OK):
         return {}
-    try:
-        with open(path, "rb") as file:  # noqa: PTH123 - pathlib would cost start-up time
-            content = file.read()
-    except OSError:
-        return {}
-    from hashelld.model.text import LINES, TextRefused, text_of  # Most users have no such file.
+    from hashelld.config.reading import content_of  # Most users have no such file.
+    from hashelld.model.text import LINES, TextRefused, text_of
 
     try:
-        lines = text_of(content, LINES).splitlines()
-    except TextRefused:
+        lines = text_of(content_of(path), LINES).splitlines()
+    except (OSError, TextRefused):
         return {}
     pairs = (line.partition("=") for line in lines if not line.lstrip().startswith("#"))
     given = {name.strip(): value.strip() for name, equals, value in pairs if equals}

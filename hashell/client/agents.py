@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import stat
-import subprocess  # noqa: TID251 -- the shell asks agents for their metadata; there is no daemon to do it
 import sys
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
@@ -18,12 +17,14 @@ from hashell.client.agent_folders import CONFIG, agent_folder
 from hashell.client.agent_titles import title_in
 from hashell.client.demo_folder import FENCE_AGENTS
 from hashell.client.device_calls import COMPILED, EXTERNAL, GLUE_PATH, PATH, device_call
+from hashell.client.output import output_of
 from hashell.client.port import AgentCall
 from hashell.files import NotWritten, install_file, make_folder
 from hashell.settings import DEMO_FOLDER
 from hashelld.agents.classes import invocation
 from hashelld.agents.kinds import AgentRefused
 from hashelld.agents.ocf import as_variables
+from hashelld.config.reading import content_of
 from hashelld.model import metadata as shared
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.device import USELESS_PLUGINS
@@ -34,6 +35,8 @@ from hashelld.model.resource import Agent
 
 STANDARDS: Final = ("heartbeat", "lsb", "ocf", "service", "stonith", "systemd")
 METADATA_TIMEOUT_S: Final = 10.0
+_OUTPUT_BYTES: Final = 4 * METADATA_LENGTH_MAX
+"""A character has up to four bytes."""
 OWN_PROVIDER: Final = "hashell"
 PROVIDER_ORDER: Final = ("heartbeat", "pacemaker", OWN_PROVIDER)
 """A name without a provider is looked up in these providers first, then in the others in alphabetical order."""
@@ -392,19 +395,12 @@ def _is_program(path: Path) -> bool:
 
 
 def _run(command: list[str], environment: dict[str, str], timeout_s: float) -> str | None:
-    """The standard output of a program; None if it fails or takes too long."""
+    """The standard output of a program; None if it fails, takes too long or prints too much."""
     try:
-        ended = subprocess.run(  # noqa: S603 -- a path that was found on disk, no shell
-            command,
-            env=environment,
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            timeout=timeout_s,
-            check=False,
-        )
-    except (OSError, subprocess.TimeoutExpired):
+        ended = output_of(command, environment=environment, timeout_s=timeout_s, limit=_OUTPUT_BYTES)
+    except OSError:
         return None
-    return ended.stdout.decode(errors="replace") if ended.returncode == 0 else None
+    return ended.out if ended.code == 0 else None
 
 
 def _load(file: Path | None) -> Metadata | None:
@@ -412,7 +408,7 @@ def _load(file: Path | None) -> Metadata | None:
     if file is None:
         return None
     try:
-        return msgspec.json.decode(file.read_bytes(), type=Metadata)
+        return msgspec.json.decode(content_of(file), type=Metadata)
     except (OSError, msgspec.MsgspecError):
         return None
 

@@ -14,6 +14,7 @@ from hashell.client.port import SavedDraft
 from hashell.files import NotWritten, install_file, make_folder
 from hashell.settings import own_folder
 from hashelld.cib.document import Cib
+from hashelld.config.reading import content_of
 from hashelld.model.ids import Version
 
 
@@ -37,7 +38,7 @@ class FileDraftStore:
         try:
             if self._path.stat().st_uid != os.getuid():
                 return None
-            return msgspec.msgpack.decode(self._path.read_bytes(), type=SavedDraft)
+            return msgspec.msgpack.decode(content_of(self._path), type=SavedDraft)
         except (OSError, msgspec.MsgspecError):
             return None
 

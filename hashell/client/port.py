@@ -104,7 +104,7 @@ class Shadows(Protocol):
 
 
 class Ended(msgspec.Struct, frozen=True, kw_only=True):
-    """The result of a program. `code` is None if it could not be started or took too long; `err` says which."""
+    """The result of a program. `code` is None if it did not start, took too long or printed too much; see `err`."""
 
     code: int | None
     out: str = ""

@@ -13,6 +13,7 @@ from typing import Final
 import msgspec
 
 from hashell.client.demo_folder import MARK
+from hashelld.config.reading import text_in
 from hashelld.model.ids import without_number
 
 
@@ -91,7 +92,7 @@ def _processes() -> Iterator[Found]:
         if not entry.name.isdigit():
             continue
         try:
-            text = (entry / "stat").read_text(errors="replace")
+            text = text_in(entry / "stat")
         except OSError:
             continue  # The process has ended.
         # The name is in parentheses and may contain any character.

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import os
-import subprocess  # noqa: TID251 - the shell runs what its user asks for; there is no daemon to do it
 from collections.abc import Callable, Mapping, Sequence
 
 from hashell.client.agents import InstalledAgents
+from hashell.client.output import output_of
 from hashell.client.port import AgentCall, Ended
 from hashell.client.processes import kill, processes_of
 from hashell.client.secret_files import keep_secret, read_secret, secret_flaw
@@ -34,18 +34,9 @@ class LocalPrograms:
     ) -> Ended:
         """Run a program with `text` as its standard input, and wait until it ends."""
         try:
-            ended = subprocess.run(  # noqa: S603 - what the user named, without a shell
-                list(command), input=text.encode(), env=environment, capture_output=True, timeout=timeout_s, check=False
-            )
-        except subprocess.TimeoutExpired:
-            return Ended(code=None, err=f"{command[0]} did not finish within {timeout_s:g} s")
+            return output_of(command, text=text, environment=environment, timeout_s=timeout_s)
         except OSError as error:
             return Ended(code=None, err=f"{command[0]}: {error.strerror}")
-        return Ended(
-            code=ended.returncode,
-            out=ended.stdout.decode(errors="replace"),
-            err=ended.stderr.decode(errors="replace"),
-        )
 
     def run_agent(self, call: AgentCall) -> Ended:
         """Run an agent with the secrets that it needs; they are removed from its output."""

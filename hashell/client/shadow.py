@@ -23,6 +23,7 @@ from hashell.files import install_file, make_folder
 from hashell.settings import DEMO_FOLDER
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
+from hashelld.config.reading import content_of
 from hashelld.model.ids import NO_EPOCH, Version, is_id
 from hashelld.wire import client as wire
 
@@ -59,7 +60,7 @@ class FileShadows:
             return SavedDraft(base=found.version, original=found.cib, cib=found.cib, at_ms=at_ms)
         path = self._own(name)
         try:
-            return None if path is None else msgspec.msgpack.decode(path.read_bytes(), type=SavedDraft)
+            return None if path is None else msgspec.msgpack.decode(content_of(path), type=SavedDraft)
         except FileNotFoundError:
             return None
         except OSError as error:

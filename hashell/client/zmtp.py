@@ -87,7 +87,7 @@ class Connection:
         flags = self._take(1, deadline)[0]
         length = int.from_bytes(self._take(8 if flags & _LONG else 1, deadline), "big")
         if length > MESSAGE_BYTES_MAX:
-            raise TooLong(f"announced {length} bytes")
+            raise TooLong(f"announced {length} bytes, more than {MESSAGE_BYTES_MAX}")
         return flags, self._take(length, deadline)
 
     def _take(self, length: int, deadline: float) -> bytearray:

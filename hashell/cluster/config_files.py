@@ -7,12 +7,11 @@ so commands that only read the file use tomllib.
 from __future__ import annotations
 
 import os
-import tomllib
 from base64 import b64decode, b64encode, urlsafe_b64decode, urlsafe_b64encode
 from binascii import Error as NotBase64
 from collections.abc import Mapping
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 import msgspec
 
@@ -20,6 +19,8 @@ from hashell.errors import Refused
 from hashell.files import install_file, make_folder, replace_file
 from hashell.settings import SOCKET_DEFAULT
 from hashell.views.layout import one_line
+from hashelld.config.toml import read_toml
+from hashelld.model.text import TextRefused
 from hashelld.model.wording import by_count, listed
 
 
@@ -194,43 +195,58 @@ def check_key(text: str) -> None:
 
 def names_in(toml: str) -> tuple[str, ...]:
     """The names of the nodes in hashelld.toml; `Refused` if it is not TOML."""
-    try:
-        nodes = tomllib.loads(toml).get("nodes", [])
-    except tomllib.TOMLDecodeError as error:
-        raise Refused(f"{CONFIG_NAME} is not TOML: {error}") from None
-    return tuple(str(node["name"]) for node in nodes if isinstance(node, dict) and "name" in node)
+    return tuple(str(node["name"]) for node in _nodes_in(toml))
 
 
 def addresses_in(toml: str) -> dict[str, tuple[str, ...]]:
     """The addresses of the nodes in hashelld.toml, by name; `Refused` if it is not TOML."""
-    names_in(toml)
-    nodes = tomllib.loads(toml).get("nodes", [])
-    named = [one for one in nodes if isinstance(one, dict) and "name" in one]
-    return {str(one["name"]): tuple(map(str, one.get("addresses", ()))) for one in named}
+    return {str(one["name"]): tuple(map(str, _list_in(one, "addresses"))) for one in _nodes_in(toml)}
 
 
 def command_of(toml: str, own: str) -> str:
     """The hashelld command for this node: `run`, or `arbiter`."""
-    nodes = tomllib.loads(toml).get("nodes", [])
+    nodes = _nodes_in(toml)
     return "arbiter" if any(node.get("name") == own and node.get("arbiter") is True for node in nodes) else "run"
 
 
 def own_name_in(toml: str) -> str:
     """The name of this node from hashelld.toml; empty if it is not set."""
-    return _of_node(toml, "name")
+    return _setting(toml, "node", "name")
 
 
 def own_socket_in(toml: str) -> str:
     """The socket of this node's daemon from hashelld.toml; empty if it is not set."""
-    return _of_node(toml, "socket")
+    return _setting(toml, "node", "socket")
 
 
-def _of_node(toml: str, key: str) -> str:
+def cluster_name_in(toml: str) -> str:
+    """The name of the cluster from hashelld.toml; empty if it is not set."""
+    return _setting(toml, "cluster", "name")
+
+
+def tables_in(toml: str) -> dict[str, Any]:
+    """The content of hashelld.toml, with values of any type; `Refused` if it is not TOML."""
     try:
-        node = tomllib.loads(toml).get("node", {})
-    except tomllib.TOMLDecodeError:
+        return read_toml(toml)
+    except TextRefused as refused:
+        raise Refused(f"{CONFIG_NAME}:{refused.line}:{refused.column}: {refused.reason}") from None
+
+
+def _nodes_in(toml: str) -> list[dict[str, Any]]:
+    return [node for node in _list_in(tables_in(toml), "nodes") if isinstance(node, dict) and "name" in node]
+
+
+def _list_in(table: Mapping[str, object], key: str) -> list[object]:
+    found = table.get(key)
+    return found if isinstance(found, list) else []
+
+
+def _setting(toml: str, table: str, key: str) -> str:
+    try:
+        found = read_toml(toml).get(table)
+    except TextRefused:
         return ""
-    return str(node.get(key, "")) if isinstance(node, dict) else ""
+    return str(found.get(key, "")) if isinstance(found, dict) else ""
 
 
 def moved_key(toml: str, folder: Path) -> str:
@@ -333,6 +349,7 @@ def _parsed(toml: str) -> TOMLDocument:
     import tomlkit
     from tomlkit.exceptions import TOMLKitError
 
+    tables_in(toml)
     try:
         return tomlkit.parse(toml)
     except TOMLKitError as error:
@@ -343,7 +360,7 @@ def _text(document: TOMLDocument) -> str:
     """The text, if the daemon's parser can read it. A path with bytes that are not UTF-8 has no form in TOML."""
     text = document.as_string()
     try:
-        tomllib.loads(text.encode().decode())
-    except (UnicodeError, tomllib.TOMLDecodeError) as error:
+        read_toml(text.encode().decode())
+    except (UnicodeError, TextRefused) as error:
         raise Refused(f"{CONFIG_NAME} cannot be written as TOML: {error}") from None
     return text

@@ -17,6 +17,7 @@ from hashell.monitoring.own_metrics import finding_metrics, incident_metrics, ow
 from hashell.outcomes import Listing, Message, Outcome
 from hashell.session import Session
 from hashell.status.overview import report
+from hashelld.config.reading import text_in
 from hashelld.wire.client import GetHistory, GetStatus, HistoryIs
 
 
@@ -60,7 +61,7 @@ def metrics(session: Session, *, listen: Address = "", rules: Rules = False, das
 
 
 def _file(name: str) -> Outcome:
-    return Listing(text=files("hashell.monitoring").joinpath(name).read_text("utf-8").rstrip("\n"), language="text")
+    return Listing(text=text_in(str(files("hashell.monitoring") / name)).rstrip("\n"), language="text")
 
 
 def current(session: Session) -> str:

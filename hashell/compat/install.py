@@ -11,6 +11,7 @@ from typing import Final
 from hashell.compat.programs import MARK
 from hashell.errors import Refused
 from hashell.files import install_file, make_folder
+from hashelld.config.reading import content_of
 
 
 _MODE: Final = 0o755
@@ -31,7 +32,7 @@ def place_of(path: Path, script: str) -> Place:
     if path.is_symlink():
         return Place.FOREIGN
     try:
-        found = path.read_bytes()
+        found = content_of(path)
     except (FileNotFoundError, NotADirectoryError):
         return Place.FREE
     except OSError:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import subprocess  # noqa: TID251 - the commands are programs, as for their users
 import time
 from collections.abc import Iterator
 from pathlib import Path
@@ -11,6 +10,7 @@ from typing import Final
 
 import msgspec
 
+from hashell.client.output import output_of
 from hashell.demo.cluster import SETTLE_S, Watcher
 from hashell.demo.examples import ADDRESSES, FIRST, SECOND, Example
 from hashell.demo.nodes import ADDRESS, DemoCluster, program
@@ -163,13 +163,12 @@ class _Commands:
         self._progress.text(printed.rstrip("\n"))
 
     def _run(self, command: list[str]) -> str:
-        ended = subprocess.run(  # noqa: S603 - our own programs
-            command, env=self._environment, capture_output=True, text=True, check=False, timeout=_PROGRAM_S
-        )
-        if ended.returncode:
-            name = Path(command[0]).name
-            raise Refused(f"{name} ended with exit code {ended.returncode}: {ended.stderr.strip()}")
-        return ended.stdout
+        ended = output_of(command, environment=self._environment, timeout_s=_PROGRAM_S)
+        if ended.code is None:
+            raise Refused(ended.err)
+        if ended.code:
+            raise Refused(f"{Path(command[0]).name} ended with exit code {ended.code}: {ended.err.strip()}")
+        return ended.out
 
 
 def _wait_for(poller: Poller, node: NodeId, progress: Progress) -> None:

@@ -19,6 +19,7 @@ from hashell.demo.stand_in import write_stand_in
 from hashell.demo.sweep import kill_marked, marked, sweep
 from hashell.errors import Refused
 from hashell.files import install_file, write_file
+from hashelld.config.reading import end_of
 from hashelld.model.ids import NodeId
 
 
@@ -28,6 +29,7 @@ PORTS: Final = range(20_000, 30_000)
 """Below the ports that the kernel uses for outgoing connections, so that none of those takes the web server's port."""
 LEAVE_S: Final = 6.0
 """Daemons that have not stopped after this time are killed."""
+_LOG_BYTES: Final = 1 << 16
 LOG_LINES: Final = 12
 LONGEST_PLACE: Final = 50
 """The path of a socket has a maximum length. If the folder for temporary files has a longer path, /tmp is used."""
@@ -216,7 +218,7 @@ def _daemon(node: DemoNode, stdin: int, first: str = "") -> subprocess.Popen[byt
 
 def tail(node: DemoNode) -> str:
     """The last lines of a node's log."""
-    lines = node.log.read_text(encoding="utf-8", errors="replace").splitlines()
+    lines = end_of(node.log, _LOG_BYTES).splitlines()
     return "\n".join(f"  {line}" for line in lines[-LOG_LINES:])
 
 

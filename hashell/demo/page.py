@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from importlib.util import find_spec
 
+from hashell.client.demo_control import LINE_BUFFER_BYTES
 from hashell.client.demo_folder import MARK
 from hashell.demo.nodes import ADDRESS, DemoNode, program
 
@@ -29,7 +30,7 @@ def page_of(node: DemoNode) -> Iterator[str]:
     ) as page:
         try:
             assert page.stdout is not None
-            line = page.stdout.readline()
+            line = page.stdout.readline(LINE_BUFFER_BYTES)
             yield json.loads(line)["link"] if line else ""
         finally:
             page.terminate()

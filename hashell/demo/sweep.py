@@ -10,6 +10,7 @@ from pathlib import Path
 from shutil import rmtree
 
 from hashell.client.demo_folder import MARK
+from hashelld.config.reading import content_of
 
 
 def marked(folder: Path) -> list[int]:
@@ -20,7 +21,7 @@ def marked(folder: Path) -> list[int]:
 
 def _has(process: Path, mark: bytes) -> bool:
     try:
-        variables = (process / "environ").read_bytes().split(b"\0")
+        variables = content_of(process / "environ").split(b"\0")
     except OSError:
         return False  # The process has ended, or belongs to another user.
     return any(one == mark or one.startswith(mark + b"/") for one in variables)

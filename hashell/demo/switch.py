@@ -11,6 +11,7 @@ from typing import Final
 
 from hashell.client.demo_control import order
 from hashell.errors import HashellError
+from hashell.files import read_bytes
 
 
 DONE, FAILED, IS_OFF = 0, 1, 2
@@ -69,7 +70,7 @@ def main(demo: str, *words: str) -> int:
     """Answer one call."""
     has_input = words[0].rpartition("/")[2].startswith("fence_") and len(words) == 1
     try:
-        return switch(demo, *asked(list(words), sys.stdin.read() if has_input else ""))
+        return switch(demo, *asked(list(words), read_bytes("-").decode(errors="replace") if has_input else ""))
     except HashellError as error:
         sys.stderr.write(f"{error}\n")
         return FAILED

@@ -71,13 +71,27 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
               "The commit is refused."),
         Limit("hashelld.model.regex.matching.STEPS_MAX", "Steps to match a pattern with one name",
               "For a location, planning fails and resources stay as they are. A fencing level is refused."),
+        Limit("hashelld.cib.rights.xpath.LENGTH_MAX", "XPath of a role", "The role is refused.", Unit.CHARACTERS),
+        Limit("hashelld.cib.rights.xpath.NESTED_MAX", "Parentheses in the XPath of a role", "The role is refused."),
     ),
     "Planning": (),
     "Agents": (),
-    "Connections": (),
+    "Connections": (
+        Limit("hashell.client.zmtp.MESSAGE_BYTES_MAX", "A message to `hashell`", "The command fails.", Unit.BYTES),
+    ),
     "Web service": (),
     "Files": (
         Limit("hashelld.config.limits.CONFIG_BYTES_MAX", "hashelld.toml", "The file is refused.", Unit.BYTES),
+        Limit("hashelld.config.limits.TOML_DEPTH_MAX", "Levels in hashelld.toml", "The file is refused."),
+        Limit("hashelld.config.reading.BYTES_MAX", "Any other file, or standard input", "It is refused.", Unit.BYTES),
+        Limit(
+            "hashell.client.output.BYTES_MAX", "Output of a program that `hashell` runs, such as ssh",
+            "The program is ended, and counts as failed.", Unit.BYTES,
+        ),
+        Limit(
+            "hashelld.model.metadata.METADATA_LENGTH_MAX", "Meta-data of an agent",
+            "The agent counts as one without meta-data.", Unit.CHARACTERS,
+        ),
     ),
     "History": (),
 }  # fmt: skip

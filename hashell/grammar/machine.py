@@ -6,6 +6,7 @@ import os
 from typing import Final
 
 from hashell.outcomes import Candidate
+from hashelld.config.reading import text_in
 
 
 _INTERFACES: Final = "/sys/class/net"
@@ -81,9 +82,8 @@ def _link_state(name: str) -> str:
 
 def _text_of(path: str) -> str:
     try:
-        with open(path, encoding="utf-8") as file:  # noqa: PTH123 - as above
-            return file.read()
-    except (OSError, ValueError):
+        return text_in(path)
+    except OSError:
         return ""
 
 

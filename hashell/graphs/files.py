@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import subprocess  # noqa: TID251 - graphviz is a program of the user's; daemons draw nothing
 from pathlib import Path
 from typing import Final
 
+from hashell.client.output import output_of
 from hashell.errors import Refused, Usage
 from hashell.files import write_file
 from hashell.graphs.drawing import Drawing, to_dot
@@ -33,21 +33,14 @@ def draw(drawing: Drawing, path: str) -> str:
 
 def _svg(drawing: Drawing) -> str:
     try:
-        done = subprocess.run(
-            ("dot", "-Tsvg"),  # noqa: S607 - wherever the user's PATH has it
-            input=to_dot(drawing),
-            capture_output=True,
-            text=True,
-            timeout=DOT_TIMEOUT_S,
-            check=False,
-        )
+        done = output_of(("dot", "-Tsvg"), text=to_dot(drawing), timeout_s=DOT_TIMEOUT_S)
     except FileNotFoundError:
         raise Refused(
             "graphviz is not installed, and a .svg file needs it: install the package graphviz, "
             "or write a .dot or .txt file"
         ) from None
-    except subprocess.TimeoutExpired:
-        raise Refused(f"dot did not finish within {DOT_TIMEOUT_S} s: write a .dot or .txt file") from None
-    if done.returncode:
-        raise Refused(f"dot failed: {done.stderr.strip() or done.returncode}")
-    return done.stdout
+    if done.code is None:
+        raise Refused(f"{done.err}: write a .dot or .txt file")
+    if done.code:
+        raise Refused(f"dot failed: {done.err.strip() or done.code}")
+    return done.out

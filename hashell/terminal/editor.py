@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Final
 
 from hashell.errors import HashellError, Refused
-from hashell.files import create_temporary
+from hashell.files import create_temporary, read_bytes
 from hashelld.model.text import TextRefused, form_of, text_of
 
 
@@ -103,7 +103,7 @@ def _round_trip(text: str, line: int, editor: str, suffix: str) -> str:
             raise Refused(f"The editor {editor} cannot be started: {error}") from None
         if code:
             raise Refused(f"The editor {editor} failed with exit code {code}; nothing was changed.")
-        saved = path.read_bytes()
+        saved = read_bytes(str(path))
     finally:
         path.unlink(missing_ok=True)
     try:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import tomllib
 from pathlib import Path
 from typing import Final
 
@@ -12,7 +11,9 @@ from hashelld.config.limits import CONFIG_BYTES_MAX
 from hashelld.config.problems import ConfigError, Problem
 from hashelld.config.quorum_disk import marks, placed
 from hashelld.config.reader import Reader
+from hashelld.config.reading import content_of
 from hashelld.config.tables import SYSTEM_STATE
+from hashelld.config.toml import read_toml
 from hashelld.config.values import DaemonConfig
 from hashelld.core.settings import Settings
 from hashelld.model.text import TOML, TextRefused, text_of
@@ -24,14 +25,12 @@ DEFAULT_PATH: Final = "/etc/hashell/hashelld.toml"
 def load(path: str, uname: str | None = None) -> DaemonConfig:
     """Read and check a file. `ConfigError` lists every problem. `uname` replaces the host name."""
     try:
-        data = Path(path).read_bytes()
+        data = content_of(path, CONFIG_BYTES_MAX, takes_pipe=True)
     except FileNotFoundError:
         problem = Problem(0, "no such file. Create a cluster: hashell cluster init. Try one first: hashell demo")
         raise ConfigError(path, (problem,)) from None
     except OSError as failure:
         raise ConfigError(path, (Problem(0, str(failure.strerror)),)) from failure
-    if len(data) > CONFIG_BYTES_MAX:
-        raise ConfigError(path, (Problem(0, f"longer than {CONFIG_BYTES_MAX} bytes"),))
     try:
         text = text_of(data, TOML)
     except TextRefused as refused:
@@ -42,11 +41,9 @@ def load(path: str, uname: str | None = None) -> DaemonConfig:
 def parse(text: str, path: str, uname: str) -> DaemonConfig:
     """Parse and check a text. Relative paths in it start at the file's directory."""
     try:
-        document = tomllib.loads(text)
-    except tomllib.TOMLDecodeError as failure:
-        message, _, place = str(failure).partition(" (at line ")
-        line = int(place.split(",")[0]) if place else text.count("\n") + 1
-        raise ConfigError(path, (Problem(line, f"not TOML: {message}"),)) from None
+        document = read_toml(text)
+    except TextRefused as refused:
+        raise ConfigError(path, (Problem(refused.line, refused.reason),)) from None
     return Reader(text, path, uname).read(document)
 
 

@@ -17,6 +17,7 @@ NODE_NAME_LENGTH_MAX: Final = 63
 LINKS_MAX: Final = 4
 KEYS_MAX: Final = 4
 CONFIG_BYTES_MAX: Final = 1 << 20
+TOML_DEPTH_MAX: Final = 16
 SOCKET_PATH_LENGTH_MAX: Final = 100
 """The kernel allows 107 bytes for an AF_UNIX path; libzmq needs a few of them."""
 DEFAULT_PORT: Final = 5409

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import socket
 import struct
-from pathlib import Path
 from typing import Final
+
+from hashelld.config.reading import text_in
 
 
 _ETHERTYPE_ARP: Final = 0x0806
@@ -84,7 +85,7 @@ def _hardware_of(interface: str) -> bytes | None:
     if "/" in interface or interface in ("", ".", ".."):
         return None
     try:
-        text = (Path("/sys/class/net") / interface / "address").read_text().strip()
+        text = text_in(f"/sys/class/net/{interface}/address").strip()
         hardware = bytes.fromhex(text.replace(":", ""))
     except (OSError, ValueError):
         return None

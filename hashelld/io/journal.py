@@ -12,6 +12,7 @@ from typing import Final
 import msgspec
 
 from hashelld.config.limits import KILL_AFTER_MS, ORPHANS_GONE_MS
+from hashelld.config.reading import content_of, text_in
 from hashelld.io.clock import Clock
 from hashelld.model.ids import Millis
 
@@ -54,7 +55,7 @@ class Journal:
         self._path = Path(directory) / FILE_NAME
         self.state = directory
         self._clock = clock
-        self._boot = _BOOT_ID.read_text().strip()
+        self._boot = text_in(_BOOT_ID).strip()
         self._tokens: dict[int, str] = {}
         self._handle = os.open(self._path, os.O_RDWR | os.O_CREAT | os.O_APPEND | os.O_CLOEXEC | os.O_NOFOLLOW, 0o600)
 
@@ -81,7 +82,7 @@ class Journal:
     def left_over(self) -> list[Noted]:
         """Agents that an earlier daemon started since the machine booted, and whose end it did not note."""
         noted: dict[str, Noted] = {}
-        for line in self._path.read_text(errors="replace").splitlines():
+        for line in text_in(self._path).splitlines():
             match line.split():
                 case ["begin", token, boot] if boot == self._boot:
                     noted[token] = Noted(token)
@@ -122,7 +123,7 @@ class Journal:
 def read_stat(pid: int) -> ProcessStat | None:
     """Read the data of a process; None if it does not exist."""
     try:
-        text = (_PROC / str(pid) / "stat").read_text(errors="replace")
+        text = text_in(_PROC / str(pid) / "stat")
     except OSError:
         return None
     # The command's name is in parentheses and may contain anything.
@@ -162,7 +163,7 @@ def _is_marked(pid: int, token: str) -> bool:
 def has_variable(pid: int, name: str, value: str) -> bool:
     """Was the process started with this environment variable? False if its environment cannot be read."""
     try:
-        environment = (_PROC / str(pid) / "environ").read_bytes()
+        environment = content_of(_PROC / str(pid) / "environ")
     except OSError:
         return False
     return os.fsencode(f"{name}={value}") in environment.split(b"\0")

@@ -7,6 +7,8 @@ import socket
 from pathlib import Path
 from typing import Final
 
+from hashelld.config.reading import text_in
+
 
 def notify(state: str) -> None:
     """Send `READY=1` or a similar message. Does nothing without $NOTIFY_SOCKET."""
@@ -29,7 +31,7 @@ _START: Final = "ExecStart=hashelld run --config /etc/hashell/hashelld.toml"
 
 def unit_text(program: tuple[str, ...], config: str) -> str:
     """The unit for this program and arguments, and this configuration file, all with absolute paths."""
-    before, start, after = UNIT_FILE.read_text(encoding="utf-8").partition(_START)
+    before, start, after = text_in(UNIT_FILE).partition(_START)
     assert start, "the service has the line that is replaced"
     return f"{before}ExecStart={' '.join(map(_word, program))} run --config {_word(config)}{after}"
 

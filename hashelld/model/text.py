@@ -23,6 +23,11 @@ class TextRefused(ValueError):
         self.line = line
         self.column = column
 
+    @classmethod
+    def at(cls, text: str, place: int, reason: str) -> TextRefused:
+        """The refusal of the character at this index."""
+        return cls(reason, text.count("\n", 0, place) + 1, place - text.rfind("\n", 0, place))
+
 
 class Form:
     """A kind of text: `kept` matches quoted parts and comments, `dropped` comments that nobody stores."""
@@ -91,7 +96,7 @@ def cleaned(text: str, form: Form = STATEMENTS) -> str:
         text = re.sub(f"[{_INVISIBLE}]", "", re.sub(f"[{_BLANKS}]", " ", re.sub("[\u2028\u2029]", "\n", text)))
     control = re.search(_CONTROL if not form.is_markup else "\0", text)
     if control is not None:
-        raise _refused(text, control.start(), f"the control character {_name(control[0])} is not text")
+        raise TextRefused.at(text, control.start(), f"the control character {_name(control[0])} is not text")
     if text.isascii():
         return text
     return _signs(form).sub(_typed, text)
@@ -119,7 +124,7 @@ def decoded(data: bytes, form: Form = STATEMENTS) -> str:
     if foreign is None:
         return text
     reason = f"the byte {ord(foreign[0]) - 0xDC00:#04x} is not UTF-8. Convert the file, for example from Windows: "
-    raise _refused(text, foreign.start(), f"{reason}iconv -f WINDOWS-1252 -t UTF-8")
+    raise TextRefused.at(text, foreign.start(), f"{reason}iconv -f WINDOWS-1252 -t UTF-8")
 
 
 def _by_zeros(data: bytes) -> str:
@@ -164,7 +169,7 @@ def _typed(match: re.Match[str]) -> str:
             reason = (
                 f"{_name(text)} is not {typed}. Type one, or put the whole value in straight quotes to keep the sign"
             )
-            raise _refused(match.string, match.start(), reason)
+            raise TextRefused.at(match.string, match.start(), reason)
         case _:
             return text
 
@@ -175,7 +180,3 @@ def _name(sign: str) -> str:
     name = unicodedata.name(sign, "").lower()
     code = f"U+{ord(sign):04X}"
     return f"{shown}({code}, {name})" if name else code
-
-
-def _refused(text: str, at: int, reason: str) -> TextRefused:
-    return TextRefused(reason, text.count("\n", 0, at) + 1, at - (text.rfind("\n", 0, at) + 1) + 1)

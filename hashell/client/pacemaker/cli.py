@@ -8,6 +8,7 @@ import subprocess  # noqa: TID251 - Pacemaker is reached through its own tools
 from collections.abc import Sequence
 from typing import Final, NoReturn
 
+from hashell.client.output import collected
 from hashell.client.pacemaker.find import is_installed, is_running
 from hashell.client.pacemaker.spawn import environment
 from hashell.client.port import Ended
@@ -55,22 +56,11 @@ def has_ended(process: subprocess.Popen[bytes], timeout_s: float) -> bool:
     return True
 
 
-def collect(process: subprocess.Popen[bytes], *, text: str = "", timeout_s: float) -> Ended:
-    """Wait for a tool, whatever its exit code. One that takes too long is ended; its code is then None."""
-    try:
-        out, err = process.communicate(text.encode(), timeout=timeout_s)
-    except subprocess.TimeoutExpired:
-        process.kill()
-        process.communicate()
-        return Ended(code=None)
-    return Ended(code=process.returncode, out=out.decode(errors="replace"), err=err.decode(errors="replace"))
-
-
 def finish(process: subprocess.Popen[bytes], command: Sequence[str], *, text: str = "", timeout_s: float) -> Ended:
     """Wait for a tool, and raise an error as `run` does."""
-    ended = collect(process, text=text, timeout_s=timeout_s)
+    ended = collected(process, command[0], text=text, timeout_s=timeout_s)
     if ended.code is None:
-        raise TimedOut(f"{command[0]} did not finish within {timeout_s:g} s.")
+        raise TimedOut(f"{ended.err}.")
     if ended.code == NOT_CONNECTED:
         _not_connected()
     if ended.code == NO_PERMISSION:

@@ -7,6 +7,7 @@ from typing import Final
 
 import msgspec
 
+from hashelld.config.reading import text_in
 from hashelld.model.ids import NodeId
 
 
@@ -85,8 +86,7 @@ def _tie_breaker(settings: dict[str, str], numbers: dict[NodeId, int]) -> NodeId
 def votes_here(path: str = CONFIGURATION) -> Votes:
     """The votes according to this machine's corosync.conf; none if it cannot be read."""
     try:
-        with open(path, encoding="utf-8", errors="replace") as file:  # noqa: PTH123 - pathlib would cost start-up time
-            return read_votes(file.read())
+        return read_votes(text_in(path))
     except OSError:
         return Votes()
 

@@ -8,6 +8,8 @@ from __future__ import annotations
 import os
 from typing import Final
 
+from hashelld.config.reading import text_in
+
 
 _SOCKETS: Final = "/proc/net/unix"
 _CIB_SOCKET: Final = "@cib_ro@"
@@ -28,8 +30,7 @@ def is_the_cluster(hashelld_socket: str) -> bool:
 def is_running() -> bool:
     """Does the CIB manager of a Pacemaker listen here? Every user can see this."""
     try:
-        with open(_SOCKETS, encoding="utf-8", errors="replace") as file:  # noqa: PTH123 - pathlib costs time
-            return _CIB_SOCKET in file.read()
+        return _CIB_SOCKET in text_in(_SOCKETS)
     except OSError:
         return False
 

@@ -18,6 +18,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.summary import Summaries
 from hashelld.cib.xml.read import XmlRefused, read_configuration
 from hashelld.cib.xml.tree import Element, read_tree
+from hashelld.config.reading import end_of, text_in
 from hashelld.model.ids import Version
 from hashelld.wire import client as wire
 from hashelld.wire.log import Author
@@ -119,7 +120,7 @@ def _changed_ns(path: Path) -> int:
 def _copy(path: Path) -> Copy | None:
     """A copy; None if it is empty, damaged, or was deleted meanwhile."""
     try:
-        root = read_tree(path.read_text(encoding="utf-8", errors="replace"))
+        root = read_tree(text_in(path))
         cib = read_configuration(root, is_strict=False)
     except PermissionError:
         raise Refused(f"Only root and hacluster may read the history of Pacemaker ({path}): use sudo.") from None
@@ -154,10 +155,7 @@ def log_lines(limit: int) -> wire.LogIs:
     """The newest lines of Pacemaker's log on this node."""
     path = _log_file()
     try:
-        with path.open("rb") as file:
-            size = file.seek(0, 2)
-            file.seek(max(0, size - LOG_TAIL_BYTES))
-            lines = file.read(LOG_TAIL_BYTES).decode(errors="replace").splitlines()
+        lines = end_of(path, LOG_TAIL_BYTES).splitlines()
     except OSError as error:
         raise Refused(f"{path}: {error.strerror}") from None
     return wire.LogIs(tuple(lines[-limit:] if limit else ()))
@@ -167,7 +165,7 @@ def _log_file() -> Path:
     """The file that PCMK_logfile names, or the usual one."""
     for settings in _SETTINGS:
         try:
-            lines = settings.read_text(encoding="utf-8", errors="replace").splitlines()
+            lines = text_in(settings).splitlines()
         except OSError:
             continue
         for line in lines:

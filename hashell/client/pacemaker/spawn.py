@@ -6,20 +6,20 @@ Importing the module subprocess would cost more time than these tools themselves
 from __future__ import annotations
 
 import os
-import select
 import signal
 import time
 from collections.abc import Sequence
 from typing import Final
 
+from hashell.client.output import drained
 from hashell.client.port import Ended
+from hashelld.config.reading import TooLong
 
 
 FOLDERS: Final = ("/usr/sbin", "/sbin", "/usr/local/sbin")
 """Where the tools are, although not in every user's PATH."""
 _MISLEADING: Final = ("CIB_file", "CIB_shadow", "CIB_shadow_dir")
 """Variables that would turn the tools away from the cluster."""
-_PIECE_BYTES: Final = 1 << 16
 
 
 def environment() -> dict[str, str]:
@@ -52,21 +52,16 @@ class Reading:
             os.close(told)
 
     def ended(self, timeout_s: float) -> Ended:
-        """Wait for the end. A tool that takes too long is killed, and the exit code is None."""
-        pieces: list[bytes] = []
-        ends = time.monotonic() + timeout_s
-        is_late = False
-        while not is_late:
-            is_late = not select.select([self._output], [], [], max(0.0, ends - time.monotonic()))[0]
-            piece = b"" if is_late else os.read(self._output, _PIECE_BYTES)
-            if not piece:
-                break
-            pieces.append(piece)
-        os.close(self._output)
+        """Wait for the end. A tool that takes too long or prints too much is killed, and the exit code is None."""
+        try:
+            (out,) = drained((self._output,), time.monotonic() + timeout_s)
+        except (TimeoutError, TooLong):
+            out = None
+        finally:
+            os.close(self._output)
         if not self._pid:
             return Ended(code=None)
-        if is_late:
+        if out is None:
             os.kill(self._pid, signal.SIGKILL)
         _, status = os.waitpid(self._pid, 0)
-        code = None if is_late else os.waitstatus_to_exitcode(status)
-        return Ended(code=code, out=b"".join(pieces).decode(errors="replace"))
+        return Ended(code=None) if out is None else Ended(code=os.waitstatus_to_exitcode(status), out=out)

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import tomllib
 from collections.abc import Iterator
 from typing import Final
 
 import msgspec
 
-from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, addresses_in
+from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, addresses_in, cluster_name_in
 from hashell.cluster.init.facts import Facts
 from hashell.errors import Refused
 
@@ -89,4 +88,4 @@ def _identity(toml: str) -> tuple[object, dict[str, tuple[str, ...]]] | None:
         addresses = addresses_in(toml)
     except Refused:
         return None
-    return tomllib.loads(toml).get("cluster", {}).get("name"), addresses
+    return cluster_name_in(toml), addresses

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import sys
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Final
@@ -17,6 +16,7 @@ from hashell.cluster.init.facts import Facts
 from hashell.cluster.init.questions import Ask, ask_members, ask_name, first_address, is_agreed
 from hashell.cluster.init.steps import Plan, Steps
 from hashell.errors import HashellError, Refused, TimedOut
+from hashell.files import typed_line
 from hashell.outcomes import Message, Outcome
 from hashell.outlet.streams import complain
 from hashell.retry import Clock, NotYet, wait_until
@@ -96,7 +96,7 @@ def set_up(steps: Steps, plan: Plan, facts: Mapping[str, Facts], progress: Progr
 
 def _ask_on_terminal(question: str, default: str) -> str:
     complain(f"{question}{f' [{default}]' if default else ''}: ")
-    line = sys.stdin.readline()
+    line = typed_line()
     if not line:
         raise Refused("Nothing was done.")
     return line.strip() or default

@@ -17,7 +17,9 @@ from hashell.cluster.machines import machines_of
 from hashell.cluster.service import service_line
 from hashell.cluster.ssh import error_of, login, ssh_to
 from hashell.errors import Refused
+from hashell.files import read_file
 from hashell.session import Session
+from hashelld.model.text import LINES
 
 
 LOGIN_S: Final = 120.0
@@ -147,7 +149,7 @@ class Steps:
         """Write this node's files, unless they are there. Returns the token for the others."""
         key_path = self._plan.folder / config_files.KEY_NAME
         if is_same_cluster(facts.config, self._wanted.toml) and key_path.exists():
-            key = key_path.read_text(encoding="utf-8")
+            key = read_file(str(key_path), LINES)
             self._progress.event(f"{self._plan.own}: the files are there")
             return config_files.make_token(facts.config, key)
         key = config_files.new_key()

@@ -21,6 +21,7 @@ from hashell.migration.findings import Findings
 from hashell.outcomes import Message, Outcome
 from hashell.session import Session
 from hashell.settings import PACEMAKER
+from hashelld.config.reading import text_in
 from hashelld.model.text import TOML
 
 
@@ -109,10 +110,10 @@ def _origin(session: Session, folder: str) -> Origin:
 def _agents(origin: Origin) -> tuple[File, ...]:
     """Copies of hashell's own agents that the configuration uses."""
     source = FilePath(hashelld.__file__).parent / "agents" / "ocf" / "hashell"
-    texts = {name: (source / name).read_text(encoding="utf-8") for name in own_agents(origin.cib)}
+    texts = {name: text_in(source / name) for name in own_agents(origin.cib)}
     for shared in _SHARED:
         if any(f"/{shared}" in text for text in texts.values()):
-            texts[shared] = (source / shared).read_text(encoding="utf-8")
+            texts[shared] = text_in(source / shared)
     return tuple(File(path=f"{AGENTS}/{name}", text=text, mode=0o755) for name, text in texts.items())
 
 

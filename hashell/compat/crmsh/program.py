@@ -14,7 +14,7 @@ from hashell.compat.crmsh.arguments import USAGE, Arguments, read_arguments
 from hashell.compat.crmsh.lines import finish, level_of, run
 from hashell.compat.crmsh.shadows import LIVE
 from hashell.errors import HashellError, Usage
-from hashell.files import name_of, read_file
+from hashell.files import name_of, read_file, typed_line
 from hashell.grammar.pasted import script
 from hashell.grammar.words import join
 from hashell.options import Options
@@ -84,7 +84,7 @@ def _session(arguments: Arguments) -> Session:
 
 def _ask(question: str) -> bool:
     complain(f"{question} (y/n)? ")
-    return sys.stdin.readline().strip().lower().startswith("y")
+    return typed_line().strip().lower().startswith("y")
 
 
 def _script(session: Session, arguments: Arguments, path: str) -> bool:

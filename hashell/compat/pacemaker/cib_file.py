@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hashell.client.offline import OfflineClient
 from hashell.compat.pacemaker.cluster import LiveCluster
-from hashell.compat.pacemaker.documents import parsed
+from hashell.compat.pacemaker.documents import parsed, xml_in
 from hashell.compat.run import ERROR, INVALID, NOT_CONNECTED, ToolFailed
 from hashell.files import NotWritten, write_file
 from hashell.options import Options
@@ -103,7 +103,7 @@ class CibFile:
     def _read(self) -> str:
         if self._text is None:
             try:
-                self._text = self._path.read_text(encoding="utf-8")
-            except (OSError, UnicodeDecodeError) as failure:
+                self._text = xml_in(str(self._path))
+            except XmlRefused as failure:
                 raise ToolFailed(ERROR, f"{self._path}: {failure}") from None
         return self._text

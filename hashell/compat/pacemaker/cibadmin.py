@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import sys
-from pathlib import Path
 from typing import Final
 
 from hashell.compat.pacemaker import xml_changes
 from hashell.compat.pacemaker.cluster import Cluster
+from hashell.compat.pacemaker.documents import xml_in
 from hashell.compat.pacemaker.xpath import selected
-from hashell.compat.run import ERROR, INVALID, NOT_FOUND, USAGE, Answer, ToolFailed
+from hashell.compat.run import INVALID, NOT_FOUND, USAGE, Answer, ToolFailed
 from hashelld.agents.shims.options import Options
 from hashelld.answers.cibadmin import CIBADMIN, query, section
 from hashelld.cib.xml.tree import Element, XmlRefused, read_tree, text_of
@@ -58,12 +57,8 @@ def _given(options: Options) -> Element:
     if sum(name in options for name in ("text", "file", "pipe")) > 1:
         raise ToolFailed(USAGE, "give the XML by one of --xml-text, --xml-file and --xml-pipe")
     try:
-        if text is None:
-            text = Path(path).read_text(encoding="utf-8") if path else sys.stdin.read()
-        given = read_tree(text)
-    except OSError as failure:
-        raise ToolFailed(ERROR, f"{path}: {failure.strerror}") from None
-    except (XmlRefused, UnicodeDecodeError) as refusal:
+        given = read_tree(xml_in(path or "-") if text is None else text)
+    except XmlRefused as refusal:
         raise ToolFailed(INVALID, f"Couldn't parse input XML: {refusal}") from None
     return section(given, options.value("scope") or "") if given.tag == "cib" else given
 

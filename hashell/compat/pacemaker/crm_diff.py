@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from pathlib import Path
 from typing import Final
 
 from hashell.compat.pacemaker.cluster import Cluster
+from hashell.compat.pacemaker.documents import xml_in
 from hashell.compat.pacemaker.xml_changes import difference_of
 from hashell.compat.run import ERROR, INVALID, USAGE, Answer, ToolFailed
 from hashelld.agents.shims.declared import VERBOSE, WITH_H
@@ -45,9 +45,9 @@ def _given(options: Options, name: str) -> Element:
     path, text = options.value(name), options.value(f"{name}-text")
     if path is not None and text is not None:
         raise ToolFailed(USAGE, "give the original as a file or as a string, not both")
+    if not path and text is None:
+        raise ToolFailed(ERROR, "a file is missing")
     try:
-        return read_tree(Path(path or "").read_text(encoding="utf-8") if text is None else text)
-    except OSError as failure:
-        raise ToolFailed(ERROR, f"{path or 'a file is missing'}: {failure.strerror}") from None
+        return read_tree(xml_in(path or "") if text is None else text)
     except XmlRefused as refusal:
         raise ToolFailed(INVALID, f"{path or 'the string'}: {refusal}") from None

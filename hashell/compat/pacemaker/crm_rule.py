@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import sys
 import time
 from typing import Final
 
 from hashell.compat.pacemaker.cluster import Cluster
+from hashell.compat.pacemaker.documents import xml_in
 from hashell.compat.run import INVALID, NOT_FOUND, OK, USAGE, Answer, ToolFailed
 from hashelld.agents.shims.declared import VERBOSE, WITH_H
 from hashelld.agents.shims.options import Command, Known, Options
@@ -55,7 +55,7 @@ def answer(cluster: Cluster, options: Options) -> Answer:
 def _document(cluster: Cluster, options: Options) -> Element:
     text = options.value("text")
     try:
-        return cluster.document() if text is None else read_tree(sys.stdin.read() if text == "-" else text)
+        return cluster.document() if text is None else read_tree(xml_in(text) if text == "-" else text)
     except XmlRefused as refusal:
         raise ToolFailed(INVALID, f"Couldn't parse input XML: {refusal}") from None
 

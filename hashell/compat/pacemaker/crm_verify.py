@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 from typing import Final
 
 from hashell.compat.pacemaker.cluster import Cluster
@@ -58,7 +57,7 @@ def _given(cluster: Cluster, options: Options) -> Cib:
         return cluster.view().cib
     text, path = options.value("text"), options.value("file")
     if text is None:
-        text = _content(path) if path is not None else sys.stdin.read()
+        text = _content("-" if path is None else path)
     return read_whole(read_tree(text))
 
 

@@ -6,6 +6,8 @@ from msgspec.structs import replace
 
 from hashell.compat.run import ERROR, INVALID, ToolFailed
 from hashell.draft import edited
+from hashell.errors import Refused
+from hashell.files import read_bytes
 from hashell.session import Session
 from hashelld.answers.own_properties import without_own
 from hashelld.cib.diff import difference
@@ -19,6 +21,7 @@ from hashelld.cib.xml.write import write_xml
 from hashelld.cib.xml.write_status import written_view
 from hashelld.model.controls import SIGNS
 from hashelld.model.secrecy.values import rewritten
+from hashelld.model.text import XML, TextRefused, text_of
 
 
 def document_of(view: ClusterView, serial: int) -> Element:
@@ -74,3 +77,13 @@ def parsed(tree: Element) -> Cib:
         return read_whole(tree)
     except XmlRefused as refusal:
         raise ToolFailed(INVALID, f"Update does not conform to the configured schema: {refusal.text}") from None
+
+
+def xml_in(path: str) -> str:
+    """The text; `-` is standard input. Raises `ToolFailed` if it cannot be read, and `XmlRefused` if it is no text."""
+    try:
+        return text_of(read_bytes(path), XML)
+    except Refused as refusal:
+        raise ToolFailed(ERROR, str(refusal)) from None
+    except TextRefused as refusal:
+        raise XmlRefused(refusal.line or 1, refusal.reason) from None

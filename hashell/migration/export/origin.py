@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import tomllib
 from collections.abc import Mapping
 from typing import Final
 
 import msgspec
 
-from hashell.cluster.config_files import names_in, own_name_in
+from hashell.cluster.config_files import names_in, own_name_in, tables_in
 from hashell.errors import Refused
 from hashell.migration.findings import Findings
 from hashelld.cib.document import Cib
@@ -53,7 +52,7 @@ class OwnFile:
         self._name = name
         self._keys: dict[str, int] = {}
         lines = Lines(text)
-        for table, found in tomllib.loads(text).items():
+        for table, found in tables_in(text).items():
             for at, one in enumerate(found if isinstance(found, list) else [found]):
                 for key in one if isinstance(one, dict) else ():
                     self._keys.setdefault(f"{table}.{key}", lines.find(table, at, key))

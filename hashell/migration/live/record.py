@@ -9,6 +9,7 @@ import msgspec
 
 from hashell.cluster.config_files import Member, write_all
 from hashell.errors import Refused
+from hashelld.config.reading import content_of
 
 
 FILE: Final = Path("/etc/hashell/move.json")
@@ -36,7 +37,7 @@ class Record(msgspec.Struct, kw_only=True):
 def load(path: Path = FILE) -> Record | None:
     """The move that has begun on this node, if any."""
     try:
-        return msgspec.json.decode(path.read_bytes(), type=Record)
+        return msgspec.json.decode(content_of(path), type=Record)
     except FileNotFoundError:
         return None
     except (OSError, msgspec.MsgspecError) as error:

@@ -14,7 +14,7 @@ from hashell.cluster.init.run import check_all, set_up
 from hashell.cluster.init.steps import Plan, Steps
 from hashell.configuration.files import as_xml, from_xml
 from hashell.errors import Refused
-from hashell.files import read_file
+from hashell.files import read_bytes, read_file
 from hashell.migration.account import Account, without_effect
 from hashell.migration.corosync import read_corosync
 from hashell.migration.corosync_syntax import parse
@@ -181,7 +181,7 @@ class ToPacemaker:
 
     def prepare(self, nodes: Nodes) -> None:
         """The same corosync.conf and authkey on every node."""
-        key = KEY.read_bytes() if KEY.exists() else os.urandom(KEY_BYTES)
+        key = read_bytes(str(KEY)) if KEY.exists() else os.urandom(KEY_BYTES)
         files = {COROSYNC: (self._conf.encode(), "644"), KEY: (key, "400")}
         for path, (content, mode) in files.items():
             line = (

@@ -9,6 +9,7 @@ from typing import TextIO
 
 from prompt_toolkit.history import History
 
+from hashell.files import typed_line
 from hashell.grammar.complete import SHOWN_MAX, choice_on_line
 from hashell.grammar.pasted import is_unfinished
 from hashell.grammar.scope import Scope
@@ -40,7 +41,7 @@ class DumbReader:
         while True:
             self._output.write(prompt)
             self._output.flush()
-            line = self._input.readline()
+            line = typed_line(self._input)
             if not line:
                 self._output.write("\n")
                 raise EOFError

@@ -22,6 +22,7 @@ from prompt_toolkit.patch_stdout import patch_stdout
 from hashell.client.port import Client
 from hashell.draft import Stayed
 from hashell.errors import HashellError
+from hashell.files import typed_line
 from hashell.grammar.lines import CLEAR, Step, first_step
 from hashell.grammar.pasted import statements, unfolded
 from hashell.outcomes import Message, Outcome, Planned
@@ -294,7 +295,7 @@ class Prompt:
         while True:
             sys.stdout.write("\n".join(paragraph(self._theme(), f"Not committed: {choices}")) + " ")
             sys.stdout.flush()
-            match sys.stdin.readline().strip().lower():
+            match typed_line().strip().lower():
                 case "c" | "commit":
                     self._show(self._run_line(self._session, "commit"))
                     return True

@@ -9,6 +9,7 @@ import msgspec
 
 from hashell.errors import Refused
 from hashell.web.access.values import BYTES_MAX, SOCKET, SignedIn, SignIn
+from hashelld.config.reading import all_of
 
 
 LIMIT_S: Final = 60.0
@@ -20,16 +21,13 @@ def token_for(user: str, password: str, address: str, path: str = SOCKET) -> str
     asked = msgspec.json.encode(SignIn(user=user, password=password, address=address))
     if len(asked) > BYTES_MAX:
         raise Refused("The name or the password is too long.")
-    answer = b""
     with socket(AF_UNIX, SOCK_STREAM) as connection:
         connection.settimeout(LIMIT_S)
         try:
             connection.connect(path)
             connection.sendall(asked)
             connection.shutdown(SHUT_WR)
-            while piece := connection.recv(BYTES_MAX):
-                answer += piece
-            found = msgspec.json.decode(answer, type=SignedIn)
+            found = msgspec.json.decode(all_of(connection.recv), type=SignedIn)
         except (OSError, msgspec.MsgspecError):
             raise Refused(
                 "Passwords cannot be checked on this node (systemctl status hashell-sign-in.socket). "

@@ -23,6 +23,7 @@ from hashell.errors import HashellError
 from hashell.web.access.pam import Pam
 from hashell.web.access.tries import FORGOTTEN_MS, Tries, network_of
 from hashell.web.access.values import BYTES_MAX, SignedIn, SignIn
+from hashelld.config.reading import TooLong, all_of
 from hashelld.wire import client as wire
 from hashelld.wire.access_tokens import MakeToken, TokenIs
 
@@ -136,11 +137,10 @@ def token_from(path: str, user: str) -> str:
 
 
 def _read(connection: socket) -> SignIn:
-    data = b""
-    while piece := connection.recv(BYTES_MAX):
-        data += piece
-        if len(data) > BYTES_MAX:
-            raise msgspec.ValidationError("too long")
+    try:
+        data = all_of(connection.recv, BYTES_MAX)
+    except TooLong:
+        raise msgspec.ValidationError("too long") from None
     return msgspec.json.decode(data, type=SignIn)
 
 

@@ -10,6 +10,7 @@ from hashell.outcomes import Message, Outcome, Table
 from hashell.session import Session
 from hashell.views.times import TO_THE_MINUTE, local_time
 from hashell.web.access.values import ADDRESS
+from hashelld.config.reading import text_in
 from hashelld.model.duration import format_duration
 from hashelld.wire.access_tokens import (
     SESSION_MS,
@@ -43,7 +44,7 @@ def answer(session: Session, action: str, *, name: str, user: str, for_ms: int) 
 def link(session: Session, user: str, for_ms: int, address: Path = Path(ADDRESS)) -> Outcome:
     """A link that signs a user in at the web service of this node."""
     try:
-        server = address.read_text("utf-8").strip()
+        server = text_in(address).strip()
     except OSError:
         raise Refused(
             "The web service does not run on this node. Start it with systemctl enable --now hashell-web, or serve the "

@@ -20,6 +20,8 @@ ELSEWHERE = ("CIB_shadow", "CIB_server", "CIB_port", "CIB_user")
 """The shell follows these variables, or refuses the command (`hashell.client.variables`)."""
 DOCUMENT_BYTES_MAX = 900_000
 """A larger CIB does not fit into a request."""
+_PIPED_BYTES = 64 << 20
+"""The shell refuses a file that is longer, so it needs no more of it."""
 LIMIT_S = 10.0
 AGAIN_S = 0.1
 PASSING: tuple[str, ...] = ("lost", "no-dc", "busy")
@@ -198,7 +200,7 @@ def piped(file: str) -> str:
     try:
         copy = posix.memfd_create("cib")
         with open(file, "rb") as pipe, open(copy, "wb", closefd=False) as kept:
-            content = pipe.read()
+            content = pipe.read(_PIPED_BYTES + 1)
             kept.write(content)
         posix.dup2(copy, int(number))
     except OSError:

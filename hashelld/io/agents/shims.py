@@ -9,6 +9,7 @@ from typing import Final
 
 from hashelld.agents import shims
 from hashelld.agents.shims.scripts import Installed, body_of
+from hashelld.config.reading import content_of
 
 
 _PACKAGES: Final = str(Path(shims.__file__).parents[3])
@@ -29,7 +30,7 @@ def write_shims(folder: Path, socket: str) -> None:
 
 def _write(path: Path, body: str) -> None:
     text = f"#!/bin/sh\n# Written by hashelld when it starts.\n\n{body}".encode()
-    if path.is_symlink() or not path.is_file() or path.read_bytes() != text:
+    if path.is_symlink() or not path.is_file() or path.stat().st_size != len(text) or content_of(path) != text:
         path.unlink(missing_ok=True)
         path.write_bytes(text)
     path.chmod(0o755)

@@ -12,6 +12,7 @@ from typing import Final
 
 import msgspec
 
+from hashelld.config.reading import content_of, text_in
 from hashelld.model.ids import ResourceId
 from hashelld.wire.attributes import KeptAttributes
 
@@ -28,10 +29,10 @@ _OLD: Final = ("*.state", "*.pid", "iface-*", "pingd-*", "*_tomcatstate")
 
 def open_state_folder(state: Path, folder: Path, boot: str | None = None) -> None:
     """Create the folder. One that is on disk, in the daemon's state directory, is emptied after a reboot."""
-    boot = _BOOT_ID.read_text().strip() if boot is None else boot
+    boot = text_in(_BOOT_ID).strip() if boot is None else boot
     if folder.is_relative_to(state):
         mark = folder / _MARK
-        if folder.exists() and (not mark.is_file() or mark.read_text() != boot):
+        if folder.exists() and (not mark.is_file() or text_in(mark) != boot):
             shutil.rmtree(folder)
         folder.mkdir(mode=0o755, exist_ok=True)
         mark.write_text(boot)
@@ -43,7 +44,7 @@ def open_state_folder(state: Path, folder: Path, boot: str | None = None) -> Non
 def started_devices(folder: Path) -> frozenset[ResourceId]:
     """The fencing devices that `keep_devices` noted last. If that cannot be read, they are just started again."""
     try:
-        return frozenset(map(ResourceId, (folder / _DEVICES).read_text(encoding="utf-8").splitlines()))
+        return frozenset(map(ResourceId, content_of(folder / _DEVICES).decode().splitlines()))
     except (OSError, UnicodeDecodeError):
         return frozenset()
 
@@ -62,7 +63,7 @@ def inherit_attributes(folder: Path, previous: int, counter: int) -> KeptAttribu
     What an earlier one kept is out of date: a daemon of an older release has run since, or the store was replaced.
     """
     try:
-        noted, kept = msgspec.json.decode((folder / _ATTRIBUTES).read_bytes(), type=tuple[int, KeptAttributes])
+        noted, kept = msgspec.json.decode(content_of(folder / _ATTRIBUTES), type=tuple[int, KeptAttributes])
         if noted != previous:
             return None
         keep_attributes(folder, counter, kept)
@@ -101,5 +102,5 @@ def _move_old_files(state: Path, folder: Path) -> None:
 
 def _booted_s() -> float:
     """The time of the last boot, in seconds since 1970."""
-    lines = Path("/proc/stat").read_text().splitlines()
+    lines = text_in("/proc/stat").splitlines()
     return float(next(line for line in lines if line.startswith("btime ")).split()[1])

@@ -12,8 +12,9 @@ import os
 import select
 import threading
 from contextlib import suppress
-from pathlib import Path
 from typing import Final
+
+from hashelld.config.reading import content_of
 
 
 _SYS_PIDFD_OPEN: Final = 434
@@ -76,5 +77,5 @@ def _is_alive(pid: int, start: bytes) -> bool:
 
 
 def _state_and_start(pid: int) -> tuple[bytes, bytes]:
-    words = Path(f"/proc/{pid}/stat").read_bytes().rpartition(b")")[2].split()
+    words = content_of(f"/proc/{pid}/stat").rpartition(b")")[2].split()
     return words[0], words[19]

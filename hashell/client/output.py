@@ -1,0 +1,115 @@
+"""Takes the output of another program, up to a limit and for a limited time.
+
+Quick commands use it, so it imports the module subprocess only to start a program.
+"""
+
+from __future__ import annotations
+
+import os
+import select
+import time
+from collections.abc import Mapping, Sequence
+from typing import IO, TYPE_CHECKING, Final
+
+from hashell.client.port import Ended
+from hashelld.config.reading import TooLong
+
+
+if TYPE_CHECKING:
+    from subprocess import Popen  # noqa: TID251 - only its type
+
+
+BYTES_MAX: Final = 64 << 20
+_PIECE_BYTES: Final = 1 << 16
+
+
+def output_of(
+    command: Sequence[str],
+    *,
+    text: str = "",
+    environment: Mapping[str, str] | None = None,
+    timeout_s: float,
+    limit: int = BYTES_MAX,
+) -> Ended:
+    """Run a program with `text` as its standard input. Raises `OSError` if it cannot be started."""
+    from subprocess import PIPE, Popen  # noqa: TID251 - the shell runs what its user asks for
+
+    with Popen(list(command), stdin=PIPE, stdout=PIPE, stderr=PIPE, env=environment) as process:  # noqa: S603 - no shell
+        try:
+            return collected(process, command[0], text=text, timeout_s=timeout_s, limit=limit)
+        finally:
+            process.kill()  # After Ctrl-C; otherwise it has ended.
+
+
+def collected(process: Popen[bytes], name: str, *, text: str = "", timeout_s: float, limit: int = BYTES_MAX) -> Ended:
+    """Wait for a program with three pipes. One that takes too long or prints too much is killed, and has no code."""
+    from subprocess import TimeoutExpired  # noqa: TID251 - the caller has loaded it
+
+    source, out, err = process.stdin, process.stdout, process.stderr
+    assert source is not None
+    assert out is not None
+    assert err is not None
+    ends = time.monotonic() + timeout_s
+    try:
+        with source, out, err:
+            printed = drained(
+                (out.fileno(), err.fileno()), ends, limit, (source, text.encode(errors="surrogateescape"))
+            )
+        code = process.wait(max(0.0, ends - time.monotonic()))
+    except (TimeoutError, TimeoutExpired, TooLong) as error:
+        process.kill()
+        process.wait()
+        why = (
+            f"printed more than {limit} bytes"
+            if isinstance(error, TooLong)
+            else f"did not finish within {timeout_s:g} s"
+        )
+        return Ended(code=None, err=f"{name} {why}")
+    return Ended(code=code, out=printed[0], err=printed[1])
+
+
+def drained(
+    pipes: Sequence[int], ends: float, limit: int = BYTES_MAX, feed: tuple[IO[bytes], bytes] | None = None
+) -> list[str]:
+    """Read pipes until they end; meanwhile `feed`, a pipe, gets its content and is closed.
+
+    Raises `TooLong` if one gives more than the limit, and `TimeoutError` when `time.monotonic` reaches `ends`.
+    """
+    contents, poll = {pipe: bytearray() for pipe in pipes}, select.poll()
+    waiting = dict.fromkeys(pipes, select.POLLIN) | ({feed[0].fileno(): select.POLLOUT} if feed else {})
+    unwritten = memoryview(feed[1] if feed else b"")
+    for pipe, event in waiting.items():
+        poll.register(pipe, event)
+    while waiting:
+        left_s = ends - time.monotonic()
+        if left_s <= 0:
+            raise TimeoutError
+        for pipe, _event in poll.poll(min(left_s, 3600) * 1000):
+            if feed and pipe not in contents:
+                unwritten = _written(feed[0], unwritten)
+                is_open = bool(unwritten)
+            else:
+                is_open = _read(pipe, contents[pipe], limit)
+            if not is_open:
+                poll.unregister(pipe)
+                del waiting[pipe]
+    return [content.decode(errors="replace") for content in contents.values()]
+
+
+def _read(pipe: int, content: bytearray, limit: int) -> bool:
+    piece = os.read(pipe, _PIECE_BYTES)
+    content += piece
+    if len(content) > limit:
+        raise TooLong(limit)
+    return bool(piece)
+
+
+def _written(pipe: IO[bytes], data: memoryview) -> memoryview:
+    """Write as much as a pipe takes without waiting, and return the rest. A program need not read all of its input."""
+    try:
+        rest = data[os.write(pipe.fileno(), data[: select.PIPE_BUF]) :]
+    except BrokenPipeError:
+        rest = data[:0]
+    if not rest:
+        pipe.close()
+    return rest

@@ -1,0 +1,74 @@
+"""The limits of what is read: files, the output of programs, and the texts of other clusters."""
+
+from __future__ import annotations
+
+import socket
+import time
+from collections.abc import Callable
+from contextlib import chdir, closing, suppress
+from pathlib import Path
+
+from hashell.client import zmtp
+from hashell.client.programs import LocalPrograms
+from hashell.errors import Refused
+from hashell.files import read_bytes
+from hashelld.cib.rights.xpath import XPathRefused, parse_xpath
+from hashelld.config.toml import read_toml
+from hashelld.model.metadata import MetadataRefused, parse_metadata
+from hashelld.model.text import TextRefused
+from tests.limits.trial import trial
+
+
+def said_by(refusal: type[Exception], read: Callable[[str], object], text: str) -> str:
+    try:
+        read(text)
+    except refusal as refused:
+        return str(refused)
+    return ""
+
+
+@trial("hashelld.config.reading.BYTES_MAX", place="long.crm")
+def file(amount: int, folder: Path) -> str:
+    with (folder / "long.crm").open("wb") as written:
+        written.truncate(amount)
+    return said_by(Refused, read_bytes, str(folder / "long.crm"))
+
+
+@trial("hashell.client.output.BYTES_MAX", place="head")
+def output(amount: int, _folder: Path) -> str:
+    ended = LocalPrograms().run(("head", "-c", str(amount), "/dev/zero"), timeout_s=600)
+    return "" if len(ended.out) == amount else ended.err
+
+
+@trial("hashelld.config.limits.TOML_DEPTH_MAX", place="line 2")
+def toml_depth(amount: int, _folder: Path) -> str:
+    return said_by(TextRefused, read_toml, f"b = 1.5\na = {'[' * amount}{']' * amount}\n")
+
+
+@trial("hashelld.model.metadata.METADATA_LENGTH_MAX", place="meta-data")
+def metadata(amount: int, _folder: Path) -> str:
+    return said_by(MetadataRefused, parse_metadata, "<resource-agent/>".ljust(amount))
+
+
+@trial("hashelld.cib.rights.xpath.LENGTH_MAX", place="column")
+def xpath_length(amount: int, _folder: Path) -> str:
+    return said_by(XPathRefused, parse_xpath, "/cib".ljust(amount, "b"))
+
+
+@trial("hashelld.cib.rights.xpath.NESTED_MAX", place="column")
+def xpath_depth(amount: int, _folder: Path) -> str:
+    return said_by(XPathRefused, parse_xpath, f"/cib[{'(' * amount}@a{')' * amount}]")
+
+
+@trial("hashell.client.zmtp.MESSAGE_BYTES_MAX", place="announced")
+def message(amount: int, folder: Path) -> str:
+    """A frame that is not too long is waited for, until the connection ends."""
+    with chdir(folder), socket.socket(socket.AF_UNIX) as listener:
+        listener.bind("socket")
+        listener.listen()
+        with closing(zmtp.Connection("socket", 600)) as connection, listener.accept()[0] as daemon:
+            daemon.sendall(b"\2" + amount.to_bytes(8))
+            daemon.shutdown(socket.SHUT_WR)
+            with suppress(ConnectionResetError):
+                return said_by(zmtp.TooLong, lambda _: connection.receive(time.monotonic() + 600), "")
+    return ""
