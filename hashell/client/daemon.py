@@ -85,7 +85,7 @@ class DaemonSocket:
                     "update the older one."
                 )
             answer = self._decoder(told.answer).decode(told.answer)
-        except msgspec.MsgspecError as error:
+        except (msgspec.MsgspecError, ValueError, OverflowError, RecursionError) as error:
             raise Refused(f"hashelld at {self.path} sent an invalid answer: {error}") from None
         return Tell(told.protocol, told.ticket, answer)
 

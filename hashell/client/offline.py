@@ -211,12 +211,12 @@ class OfflineClient:
         Only the modules that read the file's language are imported.
         """
         if self._is_language:
-            from hashelld.cib.lang.diagnostic import errors, render
+            from hashelld.cib.lang.diagnostic import all_rendered, errors, render
             from hashelld.cib.lang.lower import read_cib
 
             cib, found = read_cib(text)
             if wrong := errors(found):
-                raise Refused("\n".join((f"{self._path}:", *(render(one, text) for one in wrong))))
+                raise Refused("\n".join((f"{self._path}:", *all_rendered(wrong, lambda one: render(one, text)))))
             return cib, None
         from hashelld.cib.opening import opened
         from hashelld.cib.xml.document import read_any

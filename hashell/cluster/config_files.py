@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import os
 from base64 import b64decode, b64encode, urlsafe_b64decode, urlsafe_b64encode
-from binascii import Error as NotBase64
 from collections.abc import Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -173,7 +172,7 @@ def read_token(text: str) -> Token:
     body = word.removeprefix(TOKEN_PREFIX)
     try:
         token = msgspec.json.decode(urlsafe_b64decode(body + "=" * (-len(body) % 4)), type=Token)
-    except (NotBase64, msgspec.MsgspecError, UnicodeDecodeError):
+    except (ValueError, RecursionError, msgspec.MsgspecError):
         raise Refused("The join token is damaged. Copy all of it.") from None
     check_key(token.key)
     return token
@@ -185,7 +184,7 @@ def check_key(text: str) -> None:
     for line in lines:
         try:
             secret = b64decode(line, validate=True)
-        except NotBase64:
+        except ValueError:
             secret = b""
         if len(secret) != KEY_BYTES:
             raise Refused("The token's cluster key is damaged.")

@@ -12,6 +12,7 @@ from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Outcome
 from hashell.session import Session
+from hashelld.model.number import is_number
 from hashelld.model.resource import Primitive
 from hashelld.policy.dates import parse_date
 from hashelld.policy.whatif import Ended, parse_ended
@@ -19,7 +20,7 @@ from hashelld.policy.whatif import Ended, parse_ended
 
 def _moment_ms(text: str) -> int:
     """A date, or (what logs and the XML of Pacemaker have) seconds since 1970."""
-    found = int(text) * 1000 if text.isascii() and text.isdigit() and len(text) > 8 else parse_date(text)
+    found = int(text) * 1000 if is_number(text) and 8 < len(text) <= 11 else parse_date(text)
     if found is None:
         raise BadWord(
             "no time: write 2026-07-01 12:00, 2026-182T12:00, an offset such as +02:00, or seconds since 1970"

@@ -12,6 +12,7 @@ from hashell.compat.run import ERROR, Answer
 from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
 from hashelld.agents.shims.options import ANY, HELP, NO_LOG, NOT_READ, Command, Known, Options, OptionsRefused
+from hashelld.model.number import is_number
 
 
 OPTIONS: Final = Known(
@@ -131,7 +132,7 @@ def _formatted(session: Session, one: Member, form: str) -> str:
 def _wait(session: Session, options: Options) -> Answer:
     """Wait until this node is a member, or with -q until there is a quorum."""
     limit = options.value("timeout") or "0"
-    if not limit.isdigit():
+    if not is_number(limit):
         raise OptionsRefused(f"argument to t ({limit}) is not an integer")
 
     def look() -> Answer | NotYet:

@@ -10,6 +10,7 @@ from hashell.session import Session
 from hashell.status.overview import node_lines
 from hashelld.cib.numbers import node_numbers
 from hashelld.model.ids import NodeId
+from hashelld.model.number import is_number
 
 
 _ONLINE = frozenset({"online", "standby", "maintenance", "arbiter"})
@@ -33,7 +34,7 @@ def members(session: Session) -> tuple[Member, ...]:
     found = [
         Member(
             name=line.node,
-            number=int(numbers[line.node]) if numbers[line.node].isdigit() else 0,
+            number=int(numbers[line.node]) if is_number(numbers[line.node]) else 0,
             is_online=line.state in _ONLINE,
             runs_services=line.state in ("online", "maintenance"),
             is_local=line.node == status.node,

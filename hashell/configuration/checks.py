@@ -14,7 +14,7 @@ from hashell.session import Session
 from hashell.settings import HASHELLD
 from hashelld.cib.document import OP_DEFAULTS, Cib, Properties
 from hashelld.cib.edit import Edit, EditRefused
-from hashelld.cib.lang.diagnostic import Diagnostic, Severity, errors, render
+from hashelld.cib.lang.diagnostic import Diagnostic, Severity, all_rendered, errors, render
 from hashelld.cib.lang.lower import Resolver, default_agent, locate
 from hashelld.cib.lang.tree import Statement
 from hashelld.cib.resources import is_device
@@ -74,17 +74,23 @@ class Checked:
         refusing = [*self.errors, *self.objections]
         verdict = "this draft cannot be committed" + ("" if self.errors else " without --force")
         return (
-            *(_shown([found], origin) for found in (*refusing, *self.warnings)),
+            *_each_shown((*refusing, *self.warnings), origin),
             *((verdict,) if refusing else ()),
         )
 
 
 def _shown(diagnostics: Sequence[Diagnostic], origin: Origin) -> str:
-    located = locate(diagnostics, origin.statements)
-    places = [f"{origin.name}:{d.line}:{d.column}: " if origin.name and d.line else "" for d in located]
-    # The caller shows the severity, so it is removed here.
-    texts = [render(d, origin.text).removeprefix(d.severity.value) for d in located]
-    return NEXT_ERROR.join(place + text for place, text in zip(places, texts, strict=True))
+    return NEXT_ERROR.join(all_rendered(locate(diagnostics, origin.statements), lambda one: _placed(one, origin)))
+
+
+def _each_shown(diagnostics: Iterable[Diagnostic], origin: Origin) -> tuple[str, ...]:
+    return tuple(_placed(one, origin) for one in locate(diagnostics, origin.statements))
+
+
+def _placed(found: Diagnostic, origin: Origin) -> str:
+    """The caller shows the severity, so it is removed here."""
+    place = f"{origin.name}:{found.line}:{found.column}: " if origin.name and found.line else ""
+    return place + render(found, origin.text).removeprefix(found.severity.value)
 
 
 def _first_line(diagnostics: Sequence[Diagnostic], origin: Origin) -> int:
@@ -201,7 +207,7 @@ def refuse(diagnostics: Iterable[Diagnostic], origin: Origin) -> None:
 
 def told(diagnostics: Iterable[Diagnostic], origin: Origin) -> tuple[str, ...]:
     """The warnings among the findings as texts."""
-    return tuple(_shown([one], origin) for one in diagnostics if one.is_warning)
+    return _each_shown((one for one in diagnostics if one.is_warning), origin)
 
 
 def resolver(session: Session) -> Resolver:

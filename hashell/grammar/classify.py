@@ -44,15 +44,15 @@ _CLASSES: Final = ("ocf:", "systemd:", "stonith:", "lsb:", "service:", "heartbea
 
 def classify(line: str, level: str) -> list[Span]:
     """The spans of a line typed at a level, from left to right, without the blanks between them."""
-    at, sign = first_sign(line, level)
-    spans = (
-        _of_command(line[:at] if sign else line, level)
-        if line[:at].strip() != CLEAR
-        else [Span(0, at, WordRole.COMMAND)]
-    )
-    if sign != ";":
-        return spans
-    return [*spans, *(Span(one.start + at + 1, one.end + at + 1, one.role) for one in classify(line[at + 1 :], level))]
+    spans: list[Span] = []
+    start, sign = 0, ";"
+    while sign == ";":
+        at, sign = first_sign(line[start:], level)
+        command = line[start : start + at]
+        found = _of_command(command, level) if command.strip() != CLEAR else [Span(0, at, WordRole.COMMAND)]
+        spans += (Span(one.start + start, one.end + start, one.role) for one in found)
+        start += at + 1
+    return spans
 
 
 def _of_command(line: str, level: str) -> list[Span]:

@@ -246,9 +246,12 @@ def _duration_ms(text: str) -> int:
 
 def _integer(text: str) -> int:
     try:
-        return int(text)
+        number = int(text)
     except ValueError:
         raise BadWord("expected a whole number") from None
+    if number.bit_length() > 63:
+        raise BadWord("this number is too large")
+    return number
 
 
 def _on_off(text: str) -> bool:

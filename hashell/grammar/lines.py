@@ -22,6 +22,11 @@ from hashell.grammar.words import Word, split
 
 
 _SHORT: Final = ("-y", "-w", "-F")
+_SIGNS_LOOKED_AT: Final = 32
+"""After so many signs in values, only values follow. To read the line again for each sign would take very long."""
+_AHEAD: Final = 1000
+_NAME_LENGTH: Final = 40
+"""More than the name of any command has."""
 CLEAR: Final = "clear"
 """Alone on a line it clears the screen. With a resource, in the level `resource`, it is that level's command."""
 
@@ -95,9 +100,20 @@ def first_sign(line: str, level: str) -> tuple[int, str]:
     """The first of `!`, `;`, `>`, `>>` and `|` that is meant as such, and its place; else the end and an empty text."""
     if line.lstrip().startswith(("!", "#")):
         return (line.index("!"), "!") if line.lstrip()[0] == "!" else (len(line), "")
-    for at in _unquoted(line):
+    command = None
+    for count, at in enumerate(at for at in _unquoted(line) if line[at] in ";>|"):
         sign = ">>" if line.startswith(">>", at) else line[at]
-        if sign in (";", ">", ">>", "|") and _is_meant(line[:at], sign, line[at + len(sign) :], level):
+        after = line[at + len(sign) : at + _AHEAD]
+        is_apart = line[at - 1 : at].isspace() and not after[:1].strip()
+        if sign == "|":
+            is_meant = is_apart
+        elif command is None:
+            is_meant = _is_meant(line[:at], sign, after, level, is_apart=is_apart)
+            if not is_meant and count >= _SIGNS_LOOKED_AT:
+                command = resolve(line[:at], split(line[:at]), level).command
+        else:
+            is_meant = _begins_command(after, level, command) if sign == ";" else is_apart and not command.takes_rest
+        if is_meant:
             return at, sign
     return len(line), ""
 
@@ -115,10 +131,7 @@ def _unquoted(line: str) -> Iterator[int]:
         at += 1
 
 
-def _is_meant(before: str, sign: str, after: str, level: str) -> bool:
-    is_apart = before[-1:].isspace() and not after[:1].strip()
-    if sign == "|":
-        return is_apart
+def _is_meant(before: str, sign: str, after: str, level: str, *, is_apart: bool) -> bool:
     words = split(before)
     try:
         target = resolve(before, words, level) if words else None
@@ -136,13 +149,15 @@ def _is_meant(before: str, sign: str, after: str, level: str) -> bool:
     if not (kind.is_free or kind.is_value or kind.is_rest or kind.is_raw or kind.is_path):
         return True
     if sign == ";":
-        return after[:1].isspace() and _begins_command(after, level, target.command)
+        return _begins_command(after, level, target.command)
     return is_apart and not kind.is_rest
 
 
 def _begins_command(text: str, level: str, command: Command) -> bool:
     """Is the first word the full name of a command or level, and nothing with which the command before could go on?"""
-    first = next((word.text.partition(";")[0] for word in split(text)), "")
+    if not text[:1].isspace():
+        return False
+    first = next((word.text.partition(";")[0] for word in split(text.lstrip()[:_NAME_LENGTH])), "")
     if command.takes_rest and (first in KEYWORDS or (command.name == "bundle" and first == "primitive")):
         return False
     known = (LEVELS.keys() - {"", EVERYWHERE}, summaries(level), summaries(""), summaries(EVERYWHERE), (CLEAR,))

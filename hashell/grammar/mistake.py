@@ -3,10 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from itertools import islice
+from typing import Final
 
 import msgspec
 
 from hashell.errors import NEXT_ERROR, Usage
+
+
+SHOWN_MAX: Final = 20
+"""Each mistake repeats the line, which can be long."""
 
 
 class Mistake(msgspec.Struct, frozen=True, kw_only=True):
@@ -28,8 +34,8 @@ class BadLine(Usage):
 
 
 def render(line: str, mistakes: Iterable[Mistake]) -> str:
-    """A message for each mistake, with the line and carets below the place."""
-    return NEXT_ERROR.join(_one(line, mistake) for mistake in mistakes)
+    """A message for each of the first mistakes, with the line and carets below the place."""
+    return NEXT_ERROR.join(_one(line, mistake) for mistake in islice(mistakes, SHOWN_MAX))
 
 
 def _one(line: str, mistake: Mistake) -> str:

@@ -12,21 +12,21 @@ from hashell.grammar.words import glue, is_continued
 
 
 _LEVELS: Final = "|".join(name for name in LEVELS if name not in ("", EVERYWHERE))
-_PROMPT: Final = re.compile(rf"\s*(?:(?:crm|hashell)(?:\([^()]*\))?[\w/ ]*|{_LEVELS})[*!?]*(?<=\S)#(?:\s+|$)")
+_PROMPT: Final = re.compile(rf"\A\s*(?:(?:crm|hashell)(?:\([^()]*\))?[\w/ ]*|{_LEVELS})[*!?]*(?<=\S)#(?:\s+|$)")
 """`crm(live/node1)configure# `, `hashell(web)configure*# `, `hashell configure# `; on a narrow terminal `node# `."""
 _PROGRAM: Final = r"(?:sudo\s+)?(?:/\S*/)?(?:crm|hashell)"
 _SHELL: Final = re.compile(
-    rf"\s*(?:(?:\[[^\]]+\]|[\w.-]+(?:@[\w.-]+)?(?::\s?[\w./~-]*)?)\s?[#$]|\$)\s+(?={_PROGRAM}\b)"
+    rf"\A\s*(?:(?:\[[^\]]+\]|[\w.-]+(?:@[\w.-]+)?(?::\s?[\w./~-]*)?)\s?[#$]|\$)\s+(?={_PROGRAM}\b)"
 )
 """`[root@node1 ~]# `, `node1:~ # `, `$ `, if one of our commands follows."""
-_BARE: Final = re.compile(rf"\s*#\s+(?={_PROGRAM}(?:\s|$))")
+_BARE: Final = re.compile(rf"\A\s*#\s+(?={_PROGRAM}(?:\s|$))")
 """root's prompt in many guides. It looks like a comment, so it counts only in a pasted text that begins with one."""
 _CALL: Final = re.compile(rf"\s*{_PROGRAM}((?:\s+(?:-[Fwy]|--force|--wait|--yes))*)(?:\s+(?!-)(.*))?$")
 _OPTIONS: Final = {"-F": "--force", "-w": "--wait", "-y": "--yes"}
 _LEAVE: Final = re.compile(r"\s*(?:quit|exit|bye)\s*$")
-_MORE: Final = re.compile(r"\s*>\s+")
+_MORE: Final = re.compile(r"\A\s*>\s+")
 _HERE: Final = re.compile(
-    r"""(?:cat\s*)?(?P<before>[^<]*)<<-?\s*(?P<quote>['"]?)(?P<end>\w+)(?P=quote)\s*(?:\|\s*(?P<after>.*))?$"""
+    r"""(?:cat)?(?P<before>[^<]*)<<-?\s*(?P<quote>['"]?)(?P<end>\w+)(?P=quote)\s*(?:\|\s*(?P<after>.*))?$"""
 )
 _BEGINS: Final = re.compile(
     r"\s*(?:(?:commit|quit|exit|bye|end|up|verify)\s*$"

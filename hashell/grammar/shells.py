@@ -14,6 +14,7 @@ from hashell.grammar.offers import FILES, Offers, Stem, words
 from hashell.grammar.scope import Scope
 from hashell.grammar.words import split
 from hashell.outcomes import Candidate
+from hashelld.model.number import is_number
 
 
 GLOBAL_OPTIONS: Final = {
@@ -134,7 +135,7 @@ def answer(shell: str, choice: Choice, line: str, details: list[str]) -> list[st
     """The lines for the completion function of a shell. `details` are what bash knows besides the line."""
     if shell == "bash":
         word, kind, columns = (*details, "", "", "")[:3]
-        return _for_bash(choice, line, word, kind, int(columns) if columns.isdecimal() else 80)
+        return _for_bash(choice, line, word, kind, int(columns) if is_number(columns) else 80)
     if shell == "zsh":
         return list(_for_zsh(choice))
     return [f"{one.text}\t{_in_one_line(one.description)}" for one in choice.candidates]

@@ -23,6 +23,11 @@ from hashelld.model.wording import shortened
 _NAMED_MAX: Final = 8
 
 
+DEPTH_MAX: Final = 32
+"""Levels of blocks or sections in a file. The account recurses for each."""
+TOO_DEEP: Final = f"this is nested more than {DEPTH_MAX} levels deep"
+
+
 class Fate(Enum):
     """What became of a statement. Of several marks, the one that stands last here counts."""
 
@@ -114,7 +119,7 @@ class Account(Gaps):
     def __init__(self, *, is_trial: bool = False) -> None:
         super().__init__(is_trial=is_trial)
         self._entries: list[Entry] = []
-        self._losses: list[str] = []
+        self._losses: dict[str, None] = {}
 
     def enter(self, word: str, where: str) -> Entry:
         """Enter a statement that is in no block. `where` is `FILE:LINE`."""
@@ -124,8 +129,7 @@ class Account(Gaps):
 
     def loss(self, where: str, text: str) -> None:
         """The new cluster would not protect something that the old one protected. Prefer `Entry.lose`."""
-        if (loss := f"{where}: {text}") not in self._losses:
-            self._losses.append(loss)
+        self._losses[f"{where}: {text}"] = None
 
     @property
     def losses(self) -> tuple[str, ...]:

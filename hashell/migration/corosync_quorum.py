@@ -9,6 +9,7 @@ from hashell.migration.account import Account
 from hashell.migration.corosync_syntax import Section
 from hashell.migration.membership import PINGS, Membership, Peer, pinged_by, settle_votes
 from hashelld.model.address import is_address
+from hashelld.model.number import is_number
 
 
 _ARBITER: Final = "arbiter"
@@ -93,7 +94,7 @@ def _tie_breaker(quorum: Section, ids: Mapping[int, str], nodes: Mapping[str, Se
     quorum.take("auto_tie_breaker")
     wanted = quorum.take("auto_tie_breaker_node") or "lowest"
     if wanted not in ("lowest", "highest"):
-        unknown = [word for word in wanted.split() if not word.isdecimal() or int(word) not in ids]
+        unknown = [word for word in wanted.split() if not is_number(word) or int(word) not in ids]
         if unknown:
             quorum.notice("auto_tie_breaker_node", f"there is no node with the id {', '.join(unknown)}")
         names = tuple(ids[int(word)] for word in wanted.split() if word not in unknown)

@@ -7,7 +7,8 @@ from typing import Final
 
 import msgspec
 
-from hashell.migration.account import Account, Entry
+from hashell.migration.account import DEPTH_MAX, TOO_DEEP, Account, Entry
+from hashelld.model.number import is_number
 
 
 _BRACE: Final = re.compile(r"(?:([^:{}#]*)\{|(\}))\s*(?:#.*)?\Z")
@@ -45,7 +46,7 @@ class Section(msgspec.Struct):
 
     def number(self, key: str) -> int | None:
         """A whole number; None if it is missing, or something else."""
-        return int(self.get(key)) if self.get(key).isdecimal() else None
+        return int(self.get(key)) if is_number(self.get(key)) else None
 
     def ignore(self, reason: str, *keys: str) -> None:
         """Those of these values and sections that exist have no effect."""
@@ -92,6 +93,9 @@ def parse(text: str, name: str, account: Account) -> Section:
         brace = _BRACE.match(line)
         if brace is None:
             _statement(line, where, outer, account)
+        elif not brace[2] and len(open_sections) > DEPTH_MAX:
+            account.error(where, TOO_DEEP)
+            return top
         elif not brace[2]:
             outer.sections.append(Section(brace[1].strip(), where, _enter(brace[1], where, outer, account)))
             open_sections.append(outer.sections[-1])

@@ -10,7 +10,7 @@ class Findings:
 
     def __init__(self) -> None:
         self._errors: list[str] = []
-        self._notices: list[str] = []
+        self._notices: dict[str, None] = {}
 
     def error(self, where: str, text: str) -> None:
         """Add an error that heartbeat or hashelld would report. `where` is `FILE` or `FILE:LINE`."""
@@ -18,9 +18,7 @@ class Findings:
 
     def notice(self, where: str, text: str) -> None:
         """Add a notice about something that hashelld does differently or not at all. Repetitions are dropped."""
-        notice = f"{where}: {text}"
-        if notice not in self._notices:
-            self._notices.append(notice)
+        self._notices[f"{where}: {text}"] = None
 
     @property
     def errors(self) -> tuple[str, ...]:

@@ -13,6 +13,7 @@ from hashell.migration.account import Account, Entry
 from hashell.migration.findings import Gaps
 from hashelld.model.address import is_address
 from hashelld.model.duration import format_duration
+from hashelld.model.number import is_number
 
 
 _INITDEAD_MS: Final = 10_000
@@ -97,7 +98,7 @@ def settle_votes(
     """
     nodes = [peer for peer in membership.peers if not peer.is_arbiter]
     total = sum(peer.votes for peer in nodes)
-    is_lowered = expected is not None and expected[1].isdecimal() and int(expected[1]) < total
+    is_lowered = expected is not None and is_number(expected[1]) and int(expected[1]) < total
     has_third = len(nodes) < len(membership.peers) or membership.disk is not None
     if len(nodes) == 2 and not has_third and not membership.auto_tie_breaker:
         _pair(membership, is_meant=two_node is not None or is_lowered, where=where, account=account)
@@ -127,7 +128,7 @@ def _pair(membership: Membership, *, is_meant: bool, where: str, account: Accoun
 def _expected(entry: Entry, value: str, total: int, membership: Membership, *, is_pair: bool) -> None:
     """`total` are the votes of the nodes. `is_pair`: the file has two_node."""
     entry.ignore("hashelld counts the votes itself")
-    if not value.isdecimal() or (is_pair and membership.two_node):
+    if not is_number(value) or (is_pair and membership.two_node):
         return
     has_third = membership.disk is not None or any(peer.is_arbiter for peer in membership.peers)
     if int(value) < total and membership.two_node:

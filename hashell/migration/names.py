@@ -22,19 +22,21 @@ def attributes(pairs: Pairs) -> tuple[AttributeSet, ...]:
 class Names:
     """Creates unique ids: the second httpd becomes httpd-2. Also numbers the aliases of interfaces."""
 
-    __slots__ = ("_aliases", "_taken")
+    __slots__ = ("_aliases", "_numbers", "_taken")
 
     def __init__(self) -> None:
         self._taken: set[str] = set(DEFAULT_SETS.values())
+        self._numbers: dict[str, int] = {}
         self._aliases: list[tuple[str, int]] = []
 
     def new(self, wanted: str) -> str:
         """Turn a name into a valid id. If the id is taken, a number is appended."""
         clean = _NOT_IN_IDS.sub("-", wanted)
         base = clean if clean[:1].isalpha() or clean[:1] == "_" else f"r-{clean}"
-        name, number = base, 2
+        name, number = base, self._numbers.get(base, 2)
         while name in self._taken:
             name, number = f"{base}-{number}", number + 1
+        self._numbers[base] = number
         self._taken.add(name)
         return name
 

@@ -11,6 +11,7 @@ import msgspec
 
 from hashell.migration.account import Account, Entry
 from hashelld.cib.xml.tree import Element, read_tree
+from hashelld.model.number import is_number
 
 
 _MARKUP: Final = re.compile(
@@ -57,7 +58,7 @@ class Tag(msgspec.Struct, frozen=True, eq=False):
 
     def take_number(self, key: str) -> int | None:
         """A whole number that is carried over. Any other value is not, and so ends in a notice."""
-        return int(self.take(key)) if self.get(key).isdecimal() else None
+        return int(self.take(key)) if is_number(self.get(key)) else None
 
     def ignore(self, reason: str, *keys: str) -> None:
         """Those of these attributes that exist have no effect."""

@@ -11,6 +11,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import ClassVar, Final
 
 from hashell.errors import Refused, Usage
+from hashelld.model.number import is_number
 
 
 PORT: Final = 9664
@@ -75,7 +76,7 @@ class _Handler(BaseHTTPRequestHandler):
 
 def parse_address(text: str) -> tuple[str, int]:
     """`ADDRESS:PORT`, `[ADDRESS]:PORT`, `ADDRESS` or `:PORT`; without an address, all of this machine."""
-    host, colon, port = text.rpartition(":") if text.rpartition(":")[2].isdigit() else (text, "", "")
+    host, colon, port = text.rpartition(":") if is_number(text.rpartition(":")[2]) else (text, "", "")
     if text.startswith("[") and text.endswith("]"):
         host, colon, port = text, "", ""
     number = int(port) if colon else PORT

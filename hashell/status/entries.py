@@ -78,7 +78,7 @@ def find(entries: tuple[HistoryEntry, ...], wanted: str) -> int:
     -1 is the newest and -2 the one before, as `history log` shows them: without the commits of agents.
     """
     counted = [at for at, entry in enumerate(entries) if not entry.agent]
-    if re.fullmatch(r"-\d+", wanted) and -len(counted) <= int(wanted) < 0:
+    if re.fullmatch(r"-\d{1,18}", wanted) and -len(counted) <= int(wanted) < 0:
         return counted[int(wanted)]
     for at, entry in enumerate(entries):
         if wanted in (str(entry.version), str(entry.version.serial)):

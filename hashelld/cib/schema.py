@@ -20,7 +20,7 @@ from hashelld.model.options import older_role
 
 VALIDATE_WITH: Final = "validate-with"
 _PREFIX: Final = "pacemaker-"
-_VERSION: Final = re.compile(_PREFIX + r"(\d+)\.(\d+)\Z")
+_VERSION: Final = re.compile(_PREFIX + r"(\d{1,9})\.(\d{1,9})\Z")
 
 Schema = tuple[int, int]
 

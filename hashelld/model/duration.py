@@ -24,13 +24,16 @@ _PLAIN: Final = pattern(r"(\d+(?:\.\d+)?)\s*([a-z]*)\Z")
 _ISO: Final = pattern(r"(?!P[^T]*M)P(?:(\d+)W)?(?:(\d+)D)?T?(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?\Z")
 """The T may be missing, as in Pacemaker (`P10S`), except before minutes, which would otherwise mean months."""
 _DIGITS_MAX: Final = 64
+_FOR_EVER_MS: Final = 1000 * 365 * 86_400_000
+"""A longer time counts as this one: so far ahead there is still a date, and it fits into a message."""
 _MICROSECONDS: Final = frozenset({"us", "usec"})
 
 
 def parse_duration(text: str) -> int | None:
     """Convert `10s`, `250ms`, `1.5min`, `PT1H30M` to milliseconds; a bare number means seconds. None if invalid."""
     body = text.strip()
-    return _parse(body) if len(body) <= _DIGITS_MAX else None
+    span_ms = _parse(body) if len(body) <= _DIGITS_MAX else None
+    return span_ms and min(span_ms, _FOR_EVER_MS)
 
 
 @lru_cache(maxsize=512)

@@ -48,7 +48,7 @@ COMMANDS: Final = Form(STATEMENTS.kept, r"^[^\S\n]*#[^\n]*")
 TOML: Final = Form(rf"#[^\n]*|\"\"\"[\s\S]*?\"\"\"|'''[\s\S]*?'''|{_QUOTED}", r"#[^\n]*")
 LINES: Final = Form(r"#[^\n]*", r"#[^\n]*")
 """Plain lines with comments: ha.cf, haresources, authkeys, cluster keys, preferences."""
-XML: Final = Form(r"""<!--[\s\S]*?-->|"[^"]*"|'[^']*'|>[^<]*""", is_markup=True)
+XML: Final = Form(r"""<!--[\s\S]*?(?:-->|\Z)|"[^"]*"|'[^']*'|>[^<]*""", is_markup=True)
 
 _ORDINARY: Final = bytes((9, 10, *range(32, 127)))
 _MARKS: Final = (
@@ -91,7 +91,7 @@ def cleaned(text: str, form: Form = STATEMENTS) -> str:
     """A pasted or decoded text as its author meant it. Raises `TextRefused` at what could mean two things."""
     if text.isascii() and text.isprintable():
         return text
-    text = re.sub("\r+\n|\r", "\n", text.removeprefix("\ufeff"))
+    text = re.sub("(?<!\r)\r+\n", "\n", text.removeprefix("\ufeff")).replace("\r", "\n")
     if not form.is_markup:
         text = re.sub(f"[{_INVISIBLE}]", "", re.sub(f"[{_BLANKS}]", " ", re.sub("[\u2028\u2029]", "\n", text)))
     control = re.search(_CONTROL if not form.is_markup else "\0", text)
@@ -111,12 +111,12 @@ def decoded(data: bytes, form: Form = STATEMENTS) -> str:
         encoding = declared[1].decode("ascii")
     try:
         if encoding and not encoding.lower().startswith("utf-8"):
-            return data.decode(encoding)
-    except LookupError:
-        raise TextRefused(f"the encoding {encoding} is not known; save the file as UTF-8") from None
+            return data.decode(_of_files(encoding))
     except UnicodeDecodeError as error:
-        line = data.decode(encoding, "replace")[: error.start].count("\n") + 1
+        line = data[: error.start].decode(encoding, "replace").count("\n") + 1
         raise TextRefused(f"byte {error.start} is not {encoding.upper()}; save the file as UTF-8", line, 1) from None
+    except (LookupError, UnicodeError):
+        raise TextRefused(f"the encoding {encoding} is not known; save the file as UTF-8") from None
     text = data.decode("utf-8", "surrogateescape")
     if form.dropped and re.search(_FOREIGN, text):
         text = re.sub(form.dropped, lambda comment: re.sub(_FOREIGN, "\ufffd", comment[0]), text, flags=re.MULTILINE)
@@ -125,6 +125,13 @@ def decoded(data: bytes, form: Form = STATEMENTS) -> str:
         return text
     reason = f"the byte {ord(foreign[0]) - 0xDC00:#04x} is not UTF-8. Convert the file, for example from Windows: "
     raise TextRefused.at(text, foreign.start(), f"{reason}iconv -f WINDOWS-1252 -t UTF-8")
+
+
+def _of_files(encoding: str) -> str:
+    """Python's own codecs are no encodings of files: they can give what is no character, or take very long."""
+    if codecs.lookup(encoding).name in ("idna", "punycode", "unicode-escape", "raw-unicode-escape", "utf-7"):
+        raise LookupError(encoding)
+    return encoding
 
 
 def _by_zeros(data: bytes) -> str:

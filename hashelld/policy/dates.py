@@ -11,6 +11,7 @@ from datetime import date
 from typing import Final
 
 from hashelld.model.moment import Seconds, read_moment
+from hashelld.model.number import saturated
 from hashelld.model.pattern import pattern
 from hashelld.model.rule import DateSpan, DateTest
 
@@ -83,7 +84,7 @@ def _range(test: DateTest) -> tuple[Seconds | None, Seconds | None]:
 
 def _after(start: Seconds, duration: DateSpan) -> Seconds | None:
     """The end of a duration; None if it is outside the range of dates."""
-    amounts = {name: int(found[1]) for name, text in duration.fields if (found := _NUMBER.match(text))}
+    amounts = {name: saturated(found[1]) for name, text in duration.fields if (found := _NUMBER.match(text))}
 
     def amount(name: str) -> int:
         return amounts.get(name, 0)
@@ -195,8 +196,8 @@ def _limits(spec: DateSpan) -> list[_Limit]:
         field, found = _FIELDS.get(name), _RANGE.match(text)
         if field is None or found is None or (found[1] is None and found[3] is None):
             continue
-        low = None if found[1] is None else int(found[1])
-        high = None if found[3] is None else int(found[3])
+        low = None if found[1] is None else saturated(found[1])
+        high = None if found[3] is None else saturated(found[3])
         limits.append(_Limit(field, low, high if found[2] else low))
     return limits
 

@@ -11,6 +11,7 @@ from types import MappingProxyType
 from typing import Final, TypeVar
 
 from hashelld.model.duration import parse_duration
+from hashelld.model.number import saturated
 from hashelld.model.pattern import pattern
 from hashelld.model.resource import Agent
 from hashelld.model.rule import AttributeTest, Condition, DateTest, OperationTest, ResourceTest, Rule
@@ -266,7 +267,7 @@ def _integer(text: str) -> float | None:
     found = _INTEGER.match(text)
     if found is None:
         return None
-    value = int(found[1])
+    value = saturated(found[1])
     return value if -_INTEGER_HIGHEST - 1 <= value <= _INTEGER_HIGHEST else None
 
 

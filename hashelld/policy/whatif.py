@@ -18,7 +18,7 @@ OPERATIONS: Final = ("start", "stop", "monitor", "promote", "demote", "migrate_t
 """The operations that can be given a result."""
 
 _SPEC: Final = re.compile(
-    rf"(?P<resource>.+)_(?P<operation>{'|'.join(OPERATIONS)})_(?P<interval>\d+)@(?P<node>[^@=]+)=(?P<rc>\d{{1,3}})\Z"
+    rf"(?P<resource>.+)_(?P<operation>{'|'.join(OPERATIONS)})_(?P<interval>\d{{1,18}})@(?P<node>[^@=]+)=(?P<rc>\d{{1,3}})\Z"
 )
 
 

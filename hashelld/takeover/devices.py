@@ -27,6 +27,7 @@ from hashelld.model.abilities import Abilities
 from hashelld.model.device import ASKS_CLUSTER, FENCING_DEVICE, PROVIDES, is_unfencing
 from hashelld.model.duration import parse_duration
 from hashelld.model.ids import Millis, NodeId, ResourceId
+from hashelld.model.number import saturated
 from hashelld.model.resource import Agent, AttributeSet, Primitive, Template
 from hashelld.model.score import parse_score
 from hashelld.takeover.hosts import Caller, Check, Reach, is_banned, reach_of
@@ -291,11 +292,11 @@ def _at_once(text: str) -> int | None:
     """`pcmk_action_limit`: -1 means no limit."""
     if text.strip() == "-1":
         return None
-    return max(1, int(text)) if text.isascii() and text.isdigit() else AT_ONCE_DEFAULT
+    return max(1, saturated(text)) if text.isascii() and text.isdigit() else AT_ONCE_DEFAULT
 
 
 def _tries(text: str) -> int:
-    return max(1, min(TRIES_MAX, int(text))) if text.isascii() and text.isdigit() else TRIES_DEFAULT
+    return max(1, min(TRIES_MAX, saturated(text))) if text.isascii() and text.isdigit() else TRIES_DEFAULT
 
 
 def _delay(text: str, target: NodeId) -> Millis:

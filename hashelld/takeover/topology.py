@@ -9,6 +9,7 @@ from __future__ import annotations
 from hashelld.cib.document import Cib
 from hashelld.model.administration import FencingLevel, Topology
 from hashelld.model.ids import NodeId, ResourceId
+from hashelld.model.number import is_number
 from hashelld.model.regex.matching import TooManySteps, search
 from hashelld.model.regex.program import BadPattern
 from hashelld.model.resource import value_of
@@ -25,7 +26,7 @@ def chosen_levels(cib: Cib, target: NodeId) -> tuple[tuple[ResourceId, ...], ...
     if not fitting:
         return None
     first = min(fitting, key=_rank)
-    own = [level for level in fitting if _selector(level) == _selector(first) and level.index.isdecimal()]
+    own = [level for level in fitting if _selector(level) == _selector(first) and is_number(level.index)]
     return tuple(level.devices for level in sorted(own, key=lambda level: int(level.index)))
 
 

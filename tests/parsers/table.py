@@ -31,7 +31,7 @@ from hashell.files import read_file
 from hashell.grammar.classify import classify
 from hashell.grammar.complete import complete
 from hashell.grammar.lines import first_step
-from hashell.grammar.pasted import script
+from hashell.grammar.pasted import as_typed, is_unfinished, script, unfolded
 from hashell.grammar.words import join, split
 from hashell.migration.sources import Order, convert
 from hashell.options import Options
@@ -139,6 +139,8 @@ def _script(data: bytes, _sample: Sample) -> bool:
     words = [word.text for word in split(line)]
     assert [word.text for word in split(join(words))] == words, "quoted words are read otherwise"
     classify(line, "")
+    is_unfinished(line)
+    list(unfolded(as_typed(line).split("\n"), ""))
     complete(line, len(line), session)
     _ran(Shell(options=Options(wait_ms=1)).session, join(words))
     try:
@@ -171,7 +173,12 @@ def _tool(data: bytes, sample: Sample) -> bool:
     words, scenes = [word.text for word in split(_argument(data))], _scenes()
     if not scenes[0].is_untouched:
         scenes[0] = Scene(Path.cwd())
-    return scenes[0].call(shlex.join([sample.text.split()[0], *words[1:]])).code == 0
+    try:
+        return scenes[0].call(shlex.join([sample.text.split()[0], *words[1:]])).code == 0
+    except AssertionError as unexpected:  # The scene's own lines are never refused by the daemon.
+        if unexpected.args and isinstance(unexpected.args[0], wire.Refused):
+            return False
+        raise
 
 
 def _xpath(data: bytes, _sample: Sample) -> bool:
@@ -218,8 +225,7 @@ def _importing(kind: str) -> Callable[[bytes, Sample], bool]:
             return False
         if not made.errors:
             parse(made.toml, "hashelld.toml", own)
-            wrong = errors(read_cib(made.configuration)[1])
-            assert not wrong, f"the result cannot be read: {wrong[0].message}"
+            assert made.losses or not errors(read_cib(made.configuration)[1]), "the result cannot be read"
         return not made.errors
 
     return take

@@ -9,6 +9,7 @@ import msgspec
 
 from hashelld.config.reading import text_in
 from hashelld.model.ids import NodeId
+from hashelld.model.number import is_number
 
 
 CONFIGURATION: Final = "/etc/corosync/corosync.conf"
@@ -16,6 +17,9 @@ TOKEN_MS: Final = 3_000
 TOKEN_COEFFICIENT_MS: Final = 650
 COROSYNC_LINKS: Final = 8
 _MODES: Final = ("two_node", "wait_for_all", "auto_tie_breaker", "last_man_standing")
+
+_LEVELS: Final = 8
+"""No setting that is read here has so many sections around it."""
 
 
 class Votes(msgspec.Struct, frozen=True, kw_only=True):
@@ -80,7 +84,7 @@ def _tie_breaker(settings: dict[str, str], numbers: dict[NodeId, int]) -> NodeId
     """The node that auto_tie_breaker_node names: `lowest`, `highest`, or the first of a list of ids."""
     word = (settings.get("quorum.auto_tie_breaker_node", "").split() or ["lowest"])[0]
     ranked = sorted(numbers, key=numbers.__getitem__, reverse=word == "highest")
-    return next((name for name in ranked if not word.isdecimal() or numbers[name] == int(word)), None)
+    return next((name for name in ranked if not is_number(word) or numbers[name] == int(word)), None)
 
 
 def votes_here(path: str = CONFIGURATION) -> Votes:
@@ -106,8 +110,8 @@ def _settings(text: str) -> Iterator[tuple[str, int, str]]:
             del sections[-1:]
         else:
             name, _, value = word.partition(":")
-            yield ".".join((*sections, name.strip())), number, value.strip()
+            yield ".".join((*sections[:_LEVELS], name.strip())), number, value.strip()
 
 
 def _number(text: str | None, default: int) -> int:
-    return int(text) if text is not None and text.isdecimal() else default
+    return int(text) if text is not None and is_number(text) else default

@@ -14,6 +14,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.xml.read import XmlRefused, read_configuration
 from hashelld.cib.xml.tree import Element, read_tree
 from hashelld.model.ids import Epoch, NodeId, Version
+from hashelld.model.number import is_number
 from hashelld.wire.log import Author
 
 
@@ -87,7 +88,7 @@ def author_of(root: Element) -> Author:
 
 
 def _number(text: str | None) -> int:
-    return int(text) if text is not None and text.isdecimal() else 0
+    return int(text) if text is not None and is_number(text) else 0
 
 
 def _text() -> str:

@@ -17,6 +17,7 @@ from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session import Session
 from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.ids import NodeId
+from hashelld.model.number import is_number
 from hashelld.model.wording import counted
 from hashelld.wire.client import ChangeQuorum, Done, ForceStart, QuorumStatus, StatusIs, WatchdogStatus
 from hashelld.wire.log import HIGHEST, LOWEST
@@ -222,7 +223,7 @@ def _force_start(session: Session) -> Outcome:
 
 def _votes(words: tuple[str, ...]) -> dict[NodeId, int]:
     numbers = words[1::2]
-    if not words[0] or len(words) % 2 or not all(word.isdigit() for word in numbers):
+    if not words[0] or len(words) % 2 or not all(is_number(word) for word in numbers):
         raise Incomplete("cluster quorum votes", "a number for each node", "NODE NUMBER [NODE NUMBER …]")
     return dict(zip(map(NodeId, words[::2]), map(int, numbers), strict=True))
 

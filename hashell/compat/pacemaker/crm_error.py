@@ -10,6 +10,7 @@ from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.run import USAGE, Answer, ToolFailed
 from hashelld.agents.shims.declared import VERBOSE, WITH_H
 from hashelld.agents.shims.options import ANY, Command, Known, Options
+from hashelld.model.number import is_number
 
 
 OPTIONS: Final = Known(
@@ -82,7 +83,7 @@ def answer(_cluster: Cluster, options: Options) -> Answer:
         return Answer("".join(f"{code:5}: {f'{name:<27} ' * has_names}{text}\n" for code, (name, text) in rows))
     lines = []
     for word in options.arguments:
-        if not word.removeprefix("-").isdecimal():
+        if not is_number(word.removeprefix("-")):
             raise ToolFailed(USAGE, f"'{word}' is not a number")
         name, text = known.get(abs(int(word)), ("Unknown", "Unknown exit status" if "exit" in options else "Error"))
         lines.append(f"{name} - {text}\n" if has_names else f"{text}\n")

@@ -13,6 +13,7 @@ from hashelld.agents.shims.options import Command, Known, Options
 from hashelld.answers.cibadmin import chains_of
 from hashelld.answers.results import is_xml, result_of
 from hashelld.cib.xml.tree import Element, XmlRefused, read_tree
+from hashelld.model.number import is_number
 from hashelld.model.rule import DateSpan, DateTest
 from hashelld.policy.dates import date_changes_ms, date_holds, parse_date
 
@@ -92,6 +93,6 @@ def _by_years(years: str, now_ms: int) -> int:
     """The exit code for a date_spec that does not hold now. `years` is `2030`, or a range that may be open."""
     year = time.localtime(now_ms // 1000).tm_year
     first, last = years.split("-")[0], years.split("-")[-1]
-    if first.isdecimal() and year < int(first):
+    if is_number(first) and year < int(first):
         return NOT_YET
-    return EXPIRED if last.isdecimal() and year > int(last) else UNSATISFIED
+    return EXPIRED if is_number(last) and year > int(last) else UNSATISFIED

@@ -12,6 +12,7 @@ from hashelld.agents.shims.options import NOT_READ, Command, Known, Options
 from hashelld.answers.cibadmin import section
 from hashelld.cib.xml.tree import Element, text_of
 from hashelld.model.ids import is_id
+from hashelld.model.number import is_number
 from hashelld.model.option import parse_boolean
 
 
@@ -81,7 +82,9 @@ def _line(name: str, values: _Values, command: str) -> str:
     state = "granted" if parse_boolean(values.get(_GRANTED, "")) else "revoked"
     standby = "[standby]" if parse_boolean(values.get(_STANDBY, "")) else ""
     shown = [
-        f"{key}='{time.ctime(int(value))}'" if key == _LAST and value.isdecimal() else f"{key}={value}"
+        f"{key}='{time.ctime(int(value))}'"
+        if key == _LAST and is_number(value) and len(value) <= 11
+        else f"{key}={value}"
         for key, value in values.items()
         if command == "details" or key == _LAST
     ]

@@ -9,6 +9,7 @@ from typing import Final
 from hashell.compat.run import EXISTS, NOT_FOUND, OLD, USAGE, ToolFailed
 from hashelld.answers.cibadmin import chains_of
 from hashelld.cib.xml.tree import Element, text_of
+from hashelld.model.number import is_number
 
 
 _STEP: Final = re.compile(r"/([\w.-]+)(?:\[@id='([^']*)'\])?")
@@ -39,9 +40,9 @@ def create(root: Element, place: Element, wanted: Element) -> None:
 def merge(known: Element, wanted: Element) -> None:
     """Change the attributes and children that are given, and leave all others. `name++` counts an attribute up."""
     for name, value in wanted.attributes.items():
-        counted = re.fullmatch(rf"{re.escape(name)}\+(?:\+|=(-?\d+))", value)
+        counted = re.fullmatch(rf"{re.escape(name)}\+(?:\+|=(-?\d{{1,18}}))", value)
         old = known.get(name) or ""
-        number = int(old) if old.removeprefix("-").isdecimal() else 0
+        number = int(old) if is_number(old.removeprefix("-")) else 0
         known.attributes[name] = value if counted is None else str(number + int(counted[1] or 1))
     for child in wanted.children:
         same = [c for c in known.children if c.tag == child.tag and c.get("id") == child.get("id")]
@@ -157,13 +158,13 @@ def _apply(root: Element, change: Element) -> None:
         case "create":
             if {_step(one) for one in change.children if one.get("id")} & {_step(one) for one in known.children}:
                 raise ToolFailed(EXISTS, "Call failed: Application of update diff failed: File exists")
-            at = int(change.get("position") or len(known.children))
+            at = _position(change.get("position") or str(len(known.children)))
             known.children = [*known.children[:at], *change.children, *known.children[at:]]
         case "delete":
             remove(chain)
         case "move":
             remove(chain)
-            at, parent = int(change.demand("position")), chain[-2]
+            at, parent = _position(change.demand("position")), chain[-2]
             parent.children = [*parent.children[:at], known, *parent.children[at:]]
         case "modify":
             for listed in change.all("change-list"):
@@ -190,3 +191,9 @@ def _at(root: Element, path: str) -> list[Element]:
             raise ToolFailed(NOT_FOUND, f"Call failed: Application of update diff failed: there is no {path}")
         chain.append(found[0])
     return chain
+
+
+def _position(text: str) -> int:
+    if not is_number(text.removeprefix("-")):
+        raise ToolFailed(USAGE, f"the position '{text}' in the patch is not a number")
+    return int(text)

@@ -13,6 +13,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, Put, apply
 from hashelld.model.administration import FencingLevel, Topology
 from hashelld.model.ids import NodeId, ResourceId
+from hashelld.model.number import is_number
 
 
 _TOPOLOGY: Final = "fencing_topology"
@@ -29,7 +30,7 @@ def _with(cib: Cib, levels: tuple[FencingLevel, ...]) -> Cib:
 
 
 def _index(text: str) -> str:
-    if not text.isascii() or not text.isdigit() or int(text) < 1:
+    if not is_number(text) or int(text) < 1:
         raise PcsRefused(f"'{text}' is not a valid level value, use a positive integer")
     return str(int(text))
 
@@ -164,5 +165,8 @@ def lines(cib: Cib) -> list[str]:
         by_target.setdefault(_target(one), []).append(one)
     for same in by_target.values():
         found.append(f"Target{' (regexp)' if same[0].pattern else ''}: {_name(same[0])}")
-        found += [f"  Level {one.index} - {','.join(one.devices)}" for one in sorted(same, key=lambda o: int(o.index))]
+        found += [
+            f"  Level {one.index} - {','.join(one.devices)}"
+            for one in sorted(same, key=lambda o: int(o.index) if is_number(o.index) else 0)
+        ]
     return found

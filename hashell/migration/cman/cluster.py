@@ -18,6 +18,7 @@ from hashelld.cib.lang.format import format_cib
 from hashelld.cib.xml.tree import XmlRefused
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
+from hashelld.model.number import is_number
 
 
 _TOKEN_MS: Final = 10_000
@@ -84,7 +85,7 @@ def _peers(nodes: list[Tag], given: Mapping[str, tuple[str, ...]], account: Acco
             else:
                 other.notice("name", f"this link (altname) is left out; to keep it, write {name}=ADDRESS,ADDRESS")
         addresses = (name, *(other.get("name") for other in others if other.get("name")))
-        peers.append(Peer(name=name, addresses=addresses, votes=int(votes) if votes.isdecimal() else 1))
+        peers.append(Peer(name=name, addresses=addresses, votes=int(votes) if is_number(votes) else 1))
     return peers
 
 

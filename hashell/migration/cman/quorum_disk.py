@@ -9,6 +9,7 @@ from hashell.migration.names import Names
 from hashell.migration.reasons import LOGS
 from hashell.migration.tags import Tag
 from hashelld.config.quorum_disk import TKO_MAX, TKO_MIN
+from hashelld.model.number import is_number
 
 
 _UNKNOWN_PATH: Final = "/dev/disk/by-id/REPLACE-WITH-THE-DISK-"
@@ -59,11 +60,11 @@ def _heuristics(disk: Tag, membership: Membership) -> None:
             continue
         one.entry.notice(f"heuristic {address} {PINGS}")
         one.take("program")
-        scores[address] = int(one.get("score")) if one.get("score").isdecimal() else 1
+        scores[address] = int(one.get("score")) if is_number(one.get("score")) else 1
         if membership.ping_interval_ms is None and (interval_s := one.take_number("interval")):
             membership.ping_interval_ms = interval_s * 1000
         one.ignore("ping nodes have one interval, and count alike", "interval", "tko")
-    needed = int(disk.get("min_score")) if disk.get("min_score").isdecimal() else 0
+    needed = int(disk.get("min_score")) if is_number(disk.get("min_score")) else 0
     needed = needed or (sum(scores.values()) + 1) // 2
     lowest_first = sorted(scores.values())
     membership.pings = tuple(scores)

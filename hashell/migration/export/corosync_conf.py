@@ -12,6 +12,7 @@ from hashelld.config.tables import ClusterTable
 from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
+from hashelld.model.number import is_number
 from hashelld.wire.log import HIGHEST, LOWEST
 
 
@@ -66,7 +67,7 @@ def numbers_of(origin: Origin) -> dict[NodeId, int]:
     names = [entry.name for entry in origin.nodes]
     given = {found.id: found.number or "" for found in origin.cib.objects if isinstance(found, Node)}
     numbers = [given.get(name, "") for name in names]
-    if all(number.isdecimal() and int(number) > 0 for number in numbers) and len(set(numbers)) == len(names):
+    if all(is_number(number) and int(number) > 0 for number in numbers) and len(set(numbers)) == len(names):
         return dict(zip(names, map(int, numbers), strict=True))
     ordered = sorted(names) if set(origin.electorate.tie_order) & {LOWEST, HIGHEST} else names
     return {name: place for place, name in enumerate(ordered, start=1)}

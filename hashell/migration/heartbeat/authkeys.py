@@ -11,8 +11,8 @@ from hashell.migration.reasons import NEW_KEY
 
 AUTHKEYS: Final = "authkeys"
 _NEEDS_SECRET: Final = {"crc": False, "md5": True, "sha1": True}
-_AUTH: Final = re.compile(r"\s*a\S*\s+(\d+)\s*\Z")
-_KEY: Final = re.compile(r"\s*(\d+)\s+(\S+)(?:\s+(\S+))?")
+_AUTH: Final = re.compile(r"\s*a\S*\s+(\d{1,18})\s*\Z")
+_KEY: Final = re.compile(r"\s*(\d{1,18})\s+(\S+)(?:\s+(\S+))?")
 _ID_HIGHEST: Final = 15
 _OTHERS_MAY: Final = 0o077
 

@@ -27,6 +27,7 @@ from hashell.migration.heartbeat.timers import Timers, timers_of
 from hashelld.cib.lang.diagnostic import suggest
 from hashelld.model.address import is_address
 from hashelld.model.ids import is_id
+from hashelld.model.number import is_number
 from hashelld.model.wording import listed
 
 
@@ -195,7 +196,7 @@ def _port(reading: _Reading) -> int | None:
         reading.findings.notice(HA_CF, f"udpport: hashelld uses port {DEFAULT_PORT}, not 694; open it for UDP and TCP")
         return None
     value, where = last
-    if not (value.isascii() and value.isdigit() and 0 < int(value) <= PORT_HIGHEST):
+    if not (is_number(value) and 0 < int(value) <= PORT_HIGHEST):
         reading.findings.error(where, f"udpport '{value}' is not a port; write a number from 1 to {PORT_HIGHEST}")
         return None
     reading.notice(where, f"port {value} is used for both UDP (heartbeats) and TCP (messages)")

@@ -15,7 +15,7 @@ _WHOLE_LINE: Final = frozenset(
 )
 """Directives whose values belong together. For all others, each value is applied separately."""
 
-_TIME: Final = re.compile(r"(\d+(?:\.\d*)?|\.\d+)(ms|us|)\Z")
+_TIME: Final = re.compile(r"(\d{1,12}(?:\.\d*)?|\.\d+)(ms|us|)\Z")
 _MS_PER_UNIT: Final = {"": 1000.0, "ms": 1.0, "us": 0.001}
 _BOOLEANS: Final = {
     "true": True,

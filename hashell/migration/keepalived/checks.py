@@ -234,7 +234,7 @@ def _file(block: Statement) -> Check | None:
     params = {"file": block.word("file", first=True)}
     line = block.one("init_file")
     if line is not None:
-        values = [word for word in line.words[1:] if re.fullmatch(r"-?\d+", word)]
+        values = [word for word in line.words[1:] if re.fullmatch(r"-?\d{1,18}", word)]
         overwrites = "overwrite" in line.words
         line.take(1 + len(values) + overwrites)
         params |= {"init_value": str(int(values[-1])) if values else "0", "overwrite": "true" if overwrites else ""}

@@ -5,12 +5,17 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
+from typing import Final
 
 from hashell.files import read_file
 from hashell.migration.account import Account
-from hashell.migration.keepalived.lines import File, Reader
+from hashell.migration.keepalived.lines import File, Reader, TooMuch
 from hashell.migration.keepalived.syntax import Statement, parse
 from hashelld.model.text import LINES
+
+
+ALTERNATIVES_MAX: Final = 256
+_PATH_LENGTH: Final = 4096
 
 
 def read_files(nodes: Sequence[str], paths: Mapping[str, str], account: Account) -> dict[str, Statement]:
@@ -41,16 +46,30 @@ class _Files:
 
     def included(self, pattern: str, includer: File) -> Iterator[File]:
         """The files of `include`."""
-        for one in _alternatives(pattern):
+        for one in _alternatives(pattern) if len(pattern) < _PATH_LENGTH else ():
             root, relative = (Path("/"), one.lstrip("/")) if one.startswith("/") else (Path(includer.folder), one)
-            found = sorted(root.glob(re.sub(r"\*+", "*", relative))) if Path(relative).parts else []
+            found = _files_at(root, relative)
             is_hidden = Path(relative).name.startswith(".")
-            yield from (self.read(path) for path in found if path.is_file() and path.name.startswith(".") is is_hidden)
+            yield from (self.read(path) for path in found if path.name.startswith(".") is is_hidden)
+
+
+def _files_at(root: Path, pattern: str) -> list[Path]:
+    try:
+        return sorted(filter(Path.is_file, root.glob(re.sub(r"\*+", "*", pattern)))) if Path(pattern).parts else []
+    except (OSError, RecursionError):  # No path is so long.
+        return []
 
 
 def _alternatives(pattern: str) -> list[str]:
     """`{a,b}.conf` names a.conf and b.conf."""
-    found = re.fullmatch(r"(.*?)\{([^{}]*)\}(.*)", pattern)
-    if found is None:
-        return [pattern]
-    return [one for word in found[2].split(",") for one in _alternatives(f"{found[1]}{word}{found[3]}")]
+    waiting, names = [pattern], list[str]()
+    for _ in range(ALTERNATIVES_MAX + 1):
+        found = re.search(r"\{([^{}]*)\}", one := waiting.pop())
+        if found is None:
+            names.append(one)
+        else:
+            words = found[1].split(",")[: ALTERNATIVES_MAX + 1]
+            waiting += (f"{one[: found.start()]}{word}{one[found.end() :]}" for word in reversed(words))
+        if not waiting:
+            return names
+    raise TooMuch(f"{ALTERNATIVES_MAX} alternatives in braces")

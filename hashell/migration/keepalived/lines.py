@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Iterator
+from itertools import chain, repeat
 from typing import Final
 
 import msgspec
@@ -15,9 +16,12 @@ _PIECE: Final = re.compile(r'"(?:\\.|[^"\\])*"?|\\.|[#!].*|.')
 _DEFINITION: Final = re.compile(r"\$([A-Za-z_]\w*)\s*=\s*(.*)", re.DOTALL)
 _USE: Final = re.compile(r"\$\{(\w+)\}|\$(\w+)(?!\S)")
 _LOOP: Final = re.compile(r"~(SEQx?|LST)\(([^)]*)\)\s*(.*)")
-_INCLUDE: Final = re.compile(r'include[ramwb]?\s+"?([^"]+)"?')
-_DEPTH_MAX: Final = 16
-_LINES_MAX: Final = 100_000
+_INCLUDE: Final = re.compile(r'include[ramwb]?\s+(?!\s)"?([^"]+)"?')
+DEPTH_MAX: Final = 15
+"""Includes, loops, conditions and uses of definitions within each other."""
+LINES_MAX: Final = 100_000
+LENGTH_MAX: Final = 16_000_000
+"""Both count each line again whenever it is repeated or rewritten."""
 
 
 class File(msgspec.Struct, frozen=True, kw_only=True):
@@ -40,8 +44,8 @@ class Line(msgspec.Struct, frozen=True):
     where: str
 
 
-class _EndlessError(Exception):
-    """Definitions, loops or included files do not come to an end. The argument is the place."""
+class TooMuch(Exception):
+    """Definitions, loops or included files give too much. The text says what."""
 
 
 def ids_of(node: str) -> frozenset[str]:
@@ -61,14 +65,17 @@ class Reader:
         self._account = account
         self._values = {"_INSTANCE": node.partition(".")[0], "_HASH": "#", "_BANG": "!"}
         self._entries: dict[str, Entry] = {}
-        self._count = 0
+        self._count = self._length = 0
+        self._where = ""
 
     def read(self, file: File) -> list[Line]:
         """All lines that count on this node."""
         try:
-            return list(self._file(file, _DEPTH_MAX))
-        except _EndlessError as failure:
-            self._account.error(str(failure), "definitions, loops or included files go on without end")
+            return list(self._file(file, DEPTH_MAX))
+        except TooMuch as what:
+            self._account.error(
+                self._where, f"definitions, loops or included files go on without end: more than {what}"
+            )
             return []
 
     def _file(self, file: File, depth: int) -> Iterator[Line]:
@@ -77,8 +84,12 @@ class Reader:
 
     def _line(self, line: Line, file: File, depth: int) -> Iterator[Line]:
         self._count += 1
-        if not depth or self._count > _LINES_MAX:
-            raise _EndlessError(line.where)
+        self._where = line.where
+        if depth < 0:
+            raise TooMuch(f"{DEPTH_MAX} levels")
+        if self._count > LINES_MAX:
+            raise TooMuch(f"{LINES_MAX} lines")
+        self._spend(line.text)
         again = self._rewritten(line, file)
         if again is not None:
             for text in again:
@@ -88,6 +99,12 @@ class Reader:
                 yield from self._file(inner, depth - 1)
         elif line.text:
             yield line
+
+    def _spend(self, text: str) -> str:
+        self._length += len(text)
+        if self._length > LENGTH_MAX:
+            raise TooMuch(f"{LENGTH_MAX} characters")
+        return text
 
     def _rewritten(self, line: Line, file: File) -> Iterable[str] | None:
         """What stands in the place of a condition, a definition, a loop or a use; None for any other line."""
@@ -124,9 +141,9 @@ class Reader:
             self.is_shared |= name == "_INSTANCE"
             if name in self._entries:
                 self._entries[name].carry()
-            return file.folder if name == "_PWD" else self._values.get(name, found[0])
+            return self._spend(file.folder if name == "_PWD" else self._values.get(name, found[0]))
 
-        return _USE.sub(value, text) if len(text) < _LINES_MAX else text
+        return _USE.sub(value, text)
 
     def _repeated(self, kind: str, arguments: str, rest: Line) -> Iterator[str]:
         try:
@@ -171,6 +188,8 @@ def _counted(arguments: str, form: str) -> Iterator[dict[str, str]]:
     """`NAME, [[START,] [STEP,]] END`."""
     name, *words = (word.strip() for word in arguments.split(","))
     *before, end = (int(word, 0) for word in words)
+    if any(number.bit_length() > 63 for number in (*before, end)):
+        raise ValueError(arguments)
     start = before[0] if before else (1 if end > 0 else -1)
     (step,) = before[1:] or (1 if end >= start else -1,)
     return ({name: format(value, form)} for value in range(start, end + (1 if step > 0 else -1), step))
@@ -178,6 +197,6 @@ def _counted(arguments: str, form: str) -> Iterator[dict[str, str]]:
 
 def _listed(arguments: str) -> Iterator[dict[str, str]]:
     """`NAME, VALUE…`, or the same with several names and values in braces."""
-    groups = re.findall(r"\{([^}]*)\}", arguments) or arguments.split(",")
+    groups = re.findall(r"\{([^{}]*)\}", arguments) or arguments.split(",")
     names, *rows = ([word.strip() for word in group.split(",")] for group in groups)
-    return (dict(zip(names, [*row, *[""] * len(names)], strict=False)) for row in rows)
+    return (dict(zip(names, chain(row, repeat("")), strict=False)) for row in rows)

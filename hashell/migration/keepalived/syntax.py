@@ -8,13 +8,15 @@ from typing import Final
 
 import msgspec
 
-from hashell.migration.account import Account, Entry
+from hashell.migration.account import DEPTH_MAX, TOO_DEEP, Account, Entry
 from hashell.migration.keepalived.lines import Line
 
 
 _TOKEN: Final = re.compile(r'"([^"]*)"?|([{}])|((?:\$\{\w*\}|[^\s{}"])+)')
 _TAKES_THE_REST: Final = re.compile(r"script|notify(_(master|backup|fault|stop))?|misc_path|auth_pass")
 """Braces in a command or a password are no blocks."""
+_CLOSING_BACKWARDS: Final = re.compile(r'(?:\}(?:\s+|(?=")))+')
+"""The braces that end a line, read from its end: from the front, a search would start again at each one."""
 _SECONDS: Final = re.compile(r"\d{1,7}(\.\d*)?|\.\d+")
 _AUTHENTICATION: Final = "authentication"
 _LISTS: Final = frozenset(
@@ -140,6 +142,9 @@ def parse(lines: Iterable[Line], name: str, account: Account) -> Statement:
     for line in lines:
         for piece in _pieces(line.text):
             block = blocks[-1]
+            if piece == "{" and len(blocks) > DEPTH_MAX:
+                account.error(line.where, TOO_DEEP)
+                return top
             if piece == "{":
                 blocks.append(block.inner[-1] if block.inner else block)
             elif piece != "}":
@@ -155,17 +160,17 @@ def parse(lines: Iterable[Line], name: str, account: Account) -> Statement:
 
 def _pieces(text: str) -> Iterator[str]:
     """The braces of a line, and the texts between them."""
-    begun = 0
+    begun, is_first = 0, True
     for token in _TOKEN.finditer(text):
-        before = text[begun : token.start()].strip()
         if token[2]:
-            yield from filter(None, (before, token[2]))
+            yield from filter(None, (text[begun : token.start()].strip(), token[2]))
             begun = token.end()
-        elif not before and _TAKES_THE_REST.fullmatch(token[0]):
-            rest = re.sub(r'((\s+|(?<="))\})+$', "", text[begun:])
-            yield rest.strip()
-            yield from re.findall(r"\}", text[begun + len(rest) :])
+        elif is_first and _TAKES_THE_REST.fullmatch(token[0]):
+            closing = match[0] if (match := _CLOSING_BACKWARDS.match(text[begun:][::-1])) else ""
+            yield text[begun : len(text) - len(closing)].strip()
+            yield from re.findall(r"\}", closing)
             return
+        is_first = bool(token[2])
     yield from filter(None, (text[begun:].strip(),))
 
 

@@ -32,6 +32,7 @@ from hashelld.cib.properties import properties
 from hashelld.cib.unsupported import unsupported, unsupported_findings
 from hashelld.cib.verify.configuration import verify
 from hashelld.model.ids import NodeId
+from hashelld.model.number import is_number
 from hashelld.model.text import LINES, TOML
 from hashelld.model.unsupported import GUEST
 
@@ -199,7 +200,7 @@ class ToPacemaker:
 
     def adapted(self, text: str) -> str:
         """The nodes have the ids of corosync.conf."""
-        ids = {NodeId(name): int(number) for name, number in _ids_in(self._conf).items() if number.isdecimal()}
+        ids = {NodeId(name): int(number) for name, number in _ids_in(self._conf).items() if is_number(number)}
         return as_xml(for_pacemaker(from_xml(text, "the configuration")[0], ids, None, Findings()))
 
 

@@ -29,6 +29,7 @@ from hashell.web.server.context import ServerAddress, ServerContext
 from hashell.web.server.openapi import API
 from hashell.web.server.sessions import KEY_BYTES, OwnSignIn, Person
 from hashell.web.server.watch import Watch
+from hashelld.model.number import is_number
 
 
 PORT: Final = 7631
@@ -63,7 +64,7 @@ def read_place(text: str) -> Place:
         return Place(path=text)
     if not text:
         return Place()
-    host, colon, port = text.rpartition(":") if text.rpartition(":")[2].isdecimal() else (text, "", "")
+    host, colon, port = text.rpartition(":") if is_number(text.rpartition(":")[2]) else (text, "", "")
     if text.count(":") > 1 and not text.startswith("["):
         host, colon, port = text, "", ""
     host = host.removeprefix("[").removesuffix("]") or LOCAL

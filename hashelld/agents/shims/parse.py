@@ -112,7 +112,7 @@ def _place(options: Options, *, is_score: bool) -> Place:
     if section is not None and section not in _PLACES:
         raise OptionsRefused(f"agents may not change the section '{section}' of the configuration")
     # Two names of one option, of which the last counts: `-t reboot` is also common.
-    given = [_PLACES[value or ""] for name, value in options.given if name in ("lifetime", "type")]
+    given = [_PLACES[value] for name, value in options.given if name in ("lifetime", "type") and value in _PLACES]
     if "utilization" in options:
         if given and given[-1] is not Place.NODES:
             raise OptionsRefused("utilization is a permanent value of a node: leave out --lifetime and --type")

@@ -3,13 +3,18 @@
 from __future__ import annotations
 
 import unicodedata
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable, Sequence
 from enum import Enum
+from functools import lru_cache
+from typing import Final
 
 import msgspec
 
 from hashelld.cib.lang.source import Source
 from hashelld.model.secrecy.texts import masked_text
+
+
+SHOWN_MAX: Final = 100
 
 
 class Severity(Enum):
@@ -73,7 +78,7 @@ def render(diagnostic: Diagnostic, source_text: str = "") -> str:
     head = f"{diagnostic.severity.value}[{diagnostic.code}] {diagnostic.message}"
     if not diagnostic.line or not source_text:
         return f"{head}\n  {diagnostic.hint}" if diagnostic.hint else head
-    shown = _printable(Source(source_text).line(diagnostic.line))
+    shown = _printable(_source_of(source_text).line(diagnostic.line))
     number = str(diagnostic.line)
     before, marked = shown[: diagnostic.column - 1], shown[diagnostic.column - 1 :][: diagnostic.length]
     if (hidden := masked_text(shown)) != shown:
@@ -84,10 +89,25 @@ def render(diagnostic: Diagnostic, source_text: str = "") -> str:
     return f"{head}\n  {number} │ {shown}\n  {' ' * len(number)} │ {mark}{hint}"
 
 
+def all_rendered(diagnostics: Sequence[Diagnostic], rendered: Callable[[Diagnostic], str]) -> list[str]:
+    """The texts of the first errors, and the number of the others. Each repeats its line, which can be long."""
+    texts = [rendered(one) for one in diagnostics[:SHOWN_MAX]]
+    return [*texts, f"and {len(diagnostics) - SHOWN_MAX} more"] if len(diagnostics) > SHOWN_MAX else texts
+
+
+@lru_cache(maxsize=1)
+def _source_of(text: str) -> Source:
+    return Source(text)
+
+
 def _printable(line: str) -> str:
+    if line.isprintable():
+        return line
     return "".join(" " if c == "\t" else c if c.isprintable() else "·" for c in line)
 
 
 def _width(text: str) -> int:
+    if text.isascii():
+        return len(text)
     wide = sum(unicodedata.east_asian_width(c) in "WF" for c in text)
     return len(text) + wide - sum(unicodedata.combining(c) != 0 for c in text)

@@ -18,6 +18,7 @@ from hashelld.model.administration import (
     Recipient,
     Topology,
 )
+from hashelld.model.number import is_number
 from hashelld.model.written import arranged
 
 
@@ -60,7 +61,7 @@ def _levels(levels: list[FencingLevel], ids: Ids) -> Iterator[str]:
 
 
 def _index(level: FencingLevel) -> int:
-    return int(level.index) if level.index.isdecimal() else 0
+    return int(level.index) if is_number(level.index) else 0
 
 
 def alert_lines(alert: Alert, ids: Ids) -> dict[str, list[list[str]]]:

@@ -10,6 +10,7 @@ from hashelld.cib.verify.findings import Findings
 from hashelld.cib.verify.patterns import check_pattern
 from hashelld.model.administration import AclRole, AclTarget, Alert, Permission, Topology
 from hashelld.model.duration import parse_duration
+from hashelld.model.number import is_number
 from hashelld.model.resource import Bundle, Tag, pairs_of
 
 
@@ -79,7 +80,7 @@ def check_topology(findings: Findings, topology: Topology) -> None:
             if device not in unknown and not findings.is_device(device):
                 unknown.add(device)
                 _tell_device(findings, topology, device)
-        if not level.index.isdecimal() or int(level.index) not in LEVELS:
+        if not is_number(level.index) or int(level.index) not in LEVELS:
             message = f"fencing level '{level.index}': use a number from {LEVELS.start} to {LEVELS.stop - 1}"
             findings.error(topology, "bad-value", message, level.index)
         key = (level.target, level.pattern, level.attribute, level.value, level.index)

@@ -9,6 +9,7 @@ from hashelld.cib.document import Cib, Object, candidate_keys, key_of
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity, suggest
 from hashelld.cib.references import Part, children_of, known_parts
 from hashelld.cib.resources import is_device, is_promotable
+from hashelld.model.number import is_number
 from hashelld.model.options import ROLES
 from hashelld.model.resource import Agent, Bundle, Clone, Primitive, Tag, Template, value_of
 from hashelld.model.score import parse_score
@@ -138,6 +139,6 @@ def _nodes_of(item: Object) -> Iterator[str]:
         case Bundle():
             options = dict(item.options)
             count = options.get("replicas") or options.get("promoted-max") or "1"
-            yield from (f"{item.id}-{at}" for at in range(int(count) if count.isdecimal() else 0))
+            yield from (f"{item.id}-{at}" for at in range(int(count) if is_number(count) else 0))
         case _:
             return

@@ -76,6 +76,8 @@ def _read_resource_set(reading: Reading, element: Element, owner: str) -> Resour
     if (id_ref := element.get(ID_REF)) is not None:
         return ResourceSet(id_ref=id_ref)
     members = element.all(MEMBER)
+    if not members and reading.is_strict:
+        element.refuse(f"<{element.tag}> has no <{MEMBER}>")
     for member in members:
         reading.complete(member, frozenset({ID}))
     return ResourceSet(

@@ -8,6 +8,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.xml.read import read_configuration
 from hashelld.cib.xml.tree import Element, read_tree, text_of
 from hashelld.cib.xml.write import configuration
+from hashelld.model.number import is_number
 
 
 _STATUS = "status"
@@ -63,7 +64,7 @@ def read_any(root: Element) -> Cib:
 def raise_epoch(root: Element) -> None:
     """Count one more change of the configuration in a `<cib>`."""
     epoch = root.get("epoch") or ""
-    root.attributes |= {"epoch": str(int(epoch) + 1 if epoch.isdecimal() else 1), "num_updates": "0"}
+    root.attributes |= {"epoch": str(int(epoch) + 1 if is_number(epoch) else 1), "num_updates": "0"}
 
 
 def write_document(document: XmlDocument) -> str:

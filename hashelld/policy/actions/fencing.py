@@ -10,6 +10,7 @@ import re
 from typing import Final
 
 from hashelld.model.action import LEFT_RUNNING, ActionKind
+from hashelld.model.number import saturated
 from hashelld.policy.actions.fabric import Cuts
 from hashelld.policy.history.on_fail import can_fence
 from hashelld.policy.ordering.make_steps import under_way
@@ -261,7 +262,7 @@ def _outermost(item: Item) -> Item:
 
 def _by_name(node: Node) -> list[tuple[int, str]]:
     """Sort key for node names, in which numbers count by value: the order of fencing."""
-    return [(int(part), "") if part.isdigit() else (0, part.lower()) for part in _DIGITS.split(node.id)]
+    return [(saturated(part), "") if part.isdecimal() else (0, part.lower()) for part in _DIGITS.split(node.id)]
 
 
 def _is_known(item: Item, node: int) -> bool:

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from functools import cmp_to_key
 from typing import Any
 
+from hashelld.model.number import is_number
 from hashelld.model.score import INFINITY, Score
 from hashelld.policy.placing.colocation_scores import has_influence
 from hashelld.policy.placing.placement import Placement
@@ -84,7 +85,7 @@ def _did_fail(item: Item) -> bool:
 def number_of(instance: Item) -> int:
     """An instance's number: the digits at the end of its id."""
     digits = instance.id.rpartition(":")[2] if ":" in instance.id else instance.id.rpartition("-")[2]
-    return int(digits) if digits.isdigit() else 0
+    return int(digits) if is_number(digits) else 0
 
 
 def instance_order(placement: Placement) -> Callable[[Item], Any]:

@@ -53,7 +53,9 @@ def apply_criteria(situation: Situation) -> None:
 def _add_base_scores(situation: Situation) -> None:
     """Add the configured score of a node for all resources that may run there."""
     worth = {node.id: score_of(node.score, 0) for node in situation.cib.nodes if node.score is not None}
-    bases = {situation.node_by_id[name]: score for name, score in worth.items() if score}
+    bases = {
+        situation.node_by_id[name]: score for name, score in worth.items() if score and name in situation.node_by_id
+    }
     for item in situation.items if bases else ():
         for node, score in bases.items():
             item.table.shift(node, score)

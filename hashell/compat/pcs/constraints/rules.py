@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from hashell.compat.pcs.refusal import PcsRefused
 from hashelld.model.moment import read_moment
+from hashelld.model.number import is_number
 from hashelld.model.rule import AttributeTest, Condition, DateSpan, DateTest, OperationTest, ResourceTest, Rule
 
 
@@ -150,7 +151,7 @@ def _has_syntax(word: str) -> bool:
 
 def _fits(text: str, least: int, most: int, *, is_range: bool) -> bool:
     parts = text.split("-") if is_range else [text]
-    if not all(part.isascii() and part.isdigit() for part in parts) or len(parts) > 2:
+    if not all(is_number(part) for part in parts) or len(parts) > 2:
         return False
     numbers = [int(part) for part in parts]
     return not is_range or (all(least <= one <= most for one in numbers) and numbers == sorted(numbers))

@@ -15,6 +15,7 @@ from hashell.compat.pcs.resources.actions import ROLES
 from hashelld.cib.xml.naming import Reading
 from hashelld.cib.xml.rules import read_rules
 from hashelld.cib.xml.tree import Element
+from hashelld.model.number import is_number
 from hashelld.model.option import parse_boolean
 from hashelld.model.rule import Condition, Rule
 
@@ -61,7 +62,7 @@ def _value(element: Element, name: str) -> object:
     if name in _TRUTHS:
         return parse_boolean(text)
     if name in _NUMBERS:
-        return int(text) if text.isascii() and text.isdigit() else None
+        return int(text) if is_number(text) else None
     return ROLES.get(text.lower(), text) if name.endswith("role") else text
 
 
