@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import select
 from collections.abc import Iterator, Mapping
 from typing import Final
@@ -20,6 +21,14 @@ CONFIG_BYTES_MAX: Final = 1 << 20
 TOML_DEPTH_MAX: Final = 16
 SOCKET_PATH_LENGTH_MAX: Final = 100
 """The kernel allows 107 bytes for an AF_UNIX path; libzmq needs a few of them."""
+PATH_BYTES_MAX: Final = 450
+"""SQLite takes paths of up to 512 bytes, with the names of its own files."""
+CLUSTER_NAME_BYTES_MAX: Final = 255
+ENVIRONMENT_BYTES_MAX: Final = 64 * 1024
+"""All of [agents] environment. The kernel limits what a program is given, and an agent's parameters need room."""
+DURATION_MS_MAX: Final = 10_000 * 86_400_000
+"""Enough for "never". A watchdog device takes its seconds as a C integer."""
+FILE_NAME_BYTES_HIGHEST: Final = 255
 DEFAULT_PORT: Final = 5409
 KEEPALIVE_MS_MIN: Final = 10
 
@@ -37,6 +46,8 @@ MESSAGES_PER_TURN_MAX: Final = 256
 CLIENT_REQUESTS_PER_TURN_MAX: Final = 128
 TURN_SHARE_MS: Final = 10
 """How long the loop handles the events of one source before it looks at the others."""
+POLL_MS_HIGHEST: Final = 2**31 - 1
+"""The longest wait that poll(2) takes."""
 WALL_JUMP_MS: Final = 1_000
 DROPS_REPORTED_EVERY_MS: Final = 1_000
 MEMORY_RETURNED_EVERY_MS: Final = 5_000
@@ -54,6 +65,8 @@ LINE_BYTES_MAX: Final = 4_000
 PEER_SEND_QUEUE_MAX: Final = 256
 PEER_RECEIVE_QUEUE_MAX: Final = 256
 HANDSHAKE_MS: Final = 2_000
+HEARTBEAT_TTL_MS_HIGHEST: Final = 6_553_599
+"""ZMTP sends it as 16 bits, in tenths of a second."""
 RECONNECT_MS: Final = 50
 REBIND_TRIES: Final = 100
 REBIND_WAIT_MS: Final = 2
@@ -93,6 +106,23 @@ assert LINE_BYTES_MAX < select.PIPE_BUF
 assert CONNECT_MS > RECONNECT_MS
 assert HANDSHAKE_MS > CONNECT_MS
 assert KILL_AFTER_MS < ORPHANS_GONE_MS
+
+
+def path_problem(path: str) -> str:
+    """Why the system cannot use this path; empty if it can."""
+    written = os.fsencode(path)
+    if b"\0" in written:
+        return "a path cannot contain the character NUL"
+    if len(written) > PATH_BYTES_MAX:
+        return f"the path is longer than {PATH_BYTES_MAX} bytes"
+    if any(len(name) > FILE_NAME_BYTES_HIGHEST for name in written.split(b"/")):
+        return f"a name in the path is longer than {FILE_NAME_BYTES_HIGHEST} bytes"
+    return ""
+
+
+def duration_problem(key: str, span_ms: Millis) -> str:
+    """Why the daemon cannot wait so long; empty if it can."""
+    return f"'{key}' is longer than {DURATION_MS_MAX // 86_400_000} days" if span_ms > DURATION_MS_MAX else ""
 
 
 def timing_problems(timings: Mapping[str, Millis]) -> Iterator[tuple[str, str]]:

@@ -9,6 +9,7 @@ from typing import Final
 
 import msgspec
 
+from hashelld.config.limits import duration_problem
 from hashelld.core.settings import DiskSettings
 from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.ids import Millis, NodeId
@@ -60,6 +61,8 @@ def _read(table: dict[str, object], directory: Path, report: Callable[[str, str]
         report("interval", f"'interval': {interval!r} is not a duration (write 500ms, 1s)")
     elif interval_ms < INTERVAL_MS_MIN:
         report("interval", f"interval ({interval}) must be at least {INTERVAL_MS_MIN}ms")
+    elif problem := duration_problem("interval", interval_ms):
+        report("interval", problem)
     if not isinstance(tko, int) or isinstance(tko, bool) or not TKO_MIN <= tko <= TKO_MAX:
         why = "the disk's vote expires after tko - 2 intervals without a successful round"
         report("tko", f"'tko': {tko!r} is not a whole number from {TKO_MIN} to {TKO_MAX}; {why}")

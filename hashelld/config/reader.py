@@ -11,7 +11,17 @@ from typing import Final, TypeVar
 import msgspec
 
 from hashelld.config.arbiters import PingTable, check_arbiter, ping_settings
-from hashelld.config.limits import LINKS_MAX, NODE_NAME_LENGTH_MAX, NODES_MAX, SOCKET_PATH_LENGTH_MAX, timing_problems
+from hashelld.config.limits import (
+    CLUSTER_NAME_BYTES_MAX,
+    ENVIRONMENT_BYTES_MAX,
+    LINKS_MAX,
+    NODE_NAME_LENGTH_MAX,
+    NODES_MAX,
+    SOCKET_PATH_LENGTH_MAX,
+    duration_problem,
+    path_problem,
+    timing_problems,
+)
 from hashelld.config.problems import ConfigError, Lines, Problem
 from hashelld.config.quorum_disk import objections, take_disk
 from hashelld.config.tables import (
@@ -113,6 +123,7 @@ class Reader:
             stand_in=agents.stand_in and self._absolute(agents.stand_in),
             log_file=log.file and self._absolute(log.file),
         )
+        self._check_texts(config)
         self._check_values(config)
         for text in objections(config.disk, config.founding, config.takeover_delay_ms):
             self._report("quorum.disk", 0, "", text)
@@ -277,6 +288,8 @@ class Reader:
         span_ms = parse_duration(text)
         if span_ms is None:
             self._report(table, 0, key, f"'{key}': '{text}' is not a duration (write 100ms, 10s, 2min)")
+        elif problem := duration_problem(key, span_ms):
+            self._report(table, 0, key, problem)
         return span_ms or 0
 
     def _restart_grace(self, cluster: ClusterTable) -> Millis:
@@ -309,6 +322,28 @@ class Reader:
         if len(os.fsencode(path)) > SOCKET_PATH_LENGTH_MAX:
             self._report("node", 0, "socket", f"the path is longer than {SOCKET_PATH_LENGTH_MAX} bytes: {path}")
         return path
+
+    def _check_texts(self, config: DaemonConfig) -> None:
+        """Report texts that do not fit where the daemon has to pass them."""
+        paths = (
+            ("node", "state", config.state),
+            ("node", "socket", config.socket),
+            *(("cluster", "key", path) for path in config.keys),
+            ("watchdog", "device", config.watchdog.device if config.watchdog is not None else ""),
+            ("quorum.disk", "path", config.disk.path if config.disk is not None else ""),
+            ("agents", "ocf_root", config.ocf_root),
+            ("agents", "secrets", config.secrets),
+            ("agents", "stand_in", config.stand_in),
+            ("log", "file", config.log_file),
+        )
+        for table, key, path in paths:
+            if problem := path_problem(path):
+                self._report(table, 0, key, f"'{key}': {problem}")
+        if "\0" in config.cluster_name or len(config.cluster_name.encode()) > CLUSTER_NAME_BYTES_MAX:
+            rule = f"use up to {CLUSTER_NAME_BYTES_MAX} bytes, without the character NUL"
+            self._report("cluster", 0, "name", f"the cluster cannot have this name: {rule}")
+        if sum(len(f"{name}={value}\0".encode()) for name, value in config.environment.items()) > ENVIRONMENT_BYTES_MAX:
+            self._report("agents", 0, "environment", f"the variables are longer than {ENVIRONMENT_BYTES_MAX} bytes")
 
     def _check_values(self, config: DaemonConfig) -> None:
         if not config.keys:

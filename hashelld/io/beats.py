@@ -9,7 +9,13 @@ import threading
 from collections.abc import Callable
 from typing import Final
 
-from hashelld.config.limits import BEAT_MARK_BYTES, BEAT_TAG_BYTES, DATAGRAM_BYTES_MAX, DATAGRAMS_PER_TURN_MAX
+from hashelld.config.limits import (
+    BEAT_MARK_BYTES,
+    BEAT_TAG_BYTES,
+    DATAGRAM_BYTES_MAX,
+    DATAGRAMS_PER_TURN_MAX,
+    POLL_MS_HIGHEST,
+)
 from hashelld.config.values import DaemonConfig, NodeEntry
 from hashelld.core.events import BeatsHeard, Event, HeardBeat, PortRefused
 from hashelld.core.membership.heartbeats import Heartbeats
@@ -226,7 +232,7 @@ class BeatThread:
             now = self._clock.now()
             rest_ms = min(self._send_ms, self._received_ms + (BUSY_REST_MS if self._is_busy else rest_most_ms)) - now
             poll, timeout_ms = (resting, rest_ms) if rest_ms > 0 else (hearing, max(0, self._send_ms - now))
-            if any(handle == self._wake for handle, _ in poll.poll(timeout_ms)):
+            if any(handle == self._wake for handle, _ in poll.poll(min(timeout_ms, POLL_MS_HIGHEST))):
                 os.eventfd_read(self._wake)
             now = self._clock.now()
             is_time = now >= self._send_ms

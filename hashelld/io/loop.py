@@ -13,6 +13,7 @@ from hashelld.config.limits import (
     DROPS_NOTED_EVERY_MS,
     DROPS_REPORTED_EVERY_MS,
     MEMORY_RETURNED_EVERY_MS,
+    POLL_MS_HIGHEST,
     TURN_SHARE_MS,
     WALL_JUMP_MS,
 )
@@ -79,7 +80,7 @@ class Loop:
         self._clock = world.clock
         self._outbox = Outbox()
         self._backlog: dict[Source, Iterator[Event]] = {}
-        self._idle_ms = world.config.deadtime_ms // 3
+        self._idle_ms = min(world.config.deadtime_ms // 3, POLL_MS_HIGHEST)
         self._turned_ms = self._clock.now()
         self._offset_ms = self._clock.offset_ms()
         self._is_store_lost = False

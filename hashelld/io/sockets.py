@@ -16,6 +16,7 @@ from hashelld.config.limits import (
     CONNECT_MS,
     FLUSH_MS,
     HANDSHAKE_MS,
+    HEARTBEAT_TTL_MS_HIGHEST,
     MESSAGES_PER_TURN_MAX,
     PEER_RECEIVE_QUEUE_MAX,
     PEER_SEND_QUEUE_MAX,
@@ -175,9 +176,10 @@ class _Link:
         # Drop a connection early if a partition broke it: TCP itself would wait for seconds before it tries again.
         # Do not drop a connection that only loses some frames, because setting up a new one would lose more. The
         # peer drops the connection if it gets no ping for HEARTBEAT_TTL.
-        opened.set(zmq.HEARTBEAT_IVL, self._config.deadtime_ms)
-        opened.set(zmq.HEARTBEAT_TIMEOUT, 8 * self._config.deadtime_ms)
-        opened.set(zmq.HEARTBEAT_TTL, 9 * self._config.deadtime_ms)
+        ping_ms = min(self._config.deadtime_ms, HEARTBEAT_TTL_MS_HIGHEST // 9)
+        opened.set(zmq.HEARTBEAT_IVL, ping_ms)
+        opened.set(zmq.HEARTBEAT_TIMEOUT, 8 * ping_ms)
+        opened.set(zmq.HEARTBEAT_TTL, 9 * ping_ms)
         opened.curve_secretkey = self._keys[0].curve_secret
         opened.curve_publickey = self._keys[0].curve_public
         opened.curve_serverkey = self._keys[self._key].curve_public

@@ -15,6 +15,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Final
 
+from hashelld.config.limits import POLL_MS_HIGHEST
 from hashelld.io.clock import Clock
 from hashelld.io.journal import NODE_VARIABLE, has_variable, processes
 from hashelld.io.privileges import end_with_parent, gather_orphans, raise_priority
@@ -159,7 +160,7 @@ class _Parent:
 
     def _timeout(self) -> int | None:
         deadline = self._vigil.deadline()
-        return None if deadline is None else max(0, deadline - self._clock.now())
+        return None if deadline is None else max(0, min(deadline - self._clock.now(), POLL_MS_HIGHEST))
 
     def _forward(self, number: int) -> None:
         if self._status is None:
