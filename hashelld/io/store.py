@@ -341,7 +341,7 @@ def make_directory(directory: str) -> None:
         raise StoreUnusable(f"{path}: not a directory (choose another path with [node] state)")
     if status.st_uid not in (0, os.geteuid()) or status.st_mode & 0o022:
         raise StoreUnusable(
-            f"{path}: other users can write to it (it must belong to the daemon's user, with mode 0700)"
+            f"{path}: other users can write to it (it must belong to the daemon's user, with mode 0711)"
         )
 
 
