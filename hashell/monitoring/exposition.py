@@ -27,8 +27,21 @@ def exposition(metrics: Iterable[Metric]) -> str:
     for metric in metrics:
         if metric.samples:
             lines += [f"# HELP {metric.name} {metric.help}", f"# TYPE {metric.name} {metric.kind}"]
-            lines += [f"{metric.name}{_labels(labels)} {_value(value)}" for labels, value in metric.samples]
+            lines += [f"{metric.name}{_labels(labels)} {_value(value)}" for labels, value in _series(metric)]
     return "\n".join([*lines, ""])
+
+
+def _series(metric: Metric) -> Iterable[Sample]:
+    """Each set of labels once, as the format demands, with the highest value: a state counts if any instance is in it.
+
+    Labels do not tell two instances of a clone on one node apart. For Prometheus, an empty label is a missing one.
+    """
+    found: dict[str, Sample] = {}
+    for labels, value in metric.samples:
+        key = _labels({name: text for name, text in labels.items() if text})
+        if key not in found or value > found[key][1]:
+            found[key] = labels, value
+    return found.values()
 
 
 def _labels(labels: dict[str, str]) -> str:

@@ -33,10 +33,15 @@ _STATUS_NUMBERS: Final = {
     OpStatus.INVALID: 9,
 }
 _STATUS_TEXTS: Final = {
+    OpStatus.PENDING: "pending",
     OpStatus.CANCELLED: "Cancelled",
     OpStatus.TIMED_OUT: "Timed Out",
     OpStatus.NOT_SUPPORTED: "NOT SUPPORTED",
     OpStatus.NOT_INSTALLED: "Not installed",
+    OpStatus.HARD: "Hard error",
+    OpStatus.FATAL: "Fatal error",
+    OpStatus.NOT_CONNECTED: "Internal communication failure",
+    OpStatus.INVALID: "Cannot execute now",
 }
 _RC_TEXTS: Final = {
     0: "ok",
@@ -49,7 +54,13 @@ _RC_TEXTS: Final = {
     7: "not running",
     8: "promoted",
     9: "promoted (failed)",
+    190: "OCF_DEGRADED",
+    191: "promoted (degraded)",
 }
+_FENCING_TASK: Final = "st_notify_fence"
+"""Pacemaker sends the name of its fencer's notification. The operation is only in the description."""
+_FENCING_FAILED: Final = "-201"
+"""Pacemaker's number for an error without a more exact reason. All its numbers for failed fencings are negative."""
 _FRACTION: Final = pattern(r"%0?(\d*)N")
 
 
@@ -93,7 +104,7 @@ def of_fencing(done: Fenced) -> Message:
     """A node was fenced, or could not be."""
     result = "OK" if done.ok else f"Error{f' ({done.reason})' if done.reason else ''}"
     text = f"Operation {done.operation} of {done.target} by {done.by} for hashelld@{done.by}: {result}"
-    variables = {"node": done.target, "task": done.operation, "desc": text, "rc": "0" if done.ok else "1"}
+    variables = {"node": done.target, "task": _FENCING_TASK, "desc": text, "rc": "0" if done.ok else _FENCING_FAILED}
     return Message(FENCING, done.ended_ms, variables)
 
 
@@ -102,7 +113,7 @@ def of_operation(node: str, result: ActionResult) -> Message | None:
     is_complete = result.status is OpStatus.COMPLETE
     if result.operation == "monitor" and not result.interval_ms and is_complete and not result.is_failed:
         return None
-    text = _RC_TEXTS.get(result.rc, f"exit code {result.rc}")
+    text = _RC_TEXTS.get(result.rc, "unknown")
     variables = {
         "node": node,
         "rsc": result.resource,
@@ -125,7 +136,7 @@ def _shown(name: str, attributes: Mapping[str, str]) -> str:
 def of_attributes(
     at_ms: int, node: str, number: str, before: Mapping[str, str], now: Mapping[str, str]
 ) -> list[Message]:
-    """The transient attributes of a node that changed. One that was removed has no value."""
+    """The transient attributes of a node that changed. One that was removed has an empty value."""
     changed = sorted(name for name in {*before, *now} if before.get(name) != now.get(name))
     return [
         Message(

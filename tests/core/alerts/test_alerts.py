@@ -136,6 +136,12 @@ def test_fractions_of_seconds(written: str, shown: str):
     assert format_time(AT_MS, written) == shown
 
 
+def test_a_fencing_that_failed_has_pacemakers_task_and_a_negative_code():
+    told = of_fencing(msgspec.structs.replace(FENCED, ok=False, reason="no route")).variables
+    assert (told["task"], told["rc"]) == ("st_notify_fence", "-201")
+    assert told["desc"] == "Operation reboot of n2 by n1 for hashelld@n1: Error (no route)"
+
+
 def operation(**changes: object) -> Message:
     told = of_operation("n1", ActionResult(resource="web", ended_ms=AT_MS, **{"operation": "start", **changes}))
     assert told is not None
@@ -150,6 +156,7 @@ def operation(**changes: object) -> Message:
         (of_fencing(FENCED), "Fencing Operation reboot of n2 by n1 for hashelld@n1: OK"),
         (of_operation("n1", FAILED), "Resource operation 'monitor (10000)' for 'web' on 'n1': not running"),
         (operation(status=OpStatus.TIMED_OUT), "Resource operation 'start' for 'web' on 'n1': Timed Out"),
+        (operation(status=OpStatus.HARD), "Resource operation 'start' for 'web' on 'n1': Hard error"),
         (of_attributes(AT_MS, "n1", "1", {}, {"a": "b"})[0], "Attribute 'a' on node 'n1' was updated to 'b'"),
     ],
 )

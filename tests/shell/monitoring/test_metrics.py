@@ -63,6 +63,8 @@ def samples(text: str) -> Samples:
             read = LINE.fullmatch(line)
             assert read, line
             found.append((read[1], dict(PAIR.findall(read[2] or "")), float(read[3])))
+    series = [(name, frozenset(pair for pair in labels.items() if pair[1])) for name, labels, _ in found]
+    assert len(set(series)) == len(series), "a series comes twice"
     return found
 
 
@@ -118,6 +120,11 @@ def test_prometheus_accepts_metrics_and_rules(tmp_path: Path):
     subprocess.run(["promtool", "check", "rules", tmp_path / "rules.yml"], check=True)
     names = {name for name, _, _ in samples(outcome.text)} | {"hashell_unsafe", "up"}
     assert set(re.findall(r"\b(?:hashell|ha_cluster)_[a-z_]+|\bup\b", " ".join(EXPR.findall(rules.text)))) <= names
+
+
+def test_samples_of_the_same_series_are_merged():
+    metric = Metric("failed", "", (({"a": "1"}, 0), ({"a": "2"}, 0), ({"a": "1", "b": ""}, 1), ({"a": "1"}, 0)))
+    assert [(labels["a"], found) for _, labels, found in samples(exposition([metric]))] == [("1", 1), ("2", 0)]
 
 
 def test_the_dashboard_can_be_imported():
