@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import errno
 import os
 import sys
 from collections.abc import Sequence
@@ -13,13 +14,14 @@ from hashelld import __version__
 from hashelld.config.file import DEFAULT_PATH, load, to_settings
 from hashelld.config.problems import ConfigError, Problem
 from hashelld.config.values import DaemonConfig
-from hashelld.core.settings import SUPERVISOR
+from hashelld.core.settings import NOWAYOUT, SUPERVISOR
 from hashelld.io import keys
 from hashelld.io.clients import SocketTaken
 from hashelld.io.daemon import FORMS, LEVELS, run_node
 from hashelld.io.keys import KeyFileError
 from hashelld.io.store import StoreUnusable
-from hashelld.io.systemd import unit_text
+from hashelld.io.systemd import config_exit_code, unit_text
+from hashelld.io.watchdog import has_nowayout
 from hashelld.io.world import StartFailed
 from hashelld.model.duration import format_duration
 from hashelld.model.wording import counted
@@ -27,6 +29,7 @@ from hashelld.model.wording import counted
 
 _DONE, _FAILED = 0, 1
 _EPILOG: Final = "exit codes: 0 success, or the node left the cluster cleanly; 1 failure; 2 wrong usage"
+_WRONG_PATH: Final = (errno.ENOENT, errno.EACCES, errno.EISDIR, errno.ENOTDIR, errno.ELOOP, errno.ENAMETOOLONG)
 _FAILURES: Final = (ConfigError, KeyFileError, SocketTaken, StartFailed, StoreUnusable)
 
 
@@ -43,7 +46,14 @@ def main(arguments: Sequence[str]) -> int:
     except _FAILURES as failure:
         for line in str(failure).splitlines():
             sys.stderr.write(f"hashelld: {line}\n")
-        return _FAILED
+        return config_exit_code(_FAILED) if _is_mistake(failure) else _FAILED
+
+
+def _is_mistake(failure: Exception) -> bool:
+    """Is a file wrong, so that somebody has to mend it? An error of the disk may pass by itself."""
+    cause = failure.__cause__
+    is_passing = isinstance(cause, OSError) and cause.errno not in _WRONG_PATH
+    return isinstance(failure, ConfigError | KeyFileError) and not is_passing
 
 
 def _run(options: argparse.Namespace) -> int:
@@ -99,7 +109,7 @@ def _watchdog_summary(config: DaemonConfig) -> str:
         return f"{summary}; it kills processes, but does not remove addresses, mounts or systemd units"
     if not os.access(found.device, os.W_OK):
         return f"{summary}; WARNING: cannot write to {found.device}: the daemon will exit when it joins the cluster"
-    return f"{summary}; {found.device}"
+    return f"{summary}; {found.device}{f'; WARNING: {NOWAYOUT}' * has_nowayout(found.device)}"
 
 
 _COMMANDS: Final = {"run": _run, "arbiter": _arbiter, "keygen": _keygen, "check": _check, "unit": _unit}

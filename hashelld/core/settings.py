@@ -16,6 +16,11 @@ from hashelld.wire.sector import INTERVAL_MS, TKO
 
 DEVICE, SUPERVISOR, OFF = MODES = ("device", "supervisor", "off")
 """A watchdog of the kernel; a parent process that kills the daemon and its resources; none."""
+NOWAYOUT_S: Final = 120
+NOWAYOUT: Final = (
+    f"the watchdog cannot be stopped (nowayout): it resets the machine within {NOWAYOUT_S} s after the daemon has"
+    " stopped, unless the daemon has joined again"
+)
 AUTO_TAKEOVER_FACTOR: Final = 10
 """`takeover_delay = "auto"` without a watchdog: so many deadtimes for the other side to notice and to stop."""
 
@@ -38,6 +43,8 @@ class Watchdog(msgspec.Struct, frozen=True, kw_only=True):
 
     One value for both sides of a cut: the stop timeouts that a cut-off node knows may be out of date.
     """
+    has_nowayout: bool = False
+    """The driver refuses to stop the device. The daemon finds that out when it starts."""
 
     @property
     def timings(self) -> tuple[Millis, ...]:

@@ -6,6 +6,8 @@ import os
 from functools import partial
 from typing import Final
 
+from msgspec.structs import replace
+
 from hashelld.config.values import DaemonConfig
 from hashelld.core.effects import Level
 from hashelld.core.node import Node
@@ -18,7 +20,7 @@ from hashelld.io.log_file import LogFile
 from hashelld.io.logs import Form, Log
 from hashelld.io.loop import run
 from hashelld.io.supervisor import supervised
-from hashelld.io.watchdog import NO_WATCHDOG, DeviceWatchdog, Watchdog
+from hashelld.io.watchdog import NO_WATCHDOG, DeviceWatchdog, Watchdog, has_nowayout
 
 
 STDERR: Final = 2
@@ -29,6 +31,9 @@ LEVELS: Final = tuple(level.value for level in Level)
 def run_node(config: DaemonConfig, *, form: str, level: str) -> int:
     """Run until the node leaves, and return the exit code. For the exceptions see `loop.run`."""
     clock, found = Clock(), config.watchdog
+    if found is not None and found.mode == DEVICE and has_nowayout(found.device):
+        found = replace(found, has_nowayout=True)
+        config = replace(config, watchdog=found)
     journald = Journald() if leads_to_journal(STDERR, os.environ.get("JOURNAL_STREAM", "")) else None
 
     def begin(watchdog: Watchdog) -> int:
@@ -43,5 +48,5 @@ def run_node(config: DaemonConfig, *, form: str, level: str) -> int:
     if found is None:
         return begin(NO_WATCHDOG)
     if found.mode == DEVICE:
-        return begin(DeviceWatchdog(found.device, found.timeout_ms))
+        return begin(DeviceWatchdog(found.device, found.timeout_ms, has_nowayout=found.has_nowayout))
     return supervised(found.timeout_ms, clock, config.state, begin, realtime=config.realtime)

@@ -17,6 +17,7 @@ from hashelld.config.limits import LINE_BYTES_MAX, LINES_KEPT
 from hashelld.core.effects import Level, Note
 from hashelld.core.log_events import MESSAGES as CORE_MESSAGES
 from hashelld.core.log_sentences import sentence_of
+from hashelld.core.settings import NOWAYOUT
 from hashelld.io.journald import Journald
 from hashelld.io.log_file import LogFile
 from hashelld.model.controls import clean_json
@@ -30,6 +31,7 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     ),
     "io.no-realtime": (Level.WARNING, "the system does not allow real-time priority: beats may be late under load"),
     "io.no-memory-lock": (Level.WARNING, "the system does not allow locked memory: swapping may delay beats"),
+    "io.nowayout": (Level.WARNING, NOWAYOUT),
     "io.keys-read": (
         Level.INFO,
         "the key files were read again: the number of keys, and the public part of the active one",

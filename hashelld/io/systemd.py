@@ -24,6 +24,12 @@ def notify(state: str) -> None:
             return  # The daemon also runs if nobody receives the message.
 
 
+def config_exit_code(usual: int) -> int:
+    """The exit code for a mistake in the daemon's files. The unit asks for one after which systemd does not restart."""
+    asked = os.environ.get("HASHELL_CONFIG_EXIT_CODE", "")
+    return next((code for code in range(1, 256) if str(code) == asked), usual)
+
+
 UNIT_FILE: Final = Path(__file__).with_name("hashelld.service")
 """The service as packages install it, for a hashelld in one of systemd's usual folders for programs."""
 _START: Final = "ExecStart=hashelld run --config /etc/hashell/hashelld.toml"

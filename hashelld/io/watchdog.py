@@ -7,8 +7,10 @@ import fcntl
 import os
 import struct
 from collections.abc import Callable
+from pathlib import Path
 from typing import Final, Protocol
 
+from hashelld.core.settings import NOWAYOUT_S
 from hashelld.model.ids import Millis
 
 
@@ -17,6 +19,8 @@ PETS_IN_TIMEOUT: Final = 8
 _WDIOC_SETTIMEOUT: Final = 0xC0045706
 _MAGIC_CLOSE: Final = b"V"
 _SHORTEST_S: Final = 1
+_FIRST_DEVICE: Final = "10:130"
+"""The numbers of /dev/watchdog, which is another name for watchdog0."""
 
 
 class Watchdog(Protocol):
@@ -54,6 +58,17 @@ class NoWatchdog:
 NO_WATCHDOG: Final = NoWatchdog()
 
 
+def has_nowayout(path: str, sysfs: Path = Path("/sys")) -> bool:
+    """Does the device's driver refuse to stop it? False if the kernel does not tell. The device is not opened."""
+    try:
+        number = Path(path).stat().st_rdev
+        pair = f"{os.major(number)}:{os.minor(number)}"
+        folder = sysfs / ("class/watchdog/watchdog0" if pair == _FIRST_DEVICE else f"dev/char/{pair}")
+        return (folder / "nowayout").read_bytes().strip() == b"1"
+    except OSError:
+        return False
+
+
 def set_device_timeout(handle: int, seconds: int) -> int:
     """Set the timeout of a device. Returns the timeout that the device chose."""
     answer = fcntl.ioctl(handle, _WDIOC_SETTIMEOUT, struct.pack("i", seconds))
@@ -67,8 +82,14 @@ class DeviceWatchdog:
     """
 
     def __init__(
-        self, path: str, timeout_ms: Millis, set_timeout: Callable[[int, int], int] = set_device_timeout
+        self,
+        path: str,
+        timeout_ms: Millis,
+        set_timeout: Callable[[int, int], int] = set_device_timeout,
+        *,
+        has_nowayout: bool = False,
     ) -> None:
+        self._has_nowayout = has_nowayout
         self._path = path
         self._timeout_ms = timeout_ms
         self._set_timeout = set_timeout
@@ -116,10 +137,23 @@ class DeviceWatchdog:
             return  # It fires after its usual timeout.
 
     def disarm(self) -> None:
-        """Stop the device with the "magic close"."""
+        """Stop the device with the "magic close". One that cannot be stopped leaves time for a restart."""
         if self._handle is not None and not self._is_ending:
+            if self._has_nowayout:
+                self._postpone(self._handle)
             _close(self._handle)
             self._handle = None
+
+    def _postpone(self, handle: int) -> None:
+        """Nothing relies on the timeout until the next daemon arms the device, which sets it again."""
+        seconds = NOWAYOUT_S
+        while seconds > self._timeout_ms // 1_000:
+            try:
+                self._set_timeout(handle, seconds)
+            except OSError:
+                seconds //= 2  # It is too long for this device.
+            else:
+                return
 
 
 def _close(handle: int) -> None:

@@ -144,6 +144,8 @@ class World:
             self.note("io.no-realtime")
         if self.config.realtime and not lock_memory():
             self.note("io.no-memory-lock")
+        if self.config.watchdog is not None and self.config.watchdog.has_nowayout:
+            self.note("io.nowayout")
 
     def note(self, event: str, **fields: object) -> None:
         """Log an event of hashelld.io itself."""

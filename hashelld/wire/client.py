@@ -282,6 +282,8 @@ class WatchdogStatus(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=Tr
     """Why this node is being reset."""
     fenced_after_ms: int | None = None
     """How long after its loss a node counts as fenced by its watchdog (stonith-watchdog-timeout). None: never."""
+    has_nowayout: bool = False
+    """It cannot be stopped, so it also resets the node after the daemon has stopped cleanly."""
 
 
 HIDDEN_QUORUM = QuorumStatus(has_quorum=False, votes=0, total=0, reason="hidden by access rights")

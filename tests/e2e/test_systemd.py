@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import signal
+import sys
 from collections.abc import Iterator
 
 import pytest
@@ -112,6 +113,33 @@ def test_stopping_and_starting_the_cluster_stops_and_starts_its_resources(host: 
     host.shell("cluster", "start").ok()
     host.shell("cluster", "wait_for_startup").ok()
     await_web(host)
+
+
+def test_a_mistake_in_the_file_fails_the_service_once(host: SystemdHost):
+    file = "/etc/hashell/hashelld.toml"
+    before = host.run("cat", file).out
+    host.run("systemctl", "stop", "hashelld").ok()
+    host.write(file, f"{before}\n[wachdog]\n")
+    try:
+        assert host.run("systemctl", "start", "hashelld").code != 0
+        wait_until(lambda: host.run("systemctl", "is-failed", "hashelld").code == 0, 60, "it has failed for good", 0.2)
+        assert host.run("systemctl", "show", "-p", "NRestarts", "--value", "hashelld").out == "0\n"
+        assert host.run(sys.executable, "-m", "hashelld", "run").code == 1
+    finally:
+        host.write(file, before)
+        host.shell("cluster", "start").ok()
+    host.shell("cluster", "wait_for_startup").ok()
+    await_web(host)
+
+
+def test_the_service_outlives_a_resource_without_memory_and_has_room_for_files(host: SystemdHost):
+    shown = host.run("systemctl", "show", "-p", "OOMPolicy,TasksMax,LimitNOFILE,LimitNOFILESoft", "hashelld").out
+    assert set(shown.split()) == {
+        "OOMPolicy=continue",
+        "TasksMax=infinity",
+        "LimitNOFILE=524288",
+        "LimitNOFILESoft=1024",
+    }
 
 
 def test_the_journal_finds_lines_by_resource_and_level(host: SystemdHost):

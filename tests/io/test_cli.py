@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import select
 import signal
+import subprocess
 import sys
 from pathlib import Path
 
@@ -132,3 +133,19 @@ def test_the_daemon_alone_starts_and_leaves(tmp_path: Path) -> None:
     assert os.waitstatus_to_exitcode(status) == 0, log.decode()
     assert b"Traceback" not in log
     assert not (tmp_path / "a.sock").exists()
+
+
+@pytest.mark.slow
+@pytest.mark.needs("root")
+def test_check_and_the_log_warn_of_a_watchdog_that_cannot_be_stopped(tmp_path: Path) -> None:
+    """In its own mounts, /dev/null looks like such a device. It cannot be armed, so the daemon exits by itself."""
+    config = write_config(tmp_path, "[watchdog]\ndevice = '/dev/null'\n")
+    main(["keygen", str(tmp_path / "key")])
+    lines = """
+        mount -t tmpfs none /sys/dev/char; mkdir /sys/dev/char/1:3; echo 1 >/sys/dev/char/1:3/nowayout
+        "$0" -m hashelld check "$1"; exec "$0" -m hashelld run --config "$1"
+    """
+    command = ["unshare", "--mount", "sh", "-ec", lines, sys.executable, str(config)]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=120)
+    assert "WARNING: the watchdog cannot be stopped (nowayout)" in done.stdout, done.stderr
+    assert "level=warning event=io.nowayout" in done.stderr

@@ -126,7 +126,7 @@ VALID: dict[str, dict[str, object]] = {
 """The daemon is that of the first node."""
 INVALID: list[dict[str, object]] = [
     *({key: value} for key in DURATIONS for value in (TOO_LONG, "9" * 60, "-1s")),
-    *({key: value} for key in PATHS for value in ("/a\0b", f"/{DEEP}/{'e' * FOLDER_BYTES}", f"/{'d' * 256}")),
+    *({key: value} for key in PATHS for value in ("/a\0b", f"/{DEEP}/{'e' * (FOLDER_BYTES + 1)}", f"/{'d' * 256}")),
     *({"cluster.name": value} for value in ("", "a\0b", "c" * (CLUSTER_NAME_BYTES_MAX + 1))),
     *({"cluster.port": value} for value in (-1, 0, 65_536)),
     *({"nodes": nodes(1, port=value)} for value in (-1, 65_536)),

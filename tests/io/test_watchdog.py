@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import signal
 import subprocess
@@ -14,7 +15,7 @@ import pytest
 
 from hashelld.io.journal import read_stat
 from hashelld.io.supervisor import ENDED, PipeWatchdog, Vigil
-from hashelld.io.watchdog import PETS_IN_TIMEOUT, DeviceWatchdog, Watchdog
+from hashelld.io.watchdog import PETS_IN_TIMEOUT, DeviceWatchdog, Watchdog, has_nowayout
 from tests.io.build import until
 
 
@@ -104,6 +105,37 @@ def test_a_daemon_that_exits_cleanly_disarms_it(rig: Rig) -> None:
     rig.watchdog.disarm()
     rig.watchdog.pet(TIMEOUT_MS)
     assert rig.seen()[-1] == "disarm"
+
+
+@pytest.mark.parametrize(("longest_s", "last_s"), [(600, 120), (39, 30), (8, 8)])
+def test_a_device_that_cannot_be_stopped_leaves_time_for_a_restart(tmp_path: Path, longest_s: int, last_s: int) -> None:
+    taken = []
+
+    def set_timeout(_handle: int, seconds: int) -> int:
+        if seconds > longest_s:
+            raise OSError(errno.EINVAL, "too long")
+        taken.append(seconds)
+        return seconds
+
+    (tmp_path / "watchdog").touch()
+    watchdog = DeviceWatchdog(str(tmp_path / "watchdog"), TIMEOUT_MS, set_timeout, has_nowayout=True)
+    watchdog.arm()
+    watchdog.disarm()
+    assert taken[-1] == last_s
+    watchdog.arm()
+    watchdog.end()
+    watchdog.disarm()
+    assert taken[-2:] == [TIMEOUT_MS // 1_000, 1]
+
+
+def test_nowayout_is_read_from_sysfs_by_the_numbers_of_the_device(tmp_path: Path) -> None:
+    file = tmp_path / "dev/char/1:3/nowayout"
+    file.parent.mkdir(parents=True)
+    assert not has_nowayout(os.devnull, tmp_path)
+    for text in "01":
+        file.write_text(f"{text}\n")
+        assert has_nowayout(os.devnull, tmp_path) == (text == "1")
+    assert not has_nowayout("/no/such", tmp_path)
 
 
 def test_after_end_it_is_neither_petted_nor_disarmed(rig: Rig) -> None:

@@ -100,20 +100,22 @@ def _unit(session: Session, verb: str, nodes: tuple[str, ...], *, is_all: bool) 
     machines = machines_of(session)
     machines.require_service(verb, nodes)
     names = machines.all_nodes() if is_all else nodes or machines.default_nodes(verb)
-    question = ""
+    question = warning = ""
     if verb in ("stop", "restart"):
         _refuse_kept(session, names)
         question = _about_loss(session, names, is_all=is_all)
+        warning = _about_reset(session, names) if verb == "stop" else ""
     session.intend(
         _DEEDS.get(verb, f"{verb} hashelld on {{}}").format(listed(names)),
         events=_events(session, verb, names),
-        question=question,
+        question=question and f"{warning} {question}".strip(),
     )
     answers = []
     for node in names:
         with session.progress.waiting(f"{_DOING.get(verb, 'disabling')} hashelld on {node}"):
             answers.append((node, machines.service(verb, node)))
     text = _DONE[verb].format(listed(names))
+    text += f" {warning}" * bool(warning)
     if verb == "stop" and (other := machines.after_stop()):
         text += f" This shell goes on through {other}."
     done = Message(text=text, data={"nodes": list(names), "verb": verb})
@@ -147,6 +149,17 @@ def _refuse_kept(session: Session, nodes: tuple[str, ...]) -> None:
         running = left_running(view, node)
         if running:
             raise Refused(f"{node} cannot leave: {why_kept(view.cib, NodeId(node), running)}.")
+
+
+def _about_reset(session: Session, nodes: tuple[str, ...]) -> str:
+    """A warning if a watchdog resets a node after the stop. Only that of the node that answers is known."""
+    try:
+        status = session.status()
+    except HashellError:
+        return ""
+    if status.node not in nodes or status.watchdog is None or not status.watchdog.has_nowayout:
+        return ""
+    return f"The watchdog of {status.node} cannot be stopped (nowayout): it will reset the machine."
 
 
 def _about_loss(session: Session, nodes: tuple[str, ...], *, is_all: bool) -> str:

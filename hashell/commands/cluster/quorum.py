@@ -65,6 +65,7 @@ def _watchdog_text(watchdog: WatchdogStatus | None) -> str:
     spans = f"{format_duration(watchdog.timeout_ms)}, {format_duration(watchdog.stop_budget_ms)} to stop without quorum"
     after = watchdog.fenced_after_ms
     counted = "" if after is None else f"; a lost node counts as fenced after {after / 1000:g}s"
+    spans += ", cannot be stopped (nowayout)" * watchdog.has_nowayout
     return f"{watchdog.mode}, {'armed' if watchdog.is_armed else 'not armed yet'}, {spans}{counted}"
 
 

@@ -140,6 +140,7 @@ def _watchdog(machines: Machines) -> WatchdogStatus:
         timeout_ms=watchdog.timeout_ms,
         stop_budget_ms=watchdog.stop_budget_ms,
         is_armed=state.is_armed,
+        has_nowayout=watchdog.has_nowayout,
         ended=state.ended,
         fenced_after_ms=self_fence_ms(cib, state.settings) if is_counted_on else None,
     )
