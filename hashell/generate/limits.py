@@ -92,6 +92,13 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
             "hashelld.model.metadata.METADATA_LENGTH_MAX", "Meta-data of an agent",
             "The agent counts as one without meta-data.", Unit.CHARACTERS,
         ),
+        Limit("hashelld.config.limits.PATH_BYTES_MAX", "A path in hashelld.toml", "The file is refused.", Unit.BYTES),
+        Limit("hashelld.config.limits.DURATION_MS_MAX", "A time in hashelld.toml", "The file is refused.",
+              Unit.MILLISECONDS),
+        Limit("hashelld.config.limits.CLUSTER_NAME_BYTES_MAX", "The cluster's name", "hashelld.toml is refused.",
+              Unit.BYTES),
+        Limit("hashelld.config.limits.ENVIRONMENT_BYTES_MAX", "`[agents] environment`", "hashelld.toml is refused.",
+              Unit.BYTES),
     ),
     "History": (),
 }  # fmt: skip

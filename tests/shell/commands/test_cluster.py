@@ -158,7 +158,7 @@ def test_quorum_as_text_and_as_data() -> None:
 
 def test_a_stop_warns_of_a_watchdog_that_cannot_be_stopped() -> None:
     shell = Shell()
-    watchdog = wire.WatchdogStatus(mode="device", timeout_ms=5_000, has_nowayout=True)
+    watchdog = WatchdogStatus(mode="device", timeout_ms=5_000, has_nowayout=True)
     shell.client.status = replace(shell.client.status, watchdog=watchdog)
     assert "nowayout" in said(shell, "cluster quorum").text
     assert "nowayout" not in said(shell, "cluster stop node2").text
