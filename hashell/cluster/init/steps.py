@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from pathlib import Path
+from shlex import quote
 from typing import Final
 
 import msgspec
@@ -27,7 +28,7 @@ LOGIN_S: Final = 120.0
 INSTALL_S: Final = 900.0
 _KNOW_KEY: Final = """\
 ssh-keygen -F {name} >/dev/null ||
-    ssh-keygen -F {address} | awk '!/^#/ {{ print "{name}", $2, $3 }}' >>~/.ssh/known_hosts
+    ssh-keygen -F {address} | awk -v name={name} '!/^#/ {{ print name, $2, $3 }}' >>~/.ssh/known_hosts
 """
 
 
@@ -84,7 +85,7 @@ class Steps:
         if tried.code != 0:
             return _last_line(tried)
         # Later commands, such as `cluster start --all`, log in by name: ssh knows the same key under it from now on.
-        self._machines.run_at(None, _KNOW_KEY.format(name=member.name, address=address))
+        self._machines.run_at(None, _KNOW_KEY.format(name=quote(member.name), address=quote(address)))
         self._progress.event(f"{member.name}: ssh {login(address)} works")
         return ""
 
@@ -159,7 +160,7 @@ class Steps:
 
     def join(self, member: Member, token: str) -> None:
         """Write a node's files from the token, which goes through standard input: others could see an argument."""
-        line = f'PATH="$PATH":/usr/local/bin hashell cluster join --file - --own {member.name} --force'
+        line = f'PATH="$PATH":/usr/local/bin hashell cluster join --file - --own {quote(member.name)} --force'
         ended = self._run(member, "joining", line, token)
         if ended.code != 0:
             raise Refused(f"{member.name}: {_last_line(ended)}")

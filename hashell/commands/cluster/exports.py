@@ -77,7 +77,7 @@ def cluster_export(
     origin = _origin(session, str(machines_of(session).folder(dir_)))
     files = WRITERS[kind](origin, findings)
     if findings.errors:
-        raise Refused("\n".join((*findings.errors, *findings.notices)))
+        raise Refused("\n".join((*dict.fromkeys(findings.errors), *findings.notices)))
     if kind != "keepalived":
         files = (*files, *_agents(origin))
     out = FilePath(folder).absolute()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import shlex
 from collections.abc import Callable
 from typing import Final
 
@@ -82,7 +83,7 @@ def _enter(name: str, *, is_batch: bool) -> Answer:
     """Become a shell in which all tools work on the shadow, or say how to get there."""
     shell = os.environ.get("SHELL")
     if is_batch or not shell:
-        return Answer(f"To work on the shadow, run:\n  {SHADOW}={name} ; export {SHADOW}\n")
+        return Answer(f"To work on the shadow, run:\n  {SHADOW}={shlex.quote(name)} ; export {SHADOW}\n")
     say(f"This shell works on the shadow {name}. Leave it with Ctrl-D.\n")
     words = [shell, "--norc", "--noprofile"] if shell.endswith("bash") else [shell]  # These would replace the prompt.
     try:

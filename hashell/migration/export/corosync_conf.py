@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
+from shlex import quote
 from typing import Final
 
 from hashell.migration.export.origin import HASHELLD_ALONE, Origin
+from hashell.migration.export.words import COROSYNC_VALUE
 from hashell.migration.findings import Findings
 from hashelld.config.limits import DEFAULT_PORT
 from hashelld.config.tables import ClusterTable
@@ -78,6 +80,7 @@ def _section(name: str, lines: Iterable[str]) -> list[str]:
 
 
 def _totem(origin: Origin, findings: Findings) -> Iterator[str]:
+    COROSYNC_VALUE.takes(origin.file.at("cluster.name"), {"name": origin.config.cluster_name}, findings)
     yield "version: 2"
     yield f"cluster_name: {origin.config.cluster_name}"
     yield "transport: knet"
@@ -137,7 +140,7 @@ def _quorum(origin: Origin, ids: Mapping[NodeId, int], findings: Findings) -> It
         nodes = " ".join(entry.name for entry in origin.nodes)
         text = (
             f"{arbiter.name}: install corosync-qnetd there and corosync-qdevice on the nodes, then run on one of them:"
-            f" corosync-qdevice-net-certutil -Q -n {origin.config.cluster_name} {arbiter.name} {nodes}"
+            f" corosync-qdevice-net-certutil -Q -n {quote(origin.config.cluster_name)} {arbiter.name} {nodes}"
         )
         findings.notice(origin.file.at("nodes.arbiter"), text)
         net = _section("net", (f"host: {arbiter.addresses[0]}", "algorithm: ffsplit"))

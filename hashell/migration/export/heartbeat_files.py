@@ -7,7 +7,8 @@ from typing import Final
 
 from hashell.migration.export.haresources import resource_words
 from hashell.migration.export.origin import HASHELLD_ALONE, File, Origin
-from hashell.migration.export.services import Ledger, Service, name_details
+from hashell.migration.export.services import Ledger, Member, Service, name_details
+from hashell.migration.export.words import HA_CF_ARGUMENT, HA_CF_REST, HA_CF_WORD, check_lines
 from hashell.migration.findings import Findings
 from hashell.migration.heartbeat.hacf import CLUSTER_DEFAULT
 from hashell.migration.heartbeat.parameters import STONITH_PARAMETERS
@@ -26,6 +27,7 @@ KEY_BYTES: Final = 20
 """As many as SHA-1 has."""
 _INTERFACE: Final = "eth0"
 _PAIR: Final = 2
+_LINE_BYTES_HIGHEST: Final = 510
 _KNOWN: Final = {
     **HASHELLD_ALONE,
     **dict.fromkeys(("cluster.name", "cluster.port", "nodes.name", "nodes.addresses", "quorum.two_node"), ""),
@@ -76,8 +78,10 @@ def heartbeat_files(origin: Origin, findings: Findings) -> tuple[File, ...]:
     ledger.name_others(_REASONS, {})
     if services:
         findings.notice("haresources", "heartbeat does not monitor resources: all operations are left out")
+    ha_cf = "\n".join((*_ha_cf(origin, services, findings), *fencing, ""))
+    check_lines(HA_CF, ha_cf, _LINE_BYTES_HIGHEST, findings)
     return (
-        File(path=HA_CF, text="\n".join((*_ha_cf(origin, services, findings), *fencing, ""))),
+        File(path=HA_CF, text=ha_cf),
         File(path="haresources", text="\n".join((*lines, ""))),
         File(path="authkeys", text="auth 1\n1 sha1 ", mode=0o600, new_secret=KEY_BYTES),
         *more,
@@ -86,6 +90,8 @@ def heartbeat_files(origin: Origin, findings: Findings) -> tuple[File, ...]:
 
 def _ha_cf(origin: Origin, services: list[Service], findings: Findings) -> Iterator[str]:
     config = origin.config
+    HA_CF_WORD.takes(origin.file.at("cluster.name"), {"name": config.cluster_name}, findings)
+    HA_CF_WORD.takes(origin.file.at("log.file"), {"file": config.log_file or ""}, findings)
     yield "# Exported from hashelld.toml."
     yield f"node {' '.join(entry.name for entry in origin.nodes)}"
     if config.cluster_name != CLUSTER_DEFAULT:
@@ -123,6 +129,7 @@ def _pings(origin: Origin, findings: Findings) -> Iterator[str]:
         return
     where = origin.file.at("quorum.ping")
     for name, addresses in ping.targets.items():
+        HA_CF_WORD.takes(where, {"the name of a group": name}, findings)
         yield f"ping {name}" if addresses == (name,) else f"ping_group {name} {' '.join(addresses)}"
     if ping.require != 1:
         findings.notice(where, f"require = {ping.require}: heartbeat's ipfail counts the ping nodes that answer")
@@ -150,8 +157,21 @@ def _fencing(cib: Cib, ledger: Ledger, findings: Findings) -> Iterator[str]:
         ledger.take(*bans)
         banned = {one.node for one in bans}
         hosts = [node.id for node in cib.nodes if node.id not in banned] if banned else [NodeId("*")]
-        for host in hosts:
-            yield f"stonith_host {host} {member.agent.type} {' '.join(member.params.get(name, '') for name in known)}"
+        HA_CF_WORD.takes(found.id, {"the name of a node": "".join(hosts)}, findings)
+        arguments = _arguments(member, known, findings)
+        yield from (f"stonith_host {host} {member.agent.type} {arguments}" for host in hosts)
+
+
+def _arguments(device: Member, names: tuple[str, ...], findings: Findings) -> str:
+    """The parameters of a fencing device, which only their order tells apart."""
+    values = {name: device.params.get(name, "") for name in names}
+    given = [name for name in names if values[name]]
+    HA_CF_ARGUMENT.takes(device.id, {name: values[name] for name in names[:-1]}, findings)
+    HA_CF_REST.takes(device.id, {names[-1]: values[names[-1]]}, findings)
+    for name in names[: len(given)]:
+        if not values[name]:
+            findings.error(device.id, f"{name} is not set, so heartbeat would take the next value for it: set it")
+    return " ".join(values.values())
 
 
 def _is_ban(location: Location, resource: str) -> bool:

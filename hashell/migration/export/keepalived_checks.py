@@ -9,7 +9,9 @@ from typing import Final
 import msgspec
 
 from hashell.migration.export.keepalived_scripts import quoted
-from hashell.migration.export.services import Ledger, Service
+from hashell.migration.export.services import Ledger, Member, Service
+from hashell.migration.export.words import KEEPALIVED_STRING, KEEPALIVED_WORD
+from hashell.migration.findings import Findings
 from hashell.migration.keepalived.checks import WEIGHT_HIGHEST, Kind, seconds
 from hashell.migration.keepalived.scores import LIMIT, UNAME
 from hashelld.cib.document import Cib
@@ -28,6 +30,11 @@ _IS_FAILURE: Final = {
 }
 _DEFINITIONS: Final = {Kind.SCRIPT: "vrrp_script", Kind.PROCESS: "vrrp_track_process", Kind.FILE: "track_file"}
 _MATCHES: Final = {"command": "full_command", "exact": "param_match", "name": ""}
+_WORDS: Final = (
+    *("interface", "down_delay", "up_delay", "rise", "fall", "user"),
+    *("match", "quorum", "quorum_max", "init_value"),
+)
+"""The parameters of checks that are written without quotes."""
 
 
 class Track(msgspec.Struct, frozen=True, kw_only=True):
@@ -55,9 +62,10 @@ class _Watch(msgspec.Struct, frozen=True, kw_only=True):
 class Checks:
     """Finds the checks, and takes those that a VRRP instance uses."""
 
-    __slots__ = ("_cib", "_ledger", "_watches")
+    __slots__ = ("_cib", "_findings", "_ledger", "_watches")
 
-    def __init__(self, cib: Cib, ledger: Ledger) -> None:
+    def __init__(self, cib: Cib, ledger: Ledger, findings: Findings) -> None:
+        self._findings = findings
         self._cib = cib
         self._ledger = ledger
         self._watches: dict[str, _Watch] = {}
@@ -97,11 +105,12 @@ class Checks:
     def _track(self, test: AttributeTest, score: int, step: int, node: str) -> Track | None:
         """The line for `rule SCORE: ATTRIBUTE eq VALUE`; None if there is none."""
         watch = self._watches[test.attribute]
-        params = self._ledger.member(watch.primitive, node).params
+        member = self._ledger.member(watch.primitive, node)
+        params = member.params
         kind = next((kind for kind in Kind if kind.name.lower() in params), Kind.SCRIPT)
         is_failure = _IS_FAILURE.get((test.operation, test.value or ""))
         weight = None if is_failure is None else _weight(kind, score, step, is_failure=is_failure)
-        if weight is None:
+        if weight is None or not _can_be_written(member, self._findings):
             return None
         if kind is Kind.INTERFACE:
             name, delays = params["interface"], (params.get("down_delay", "0"), params.get("up_delay", "0"))
@@ -111,6 +120,18 @@ class Checks:
         lines = _script(params, watch.primitive) if kind is Kind.SCRIPT else _LINES[kind](params)
         name = watch.primitive.id
         return Track(kind=kind, name=name, weight=weight, head=f"{_DEFINITIONS[kind]} {name}", lines=tuple(lines))
+
+
+def _can_be_written(check: Member, findings: Findings) -> bool:
+    """What cannot is an error."""
+    try:
+        arguments = " ".join(shlex.split(check.params.get("arguments", "")))
+    except ValueError:
+        findings.error(check.id, "a quote in arguments is not closed: close it")
+        return False
+    words = {"the id": check.id, **check.only(_WORDS)}
+    strings = {"arguments": arguments, **check.only(("process", "file"))}
+    return KEEPALIVED_WORD.takes(check.id, words, findings) & KEEPALIVED_STRING.takes(check.id, strings, findings)
 
 
 def _tests(place: Location, node: str) -> list[AttributeTest]:

@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from ipaddress import ip_address
 from typing import Final
 
 import msgspec
 
 from hashell.migration.export.keepalived_checks import Checks, Track
-from hashell.migration.export.keepalived_scripts import notify_lines, preempt_line, state_of
+from hashell.migration.export.keepalived_scripts import check_state, notify_lines, preempt_line, state_of
 from hashell.migration.export.origin import HASHELLD_ALONE, File, Origin
 from hashell.migration.export.services import Ledger, Member, Service, name_details, told_scores
+from hashell.migration.export.words import KEEPALIVED_WORD, check_lines
 from hashell.migration.findings import Findings
 from hashell.migration.keepalived.checks import Kind
 from hashell.migration.keepalived.priorities import limited
@@ -31,6 +31,8 @@ _FIRST_ROUTER: Final = 51
 _ADDRESSES: Final = frozenset({"IPaddr", "IPaddr2", "IPv6addr"})
 _ROUTE: Final = "Route"
 _INTERFACE: Final = "eth0"
+_LINE_BYTES_HIGHEST: Final = 1_022
+_ADDRESS_WORDS: Final = ("ip", "ipv6addr", "cidr_netmask", "broadcast", "iflabel", "nic", "preferred_lft")
 _KNOWN: Final = {
     **HASHELLD_ALONE,
     **dict.fromkeys(("cluster.name", "nodes.name", "nodes.addresses"), ""),
@@ -75,7 +77,7 @@ def keepalived_files(origin: Origin, findings: Findings) -> tuple[File, ...]:
     """`NODE/keepalived.conf` for every node."""
     origin.file.name_others(_KNOWN, findings)
     ledger = Ledger(origin.cib, findings)
-    checks = Checks(origin.cib, ledger)
+    checks = Checks(origin.cib, ledger, findings)
     instances: list[dict[NodeId, Instance]] = []
     for service in ledger.services((entry.name for entry in origin.nodes), knows_steps=True):
         ledger.take(*service.objects)
@@ -122,6 +124,9 @@ class _Router(msgspec.Struct, frozen=True):
         """The instance in the file of a node."""
         parts = {one.id: one for one in self.service.objects if isinstance(one, Primitive)}
         members = [self.ledger.member(one, node) for one in parts.values()]
+        state = None if self.state is None else self.ledger.member(self.state, node)
+        if state is not None:
+            check_state(state, self.findings)
         addresses = [member for member in members if member.agent.type in _ADDRESSES]
         tracks = tuple(checks.tracks(self.service, node))
         interface = self._interface(addresses, tracks, usual_interface or _INTERFACE)
@@ -138,7 +143,7 @@ class _Router(msgspec.Struct, frozen=True):
             tracks=tracks,
             priority=_priority(self.service, node, self.findings, may_own=not (is_weighted or self.service.stays)),
             is_ipv6=is_ipv6,
-            state=self.ledger.member(self.state, node).params if self.state else {},
+            state={} if state is None else state.params,
         )
 
     def _interface(self, addresses: list[Member], tracks: tuple[Track, ...], usual: str) -> str:
@@ -169,6 +174,7 @@ def _is_ipv6(member: Member) -> bool:
 
 def _address(member: Member, interface: str, findings: Findings) -> str:
     """`ADDRESS/MASK brd ADDRESS dev INTERFACE label LABEL`."""
+    KEEPALIVED_WORD.takes(member.id, member.only(_ADDRESS_WORDS), findings)
     params = dict(member.params)
     address = params.pop("ip", "") or params.pop("ipv6addr", "")
     mask = params.pop("cidr_netmask", "")
@@ -176,8 +182,10 @@ def _address(member: Member, interface: str, findings: Findings) -> str:
     nic = params.pop("nic", "") or interface
     more = ["preferred_lft", params.pop("preferred_lft")] if "preferred_lft" in params else []
     more += ["noprefixroute"] if parse_boolean(params.pop("noprefixroute", "")) else []
+    if not address:
+        findings.error(member.id, "it has no address: set the parameter ip")
     if not mask:
-        mask = str(ip_address(address).max_prefixlen) if "/" not in address else ""
+        mask = "" if "/" in address else "128" if ":" in address else "32"
         findings.notice(member.id, f"no cidr_netmask is configured: keepalived takes /{mask}, the address alone")
     for name, value in params.items():
         findings.notice(member.id, f"{name}={value}: there is no counterpart")
@@ -193,6 +201,7 @@ _ROUTE_WORDS: Final = {"source": "src", "destination": "", "gateway": "via", "de
 
 def _route(member: Member, findings: Findings) -> str:
     """`src ADDRESS DESTINATION via GATEWAY dev INTERFACE table TABLE`."""
+    KEEPALIVED_WORD.takes(member.id, member.only(_ROUTE_WORDS), findings)
     for name, value in member.params.items():
         if name not in _ROUTE_WORDS:
             findings.notice(member.id, f"{name}={value}: there is no counterpart")
@@ -224,8 +233,11 @@ def _text(entry: NodeEntry, origin: Origin, instances: Iterable[Mapping[NodeId, 
         lines += _block(head, inner)
     for one in mine:
         name = one.state.get("name", one.service.id)
+        KEEPALIVED_WORD.takes(one.service.id, {"the name of the instance": name}, findings)
         lines += _block(f"vrrp_instance {name}", _instance_lines(one, entry, origin.nodes))
-    return "\n".join((*lines, ""))
+    text = "\n".join((*lines, ""))
+    check_lines("keepalived.conf", text, _LINE_BYTES_HIGHEST, findings)
+    return text
 
 
 def _security(instances: list[Instance], findings: Findings) -> tuple[str, ...]:

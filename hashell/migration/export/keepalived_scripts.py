@@ -6,8 +6,10 @@ import re
 import shlex
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
+from typing import Final
 
-from hashell.migration.export.services import Ledger, Service
+from hashell.migration.export.services import Ledger, Member, Service
+from hashell.migration.export.words import KEEPALIVED_WORD
 from hashell.migration.findings import Findings
 from hashell.migration.keepalived.routers import GROUP
 from hashell.migration.keepalived.scripts import NOTIFIES
@@ -23,15 +25,20 @@ def quoted(command: str) -> str:
         plain = shlex.split(command)
         if plain and shlex.join(plain) == command and "=" not in plain[0]:
             words = plain
-    inner = " ".join(word if re.fullmatch(r"[^\s'\"\\]+", word) else f"'{_escaped(word, _ONE)}'" for word in words)
-    return f'"{_escaped(inner, _TWO)}"'
+    inner = " ".join(word if re.fullmatch(r"[^\s'\"\\]+", word) else f"'{_escaped(word)}'" for word in words)
+    return f'"{_HIDDEN.sub(_octal, inner)}"'
 
 
-_ONE, _TWO = "'", '"'
+_HIDDEN: Final = re.compile(r'["\\\x00-\x1f\x7f]|\$(?=\{?_)')
+"""Written as numbers: keepalived counts a quote also behind a backslash, and replaces its variables, like `$_PWD`."""
 
 
-def _escaped(text: str, quote: str) -> str:
-    return text.replace("\\", "\\\\").replace(quote, f"\\{quote}").replace("\n", "\\n")
+def _octal(found: re.Match[str]) -> str:
+    return f"\\{ord(found[0]):03o}"
+
+
+def _escaped(text: str) -> str:
+    return text.replace("\\", "\\\\").replace("'", "\\'").replace("\n", "\\n")
 
 
 def state_of(service: Service, cib: Cib, ledger: Ledger, findings: Findings) -> Primitive | None:
@@ -60,6 +67,13 @@ def state_of(service: Service, cib: Cib, ledger: Ledger, findings: Findings) -> 
         ):
             ledger.take(one)
     return state
+
+
+def check_state(state: Member, findings: Findings) -> None:
+    """Refuse those parameters of a resource of ocf:hashell:Vrrp that cannot be written."""
+    words = state.only(("user", *(f"{key}_user" for key in NOTIFIES)))
+    words["preempt_delays"] = "".join(state.params.get("preempt_delays", "").split())
+    KEEPALIVED_WORD.takes(state.id, words, findings)
 
 
 def notify_lines(params: Mapping[str, str]) -> Iterator[str]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Mapping
 from typing import Final
 
@@ -56,5 +57,6 @@ def _check(resource: Primitive | Template | Group | Clone | Bundle, findings: Fi
     for pair in pairs_of(resource.params):
         name = referred(pair.value or "")
         if name is not None:
-            text = f"{pair.name}={pair.value}: on one node, run cibsecret set {resource.id} {pair.name} VALUE"
+            line = shlex.join(("cibsecret", "set", resource.id, pair.name, "VALUE"))
+            text = f"{pair.name}={pair.value}: on one node, run {line}"
             findings.notice(resource.id, f"{text} (hashelld has the value in the file {name} of its secrets)")

@@ -32,6 +32,10 @@ class Member(msgspec.Struct, frozen=True, kw_only=True):
     agent: Agent
     params: dict[str, str]
 
+    def only(self, names: Iterable[str]) -> dict[str, str]:
+        """Those of these parameters that it has."""
+        return {name: self.params[name] for name in names if name in self.params}
+
 
 class Service(msgspec.Struct, frozen=True, kw_only=True):
     """A group, or a resource by itself."""
