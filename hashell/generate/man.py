@@ -147,6 +147,8 @@ prompt, in `configure show` and `configure edit`, and in files for `configure lo
 - A line that begins with `#` is a comment.
 - Files may be UTF-8 or UTF-16. Typographic quotes and dashes, as web pages have them, are read as plain ones outside of
   quotes. What is not clear is refused with its line and column.
+- A value may contain tabs and line ends, written as `$'a\\tb\\n'`. The cluster refuses every other control character.
+  A value that an earlier release stored with one stays until you change it.
 """
 
 

@@ -12,6 +12,7 @@ from typing import Final
 
 from hashelld.cib.document import Cib, Object, key_of
 from hashelld.cib.lang.diagnostic import Diagnostic
+from hashelld.cib.verify.controls import control_characters
 from hashelld.cib.verify.names import bad_names
 from hashelld.cib.verify.patterns import large_patterns
 
@@ -19,6 +20,7 @@ from hashelld.cib.verify.patterns import large_patterns
 OF_OBJECT: Final[tuple[Callable[[Object], Iterable[Diagnostic]], ...]] = (
     bad_names,
     large_patterns,
+    control_characters,
 )
 """Checks of one object. The code and the word of a finding identify it, so that it stays known under a new id."""
 OF_WHOLE: Final[tuple[Callable[[Cib, Cib], Iterable[Diagnostic]], ...]] = ()

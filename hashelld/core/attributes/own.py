@@ -12,6 +12,7 @@ from typing import Final
 
 import msgspec
 
+from hashelld.cib.verify.controls import control_flaw
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.queues import LrmOutput
 from hashelld.core.state import NodeState
@@ -33,8 +34,10 @@ def flaw_of(change: SetAttribute) -> str:
     text = change.name + (change.value or "")
     if not change.name or len(text) > ATTRIBUTE_LENGTH_MAX or "\0" in text:
         return f"an attribute has a name, and {ATTRIBUTE_LENGTH_MAX} characters with it at most"
-    if change.value is not None and (flaw := ATTRIBUTE.flaw(change.name)):  # An earlier daemon may have left one.
-        return flaw
+    if change.value is not None:  # What an earlier release took can still be deleted.
+        flaw = ATTRIBUTE.flaw(change.name) or control_flaw(f"the value of {change.name}", change.value)
+        if flaw:
+            return flaw
     count = 0 if read_fail_count_name(change.name) is None else parse_score(change.value or "0")
     if count is None or count < 0:
         return f"'{change.value}' is not a count: a number from 0, or INFINITY"

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from hashelld.agents.shims.requests import Get, Set
 from hashelld.cib.properties import properties
+from hashelld.core.attributes.own import counted_up, flaw_of
 from hashelld.core.clients.acl import primitives_of
 from hashelld.core.clients.connections import Origin
 from hashelld.core.dc.locks import release
@@ -166,10 +167,17 @@ class Requests:
                 return self._machines.force.on_request(now, event.author, request, origin, self._machines.role.heard)
             case SetAttribute(node=owner) if owner == self._machines.state.node:
                 return self._set_attribute(now, event.author, request)
-            case SetAttribute(node=owner) if not self._machines.state.membership.is_heard(owner):
-                return Refused("unknown-node", f"node '{owner}' is not online")
+            case SetAttribute() if refused := self._not_forwarded(request):
+                return refused
             case _:
                 return self._machines.clients.answer_locally(event.client, event.ticket, request)
+
+    def _not_forwarded(self, request: SetAttribute) -> Refused | None:
+        """Why a change is not sent to its node. That may have an older daemon, which takes any value."""
+        if not self._machines.state.membership.is_heard(request.node):
+            return Refused("unknown-node", f"node '{request.node}' is not online")
+        flaw = flaw_of(counted_up(request, None))
+        return Refused("invalid", flaw) if flaw else None
 
     def _set_attribute(self, now: Millis, author: Author, request: SetAttribute) -> Answer:
         refusal = self._machines.attributes.own.write(now, request)

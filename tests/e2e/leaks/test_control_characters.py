@@ -1,0 +1,68 @@
+"""The daemon refuses control characters whatever way they come, and what an earlier release stored can be mended."""
+
+from __future__ import annotations
+
+import signal
+from pathlib import Path
+
+import pytest
+
+from tests.e2e.harness import Daemon, LoopbackCluster, Ran, run_program
+
+
+pytestmark = pytest.mark.slow
+CALM = {"keepalive": "1s", "warntime": "15s", "deadtime": "30s", "initdead": "30s", "restart_grace": "30s"}
+REFUSED = "the control character U+001B"
+RED = "\x1b[31m"
+
+
+def program(daemon: Daemon, *words: str) -> Ran:
+    return run_program("hashell.compat.pacemaker", str(daemon.socket), *words)
+
+
+def script(daemon: Daemon, *statements: str) -> Ran:
+    return daemon.shell("--force", "-f", "-", text="\n".join(("configure", *statements, "commit\n")))
+
+
+def test_no_way_brings_a_control_character_in(tmp_path: Path, last_release: Path) -> None:
+    with LoopbackCluster(tmp_path, ("node1", "node2"), timers=CALM) as cluster:
+        new, old = cluster["node1"], cluster["node2"]
+        new.config.write_text(new.config.read_text().replace('name = "node1"\naddr', 'name = "node1"\nvotes = 2\naddr'))
+        old.config.write_text(old.config.read_text().replace('name = "node1"\naddr', 'name = "node1"\nvotes = 2\naddr'))
+        old.root = last_release
+        new.start()
+        cluster.await_online("node1")
+        old.start()
+        cluster.await_online("node1", "node2")
+        xml = '<primitive id="x" class="ocf" provider="hashell" type="Dummy" description="&#155;31m"/>'
+        assert "x: the description has the control character U+009B" in (
+            program(new, "cibadmin", "-C", "-o", "resources", "-X", xml).err
+        )
+        tries = (
+            script(new, r"primitive a ocf:hashell:Dummy meta owner=$'\x1b[31m'"),
+            program(new, "crm_attribute", "-n", "colour", "-v", RED),
+            program(new, "crm_attribute", "-N", "node1", "-n", "colour", "-v", RED),
+            *(program(new, "attrd_updater", "-N", node, "-n", "colour", "-U", RED) for node in cluster.daemons),
+        )
+        assert [ran for ran in tries if ran.code == 0 or REFUSED not in ran.err or RED in ran.err] == []
+
+        program(new, "attrd_updater", "-n", "lines", "-U", "a\tb\r\nc").ok()
+        program(new, "crm_attribute", "-n", "lines", "-v", "a\tb\r\nc").ok()
+        document = program(new, "cibadmin", "-Q").ok().out
+        assert "colour" not in document
+        assert "a&#9;b&#13;&#10;c" in document
+
+
+def test_what_a_release_stored_can_be_changed_and_mended(tmp_path: Path, last_release: Path) -> None:
+    with LoopbackCluster(tmp_path, ("node1",), timers=CALM) as cluster:
+        daemon = cluster["node1"]
+        today, daemon.root = daemon.root, last_release
+        cluster.start()
+        script(daemon, "property stonith-enabled=false", r"primitive a ocf:hashell:Dummy meta owner=$'\x1b[31m'").ok()
+        daemon.end(signal.SIGTERM)
+        daemon.root = today
+        cluster.start()
+        script(daemon, "set a.meta.priority 1", "rename a b").ok()
+        assert REFUSED in script(daemon, r"primitive c ocf:hashell:Dummy meta owner=$'\x1b[32m'").err
+        script(daemon, "set b.meta.owner me").ok()
+        assert 'value="me"' in program(daemon, "cibadmin", "-Q").ok().out
