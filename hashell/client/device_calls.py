@@ -32,8 +32,11 @@ def device_call(
         verb = parameters.get("pcmk_monitor_action", "monitor")
     else:
         return None
+    passed = told_to_device(parameters)
+    if any(set(value) & set("\n\r") for value in passed.values()):
+        return None  # The agent, or a program that a plug-in calls, would read a second line as another option.
     try:
-        return _call(path, agent, verb, told_to_device(parameters), environment)
+        return _call(path, agent, verb, passed, environment)
     except AgentRefused:
         return None
 

@@ -78,8 +78,20 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
     "Agents": (),
     "Connections": (
         Limit("hashell.client.zmtp.MESSAGE_BYTES_MAX", "A message to `hashell`", "The command fails.", Unit.BYTES),
+        Limit("hashelld.config.limits.CLIENTS_MAX", "Shells and agents of root, on one node", "The next is refused."),
+        Limit("hashelld.config.limits.USER_CLIENTS_MAX", "Shells of any other user", "The next is refused."),
+        Limit("hashelld.config.limits.USERS_CLIENTS_MAX", "Shells of all other users together", "The next is refused."),
+        Limit("hashelld.core.clients.connections.USER_REQUESTS_MAX", "Waiting requests of a user other than root",
+              "The next is refused."),
+        Limit("hashell.monitoring.exporter.CONNECTIONS_MAX", "Connections to `metrics --listen`",
+              "The address with the most loses its oldest."),
     ),
-    "Web service": (),
+    "Web service": (
+        Limit("hashell.web.server.connections.CONNECTIONS_MAX", "Connections",
+              "The address with the most loses its oldest."),
+        Limit("hashell.web.server.context.USER_STREAMS_MAX", "Open pages and streams of one user", "Status 503."),
+        Limit("hashell.web.server.context.USER_COMMANDS_MAX", "Running commands of one user", "The next is refused."),
+    ),
     "Files": (
         Limit("hashelld.config.limits.CONFIG_BYTES_MAX", "hashelld.toml", "The file is refused.", Unit.BYTES),
         Limit("hashelld.config.limits.TOML_DEPTH_MAX", "Levels in hashelld.toml", "The file is refused."),

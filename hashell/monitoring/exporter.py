@@ -7,15 +7,19 @@ import sys
 import threading
 import time
 from collections.abc import Callable
+from contextlib import suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from typing import ClassVar, Final
+from typing import Any, ClassVar, Final
 
+from hashell.crowd import crowded_out
 from hashell.errors import Refused, Usage
 from hashelld.model.number import is_number
 
 
 PORT: Final = 9664
 """The port of ha_cluster_exporter, which existing configurations of Prometheus name."""
+CONNECTIONS_MAX: Final = 200
+"""Each has a thread. A further one replaces the oldest of the address that has the most."""
 _CLIENT_LIMIT_S: Final = 10.0
 _AGE_S: Final = 1.0
 """For so long, the same answer is given again, however many ask."""
@@ -26,12 +30,14 @@ class Exporter(ThreadingHTTPServer):
     """Listens on one address. `read` returns the text of the metrics; it is called by one thread at a time."""
 
     daemon_threads = True
+    request_queue_size = CONNECTIONS_MAX
 
     def __init__(self, address: tuple[str, int], read: Callable[[], str]) -> None:
         self.address_family = socket.AF_INET6 if ":" in address[0] else socket.AF_INET
         self._read = read
         self._lock = threading.Lock()
         self._text, self._until_s = b"", 0.0
+        self._connections: dict[socket.socket, str] = {}
         super().__init__(address, _Handler)
 
     def metrics(self) -> bytes:
@@ -41,6 +47,18 @@ class Exporter(ThreadingHTTPServer):
                 self._text = self._read().encode()
                 self._until_s = time.monotonic() + _AGE_S
             return self._text
+
+    def get_request(self) -> tuple[socket.socket, Any]:
+        """Accept a connection, and make room for it."""
+        connection, address = super().get_request()
+        self._connections = {one: host for one, host in self._connections.items() if one.fileno() >= 0}
+        if len(self._connections) >= CONNECTIONS_MAX:
+            oldest = crowded_out(self._connections)
+            del self._connections[oldest]
+            with suppress(OSError):  # Its thread has just closed it.
+                oldest.shutdown(socket.SHUT_RDWR)
+        self._connections[connection] = address[0]
+        return connection, address
 
     def handle_error(self, request: socket.socket | tuple[bytes, socket.socket], client_address: object) -> None:
         """A client that did not wait for its answer is no error of ours."""

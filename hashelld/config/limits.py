@@ -75,7 +75,14 @@ CONNECT_MS: Final = 300
 """Give up a connection attempt after this time. If the network was down, TCP would wait seconds before its next SYN."""
 
 # Shells.
-CLIENTS_MAX: Final = 64
+CLIENTS_MAX: Final = 256
+"""Connections of root and of the daemon's own user. Other users cannot take these."""
+USER_CLIENTS_MAX: Final = 64
+"""Connections of any other user. One that has presented an access token counts for the token's owner."""
+USERS_CLIENTS_MAX: Final = 512
+"""Connections of all other users together."""
+SILENT_CLIENTS_MAX: Final = 128
+"""Further connections of a user, which have asked for nothing or were refused."""
 CLIENT_QUEUE_MAX: Final = 256
 CLIENT_RECEIVE_QUEUE_MAX: Final = 8
 """Unread requests of one connection. A shell sends one request at a time."""

@@ -18,15 +18,17 @@ from hashelld.config.limits import (
     CLIENT_QUEUE_MAX,
     CLIENT_RECEIVE_QUEUE_MAX,
     CLIENT_REQUESTS_PER_TURN_MAX,
-    CLIENTS_MAX,
     HANDSHAKE_MS,
 )
 from hashelld.core.events import ClientAsked, ClientGone
+from hashelld.io.accounts import why_closed
+from hashelld.io.clock import Clock
 from hashelld.io.handshakes import MONITORED, Handshakes
+from hashelld.io.places import SilentConnections, why_full
 from hashelld.io.sockets import Context, Opened
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.access_tokens import TokenIs, UseToken
-from hashelld.wire.client import PROTOCOL, Answer, Refused, Tell
+from hashelld.wire.client import PROTOCOL, Answer, Refused, Request, Tell
 from hashelld.wire.codec import FRAME_BYTES_MAX, ProtocolError, decode_ask, encode_tell
 from hashelld.wire.log import Author
 
@@ -34,6 +36,7 @@ from hashelld.wire.log import Author
 GROUP: Final = "haclient"
 DAEMON_USER: Final = "hacluster"
 """Pacemaker's own user. Access rights do not restrict it, just like root."""
+_NO_MEMBER: Final = f"user {{}} may not talk to hashelld; only root and members of the group {GROUP} may"
 _NAMELESS: Final = "uid "
 """Before the number of a user who has no name."""
 
@@ -90,13 +93,15 @@ def author_of(credentials: Credentials | None, node: NodeId) -> Author:
 class _Client:
     """The connection of one shell."""
 
-    __slots__ = ("author", "credentials", "handle", "is_permitted")
+    __slots__ = ("author", "credentials", "handle", "is_permitted", "owner")
 
     def __init__(self, handle: int, credentials: Credentials | None, node: NodeId) -> None:
         self.handle = handle
         self.credentials = credentials
         self.is_permitted = credentials is not None and is_permitted(credentials)
         self.author = author_of(credentials, node)
+        self.owner = ""
+        """The owner of the access token that it has presented."""
 
 
 class ClientSocket:
@@ -110,6 +115,7 @@ class ClientSocket:
         self._clients: dict[bytes, _Client] = {}
         self._by_handle: dict[int, bytes] = {}
         self._open: set[int] = set()
+        self._silent = SilentConnections(path)
         self._path = path
         _prepare(path)
         self._router = context.socket(zmq.ROUTER)
@@ -176,13 +182,13 @@ class ClientSocket:
         known = self._clients.get(client)
         if known is None:
             return
-        owner = _credentials_of_user(answer.about.user, 0 if known.credentials is None else known.credentials.pid)
-        known.is_permitted = owner is not None and is_permitted(owner)
-        known.author = author_of(owner, self._node)
-        if known.is_permitted:
-            self.send(client, ticket, answer)
-        else:
-            self._refuse(client, ticket, answer.about.user)
+        known.owner = answer.about.user
+        refused = self._as_owner(known)
+        others = [one.author for one in self._clients.values() if one is not known]
+        if full := why_full(known.author, others):
+            # It must neither take a place of the owner, nor go on as the user of its process.
+            known.is_permitted, known.owner, known.author = False, "", author_of(known.credentials, self._node)
+        self.send(client, ticket, refused or (Refused("busy", full) if full else answer))
 
     def close(self, linger_ms: int = 0) -> None:
         """Give queued answers a moment to leave, close the socket, and remove its file."""
@@ -197,7 +203,9 @@ class ClientSocket:
         for handle, is_begun in self._handshakes.read(self._now):
             if is_begun:
                 self._open.add(handle)
+                self._silent.add(handle)
                 continue
+            self._silent.discard(handle)
             self._open.discard(handle)
             client = self._by_handle.pop(handle, None)
             if client is not None:
@@ -224,28 +232,44 @@ class ClientSocket:
         holder = self._by_handle.get(handle, name)
         if holder != name:
             yield from self._forget(holder)  # The other connection with this handle has already ended.
-        client = known or self._welcome(name, handle, credentials)
-        if client is None:
-            self.send(name, ask.ticket, Refused("invalid", f"{CLIENTS_MAX} shells are connected, which is the maximum"))
-        elif not client.is_permitted and not isinstance(ask.request, UseToken):
-            self._refuse(name, ask.ticket, client.author.user)
+        client = known or _Client(handle, credentials, self._node)
+        refused = (None if known else self._welcome(name, client)) or self._refusal(client, ask.request)
+        if refused is not None:
+            self.send(name, ask.ticket, refused)
         else:
             yield ClientAsked(name, ask.ticket, client.author, ask.request)
             if handle not in self._open:
                 yield from self._forget(name)
 
-    def _refuse(self, client: bytes, ticket: int, user: str) -> None:
-        self.refused += 1
-        hint = f"only root and members of the group {GROUP} may"
-        self.send(client, ticket, Refused("permission", f"user {user} may not talk to hashelld; {hint}"))
-
-    def _welcome(self, name: bytes, handle: int, credentials: Credentials | None) -> _Client | None:
-        if len(self._clients) >= CLIENTS_MAX:
+    def _refusal(self, client: _Client, request: Request) -> Refused | None:
+        if client.owner:
+            return self._as_owner(client)
+        if client.is_permitted or isinstance(request, UseToken):
             return None
-        client = _Client(handle, credentials, self._node)
+        self.refused += 1
+        return Refused("permission", _NO_MEMBER.format(client.author.user))
+
+    def _as_owner(self, client: _Client) -> Refused | None:
+        """Give a connection the rights that the owner of its token has at this moment, or say why there are none."""
+        owner = _credentials_of_user(client.owner, 0 if client.credentials is None else client.credentials.pid)
+        client.author = author_of(owner, self._node)
+        if owner is None or not is_permitted(owner):
+            why = _NO_MEMBER.format(client.owner)
+        # Many machines lock root's password, and leave root all its rights.
+        elif owner.uid != 0 and (closed := why_closed(client.owner, Clock().wall_ms())):
+            why = f"the account of {client.owner} is {closed}"
+        else:
+            return None
+        self.refused += 1
+        return Refused("token", why)
+
+    def _welcome(self, name: bytes, client: _Client) -> Refused | None:
+        if full := why_full(client.author, [one.author for one in self._clients.values()]):
+            return Refused("busy", full)
         self._clients[name] = client
-        self._by_handle[handle] = name
-        return client
+        self._by_handle[client.handle] = name
+        self._silent.discard(client.handle)
+        return None
 
     def _forget(self, name: bytes) -> Iterator[ClientGone]:
         client = self._clients.pop(name)

@@ -67,13 +67,15 @@ def run_program(*arguments: str, text: str = "", more: Mapping[str, str] | None 
 class Daemon:
     """One node: its folder, its hashelld.toml, and its process while it is running."""
 
-    __slots__ = ("_process", "folder", "name", "root")
+    __slots__ = ("_process", "folder", "name", "prefix", "root")
 
     def __init__(self, name: str, folder: Path) -> None:
         self.name = name
         self.folder = folder
         self.root = ROOT
         """The source tree of the daemon."""
+        self.prefix: tuple[str, ...] = ()
+        """A command that the daemon is started through."""
         self._process: subprocess.Popen[bytes] | None = None
 
     @property
@@ -97,7 +99,7 @@ class Daemon:
         assert self._process is None, f"{self.name} is already running"
         with self.log.open("ab") as log:
             self._process = subprocess.Popen(
-                [sys.executable, "-m", "hashelld", "run", "--config", str(self.config)],
+                [*self.prefix, sys.executable, "-m", "hashelld", "run", "--config", str(self.config)],
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,

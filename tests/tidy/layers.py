@@ -29,7 +29,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("files", "options", "start"),
         ("outlet",),
         ("outcomes",),
-        ("errors", "survival", "packaging"),
+        ("errors", "survival", "crowd", "packaging"),
     ),
     "hashelld": (
         ("__main__",),

@@ -82,7 +82,11 @@ class Api(Guarded):
         scheme, _, token = (self.request.headers.get("Authorization") or "").partition(" ")
         self.is_program = scheme.lower() == "bearer"
         await super().prepare()
-        person = await self.context.bearer(token.strip()) if self.is_program else None
+        try:
+            person = await self.context.bearer(token.strip(), self.request.remote_ip or "") if self.is_program else None
+        except HashellError as error:  # The daemon could not check the token.
+            self.refuse(error, "busy")
+            return
         if person is None and self.signed_in is not None and not self.is_program:
             person = self.signed_in.person
         if person is None:
@@ -111,14 +115,14 @@ class Api(Guarded):
     def problem(self, status: int, text: str, *, kind: str = "", code: str = "", **more: object) -> None:
         """Tell why a request is refused (RFC 9457)."""
         self.set_status(status)
+        if status == 401:
+            self.set_header("WWW-Authenticate", "Bearer")
         title = _REASONS.get(status, self._reason)
         body = {"type": "about:blank", "title": title, "status": status, "detail": text, "kind": kind, "code": code}
         self.send_json(msgspec.json.encode({**body, **more}), "application/problem+json")
 
     def write_error(self, status_code: int, **kwargs: Any) -> None:  # noqa: ANN401 - as in the base
         """An error of HTTP itself."""
-        if status_code == 401:
-            self.set_header("WWW-Authenticate", "Bearer")
         self.problem(status_code, f"{self._reason}.")
 
 
@@ -163,7 +167,7 @@ class Following(Api):
     async def get(self) -> None:
         """Send events until the program leaves or stops reading."""
         hub = self.context.hub
-        if hub.streams >= self.context.limits.streams_max:
+        if not self.context.has_room_for_stream(self.user_client.person):
             raise HTTPError(503, reason="Too many streams are open")
         seen = read_version(self.request.headers.get("Last-Event-ID") or "")
         try:
@@ -201,7 +205,7 @@ class Previewing(Acting):
         """The plan and the difference; nothing is changed."""
         try:
             wanted = self.wanted()
-            asked = await self.context.act(lambda: self.user_client.preview(wanted.commands))
+            asked = await self.context.act(self.user_client.person, lambda: self.user_client.preview(wanted.commands))
         except HashellError as error:
             self.refuse(error)
             return
@@ -250,7 +254,9 @@ class Running(Acting):
         )
 
     async def _run(self, wanted: Wanted, key: str) -> Ran:
-        return await self.context.act(lambda: self.user_client.run(wanted.commands, seen=wanted.if_version, key=key))
+        return await self.context.act(
+            self.user_client.person, lambda: self.user_client.run(wanted.commands, seen=wanted.if_version, key=key)
+        )
 
 
 class Describing(Guarded):

@@ -57,7 +57,7 @@ class Live(Guarded):
         """Send pieces until the browser leaves, stops reading, or the cluster does not answer."""
         user_client = self.context.user_client(self.session_here().person)
         hub = self.context.hub
-        if not hub.is_there or hub.streams >= self.context.limits.streams_max:
+        if not hub.is_there or not self.context.has_room_for_stream(user_client.person):
             raise HTTPError(503, reason="The cluster does not answer" if not hub.is_there else "Too many open pages")
         try:
             queue = await hub.join(user_client, self.get_query_argument("page", "/"))
@@ -91,9 +91,11 @@ class Ask(Guarded):
         user_client = self.context.user_client(session.person)
         command = command_in(self)
         try:
-            asked = await self.context.act(lambda: user_client.foretell(command.split("\n")))
+            asked = await self.context.act(session.person, lambda: user_client.foretell(command.split("\n")))
             asked = replace(asked, command=command)
             viewer = await self.context.hub.wait_for(lambda: user_client.viewer(session.token))
+        except SignedOut:
+            raise HTTPError(401, reason="The access token has ended") from None
         except HashellError as error:
             viewer = Viewer(user=session.person.user, cluster="", may_act=True, token=session.token)
             asked = Question(command=command, refusal=str(error))
@@ -113,8 +115,14 @@ class Run(Guarded):
         seen, confirmed = self.get_body_argument("version", ""), self.get_body_argument("confirm", "")
         viewer = Viewer(user=session.person.user, cluster="", may_act=True, token=session.token)
         try:
-            ran = await self.context.act(lambda: user_client.run(command.split("\n"), seen=seen, confirmed=confirmed))
+            ran = await self.context.act(
+                session.person, lambda: user_client.run(command.split("\n"), seen=seen, confirmed=confirmed)
+            )
+            if isinstance(ran.error, SignedOut):
+                raise ran.error
             done = replace(ran.result, command=command)
+        except SignedOut:
+            raise HTTPError(401, reason="The access token has ended") from None
         except HashellError as error:
             done = Result(command=command, is_done=False, text=str(error))
         self.answer(command, result(done, viewer), viewer)
@@ -144,7 +152,10 @@ class Enter(Guarded):
     async def get(self) -> None:
         """Set the cookie, and go on to the overview, so that the key does not stay in the address."""
         key = self.get_query_argument("key", "")
-        cookie = await self.context.sign_in(key) if key else ""
+        try:
+            cookie = await self.context.sign_in(key, self.request.remote_ip or "") if key else ""
+        except HashellError as error:
+            raise HTTPError(503, reason="The cluster cannot check the link; try again") from error
         if cookie:
             await self._begin(cookie)
         elif self.signed_in is not None:

@@ -53,8 +53,10 @@ class Guarded(RequestHandler):
         """Refuse what does not come from a page of this server."""
         host = (self.request.headers.get("Host") or "").lower()
         name = host.rpartition(":")[0] if host.rpartition(":")[2].isdigit() else host
-        if name not in self.context.server_address.names:
-            raise HTTPError(421, reason="Unknown server name")
+        address = self.context.server_address
+        if not address.is_named(name):
+            advice = "; the administrator adds a name with --server-name" if address.is_service else ""
+            raise HTTPError(421, reason=f"Unknown server name{advice}")
         self.signed_in = self.context.find(self.get_cookie(self.context.server_address.cookie) or "")
         if self.request.method not in SAFE:
             self.check_origin(host)

@@ -98,6 +98,10 @@ class Hub:
         """The number of open streams."""
         return len(self.queues())
 
+    def streams_of(self, user: str) -> int:
+        """The number of one user's open streams."""
+        return sum(len(one.queues()) for one in self._audiences.values() if one.user_client.person.user == user)
+
     async def wait_for(self, act: Callable[[], A]) -> A:
         """Call a function that waits for the cluster, in a thread."""
         return await in_thread(self._threads, act)

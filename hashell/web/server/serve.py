@@ -18,13 +18,13 @@ from ssl import SSLContext
 from typing import Final
 
 import msgspec
-from tornado.httpserver import HTTPServer
 from tornado.netutil import bind_sockets, bind_unix_socket
 from tornado.web import Application
 
 from hashell.errors import Refused, Usage
 from hashell.grammar.scope import AgentSource
 from hashell.web.server import api, browser
+from hashell.web.server.connections import LimitedServer
 from hashell.web.server.context import ServerAddress, ServerContext
 from hashell.web.server.openapi import API
 from hashell.web.server.sessions import KEY_BYTES, OwnSignIn, Person
@@ -120,7 +120,7 @@ class Server:
 
     def __init__(self, context: ServerContext, watch_by: Person, tls: SSLContext | None = None) -> None:
         self.context = context
-        self._http = HTTPServer(
+        self._http = LimitedServer(
             application(self.context),
             ssl_options=tls,
             max_body_size=BODY_BYTES_MAX,

@@ -8,7 +8,7 @@ import os
 import signal
 import socket
 from collections.abc import Sequence
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import Final
 
@@ -109,10 +109,19 @@ def _actual(place: Place, sockets: Sequence[socket.socket]) -> Place:
 def reached_by(places: Sequence[Place], names: Sequence[str], *, is_tls: bool) -> ServerAddress:
     """The names that browsers may use: those of this machine, its addresses, and `names`."""
     host = socket.gethostname().lower()
-    known = dict.fromkeys((*map(str.lower, names), host, host.partition(".")[0], *LOCAL_NAMES))
+    known = dict.fromkeys((*map(str.lower, names), host, host.partition(".")[0], *_resolved(host), *LOCAL_NAMES))
     known |= dict.fromkeys(_bracketed(place.address) for place in places if not place.path)
     port = next((place.port for place in places if not place.path), 0)
-    return ServerAddress(names=tuple(known), is_tls=is_tls, port=port)
+    return ServerAddress(names=tuple(known), is_tls=is_tls, port=port, is_service=True)
+
+
+def _resolved(host: str) -> list[str]:
+    """The full name of this machine and its aliases, from /etc/hosts or DNS."""
+    names = [socket.getfqdn(host)]
+    with suppress(OSError, UnicodeError):
+        full, aliases, _ = socket.gethostbyname_ex(host)
+        names += [full, *aliases]
+    return [name.lower() for name in names]
 
 
 def url_of(places: Sequence[Place], server_address: ServerAddress) -> str:

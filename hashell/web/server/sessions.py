@@ -10,6 +10,7 @@ from typing import Final, Protocol
 import msgspec
 
 from hashell.client.port import Client
+from hashell.crowd import crowded_out
 from hashell.errors import Refused
 
 
@@ -26,6 +27,8 @@ class Person(msgspec.Struct, frozen=True, kw_only=True):
     """Opens a connection to the cluster that has this person's rights."""
     valid_s: float = VALID_S
     """How long the person stays signed in at most."""
+    has_token: bool = False
+    """The rights end with the token, or with the account of its owner. Only the daemon knows when."""
 
 
 class SignInMethod(Protocol):
@@ -107,12 +110,12 @@ class Sessions:
         self._known: dict[bytes, SignedIn] = {}
 
     def open(self, now_s: float, session_id: str, person: Person) -> SignedIn:
-        """Begin a session. Beyond `SESSIONS_MAX` the oldest one ends."""
+        """Begin a session. Beyond `SESSIONS_MAX` the oldest one of the user with the most ends."""
         key = _hash(session_id)
         token = digest(self._secret, key, "sha256").hex()
         self._known = {other: one for other, one in self._known.items() if one.ends_s > now_s}
         while len(self._known) >= SESSIONS_MAX:
-            del self._known[next(iter(self._known))]
+            del self._known[crowded_out({other: one.person.user for other, one in self._known.items()})]
         self._known[key] = made = SignedIn(person, token, now_s + person.valid_s)
         return made
 

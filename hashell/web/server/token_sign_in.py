@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import time
+from contextlib import closing
 from threading import Condition
 
 import msgspec
@@ -14,7 +15,7 @@ from hashell.web.access.ask import token_for
 from hashell.web.access.values import SOCKET
 from hashell.web.server.sessions import VALID_S, Person
 from hashelld.wire.access_tokens import AccessToken, RevokeToken
-from hashelld.wire.client import GetStatus
+from hashelld.wire.client import GetStatus, StatusIs
 
 
 class TokenConnector(msgspec.Struct, frozen=True):
@@ -55,10 +56,11 @@ class TokenSignIn:
 
     def with_password(self, user: str, password: str, address: str) -> Person:
         """Who has this name and password; `Refused` says why the sign-in fails."""
-        found = self._signed_in(token_for(user, password, address, self._passwords))
-        if found is None:
-            raise Refused("The access token ended at once. Is the clock of this node right?")
-        return self._add(*found)
+        token = token_for(user, password, address, self._passwords)
+        try:
+            return self._add(*self._presented(token))
+        except SignedOut as ended:
+            raise Refused(str(ended)) from None
 
     def leave(self, person: Person) -> None:
         """Somebody signed out: the token ends, too."""
@@ -73,22 +75,29 @@ class TokenSignIn:
             client.close()
 
     def connect(self) -> Client:
-        """A connection of somebody who is signed in, to follow the cluster. It waits until somebody is."""
+        """A connection of somebody who is signed in, to follow the cluster. It waits until somebody is.
+
+        All pages depend on it, so users who may read nothing, or have no connection left, are passed over.
+        """
         while True:
             with self._came:
                 self._came.wait_for(lambda: self._people or self._is_closed)
-                person = next(reversed(self._people), None)
-            if person is None:
+                people = list(reversed(self._people))
+            if not people:
                 return ZmqClient(self._daemon)  # The server ends.
-            client = person.connect()
+            person = next(filter(self._may_follow, people), people[0])
+            if person in self._people:
+                return person.connect()  # If it is of no use, the caller finds out, and tries again later.
+
+    def _may_follow(self, person: Person) -> bool:
+        with closing(person.connect()) as client:
             try:
-                client.ask(GetStatus())
+                return isinstance(client.ask(GetStatus()), StatusIs)
             except SignedOut:
                 self._forget(person)
-                continue
-            except HashellError:
-                pass  # The caller finds out, and tries again later.
-            return client
+                return False
+            except HashellError as error:
+                return not isinstance(error, Refused)  # Without a daemon, nobody else would do better.
 
     def close(self) -> None:
         """Nobody waits any longer in `connect`."""
@@ -102,13 +111,17 @@ class TokenSignIn:
 
     def _signed_in(self, token: str) -> tuple[AccessToken, str] | None:
         """The owner of a token, and the token that is valid from now on."""
-        if not token:
-            return None  # A client without a token would act for the user of this process.
+        try:
+            return self._presented(token)
+        except SignedOut:
+            return None
+
+    def _presented(self, token: str) -> tuple[AccessToken, str]:
+        if not token:  # A client without a token would act for the user of this process.
+            raise SignedOut("There is no access token.")
         client = ZmqClient(self._daemon, token)
         try:
             return client.sign_in(), client.daemon.token
-        except SignedOut:
-            return None
         finally:
             client.close()
 
@@ -117,7 +130,9 @@ class TokenSignIn:
         with self._came:
             self._people = {one: until_s for one, until_s in self._people.items() if now_s < until_s}
             known = next((one for one in self._people if one.connect == entrance), None)
-            person = known or Person(user=about.user, connect=entrance, valid_s=min(VALID_S, ends_s - now_s))
+            person = known or Person(
+                user=about.user, connect=entrance, valid_s=min(VALID_S, ends_s - now_s), has_token=True
+            )
             self._people[person] = ends_s
             self._came.notify_all()
         return person

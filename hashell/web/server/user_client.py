@@ -8,6 +8,7 @@ from threading import Lock
 from typing import Final, TypeVar
 
 from hashell.client.port import Client
+from hashell.errors import SignedOut
 from hashell.grammar.scope import AgentSource
 from hashell.session import Session
 from hashell.web import actions
@@ -95,6 +96,8 @@ class UserClient:
         """Call a function that only reads, with the session of this user."""
         with self._lock:
             self._used_s = time.monotonic()
+            if self.person.has_token:
+                self._check_token()
             self._session.begin("")
             return look(self._session)
 
@@ -127,6 +130,12 @@ class UserClient:
         """Close the connection."""
         with self._lock:
             self._reader.close()
+
+    def _check_token(self) -> None:
+        """Raise `SignedOut` before anything is shown from memory. Any small request tells."""
+        answer = self._reader.ask(wire.AskCommit(""))
+        if isinstance(answer, wire.Refused) and answer.code == "token":
+            raise SignedOut(answer.text)
 
     def _viewer(self, session: Session, token: str) -> Viewer:
         status = session.status()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Final
 from zlib import crc32
 
@@ -42,7 +43,8 @@ from hashelld.wire.log import Author
 from hashelld.wire.peer import Forward, Forwarded
 
 
-SUBSCRIBERS_MAX: Final = 64
+USER_REQUESTS_MAX: Final = 100
+"""So many requests of one user can wait for the DC, and so many commits at the DC. This does not restrict root."""
 AGAIN_FACTOR: Final = 4
 """A commit that the DC has not answered for so many deadtimes is sent to it again."""
 SHOWN_MAX: Final = 1000
@@ -54,6 +56,14 @@ class Origin(msgspec.Struct, frozen=True):
     ticket: int
     client: bytes | None = None
     peer: NodeId | None = None
+
+
+def too_many(author: Author, waiting: Iterable[Author]) -> Refused | None:
+    """Refuse a request of a user who has too many among those that wait."""
+    if author.uid == 0 or author.is_trusted or sum(one.user == author.user for one in waiting) < USER_REQUESTS_MAX:
+        return None
+    text = f"{USER_REQUESTS_MAX} requests of {author.user} are waiting already; nothing was changed, try again"
+    return Refused("busy", text)
 
 
 class _Forwarded:
@@ -77,7 +87,8 @@ class Clients:
         self._state = state
         self._acl_check = AclCheck(state)
         self._authors: dict[bytes, Author] = {}
-        self._subscribers: dict[tuple[bytes, int], None] = {}
+        self._subscribers: dict[bytes, int] = {}
+        """The ticket of each connection's newest subscription. Shells subscribe again after a silence."""
         self._forwarded: dict[int, _Forwarded] = {}
         self._early: list[tuple[bytes, int, Committed]] = []
         """Commits that are acknowledged, but that this node's log does not contain yet."""
@@ -88,7 +99,7 @@ class Clients:
     def refusal(self, client: bytes, author: Author, request: Request) -> Refused | None:
         """Why this may not be asked; None if it may. The user is remembered for the answer."""
         self._authors[client] = author
-        return self.judge(author, request)
+        return self.judge(author, request) or too_many(author, (one.message.author for one in self._forwarded.values()))
 
     def judge(self, author: Author, request: Request) -> Refused | None:
         """The same for a request that came from another node."""
@@ -133,9 +144,7 @@ class Clients:
                     return Committed(applied.commits[commit_id])
                 return Refused("unknown-commit", f"this node knows of no acknowledged commit '{commit_id}'")
             case Subscribe():
-                if len(self._subscribers) >= SUBSCRIBERS_MAX:
-                    return Refused("busy", f"too many subscriptions are open ({SUBSCRIBERS_MAX})")
-                self._subscribers[(client, ticket)] = None
+                self._subscribers[client] = ticket
                 return Changed("status")
             case SetTicket():
                 return Refused("unsupported", "hashelld does not manage tickets: resources that need one stay stopped")
@@ -218,8 +227,7 @@ class Clients:
     def on_gone(self, client: bytes) -> None:
         """A shell disconnected."""
         self._authors.pop(client, None)
-        for key in [key for key in self._subscribers if key[0] == client]:
-            del self._subscribers[key]
+        self._subscribers.pop(client, None)
         for ticket in [t for t, found in self._forwarded.items() if found.client == client]:
             del self._forwarded[ticket]
 
@@ -228,7 +236,7 @@ class Clients:
         self._tell_early(is_waiting=True)
         self._forward_again(now)
         before, self._told = self._told, (status, cib)
-        for client, ticket in self._subscribers:
+        for client, ticket in self._subscribers.items():
             if before[1] != cib:
                 self._state.reply(client, ticket, Changed("cib"))
             elif before[0] != status:

@@ -12,6 +12,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from typing import Final
 
 from msgspec.structs import replace
@@ -24,7 +25,7 @@ from hashelld.cib.values import changed_values, merged_values, with_values
 from hashelld.cib.verify.admission import inadmissible
 from hashelld.cib.verify.configuration import verify
 from hashelld.core.clients.acl import judged, rights_for, told_objections
-from hashelld.core.clients.connections import Origin
+from hashelld.core.clients.connections import Origin, too_many
 from hashelld.core.consensus.replication import DcReplication
 from hashelld.core.fencing.watchdog_options import watchdog_flaw
 from hashelld.core.log import members_of
@@ -46,6 +47,8 @@ class Commits:
         self._replication = dc_replication
         self._waiting: dict[int, list[Origin]] = {}
         """The shells that wait for an entry, by its serial."""
+        self._authors: dict[int, Author] = {}
+        """Who made each of these entries."""
         self._ids: dict[str, int] = {}
         """The serials of commits that are ordered but not acknowledged, by id.
 
@@ -68,8 +71,8 @@ class Commits:
         state = self._state
         tail, applied = state.log.tail, state.log.applied
         if not self._replication.has_barrier or tail is None or applied is None:
-            if len(self._early) >= QUEUE_MAX:
-                return Refused("busy", f"{QUEUE_MAX} commits are waiting already; nothing was changed, try again")
+            if busy := _without_room(author, [commit[1] for commit in self._early]):
+                return busy
             self._early.append((wall_ms, author, request, origin))
             return None
         # Before the check for conflicts: a repeated commit would conflict with its own first copy.
@@ -78,8 +81,8 @@ class Commits:
         if request.id in self._ids:
             self._waiting[self._ids[request.id]].append(origin)
             return None
-        if len(self._waiting) >= QUEUE_MAX:
-            return Refused("busy", f"{QUEUE_MAX} commits are waiting already; nothing was changed, try again")
+        if busy := _without_room(author, self._authors.values()):
+            return busy
         request = self._up_to_date(author, request)
         try:
             meant = judged(tail.cib, author, request)
@@ -94,6 +97,7 @@ class Commits:
         change = Commit(id=request.id, author=signed, edits=meant.edits, base=request.base)
         version = self._replication.order(change, wall_ms)
         self._waiting[version.serial] = [origin]
+        self._authors[version.serial] = author
         self._ids[request.id] = version.serial
         return None
 
@@ -101,6 +105,7 @@ class Commits:
         """The answers that became possible with an acknowledged entry."""
         if isinstance(entry.change, Commit):
             self._ids.pop(entry.change.id, None)
+        self._authors.pop(entry.version.serial, None)
         answer = self._committed(entry.version)
         return self._admit_early() + [(origin, answer) for origin in self._waiting.pop(entry.version.serial, [])]
 
@@ -120,6 +125,7 @@ class Commits:
         unheard = Refused("no-dc", "the DC was replaced before it was ready; nothing was changed, try again")
         answers += [(commit[3], unheard) for commit in self._early]
         self._waiting.clear()
+        self._authors.clear()
         self._ids.clear()
         self._early.clear()
         return answers
@@ -214,6 +220,14 @@ class Commits:
                 advice = f"first: cluster stop {node}" if is_here else fence
                 return Refused("invalid", f"the node {node} cannot be deleted: {why}", (advice,))
         return None
+
+
+def _without_room(author: Author, waiting: Collection[Author]) -> Refused | None:
+    """Refuse a commit if too many wait. The second half of the queue is for root and the agents."""
+    room = QUEUE_MAX if author.uid == 0 or author.is_trusted else QUEUE_MAX // 2
+    if len(waiting) >= room:
+        return Refused("busy", f"{room} commits are waiting already; nothing was changed, try again")
+    return too_many(author, waiting)
 
 
 def _merged(base: Cib, now: Cib, edit: Edit, *, prevails: bool) -> Edit | None:

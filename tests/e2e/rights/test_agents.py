@@ -9,7 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.harness import Daemon
+from tests.e2e.harness import Daemon, LoopbackCluster
+from tests.e2e.rights.own_files import with_files
 from tests.e2e.waiting import wait_until
 
 
@@ -24,6 +25,8 @@ meta-data) exit 1 ;;
 monitor) [ -e {told} ] && exit 0 || exit 7 ;;
 stop) exit 0 ;;
 esac
+export debug=$LD_DEBUG
+unset LD_DEBUG
 {{ env; echo "uid=$(id -u)"; echo "groups=$(id -G)"; grep SigIgn /proc/self/status; echo "input=$(cat)"; }} >{told}.$$
 mv {told}.$$ {told}
 """
@@ -41,7 +44,7 @@ def folder(daemon: Daemon) -> Iterator[Path]:
         (made / "agent").write_text(TELLING.format(told=made / "told"))
         (made / "agent").chmod(0o755)
         yield made
-        daemon.shell("--force", "configure", "delete", "a").ok()
+        daemon.shell("--force", "configure", "delete", "a")
 
 
 def alert(daemon: Daemon, folder: Path, more: str, value: str = "") -> None:
@@ -64,10 +67,22 @@ def test_the_attributes_of_an_alert_reach_no_process_of_root(daemon: Daemon, fol
     alert(daemon, folder, f"attributes LD_DEBUG=libs LD_DEBUG_OUTPUT={closed}/x {many}")
     given = told(folder)
     assert list(closed.iterdir()) == []
-    assert (given["LD_DEBUG"], given["long39"], given["input"]) == ("libs", "ü" * 1000, "")
+    assert (given["debug"], given["long39"], given["input"]) == ("libs", "ü" * 1000, "")
     assert given["uid"] == str(pwd.getpwnam("hacluster").pw_uid)
     assert "0" not in given["groups"].split()
     assert int(given["SigIgn"], 16) & (1 << 12 | 1 << 24) == 0, "SIGPIPE and SIGXFSZ have their usual effects"
+
+
+def test_without_hacluster_access_rights_keep_alerts_from_root(folder: Path, tmp_path: Path) -> None:
+    cluster = LoopbackCluster(tmp_path, ("node1",))
+    cluster.addresses["node1"] += "0"  # The daemon of the other tests has the first address.
+    with cluster:
+        node = cluster["node1"]
+        node.prefix = with_files(tmp_path / "etc", {"passwd": "root:x:0:0::/:/bin/sh\n"})
+        cluster.start()
+        node.shell("--force", "configure", "property", "enable-acl=true").ok()
+        alert(node, folder, "")
+        assert told(folder)["uid"] == "65534"
 
 
 def test_an_alert_agent_that_others_can_change_is_not_run(daemon: Daemon, folder: Path) -> None:

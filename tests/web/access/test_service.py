@@ -10,7 +10,7 @@ import ssl
 import subprocess
 import sys
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from http.client import HTTPResponse, HTTPSConnection
 from pathlib import Path
 from socket import AF_UNIX, SOCK_STREAM, socket
@@ -27,6 +27,7 @@ from hashell.web.access.tokens import link
 from hashell.web.server.token_sign_in import TokenSignIn
 from hashelld.wire.client import GetStatus, StatusIs
 from tests.e2e.harness import Daemon, LoopbackCluster, environment, run_program
+from tests.e2e.rights.own_files import with_files
 from tests.e2e.waiting import wait_until
 from tests.web.access.certificates import make_certificate
 
@@ -50,11 +51,11 @@ class Service:
         return self.folder / "address"
 
     @contextmanager
-    def running(self) -> Iterator[None]:
+    def running(self, *prefix: str) -> Iterator[None]:
         words = ("web", "service", "--listen", "127.0.0.1:0", "--certificate", self.files[0], "--key", self.files[1])
         with self.log.open("wb") as log:
             self.process = subprocess.Popen(
-                [sys.executable, "-m", "hashell", "--socket", str(self.node.socket), *words],
+                [*prefix, sys.executable, "-m", "hashell", "--socket", str(self.node.socket), *words],
                 env=environment(RUNTIME_DIRECTORY=str(self.folder)),
                 stdout=log,
                 stderr=log,
@@ -69,12 +70,16 @@ class Service:
         assert code == 0
         assert not self.address.exists()
 
-    def ask(self, path: str, cookie: str = "", token: str = "", form: dict[str, str] | None = None) -> Answered:
+    def ask(
+        self, path: str, cookie: str = "", token: str = "", form: dict[str, str] | None = None, host: str = ""
+    ) -> Answered:
         place = urlsplit(self.address.read_text().strip())
         context = ssl.create_default_context(cafile=self.files[0])
         context.check_hostname = False
         connection = HTTPSConnection(place.hostname or "", place.port, context=context, timeout=LIMIT_S)
         headers = {"Cookie": cookie} if cookie else {}
+        if host:
+            headers["Host"] = f"{host}:{place.port}"
         if token:
             headers["Authorization"] = f"Bearer {token}"
         if form is not None:
@@ -148,6 +153,63 @@ def test_links_tokens_and_a_renewed_certificate(service: Service) -> None:
     revoked = service.node.shell("--json", "web", "tokens").ok().out
     service.node.shell("web", "revoke", re.findall(r'"id":"(\w{8})"', revoked)[0]).ok()
     assert service.ask("/api/v1/status", token=token).status == 401
+
+
+@pytest.mark.needs("root")
+def test_the_service_answers_to_the_names_and_addresses_of_its_machine(tmp_path: Path) -> None:
+    hosts = "127.0.0.1 localhost\n127.0.1.1 web1.example.com web1 admin\n"
+    service = Service(Daemon("node1", tmp_path), tmp_path)
+    with service.running(*with_files(tmp_path / "etc", {"hosts": hosts})):
+        for host in ("web1", "web1.example.com", "WEB1.example.com", "admin", "127.0.1.1", "127.0.0.77"):
+            assert service.ask("/api/v1/openapi.json", host=host).status == 200, host
+        for host in ("web1.example.net", "127.0.0.1.example.net", "224.0.0.1"):
+            refused = service.ask("/", host=host)
+            assert (refused.status, "--server-name" in refused.text) == (421, True), host
+        assert service.ask("/api/v1/status", token="any").status == 503, "no daemon is there to check it"
+    assert "Traceback" not in service.log.read_text()
+
+
+@pytest.mark.needs("root")
+def test_a_token_ends_at_once_with_the_rights_of_its_owner(tmp_path: Path) -> None:
+    files = {
+        "passwd": "root:x:0:0::/:/bin/sh\nanna:x:61001:61001::/:/bin/sh\n",
+        "group": "root:x:0:\nhaclient:x:61000:anna\n",
+        "shadow": "anna:!:20000:0:99999:7:::\n",
+    }
+    endings = (
+        ("group", "root:x:0:\nhaclient:x:61000:\n"),
+        ("passwd", "root:x:0:0::/:/bin/sh\n"),
+        ("shadow", "anna:!$6$salt$hash:20000:0:99999:7:::\n"),
+        ("shadow", "anna:$6$salt$hash:20000:0:99999:7::1:\n"),
+        ("shadow", "anna:$6$salt$hash:100:0:30:7:7::\n"),
+    )
+    with LoopbackCluster(tmp_path, names=("node1",)) as cluster:
+        cluster["node1"].prefix = with_files(tmp_path / "etc", files)
+        cluster.start()
+        service = Service(cluster["node1"], tmp_path)
+        with service.running():
+            for name, text in endings:
+                used, unused = (token_from(str(cluster["node1"].socket), "anna") for _ in range(2))
+                assert service.ask("/api/v1/status", token=used).status == 200
+                (tmp_path / "etc" / name).write_text(text)
+                assert [service.ask("/api/v1/status", token=one).status for one in (used, unused)] == [401, 401], text
+                (tmp_path / "etc" / name).write_text(files[name])
+    assert "Traceback" not in service.log.read_text()
+
+
+@pytest.mark.needs("root")
+def test_the_pages_follow_the_cluster_through_somebody_who_may_read_it(tmp_path: Path) -> None:
+    files = {"passwd": "root:x:0:0::/:/bin/sh\nanna:x:61001:61000::/:/bin/sh\n", "group": "haclient:x:61000:\n"}
+    with LoopbackCluster(tmp_path, names=("node1",)) as cluster:
+        node = cluster["node1"]
+        node.prefix = with_files(tmp_path / "etc", files)
+        cluster.start()
+        node.shell("--force", "configure", "property", "enable-acl=true").ok()
+        sign_in_method = TokenSignIn(str(node.socket))
+        for user in ("root", "anna"):
+            assert sign_in_method.bearer(token_from(str(node.socket), user)) is not None
+        with closing(sign_in_method.connect()) as client:
+            assert isinstance(client.ask(GetStatus()), StatusIs)
 
 
 def test_a_name_and_a_password(tmp_path: Path) -> None:

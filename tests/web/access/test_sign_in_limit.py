@@ -25,7 +25,10 @@ def test_who_finds_no_place_is_told_to_come_back() -> None:
         await turn()
         with pytest.raises(HTTPError, match="Too many people"):
             await sign_in_limit.ask(lambda: True)
+        elsewhere = asyncio.ensure_future(sign_in_limit.ask(lambda: True, "10.0.0.2"))
+        await turn()
         opened.set()
+        assert await elsewhere
         assert all(await asyncio.gather(*waiting))
         await turn()
         assert [await sign_in_limit.ask(lambda: None) for _ in range(PLACES)] == [None] * PLACES

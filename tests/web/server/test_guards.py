@@ -157,10 +157,12 @@ def test_sessions_end_and_are_few() -> None:
     assert sessions.find(9.0, "first") is made
     assert sessions.find(10.0, "first") is None
     assert made.token != sessions.open(0.0, "second", person).token
-    for number in range(SESSIONS_MAX):
+    sessions.open(0.0, "other", Person(user="eve", connect=MemoryClient))
+    for number in range(2 * SESSIONS_MAX):
         sessions.open(1.0, str(number), person)
     assert sessions.find(1.0, "first") is None
-    assert sessions.find(1.0, str(SESSIONS_MAX - 1)) is not None
+    assert sessions.find(1.0, str(2 * SESSIONS_MAX - 1)) is not None
+    assert sessions.find(1.0, "other") is not None, "nobody signs another user out"
 
 
 def test_with_tls_the_cookie_is_for_this_host_alone() -> None:
