@@ -53,6 +53,7 @@ class Session:
         "_make_progress",
         "_programs",
         "_progress",
+        "_seen",
         "_status",
         "before",
         "client",
@@ -128,6 +129,8 @@ class Session:
         self.draft_store = draft_store
         self._applied: wire.CibIs | None = None
         self._status: wire.StatusIs | None = None
+        self._seen = Cib()
+        """The configuration that was read last. Its secrets are masked also after `forget`."""
         self.drafts = Drafts(self.applied, self._store_in_use)
 
     # Configuration and status of the cluster.
@@ -178,15 +181,16 @@ class Session:
         return answer if self.options.asks_for_secrets else heard(answer, readable)
 
     def _fresh_cib(self) -> wire.CibIs:
-        return self.expect(wire.GetCib(), wire.CibIs)
+        answer = self.expect(wire.GetCib(), wire.CibIs)
+        self._seen = answer.cib
+        return answer
 
     def known_secrets(self) -> Known:
         """The secrets that the current command has seen: in the configuration, the draft, the status and its line."""
         nodes = () if self._status is None else self._status.nodes
-        cibs = (None if self._applied is None else self._applied.cib, self.drafts.cib)
         attributes = (text for view in nodes for name, text in view.status.attributes.items() if is_secret(name))
         more = (*secrets_of_command(self.command_line), *attributes)
-        return known_in(*(cib for cib in cibs if cib is not None), more=more, nodes=(view.node for view in nodes))
+        return known_in(self._seen, self.drafts.cib or Cib(), more=more, nodes=(view.node for view in nodes))
 
     def expect(self, request: wire.Request, kind: type[A], timeout_ms: int = 10_000) -> A:
         """Send a request that needs an answer of this type."""

@@ -16,6 +16,7 @@ from hashell.grammar.registry import EVERYWHERE, Command, all_commands, commands
 from hashell.grammar.shells import GLOBAL_OPTIONS
 from hashell.grammar.statements import STATEMENTS
 from hashell.grammar.syntax import syntax_of, words_of
+from hashell.outlet.clear_text import ALWAYS, IN_PIPE
 from hashelld.model.option import Option
 from hashelld.model.options import CLUSTER_PROPERTIES, META_ATTRIBUTES, NODE_ATTRIBUTES, OPERATION_ATTRIBUTES
 
@@ -87,6 +88,28 @@ A word that begins with `--` is an option, also in the middle of a statement, an
 begin so: `params options=--quiet`. A file that has such a name is loaded only with `--force`.
 
 The file of `--cib` has to exist, except for a command that changes the configuration: that creates it.
+"""
+_SECRETS: Final = """
+Secrets are shown as `******`: on the screen, in pipes, with `--json`, in errors, reports, logs and alerts.
+`--show-secrets` shows them in the output of any command but `report`. A secret is:
+
+- The value of a parameter or an attribute whose name contains `passw`, `passphrase` or `secret`, or ends in `_key`,
+  `_pass`, `token`, `community`, `credentials`, `cookie` or `_kg`. Names that end in `_file` or `_script` are none.
+- The password in a URL, and such a `NAME=VALUE` inside another value.
+
+These commands print secrets without being asked, because programs read them; but not in a dry run:
+"""
+_SECRETS_MORE: Final = """
+`pcs config` stands for all commands of pcs that print a part of the configuration. `crm` prints secrets where hashell's
+command of the same name does, except for `crm configure show` without a selection. Stars in the place of a secret are
+never stored: a change that has them is refused.
+
+What an agent prints is searched for the values of its secrets. A value stays if it has fewer than three characters, or
+is the name of a node or a resource. To keep a secret out of the configuration itself, use `resource secret`.
+
+Control characters and marks that turn the direction of text are left out of all output. JSON and the configure
+language write them as escapes, and so does XML where it can; else it has a space. Only `crm_attribute`, `attrd_updater`
+and `crm_resource --get-parameter` give a value to a pipe exactly as it is.
 """
 _EXIT: Final = (
     ("0", "Done."),
@@ -217,6 +240,8 @@ def shell_page() -> str:
         table(("Option", "Meaning"), options),
         "## CHANGES",
         _CHANGES.strip(),
+        "## SECRETS",
+        *_secrets(),
         "## LEVELS",
         "Commands are grouped in levels. At the prompt, the name of a level takes you there, and `up` leaves it.",
         table(("Level", "What it is for"), ((code(name), sentence(help_)) for name, help_ in levels().items())),
@@ -237,6 +262,12 @@ def shell_page() -> str:
         "[hashelld(8)](hashelld.8.md), [hashelld.toml(5)](hashelld.toml.5.md)",
     )
     return page("hashell", 1, "shell of a high-availability cluster", parts)
+
+
+def _secrets() -> tuple[str, ...]:
+    rows = (("Always", ALWAYS), ("Into a pipe or a file", IN_PIPE))
+    listed = table(("Clear text", "Commands"), ((when, ", ".join(map(code, sorted(names)))) for when, names in rows))
+    return _SECRETS.strip(), listed, _SECRETS_MORE.strip()
 
 
 def _coded(rows: Iterable[tuple[str, str]]) -> Iterator[tuple[str, str]]:

@@ -79,7 +79,7 @@ def usage_help() -> Help:
         ("-y, --yes", COMMON["--yes"]),
         ("-w, --wait [TIME]", COMMON["--wait"]),
         ("--dry-run", "change nothing, and show what the command would do"),
-        ("--show-secrets", "show passwords also on a terminal and in a dry run"),
+        ("--show-secrets", "show passwords instead of stars"),
         ("--version", "print the version"),
         ("-h, --help", "print this"),
     ]

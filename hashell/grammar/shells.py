@@ -28,7 +28,7 @@ GLOBAL_OPTIONS: Final = {
     "--yes": COMMON["--yes"],
     "--wait": COMMON["--wait"],
     "--dry-run": "only show what the command would change",
-    "--show-secrets": "show passwords also on a terminal and in a dry run",
+    "--show-secrets": "show passwords instead of stars",
     "--version": "print the version",
     "--help": "show help",
 }

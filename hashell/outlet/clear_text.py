@@ -1,4 +1,7 @@
-"""The commands that print secrets in clear text, because programs read them. All others mask them."""
+"""The commands that print secrets in clear text, because programs read them. All others mask them.
+
+hashell(1) has them as a table.
+"""
 
 from __future__ import annotations
 

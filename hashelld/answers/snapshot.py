@@ -16,6 +16,7 @@ from hashelld.answers.times import LastChange, moment
 from hashelld.cib.view import ClusterView
 from hashelld.cib.xml.tree import XmlImpossible
 from hashelld.cib.xml.write_status import written_view
+from hashelld.model.controls import clean
 from hashelld.model.pattern import pattern
 from hashelld.policy.active import observed
 from hashelld.policy.state.situation import Situation
@@ -100,7 +101,7 @@ class Snapshot:
         situation = self._observed()  # Not the shared one: the search for bans changes it.
         text = crm_mon.rendered(situation, options, lambda: self._change, _UPDATED)
         self._note_end(situation)
-        return FixedAnswer(out=text)
+        return FixedAnswer(out=clean(text))
 
     def _cib(self, words: tuple[str, ...]) -> FixedAnswer | None:
         options = read_options(words, cibadmin.CIBADMIN)
@@ -121,7 +122,7 @@ class Snapshot:
         if options.command not in crm_resource.QUERIES or any(name in options for name in OUTPUT):
             return None
         reply = crm_resource.query(self._shared(), options)
-        return FixedAnswer(reply.code, reply.text, reply.err)
+        return FixedAnswer(reply.code, clean(reply.text), reply.err)
 
     def _shared(self) -> Situation:
         if self._situation is None:

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from hashell.compat.run import ERROR, Answer, ToolFailed
 from hashelld.agents.shims.options import Options
 from hashelld.answers.results import Reply, is_xml, result_of
+from hashelld.model.controls import clean
 
 
 def delivered(program: str, options: Options, work: Callable[[], Reply]) -> Answer:
@@ -20,7 +21,7 @@ def delivered(program: str, options: Options, work: Callable[[], Reply]) -> Answ
         reply = Reply(err=f"{program}: {failure}\n", code=failure.code)
     out = result_of(program, reply.elements, reply.code, reply.err) if as_xml else reply.text
     if path != "-":
-        _write(path, out)
+        _write(path, clean(out))
     return Answer(out if path == "-" else "", "" if as_xml else reply.err, reply.code)
 
 

@@ -232,7 +232,12 @@ def answer_to(path: str, request: dict[str, object], *, is_queried: bool) -> dic
 
 
 def write(handle: int, text: str) -> None:
-    """Write all of a text, or as much as the reader wants: `grep -q` ends at its first match."""
+    """Write all of a text, or as much as the reader wants: `grep -q` ends at its first match.
+
+    A value that an earlier release has stored may have control characters. Only a pipe gets them, and only in results.
+    """
+    if (handle == 2 or posix.isatty(handle)) and not text.replace("\n", "").isprintable():
+        text = "".join(sign for sign in text if sign.isprintable() or sign in "\n\t")
     data = text.encode(errors="replace")
     while data:
         try:

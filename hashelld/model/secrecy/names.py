@@ -20,7 +20,7 @@ _SECRET: Final = pattern(
     re.IGNORECASE,
 )
 _HARMLESS: Final = pattern(
-    r"[_-](?:script|file|method|use_empty|status)\Z|(?:ssl|tls)[_-]key\Z|(?:public|transition)[_-]key\Z"
+    r"[_-](?:script|file|method|use_empty|status)\Z|(?:ssl|tls)[_-]key\Z|(?:public|transition|operation|\Aop)[_-]key\Z"
     r"|\A-*(?:no[_-]passw|show-secrets|master-(?!pass|secret\Z|key\Z|token\Z)|fail-count-|last-failure-)",
     re.IGNORECASE,
 )

@@ -160,8 +160,8 @@ def _quoted(word: str) -> str:
 def _masked_word(words: list[str], at: int, hide: Hide) -> str:
     """`NAME=VALUE`, `set NAME VALUE`, `set ID.NAME VALUE`, `--password VALUE`, and `NAME eq VALUE` in a rule."""
     word, last, before = words[at], words[at - 1] if at else "", words[at - 2] if at > 1 else ""
-    if before == "set" and "=" not in last and is_secret(name := last.rpartition(".")[2]):
-        return masked_value(name, word, hide)
+    if before == "set" and "=" not in last and "constraint" not in words[:3]:  # There, a set has resources.
+        return masked_value(last.rpartition(".")[2], word, hide)
     if last.rpartition(":")[2] in ("eq", "ne") and is_secret(before):
         return masked_value(before, word, hide)
     if last.startswith("--") and "=" not in last and is_secret(last):
