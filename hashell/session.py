@@ -468,6 +468,7 @@ class Session:
             command=masked_command(self.command_line),
             force=self.options.force,
         )
+        self._check_size(request)
         try:
             answer = self.ask(request, COMMIT_TIMEOUT_MS)
         except TimedOut as lost:
@@ -480,6 +481,17 @@ class Session:
             raise Refused(f"hashelld answered {type(answer).__name__} to a commit: is it another version?")
         self.committed = answer.version
         return Settled(answer.version, answer.warning, edits)
+
+    def _check_size(self, request: wire.MakeCommit) -> None:
+        """An older daemon would not answer a large commit, so that its outcome would be unknown."""
+        if self.client.software != "hashelld" or not self.client.has_cluster:
+            return
+        size = len(msgspec.msgpack.encode(wire.Ask(wire.PROTOCOL, 1 << 32, request)))
+        if size > wire.OLDER_REQUEST_BYTES and not self.status().can_take_large_commits:
+            raise Refused(
+                f"The change is too large for one commit ({size} bytes; the limit of this older hashelld is "
+                f"{wire.OLDER_REQUEST_BYTES}): commit it in parts."
+            )
 
     def _to_store(self, edits: tuple[Edit, ...]) -> tuple[Edit, ...]:
         """The edits without the properties that Pacemaker's tools only show, by whichever way they have come back."""

@@ -28,7 +28,7 @@ NO_TICKET: Final = 0
 """The ticket of an answer to a request that the daemon did not understand."""
 CONFIG: Final = "/etc/hashell/hashelld.toml"
 """The file that every node of a cluster has."""
-REQUEST_BYTES_MAX: Final = (1 << 20) - 4096
+REQUEST_BYTES_MAX: Final = 7 << 20
 """The largest request that a daemon accepts: the same as `wire.codec.ASK_BYTES_MAX` (a test compares them)."""
 
 
@@ -72,7 +72,10 @@ class DaemonSocket:
         """Encode a request; `Refused` if it is too large for a daemon."""
         frame = msgspec.msgpack.encode(Ask(PROTOCOL, ticket, request))
         if len(frame) > REQUEST_BYTES_MAX:
-            raise Refused(f"The change is too large for one commit ({len(frame)} bytes): commit it in parts.")
+            raise Refused(
+                f"The change is too large for one commit ({len(frame)} bytes; the limit is {REQUEST_BYTES_MAX >> 20} "
+                "MiB): commit it in parts."
+            )
         return frame
 
     def decoded(self, frame: bytes | bytearray) -> Tell:

@@ -17,6 +17,7 @@ from hashell.errors import Refused
 from hashell.files import read_file, replace_file
 from hashelld.cib.document import Cib
 from hashelld.cib.view import ClusterView, NodeView
+from hashelld.config.reading import BYTES_MAX
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import NO_EPOCH, NodeId, Version
 from hashelld.wire import client as wire
@@ -255,7 +256,10 @@ class OfflineClient:
             raise Refused(f"{self._path}: {impossible}") from None
 
     def _write(self, cib: Cib) -> Version:
-        replace_file(self._path, self._formatted(cib), is_versioned=True)
+        text = self._formatted(cib)
+        if len(text.encode(errors="replace")) > BYTES_MAX:
+            raise Refused(f"{self._path} was not changed: it would be longer than {BYTES_MAX} bytes, and unreadable.")
+        replace_file(self._path, text, is_versioned=True)
         version = self._version()
         self._known.add(version, cib)
         return version

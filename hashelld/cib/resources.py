@@ -5,11 +5,17 @@ The answers are those of the policy engine, but do not change with time: no rule
 
 from __future__ import annotations
 
+from typing import Final
+
 from hashelld.cib.attribute_sets import AttributeSets
 from hashelld.cib.document import RSC_DEFAULTS, Cib, Object
 from hashelld.cib.references import META_SUFFIX, children_of
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Agent, Bundle, Clone, Group, Primitive, Resource, Template, value_of
+
+
+COPIES_MAX: Final = 10_000
+"""The highest number of instances of one clone or bundle; larger numbers are reduced to it."""
 
 
 def members_of(cib: Cib, name: str) -> tuple[str, ...]:
@@ -111,6 +117,26 @@ def kept_unpromoted(cib: Cib) -> frozenset[str]:
         return role == "stopped" or not {role, *inner}.isdisjoint(("slave", "unpromoted"))
 
     return frozenset(name for name, most in cib.derived(_promoted_max).items() if not most or is_kept(name))
+
+
+def copies_of(cib: Cib) -> dict[str, tuple[int, bool]]:
+    """For clones, bundles and what is in them: how many instances there are, and whether they are globally unique."""
+    sets = AttributeSets(cib)
+    defaults = _default_meta(sets)
+    found: dict[str, tuple[int, bool]] = {}
+    for resource in cib.resources:
+        if isinstance(resource, Clone):
+            meta = defaults | _own_meta(sets, resource)
+            count = _count(meta, "clone-max", "clone-max", max(1, len(cib.nodes)))
+            is_unique = parse_boolean(meta.get("globally-unique", "")) is True
+        elif isinstance(resource, Bundle):
+            options = dict(resource.options)
+            count = _count(options, "replicas", "replicas", _count(options, "promoted-max", "masters", 1)) or 1
+            is_unique = False
+        else:
+            continue
+        found |= dict.fromkeys((resource.id, *members_of(cib, resource.id)), (min(count, COPIES_MAX), is_unique))
+    return found
 
 
 def _is_to_stop(resource: Resource) -> bool:

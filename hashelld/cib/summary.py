@@ -21,8 +21,8 @@ class Summaries:
     def __init__(self, cib: Cib) -> None:
         self._objects = {key_of(one): one for one in cib.objects}
 
-    def of(self, edits: tuple[Edit, ...]) -> str:
-        """What the next commit has changed."""
+    def of(self, edits: tuple[Edit, ...], *, with_values: bool = True) -> str:
+        """What the next commit has changed. Without values, it has nothing but names."""
         before: dict[str, Object | None] = {}
         for edit in edits:
             if isinstance(edit, Put):
@@ -37,7 +37,7 @@ class Summaries:
         }
         for key, old in before.items():
             for verb, name in _changes(old, self._objects.get(key)):
-                names[verb].append(name)
+                names[verb].append(name if with_values else name.partition("=")[0])
         return "; ".join(f"{verb} {_some(found)}" for verb, found in names.items() if found)
 
 

@@ -9,7 +9,7 @@ from typing import Final
 
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import Millis
-from hashelld.wire.codec import ASK_BYTES_MAX, BEAT_ROOM_BYTES, ENVELOPE_BYTES_MAX, FRAME_BYTES_MAX, FRAMES_MAX
+from hashelld.wire.codec import ASK_BYTES_MAX, BEAT_ROOM_BYTES, ENVELOPE_BYTES_MAX, FRAME_BYTES, FRAMES_MAX
 
 
 # Configuration.
@@ -96,6 +96,7 @@ KILL_AFTER_MS: Final = 2_000
 ORPHANS_GONE_MS: Final = 5_000
 """How long processes of an earlier daemon may take to end after SIGKILL. The daemon does not start before that."""
 AGENTS_MAX: Final = 1_000
+"""At the same time; further ones wait."""
 
 # The store.
 ASIDE_ROWS_MAX: Final = 1_000
@@ -106,7 +107,7 @@ assert DATAGRAM_BYTES_MAX <= 65_507 - 28, "a beat must fit into one UDP datagram
 assert NODES_MAX * (NODE_NAME_LENGTH_MAX + 2) < BEAT_ROOM_BYTES // 2 + 512, (
     "a beat must have room for the names of all nodes"
 )
-assert ASK_BYTES_MAX < FRAME_BYTES_MAX < ENVELOPE_BYTES_MAX == FRAME_BYTES_MAX * (FRAMES_MAX - 1)
+assert FRAME_BYTES < 2 * ASK_BYTES_MAX < ENVELOPE_BYTES_MAX == FRAME_BYTES * (FRAMES_MAX - 1)
 assert CLIENTS_MAX <= CLIENT_QUEUE_MAX
 assert MESSAGES_PER_TURN_MAX < INBOX_QUEUE_MAX
 assert LINE_BYTES_MAX < select.PIPE_BUF

@@ -119,6 +119,15 @@ class Record(msgspec.Struct, frozen=True):
     is_first: bool = False
 
 
+class Urgency(Enum):
+    """Which agents go first if not all can run at once."""
+
+    FENCING = "fencing"
+    STOP = "stop"
+    USUAL = "usual"
+    MONITOR = "monitor"
+
+
 class RunAgent(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """Run a program without a shell, in a process group of its own, and report `AgentEnded` with this `run`.
 
@@ -136,9 +145,10 @@ class RunAgent(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """If the daemon is root, run it as the user hacluster. It gets no input."""
     may_be_root: bool = False
     """On a machine without hacluster, an unprivileged agent runs as root instead of nobody."""
+    urgency: Urgency = Urgency.USUAL
 
     @classmethod
-    def of(cls, called: Invocation, run: int, label: str) -> RunAgent:
+    def of(cls, called: Invocation, run: int, label: str, urgency: Urgency = Urgency.USUAL) -> RunAgent:
         """How to run an agent, as its class defines it."""
         return cls(
             run=run,
@@ -148,6 +158,7 @@ class RunAgent(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
             parameters=called.parameters,
             timeout_ms=called.timeout_ms,
             label=label,
+            urgency=urgency,
         )
 
 

@@ -77,6 +77,7 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     ),
     "token.revoked": (Level.INFO, "an access token was revoked"),
     "commit.acknowledged": (Level.INFO, "a quorum has stored a commit"),
+    "commit.by-agent": (Level.DEBUG, "a quorum has stored a commit of an agent"),
     "join.asked": (Level.DEBUG, "the DC asks a node to join"),
     "join.done": (Level.INFO, "a node joined this DC"),
     "plan.made": (Level.INFO, "a transition was planned"),

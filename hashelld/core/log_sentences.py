@@ -37,6 +37,7 @@ SENTENCES: Final = {
     "log.founded": "A new cluster was created.",
     "log.electorate": "The votes are now {votes}: {reason}.",
     "request.done": "{user} on {at}: {what}.",
+    "commit.acknowledged": "{user} on {at} committed {version}: {what}.",
     "join.done": "{peer} has joined the cluster.",
     "plan.made": "Transition {number} begins.",
     "plan.done": "Transition {number} is complete.",

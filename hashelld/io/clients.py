@@ -29,7 +29,7 @@ from hashelld.io.sockets import Context, Opened
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.access_tokens import TokenIs, UseToken
 from hashelld.wire.client import PROTOCOL, Answer, Refused, Request, Tell
-from hashelld.wire.codec import FRAME_BYTES_MAX, ProtocolError, decode_ask, encode_tell
+from hashelld.wire.codec import ASK_BYTES_MAX, ProtocolError, decode_ask, encode_tell
 from hashelld.wire.log import Author
 
 
@@ -120,7 +120,7 @@ class ClientSocket:
         _prepare(path)
         self._router = context.socket(zmq.ROUTER)
         self._router.set(zmq.LINGER, 0)
-        self._router.set(zmq.MAXMSGSIZE, FRAME_BYTES_MAX)
+        self._router.set(zmq.MAXMSGSIZE, ASK_BYTES_MAX)
         self._router.set(zmq.HANDSHAKE_IVL, HANDSHAKE_MS)
         self._router.set(zmq.SNDHWM, CLIENT_QUEUE_MAX)
         self._router.set(zmq.RCVHWM, CLIENT_RECEIVE_QUEUE_MAX)

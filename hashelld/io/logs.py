@@ -30,6 +30,7 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
         "the store was corrupt: it was renamed, and this node starts with an empty one",
     ),
     "io.no-realtime": (Level.WARNING, "the system does not allow real-time priority: beats may be late under load"),
+    "io.few-files": (Level.WARNING, "the hard limit of open files is low: only so many agents run at the same time"),
     "io.no-memory-lock": (Level.WARNING, "the system does not allow locked memory: swapping may delay beats"),
     "io.nowayout": (Level.WARNING, NOWAYOUT),
     "io.keys-read": (

@@ -17,8 +17,9 @@ from hashelld.agents.kinds import SYSTEM_PATH
 from hashelld.config.limits import AGENTS_MAX, KILL_AFTER_MS, OUTPUT_BYTES_MAX, STDIN_BYTES_MAX
 from hashelld.core.effects import RunAgent
 from hashelld.core.events import AgentEnded
-from hashelld.io.agents.spawning import spawn
+from hashelld.io.agents.open_files import OpenFiles
 from hashelld.io.agents.unprivileged import Account, Accounts, launcher_input
+from hashelld.io.agents.waiting import Waiting
 from hashelld.io.agents.watching import watch
 from hashelld.io.journal import NODE_VARIABLE, TOKEN_VARIABLE, Journal, members, signal_group
 from hashelld.io.secrets import Secrets
@@ -70,12 +71,18 @@ class _Run:
     __slots__ = ("awaited", "begun_ms", "effect", "gone_by_ms", "is_killed", "outputs", "pid", "resolved")
 
     def __init__(
-        self, effect: RunAgent, resolved: Told, pid: int, outputs: tuple[_Output, _Output], begun_ms: Millis
+        self,
+        effect: RunAgent,
+        resolved: Told,
+        pid: int,
+        awaited: int,
+        outputs: tuple[_Output, _Output],
+        begun_ms: Millis,
     ) -> None:
         self.effect = effect
         self.resolved = resolved
         self.pid = pid
-        self.awaited = watch(pid)
+        self.awaited = awaited
         """The process whose end is awaited: the agent, and after it was killed each of its children."""
         self.outputs = outputs
         self.begun_ms = begun_ms
@@ -87,7 +94,12 @@ class _Run:
 class Processes:
     """The running agents. They inherit working directory and umask from the daemon: `/` and 022."""
 
-    def __init__(self, journal: Journal, secrets: Secrets | None = None) -> None:
+    def __init__(
+        self, journal: Journal, secrets: Secrets | None = None, files: OpenFiles | None = None, room: int = AGENTS_MAX
+    ) -> None:
+        """`room` is the number of agents that may run at once."""
+        self._files = OpenFiles() if files is None else files
+        self._waiting = Waiting(room)
         self._journal = journal
         self._secrets = Secrets(SECRETS_DIR) if secrets is None else secrets
         self._accounts = Accounts()
@@ -95,6 +107,10 @@ class Processes:
         self._runs: dict[int, _Run] = {}
         self._by_handle: dict[int, int] = {}
         self._deadlines: list[tuple[Millis, int, int]] = []
+        self._given_up: list[AgentEnded] = []
+        """The ends of agents that only waited. `_bell` is readable while there are any."""
+        self._bell = os.eventfd(0)
+        self._epoll.register(self._bell, select.EPOLLIN)
 
     def fileno(self) -> int:
         """For the poller: readable when an agent wrote or ended."""
@@ -104,8 +120,11 @@ class Processes:
         return len(self._runs)
 
     def spawn(self, now: Millis, effect: RunAgent) -> AgentEnded | None:
-        """Start an agent. If that is not possible, returns its `AgentEnded` event at once."""
+        """Start an agent, as soon as there is room. If that fails at once, returns its `AgentEnded` event."""
         assert effect.run not in self._runs, "each run needs a new number"
+        return None if self._waiting.holds(now, effect, len(self._runs)) else self._start(now, effect)
+
+    def _start(self, now: Millis, effect: RunAgent) -> AgentEnded | None:
         try:
             resolved = self._secrets.resolve(effect)
         except SecretRefused as refusal:
@@ -119,17 +138,17 @@ class Processes:
         environment = {**BASE_ENVIRONMENT, **resolved.environment, **own}
         try:
             if account is None:
-                pid, outputs = _spawn(effect.argv, resolved.stdin, environment)
+                pid, outputs = _spawn(self._files, effect.argv, resolved.stdin, environment)
             else:
                 wanted = launcher_input(effect.argv, environment)
-                pid, outputs = _spawn(account.launcher(), wanted, BASE_ENVIRONMENT | own)
+                pid, outputs = _spawn(self._files, account.launcher(), wanted, BASE_ENVIRONMENT | own)
         except (OSError, ValueError) as failure:
             self._journal.ended(effect.run)
             reason = failure.strerror if isinstance(failure, OSError) else str(failure)
             return AgentEnded(run=effect.run, rc=None, error=f"{effect.argv[0]}: {reason}")
         self._journal.started(effect.run, pid)
         try:
-            run = _Run(effect, resolved, pid, outputs, now)
+            run = _Run(effect, resolved, pid, self._files.moved_up(watch(pid)), outputs, now)
         except OSError as failure:
             _abandon(pid, outputs)
             self._journal.ended(effect.run)
@@ -146,13 +165,21 @@ class Processes:
         found = self._runs.get(run)
         if found is not None:
             _kill(found, signal.SIGKILL)
+        self._give_up(run, "")
+
+    def _give_up(self, run: int, why: str) -> None:
+        if self._waiting.drop(run):
+            self._given_up.append(AgentEnded(run=run, rc=None, stderr=why))
+            os.eventfd_write(self._bell, 1)
 
     def deadline(self) -> Millis | None:
         """When `on_time` has to be called next."""
-        return self._deadlines[0][0] if self._deadlines else None
+        return min((one[0] for one in (*self._deadlines[:1], *self._waiting.deadlines())), default=None)
 
     def on_time(self, now: Millis) -> None:
         """End process groups that have timed out, first with SIGTERM, later with SIGKILL."""
+        for late in [number for due, number in self._waiting.deadlines() if due <= now]:
+            self._give_up(late, "it was not started, because too many agents were running")
         while self._deadlines and self._deadlines[0][0] <= now:
             _, number, what = heappop(self._deadlines)
             run = self._runs.get(number)
@@ -166,6 +193,9 @@ class Processes:
 
     def on_ready(self, now: Millis) -> list[AgentEnded]:
         """Read the output of agents. Returns those that have ended."""
+        ended, self._given_up = self._given_up, []
+        if ended:
+            os.eventfd_read(self._bell)
         over = []
         for handle, _ in self._epoll.poll(0):
             run = self._runs[self._by_handle[handle]]
@@ -175,7 +205,11 @@ class Processes:
             output = next(output for output in run.outputs if output.handle == handle)
             if not output.read():
                 self._epoll.unregister(handle)
-        return [self._end(now, run) for run in over if not (run.is_killed and self._awaits_child(now, run))]
+        ended += [self._end(now, run) for run in over if not (run.is_killed and self._awaits_child(now, run))]
+        while (effect := self._waiting.next(now, len(self._runs))) is not None:
+            if (failed := self._start(now, effect)) is not None:
+                ended.append(failed)
+        return ended
 
     def close(self) -> None:
         """Stop watching the agents that are still running. The next daemon finds them in the journal."""
@@ -183,11 +217,10 @@ class Processes:
             self._release(run)
         self._runs.clear()
         self._epoll.close()
+        os.close(self._bell)
 
     def _objection(self, effect: RunAgent, stdin: str, account: Account | None) -> str:
         path = effect.argv[0] if effect.argv else ""
-        if len(self._runs) >= AGENTS_MAX:
-            return f"{AGENTS_MAX} agents are already running, which is the maximum"
         if len(stdin.encode()) > STDIN_BYTES_MAX:
             return f"{path}: its input is longer than {STDIN_BYTES_MAX} bytes"
         return _path_objection(path, os.geteuid() if account is None else account.uid)
@@ -239,7 +272,9 @@ class Processes:
         os.close(handle)
 
 
-def _spawn(argv: tuple[str, ...], stdin: str, environment: dict[str, str]) -> tuple[int, tuple[_Output, _Output]]:
+def _spawn(
+    files: OpenFiles, argv: tuple[str, ...], stdin: str, environment: dict[str, str]
+) -> tuple[int, tuple[_Output, _Output]]:
     opened: list[int] = []
     try:
         source = _source(stdin)
@@ -248,7 +283,7 @@ def _spawn(argv: tuple[str, ...], stdin: str, environment: dict[str, str]) -> tu
         opened += [stdout, stdout_end]
         stderr, stderr_end = os.pipe2(os.O_CLOEXEC)
         opened += [stderr, stderr_end]
-        pid = spawn(argv, environment, (source, stdout_end, stderr_end))
+        pid = files.spawn(argv, environment, (source, stdout_end, stderr_end))
     except BaseException:
         for handle in opened:
             os.close(handle)
@@ -257,7 +292,7 @@ def _spawn(argv: tuple[str, ...], stdin: str, environment: dict[str, str]) -> tu
         os.close(handle)
     os.set_blocking(stdout, False)
     os.set_blocking(stderr, False)
-    return pid, (_Output(stdout), _Output(stderr))
+    return pid, (_Output(files.moved_up(stdout)), _Output(files.moved_up(stderr)))
 
 
 def _abandon(pid: int, outputs: tuple[_Output, _Output]) -> None:

@@ -28,7 +28,7 @@ from hashelld.config.values import DaemonConfig, NodeEntry
 from hashelld.io.handshakes import HUNG_UP, MONITORED, Handshakes
 from hashelld.io.keys import ClusterKey
 from hashelld.model.ids import Millis, NodeId
-from hashelld.wire.codec import FRAME_BYTES_MAX, FRAMES_MAX, ProtocolError, decode_envelope, encode_envelope
+from hashelld.wire.codec import FRAME_BYTES, FRAMES_MAX, ProtocolError, decode_envelope, encode_envelope
 from hashelld.wire.peer import Envelope
 
 
@@ -337,7 +337,7 @@ def _close(opened: Opened, monitor: Opened, linger_ms: int = 0) -> None:
 
 
 def _cut(data: bytes) -> list[bytes]:
-    return [data[at : at + FRAME_BYTES_MAX] for at in range(0, len(data), FRAME_BYTES_MAX)]
+    return [data[at : at + FRAME_BYTES] for at in range(0, len(data), FRAME_BYTES)]
 
 
 def _joined(frames: list[bytes]) -> Envelope | None:
@@ -354,7 +354,7 @@ def _joined(frames: list[bytes]) -> Envelope | None:
 
 def _harden(opened: Opened, config: DaemonConfig) -> None:
     opened.set(zmq.LINGER, 0)
-    opened.set(zmq.MAXMSGSIZE, FRAME_BYTES_MAX + _CURVE_ROOM_BYTES)
+    opened.set(zmq.MAXMSGSIZE, FRAME_BYTES + _CURVE_ROOM_BYTES)
     opened.set(zmq.HANDSHAKE_IVL, HANDSHAKE_MS)
     opened.set(zmq.IPV6, any(":" in address for entry in config.nodes for address in entry.addresses))
 

@@ -10,7 +10,7 @@ import msgspec
 import zmq
 
 from hashelld.config.file import to_settings
-from hashelld.config.limits import FLUSH_MS
+from hashelld.config.limits import AGENTS_MAX, FLUSH_MS
 from hashelld.config.values import DaemonConfig
 from hashelld.core.effects import (
     Announce,
@@ -37,6 +37,7 @@ from hashelld.core.effects import (
 )
 from hashelld.core.events import Event
 from hashelld.io import keys
+from hashelld.io.agents.open_files import OpenFiles
 from hashelld.io.agents.shims import write_shims
 from hashelld.io.agents.state_folder import (
     SYSTEM,
@@ -86,6 +87,9 @@ class World:
         self._failed_at_once: list[Event] = []
         self._is_announcing = True
         self._cut_off_until_ms: Millis = 0
+        self._files = OpenFiles()
+        self._files.raise_limit()
+        self._room = self._files.room(sum(len(node.addresses) for node in config.nodes))
         accepted = keys.load(config.keys)
         with ExitStack() as opened:
             self.inbox = Inbox()
@@ -106,7 +110,8 @@ class World:
             stored, folder = self.store.load(), self._state_folder
             attributes = inherit_attributes(folder, stored.previous_counter, stored.incarnation.counter)
             self.stored = msgspec.structs.replace(stored, devices=started_devices(folder), attributes=attributes)
-            self.processes = Processes(self.journal, Secrets(config.secrets, tuple(one.name for one in config.nodes)))
+            secrets = Secrets(config.secrets, tuple(one.name for one in config.nodes))
+            self.processes = Processes(self.journal, secrets, self._files, self._room)
             opened.callback(self.processes.close)
             self.pings = Pinger()
             opened.callback(self.pings.close)
@@ -140,6 +145,8 @@ class World:
             self.qdisk.start(self.inbox.put)
         if self.store.set_aside:
             self.note("io.store-set-aside", file=self.store.set_aside)
+        if self._room < AGENTS_MAX:
+            self.note("io.few-files", limit=self._files.limit, agents=self._room)
         if self.config.realtime and not raise_priority():
             self.note("io.no-realtime")
         if self.config.realtime and not lock_memory():

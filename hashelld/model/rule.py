@@ -4,7 +4,13 @@ All values are kept as written; the policy engine parses what it needs. An `id` 
 id.
 """
 
+from typing import Final
+
 import msgspec
+
+
+NESTING_MAX: Final = 50
+"""Levels of rules inside a rule. In XML, 12 more levels may be around and inside them, and 64 can be read."""
 
 
 class AttributeTest(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag_field="kind", tag="attribute"):

@@ -19,6 +19,7 @@ from hashelld.wire.work import Replanning, Takeover, UnderWay
 
 
 PROTOCOL = 1
+OLDER_REQUEST_BYTES: Final = (1 << 20) - 4096
 ISOLATION_MS_MIN: Final = 1_000
 ISOLATION_MS_MAX: Final = 60_000
 
@@ -328,6 +329,8 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     """The answering daemon takes `Acknowledge`."""
     can_choose_fencing: bool = False
     """The answering daemon obeys `FenceNode.operation`, or refuses the request."""
+    can_take_large_commits: bool = False
+    """The answering daemon takes more than `OLDER_REQUEST_BYTES`. An older one would end the connection."""
     older_agents: tuple[NodeId, ...] | None = None
     """The peers whose hashelld has the agents of an older release; None if the answering daemon has them itself."""
     notices: tuple[str, ...] = ()

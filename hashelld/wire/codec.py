@@ -2,23 +2,26 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+from itertools import accumulate, takewhile
 from typing import Final, TypeVar
 
 import msgspec
 
-from hashelld.wire.client import PROTOCOL, Ask, Tell
+from hashelld.wire.client import PROTOCOL, Ask, MakeCommit, Tell
 from hashelld.wire.peer import Beat, Envelope
 
 
-FRAME_BYTES_MAX: Final = 1 << 20
+FRAME_BYTES: Final = 1 << 20
 """Limit for one ZeroMQ frame. libzmq closes a connection that announces a longer one."""
 FRAMES_MAX: Final = 16
 """Limit for the frames of one message, including the routing id."""
-ENVELOPE_BYTES_MAX: Final = FRAME_BYTES_MAX * (FRAMES_MAX - 1)
+ENVELOPE_BYTES_MAX: Final = FRAME_BYTES * (FRAMES_MAX - 1)
 """Limit for a message between nodes. The longest ones are checkpoints, which are split into frames."""
-ASK_BYTES_MAX: Final = FRAME_BYTES_MAX - 4096
-"""Limit for a request: it must fit into one frame, also as part of a log entry."""
-TELL_BYTES_MAX: Final = ENVELOPE_BYTES_MAX
+ASK_BYTES_MAX: Final = 7 << 20
+"""Limit for a request: a commit can bring the largest configuration. Other requests have at most `FRAME_BYTES`."""
+TELL_BYTES_MAX: Final = 64 << 20
+"""What a shell takes. A configuration that an earlier release let grow past a message can still be read and mended."""
 BEAT_ROOM_BYTES: Final = 4096
 
 
@@ -59,12 +62,20 @@ def decode_ask(data: bytes) -> Ask:
     ask = _decode(_ASKS, data, ASK_BYTES_MAX)
     if ask.protocol != PROTOCOL:
         raise ProtocolError(f"the shell uses protocol {ask.protocol}, this daemon {PROTOCOL}")
+    if not isinstance(ask.request, MakeCommit):
+        _bounded(data, FRAME_BYTES)
     return ask
 
 
 def encode_tell(tell: Tell) -> bytes:
     """Encode a daemon's answer."""
     return _bounded(_ENCODER.encode(tell), TELL_BYTES_MAX)
+
+
+def fitting(parts: Iterable[msgspec.Struct], room: int) -> int:
+    """How many of the first parts fit into so many bytes."""
+    sums = accumulate(len(_ENCODER.encode(part)) for part in parts)
+    return sum(1 for _ in takewhile(lambda size: size <= room, sums))
 
 
 def _bounded(data: bytes, bytes_max: int) -> bytes:

@@ -80,7 +80,7 @@ def test_a_takeover_and_a_failback_are_told_once_for_the_whole_group(nodes, is_c
     began = world.timeline.now
     world.committed(world.dc(), *map(Put, read_cib(GROUP.format(home))[0].objects))
     converge(world, 30_000)
-    assert told(world, home, began, "site") == []
+    assert [one for one in told(world, home, began, "site") if " committed " not in one] == []
 
     began, host = world.timeline.now, world.host(home)
     if is_crash:

@@ -13,7 +13,16 @@ from hashelld.cib.lang.cursor import Cursor
 from hashelld.cib.lang.diagnostic import suggest
 from hashelld.cib.lang.tokens import Word
 from hashelld.model.pattern import pattern
-from hashelld.model.rule import AttributeTest, Condition, DateSpan, DateTest, OperationTest, ResourceTest, Rule
+from hashelld.model.rule import (
+    NESTING_MAX,
+    AttributeTest,
+    Condition,
+    DateSpan,
+    DateTest,
+    OperationTest,
+    ResourceTest,
+    Rule,
+)
 from hashelld.model.score import INFINITY, parse_score
 
 
@@ -74,19 +83,19 @@ def _with_score(rule: Rule, score: str) -> Rule:
     return Rule(id=rule.id, role=rule.role, operator=rule.operator, conditions=rule.conditions, score=score)
 
 
-def _read_header_and_conditions(cursor: Cursor) -> Rule:
+def _read_header_and_conditions(cursor: Cursor, depth: int = 0) -> Rule:
     rule_id = cursor.take_option("$id")
     role = _take_role(cursor)
     rule_id = rule_id if rule_id is not None else cursor.take_option("$id")
     score, score_attribute = read_rule_score(cursor)
-    conditions = [_read_condition(cursor)]
+    conditions = [_read_condition(cursor, depth)]
     operator: str | None = None
     while (word := cursor.next) is not None and (found := cursor.take_keyword(OPERATORS)) is not None:
         if operator is not None and operator != found:
             hint = "group the conditions with parentheses: a and ( b or c )"
             cursor.report(word, "mixed-operators", f"'{found}' after '{operator}' is ambiguous", hint)
         operator = found
-        conditions.append(_read_condition(cursor))
+        conditions.append(_read_condition(cursor, depth))
     return Rule(
         id=rule_id,
         role=role,
@@ -127,9 +136,11 @@ def plain_score(text: str) -> str:
     return "inf" if score >= INFINITY else "-inf" if score <= -INFINITY else str(score)
 
 
-def _read_condition(cursor: Cursor) -> Condition:
+def _read_condition(cursor: Cursor, depth: int) -> Condition:
     if cursor.take_keyword(("(",)):
-        nested = _read_header_and_conditions(cursor)
+        if depth >= NESTING_MAX:
+            cursor.refuse(cursor.last, "too-deep", f"parentheses are nested more than {NESTING_MAX} levels deep")
+        nested = _read_header_and_conditions(cursor, depth + 1)
         if not cursor.take_keyword((")",)):
             cursor.refuse(cursor.next or cursor.last, "unclosed-bracket", "the parenthesis ( is never closed")
         return nested

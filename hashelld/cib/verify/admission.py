@@ -13,8 +13,10 @@ from typing import Final
 from hashelld.cib.document import Cib, Object, key_of
 from hashelld.cib.lang.diagnostic import Diagnostic
 from hashelld.cib.verify.controls import control_characters
+from hashelld.cib.verify.environments import too_long_for_agents
 from hashelld.cib.verify.names import bad_names
 from hashelld.cib.verify.patterns import large_patterns
+from hashelld.cib.verify.sizes import too_large
 
 
 OF_OBJECT: Final[tuple[Callable[[Object], Iterable[Diagnostic]], ...]] = (
@@ -23,7 +25,10 @@ OF_OBJECT: Final[tuple[Callable[[Object], Iterable[Diagnostic]], ...]] = (
     control_characters,
 )
 """Checks of one object. The code and the word of a finding identify it, so that it stays known under a new id."""
-OF_WHOLE: Final[tuple[Callable[[Cib, Cib], Iterable[Diagnostic]], ...]] = ()
+OF_WHOLE: Final[tuple[Callable[[Cib, Cib], Iterable[Diagnostic]], ...]] = (
+    too_large,
+    too_long_for_agents,
+)
 """Checks of the configurations before and after the commit. Each decides by itself what is new."""
 
 

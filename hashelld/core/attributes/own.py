@@ -27,6 +27,8 @@ from hashelld.wire.client import SetAttribute
 ATTRIBUTES_MAX: Final = 1_000
 """Transient attributes of one node."""
 ATTRIBUTE_LENGTH_MAX: Final = 4_096
+ATTRIBUTES_BYTES_MAX: Final = 3 << 20
+"""Those of all nodes are in one message. Each node has an equal share, so that none has to ask the others."""
 
 
 def flaw_of(change: SetAttribute) -> str:
@@ -51,6 +53,10 @@ def counted_up(change: SetAttribute, before: str | None) -> SetAttribute:
         return change
     step = 1 if text.startswith("value++") else parse_score(text.removeprefix("value+=")) or 0
     return msgspec.structs.replace(change, value=str(min((parse_score(before or "0") or 0) + step, INFINITY)))
+
+
+def _bytes_of(attributes: dict[str, str]) -> int:
+    return len("".join((*attributes, *attributes.values())).encode(errors="replace"))
 
 
 class OwnAttributes:
@@ -91,15 +97,29 @@ class OwnAttributes:
         if operation is not None:
             self._report(now, lrm.set_failures(operation, parse_score(change.value or "0") or 0, wall_ms))
             return ""
-        known = lrm.attributes()
-        if change.name not in known and len(known) >= ATTRIBUTES_MAX:
-            return f"{ATTRIBUTES_MAX} transient attributes are set already"
+        if excess := self._excess(change):
+            return excess
         self._inherited.discard(change.name)
         self._written_ms.pop(change.name, None)
         self._written_ms[change.name] = wall_ms
         if len(self._written_ms) > ATTRIBUTES_MAX:
             del self._written_ms[next(iter(self._written_ms))]
         self._report(now, lrm.set_attribute(now, change.name, change.value, change.delay_ms, is_private=is_private))
+        return ""
+
+    def _excess(self, change: SetAttribute) -> str:
+        """Which limit the change would cross. There is always room to delete an attribute, or to shorten it."""
+        known, node = self._lrm.attributes(), self._state.node
+        if change.value is None:
+            return ""
+        if change.name not in known and len(known) >= ATTRIBUTES_MAX:
+            return f"{node}: {ATTRIBUTES_MAX} transient attributes are set already"
+        share = ATTRIBUTES_BYTES_MAX // max(1, len(self._state.log.names))
+        if (size := _bytes_of(known | {change.name: change.value})) > share and size > _bytes_of(known):
+            return (
+                f"{node}: its transient attributes would have {size} bytes; the limit is {share}, its share of "
+                f"{ATTRIBUTES_BYTES_MAX >> 20} MiB"
+            )
         return ""
 
     def write_late(self, now: Millis, write: Write) -> None:

@@ -15,6 +15,7 @@ from hashelld.core.state import NodeState
 from hashelld.model.secrecy.texts import masked_command
 from hashelld.model.wording import listed
 from hashelld.wire.client import HistoryEntry
+from hashelld.wire.codec import fitting
 from hashelld.wire.log import (
     Author,
     Barrier,
@@ -30,6 +31,10 @@ from hashelld.wire.log import (
     PathState,
     Return,
 )
+
+
+HISTORY_BYTES_MAX: Final = 32 << 20
+"""Older entries are left out of an answer, so that it can be sent."""
 
 
 def history(state: NodeState, limit: int, *, with_agents: bool = False) -> tuple[HistoryEntry, ...]:
@@ -48,7 +53,7 @@ def history(state: NodeState, limit: int, *, with_agents: bool = False) -> tuple
         if with_agents or not is_of_agent(entry):
             agent = entry.change.agent if isinstance(entry.change, Commit) else ""
             told.append(replace(_history_entry(entry), words=words, agent=agent))
-    return tuple(told)
+    return tuple(told[len(told) - fitting(reversed(told), HISTORY_BYTES_MAX) :])
 
 
 def author_of(change: Change) -> Author | None:

@@ -22,6 +22,7 @@ data. The node that had them keeps them aside, and reports that history is lost.
 from __future__ import annotations
 
 from itertools import dropwhile
+from typing import Final
 
 import msgspec
 
@@ -34,8 +35,13 @@ from hashelld.core.log import Log, advance
 from hashelld.core.state import NodeState
 from hashelld.model.ids import NO_VERSION, Epoch, Millis, NodeId, Version
 from hashelld.takeover.votes import is_quorum
+from hashelld.wire.codec import ENVELOPE_BYTES_MAX, fitting
 from hashelld.wire.log import Barrier, Change, Checkpoint, Commit, ElectorateChange, Entry, Founding
 from hashelld.wire.peer import Append, Appended, Install
+
+
+_ROOM_BYTES: Final = ENVELOPE_BYTES_MAX - 4096
+"""What a message holds besides its envelope."""
 
 
 class _Progress:
@@ -189,14 +195,27 @@ class DcReplication:
         progress.sent_ms = now
         log = state.log
         if progress.needs_install and log.base is not None:
-            state.send(peer, Install(log.base, log.acknowledged))
+            self._install(peer, log.base)
             return
         serial = log.version.serial if progress.matched is None else progress.matched
         if progress.needs_all:
             serial = log.base_serial
         serial = max(serial, log.base_serial)
         version, entry_digest = log.point(serial)
-        state.send(peer, Append(version, entry_digest, log.entries_after(serial), log.acknowledged))
+        entries = log.entries_after(serial)
+        count = max(1, fitting(entries, _ROOM_BYTES))
+        if count < len(entries) and progress.matched is None and log.applied is not None:
+            # A part may end before the peer's base, and would get no answer.
+            self._install(peer, log.applied)
+        else:
+            state.send(peer, Append(version, entry_digest, entries[:count], log.acknowledged))
+
+    def _install(self, peer: NodeId, checkpoint: Checkpoint) -> None:
+        """Send a checkpoint. If it does not fit into a message, send the newest one, without the history before it."""
+        log = self._state.log
+        if log.applied is not None and (checkpoint is not log.base or not fitting((checkpoint,), _ROOM_BYTES)):
+            checkpoint = msgspec.structs.replace(log.applied, earlier=None)
+        self._state.send(peer, Install(checkpoint, log.acknowledged))
 
     def is_due(self, now: Millis, peer: NodeId) -> bool:
         """Has nothing been sent to the peer for a while?"""

@@ -20,6 +20,7 @@ from msgspec.structs import replace
 from hashelld.cib.document import Cib, Properties, key_of
 from hashelld.cib.edit import Edit, EditRefused, Put, apply, touched
 from hashelld.cib.rights.writing import NotPermitted
+from hashelld.cib.summary import Summaries
 from hashelld.cib.unsupported import unsupported_findings
 from hashelld.cib.values import changed_values, merged_values, with_values
 from hashelld.cib.verify.admission import inadmissible
@@ -105,9 +106,22 @@ class Commits:
         """The answers that became possible with an acknowledged entry."""
         if isinstance(entry.change, Commit):
             self._ids.pop(entry.change.id, None)
+            self._note(entry.version, entry.change)
         self._authors.pop(entry.version.serial, None)
         answer = self._committed(entry.version)
         return self._admit_early() + [(origin, answer) for origin in self._waiting.pop(entry.version.serial, [])]
+
+    def _note(self, version: Version, commit: Commit) -> None:
+        """Log who has changed what. Values are left out: they may be secrets."""
+        before = self._state.log.cib_at(version.serial - 1) or Cib()
+        self._state.note(
+            "commit.by-agent" if commit.agent else "commit.acknowledged",
+            version=str(version),
+            user=commit.author.user,
+            uid=commit.author.uid,
+            at=commit.author.node,
+            what=Summaries(before).of(commit.edits, with_values=False),
+        )
 
     def _admit_early(self) -> list[tuple[Origin, Answer]]:
         """Once the barrier is acknowledged, handle the commits that came before it."""

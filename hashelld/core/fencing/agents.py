@@ -13,7 +13,7 @@ from typing import Final
 from hashelld.agents.fence import describing
 from hashelld.agents.kinds import AgentRefused
 from hashelld.cib.document import Cib
-from hashelld.core.effects import RunAgent
+from hashelld.core.effects import RunAgent, Urgency
 from hashelld.core.events import AgentEnded
 from hashelld.core.settings import Settings
 from hashelld.model.abilities import Abilities, abilities_of
@@ -79,7 +79,7 @@ class FenceAgents:
             return
         run = self._next_run()
         self._runs[run] = name
-        yield RunAgent.of(called, run, f"{name}-metadata")
+        yield RunAgent.of(called, run, f"{name}-metadata", Urgency.FENCING)
 
     def owns(self, run: int) -> bool:
         """Is this one of its runs?"""

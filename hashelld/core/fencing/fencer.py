@@ -23,7 +23,7 @@ from typing import TypeAlias
 from hashelld.agents.fence import STATUS_ON, does_switch_off
 from hashelld.agents.kinds import AgentRefused
 from hashelld.cib.document import Cib
-from hashelld.core.effects import Effect, KillAgent, Note, RunAgent
+from hashelld.core.effects import Effect, KillAgent, Note, RunAgent, Urgency
 from hashelld.core.events import AgentEnded
 from hashelld.core.fencing.agents import FenceAgents
 from hashelld.core.fencing.device_queries import Answer, Questions
@@ -321,7 +321,7 @@ class Fencer:
         request.tries += request.stage is not Stage.VERIFYING
         is_act = request.stage is Stage.ACTING
         request.is_called = request.is_called or is_act
-        run = RunAgent.of(called, request.run, f"stonith-{request.target}-{request.doing}")
+        run = RunAgent.of(called, request.run, f"stonith-{request.target}-{request.doing}", Urgency.FENCING)
         return [request.note("fence.called" if is_act else "fence.asked", {"attempt": request.tries}), run]
 
     def _go_on(self, now: Millis, request: Request, event: AgentEnded) -> list[StonithOutput]:

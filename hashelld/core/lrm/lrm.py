@@ -12,7 +12,7 @@ import msgspec
 
 from hashelld.agents.classes import invocation
 from hashelld.agents.kinds import AgentRefused, Exists, Read, read_nothing
-from hashelld.core.effects import KillAgent, Note, RunAgent
+from hashelld.core.effects import KillAgent, Note, RunAgent, Urgency
 from hashelld.core.events import AgentEnded
 from hashelld.core.log_events import MESSAGES
 from hashelld.core.lrm.agent_log import LastWords, move_notes, said
@@ -57,6 +57,7 @@ CHANGING: Final = ENDING | {"start", "promote", "migrate_from"}
 """Before these operations, all monitors end, also those that a cleanup has hidden from the DC: the role changes."""
 _LOOKING: Final = UNRECORDED | {"monitor"}
 """Operations that do not make a resource active."""
+_URGENCIES: Final = {"monitor": Urgency.MONITOR, "stop": Urgency.STOP, "demote": Urgency.STOP}
 
 
 class Lrm:
@@ -289,7 +290,7 @@ class Lrm:
             self._history.put(result_of(run.began, 0, OpStatus.PENDING, OCF_OK))
         self._out += move_notes(action, is_done=False)
         self._note("agent.begun", action, {})
-        self._out.append(RunAgent.of(called, queue.run, action.label))
+        self._out.append(RunAgent.of(called, queue.run, action.label, _URGENCIES.get(action.operation, Urgency.USUAL)))
 
     # Results.
 

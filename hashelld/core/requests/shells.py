@@ -15,6 +15,7 @@ from hashelld.core.events import ClientAsked
 from hashelld.core.requests.agent_commands import AgentCommands
 from hashelld.core.requests.chosen_fencing import objection
 from hashelld.core.requests.queries import Queries
+from hashelld.core.requests.sizes import oversize
 from hashelld.core.requests.status import status_of
 from hashelld.core.requests.transient import TransientCommands, done
 from hashelld.model.ids import Millis, NodeId, ResourceId
@@ -60,6 +61,7 @@ _NO_QUORUM = Refused(
 )
 
 
+_AS_AGENT = Refused("invalid", f"the id of a commit may not begin with '{BY_TOOL}': that marks agents")
 _ELSEWHERE = Refused("invalid", "only the node itself answers this")
 
 
@@ -154,8 +156,8 @@ class Requests:
                 return request
             case MakeToken() | UseToken() | ListTokens() | RevokeToken():
                 return self._machines.tokens.answer(now, event.client, event.ticket, event.author, request)
-            case MakeCommit() if request is event.request and request.id.startswith(BY_TOOL):
-                return Refused("invalid", f"the id of a commit may not begin with '{BY_TOOL}': that marks agents")
+            case MakeCommit() if request is event.request:
+                return _AS_AGENT if request.id.startswith(BY_TOOL) else oversize(self._machines.state, request)
             case GetStatus():
                 return status_of(self._machines, now)
             case Isolate():

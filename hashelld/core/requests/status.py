@@ -110,6 +110,7 @@ def status_of(machines: Machines, now: Millis) -> StatusIs:
         incidents=state.incidents.recent(now + state.wall_offset_ms),
         can_acknowledge=True,
         can_choose_fencing=True,
+        can_take_large_commits=True,
         older_agents=older_peers(machines),
         notices=(
             *state.notices.values(),

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from hashelld.cib.properties import ClusterProperties, NoQuorum
+from hashelld.cib.resources import COPIES_MAX
 from hashelld.model.resource import Agent
 from hashelld.model.score import INFINITY
 from hashelld.policy.settings import score_of, span_ms, truth
@@ -16,8 +17,6 @@ REMOTE_AGENT: Final = Agent("ocf", "pacemaker", "remote")
 """The agent that connects to a remote node."""
 DEVICE: Final = "stonith"
 """The standard of fence agents."""
-_COUNT_MAX: Final = 10_000
-"""The highest number of instances; larger numbers are reduced to it."""
 _DIGITS_MAX: Final = 18
 _MULTIPLE: Final = frozenset({"stop_start", "stop_only", "block", "stop_unexpected"})
 _NEEDS: Final = {
@@ -105,4 +104,4 @@ def count_of(texts: dict[str, str], *names: str, default: int) -> int:
     text = next((texts[name] for name in names if name in texts), "").strip()
     if not (text.isascii() and text.isdigit()):
         return default
-    return min(int(text[:_DIGITS_MAX]), _COUNT_MAX)
+    return min(int(text[:_DIGITS_MAX]), COPIES_MAX)

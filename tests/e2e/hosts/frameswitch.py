@@ -30,7 +30,7 @@ TUNSETIFF: Final = 0x400454CA
 TUNSETCARRIER: Final = 0x400454E2
 IFF_TAP_NO_PI: Final = 0x0002 | 0x1000
 CLONE_NEWNET: Final = 0x40000000
-FRAME_BYTES_MAX: Final = 65_536
+FRAME_BYTES: Final = 65_536
 FRAMES_PER_TURN_MAX: Final = 64
 """How many are read from one port at a time, so that a flood does not block the others."""
 NAMESPACES: Final = Path("/run/netns")
@@ -98,7 +98,7 @@ class Switch:
         port = self._names[handle]
         for _ in range(FRAMES_PER_TURN_MAX):
             try:
-                frame = os.read(handle, FRAME_BYTES_MAX)
+                frame = os.read(handle, FRAME_BYTES)
             except BlockingIOError:
                 return
             except OSError as failure:
@@ -110,7 +110,7 @@ class Switch:
 
     def _listen(self) -> bool:
         """Follow the orders that have arrived. Returns False at the end of the input."""
-        said = os.read(0, FRAME_BYTES_MAX)
+        said = os.read(0, FRAME_BYTES)
         *lines, self._said = (self._said + said).split(b"\n")
         for line in lines:
             try:

@@ -21,7 +21,7 @@ from hashelld.io.datagrams import FORMAT
 from hashelld.io.keys import ClusterKey, derive
 from hashelld.model.ids import Incarnation, NodeId
 from hashelld.wire.client import PROTOCOL, Ask, GetStatus
-from hashelld.wire.codec import FRAME_BYTES_MAX, encode_envelope
+from hashelld.wire.codec import FRAME_BYTES, encode_envelope
 from tests.e2e.harness import LoopbackCluster
 from tests.io.build import content, encode_ask, envelope
 
@@ -170,7 +170,7 @@ class Attacker:
         dealer.connect(f"ipc://{self._ipc}")
         self._kept(dealer)
         sound = encode_ask(Ask(PROTOCOL, 1, GetStatus()))
-        frames = (self._junk(4_000), self._random.choice(BOMBS), sound[: len(sound) // 2], bytes(FRAME_BYTES_MAX + 1))
+        frames = (self._junk(4_000), self._random.choice(BOMBS), sound[: len(sound) // 2], bytes(FRAME_BYTES + 1))
         for frame in (*frames, *([sound] * 5)):
             dealer.send(frame, zmq.NOBLOCK)
         dealer.send_multipart([b"a", b"b", b"c"], zmq.NOBLOCK)

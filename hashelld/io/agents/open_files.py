@@ -1,0 +1,75 @@
+"""The limit of open files: the daemon raises its own, and agents get the one that it was started with.
+
+Programs that use `select` fail with handles above 1023, and some close every possible handle when they start. So the
+limit is lowered for the moment in which an agent is started. The handles of running agents lie above the agents' limit;
+so the daemon's other threads find free ones below it in that moment.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import os
+import resource
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from typing import Final
+
+from hashelld.config.limits import AGENTS_MAX
+from hashelld.io.agents.spawning import spawn
+
+
+WANTED: Final = 16_384
+"""Enough for all agents, shells and peers."""
+_OF_AGENT: Final = 4
+"""Two pipes, and one or two handles to see its end."""
+_OF_DAEMON: Final = 64
+"""The store, the threads and the listening sockets."""
+_OF_LINK: Final = 4
+"""A connection in each direction, and what libzmq needs for the socket."""
+
+
+class OpenFiles:
+    """Make it once, before the daemon opens anything."""
+
+    def __init__(self) -> None:
+        self._of_agents, self._hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+        self.limit = self._of_agents
+        """The daemon's own."""
+
+    def raise_limit(self) -> None:
+        """Raise it as far as it is needed and allowed."""
+        with suppress(OSError, ValueError):
+            self._set(max(self.limit, min(self._hard, WANTED)))
+        self.limit, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
+
+    def room(self, links: int) -> int:
+        """How many agents can run at once, with so many links to peers. A quarter of all handles is left for shells."""
+        free = self.limit * 3 // 4 - _OF_DAEMON - links * _OF_LINK
+        return max(1, min(AGENTS_MAX, free // _OF_AGENT))
+
+    def spawn(self, argv: Sequence[str], environment: Mapping[str, str], streams: Sequence[int]) -> int:
+        """Start a program with the agents' limit; see `spawning.spawn`."""
+        if self.limit == self._of_agents:
+            return spawn(argv, environment, streams)
+        if max(streams) >= self._of_agents:  # The C library would refuse these handles.
+            pid = spawn(argv, environment, streams)
+            with suppress(OSError):
+                resource.prlimit(pid, resource.RLIMIT_NOFILE, (self._of_agents, self._hard))
+            return pid
+        self._set(self._of_agents)
+        try:
+            return spawn(argv, environment, streams)
+        finally:
+            self._set(self.limit)
+
+    def moved_up(self, handle: int) -> int:
+        """The same file with a handle above the agents' limit, if one is free there."""
+        try:
+            higher = fcntl.fcntl(handle, fcntl.F_DUPFD_CLOEXEC, self._of_agents)
+        except OSError:
+            return handle
+        os.close(handle)
+        return higher
+
+    def _set(self, soft: int) -> None:
+        resource.setrlimit(resource.RLIMIT_NOFILE, (soft, self._hard))

@@ -1,0 +1,53 @@
+"""The agents that wait because too many run. Room is kept for the more urgent ones, and they go first.
+
+To the rest of the daemon, an agent that waits is a slow agent: it can be killed, and it ends by its timeout. Only the
+time of a monitor begins when it starts, because the resource is not to blame for the wait.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+import msgspec
+
+from hashelld.core.effects import RunAgent, Urgency
+from hashelld.model.ids import Millis
+
+
+_EIGHTHS: Final = {Urgency.FENCING: 8, Urgency.STOP: 7, Urgency.USUAL: 6, Urgency.MONITOR: 5}
+"""An agent starts while fewer agents run than this share of the room. The most urgent come first."""
+
+
+class Waiting:
+    """A line for each urgency."""
+
+    def __init__(self, room: int) -> None:
+        self._most = {urgency: max(1, room * share // 8) for urgency, share in _EIGHTHS.items()}
+        self._lines: dict[Urgency, dict[int, tuple[Millis, RunAgent]]] = {urgency: {} for urgency in _EIGHTHS}
+
+    def holds(self, now: Millis, effect: RunAgent, running: int) -> bool:
+        """Let the agent wait if there is no room for it."""
+        if running < self._most[effect.urgency]:
+            return False
+        self._lines[effect.urgency][effect.run] = (now, effect)
+        return True
+
+    def next(self, now: Millis, running: int) -> RunAgent | None:
+        """Take an agent for which there is room, with the time that is left to it."""
+        for urgency, line in self._lines.items():
+            if line and running < self._most[urgency]:
+                since, effect = line.pop(next(iter(line)))
+                waited_ms = 0 if urgency is Urgency.MONITOR else now - since
+                return msgspec.structs.replace(effect, timeout_ms=max(1, effect.timeout_ms - waited_ms))
+        return None
+
+    def drop(self, run: int) -> bool:
+        """Take an agent out. False if it does not wait."""
+        return any(line.pop(run, None) for line in self._lines.values())
+
+    def deadlines(self) -> Iterator[tuple[Millis, int]]:
+        """When agents time out, with their runs."""
+        for urgency, line in self._lines.items():
+            if urgency is not Urgency.MONITOR:
+                yield from ((since + effect.timeout_ms, run) for run, (since, effect) in line.items())
