@@ -11,6 +11,8 @@ import sys
 from functools import cache
 from pathlib import Path
 
+from tests.install.pythons import python
+
 
 OCF_ROOT = Path("/usr/lib/ocf/resource.d")
 AGENT_FOLDERS = (OCF_ROOT.parent, Path("/usr/lib/stonith"))
@@ -66,6 +68,7 @@ PACKAGES = {
     "losetup": "mount",
     "modprobe": "kmod",
     "exportfs": "nfs-kernel-server",
+    "python:*": "tests.install.pythons",
     "ansible-playbook": "'.[ansible]'",
 }
 """What a test may need (`needs`), and the Debian package that provides it, or the extra of this project."""
@@ -78,6 +81,9 @@ def missing(thing: str) -> str:
     """Why a test that needs this cannot run here; empty if it can."""
     if thing == "root":
         return "" if os.geteuid() == 0 else "needs root"
+    if thing.startswith("python:"):
+        is_made = python(thing.removeprefix("python:")).exists()
+        return "" if is_made else f"needs {thing}: python -m {package_of(thing)}"
     if is_known(thing) and package_of(thing).startswith("'.["):
         return "" if (EXTRA_PROGRAMS / thing).is_file() else f"needs {thing}: pip install {package_of(thing)}"
     return "" if is_here(thing) else f"needs {thing}: apt-get install {package_of(thing)}"
