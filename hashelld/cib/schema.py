@@ -10,6 +10,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashelld.cib.document import Cib
+from hashelld.cib.dropped import rewritten
 from hashelld.cib.roles import with_roles
 from hashelld.cib.upgrade import accepted
 from hashelld.cib.xml.document import XmlDocument
@@ -25,6 +26,8 @@ _VERSION: Final = re.compile(_PREFIX + r"(\d{1,9})\.(\d{1,9})\Z")
 Schema = tuple[int, int]
 
 NEWEST: Final[Schema] = (3, 9)
+OF_PACEMAKER_3: Final[Schema] = (4, 0)
+"""This version refuses many older words: see `dropped`."""
 _OLDEST: Final[Schema] = (1, 2)
 """Pacemaker 1.1 had it from the beginning. The only one before it lacks templates, tickets and capacities."""
 _REVISED: Final[Schema] = (3, 0)
@@ -80,10 +83,11 @@ def fitted(document: XmlDocument) -> XmlDocument:
     An old schema is kept as long as possible, so that old versions of Pacemaker can still read the document.
     """
     attributes = dict(document.attributes)
-    found = _VERSION.match(attributes.get(VALIDATE_WITH, ""))
-    if found is None:
+    named = schema_of(attributes.get(VALIDATE_WITH, ""))
+    if named is None:
         return document
-    named = (int(found[1]), int(found[2]))
+    if named >= OF_PACEMAKER_3:
+        return replace(document, cib=rewritten(document.cib)[0])
     if named >= NEWEST:
         return document
     version = max(named, _OLDEST, _needed(configuration(document.cib)))
@@ -92,6 +96,19 @@ def fitted(document: XmlDocument) -> XmlDocument:
         cib = Cib(tuple(with_roles(one, older_role) for one in cib.objects))
     attributes[VALIDATE_WITH] = f"{_PREFIX}{version[0]}.{version[1]}"
     return replace(document, cib=cib, attributes=tuple(attributes.items()))
+
+
+def schema_of(name: str) -> Schema | None:
+    """The version in a name such as `pacemaker-3.9`; None if it has none."""
+    found = _VERSION.match(name)
+    return None if found is None else (int(found[1]), int(found[2]))
+
+
+def schema_for(root: Element) -> Schema:
+    """The first schema that allows everything in a tree, with the roles as they are written."""
+    roles = (value for element in _all(root) for name, value in element.attributes.items() if name.endswith("role"))
+    has_new_roles = any(role in ("Promoted", "Unpromoted") for role in roles)
+    return max(_needed(root), _WITH_NEW_ROLES if has_new_roles else _OLDEST)
 
 
 def _needed(root: Element) -> Schema:

@@ -72,6 +72,12 @@ def test_the_lines_of_the_other_tests_run_here_too(cluster: PacemakerCluster):
         assert word in refused[name]
 
 
+def test_an_upgrade_of_the_schema_is_not_advised_if_it_cannot_help(cluster: PacemakerCluster):
+    ran = cluster.shell(HERE, "--force", "configure", "primitive", "odd", "noclass:agent")
+    assert "Pacemaker does not accept the change" in ran.err
+    assert "--upgrade" not in ran.err
+
+
 def test_stop_and_start_with_wait(cluster: PacemakerCluster):
     assert cluster.shell(HERE, "--wait", "resource", "stop", "web").ok().out == "web is stopped.\n"
     assert cluster.places("web") == []

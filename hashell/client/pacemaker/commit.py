@@ -13,12 +13,16 @@ from hashell.client.pacemaker import cli
 from hashell.client.pacemaker.merge import Merge
 from hashell.client.pacemaker.patch import Patch
 from hashell.client.pacemaker.refusals import SECRETS
+from hashell.client.pacemaker.schemas import refusal_by_schema
 from hashell.client.pacemaker.sent import Sent
 from hashell.client.pacemaker.snapshot import Reader, Snapshot, author_of
 from hashell.errors import HashellError, TimedOut, Unreachable
+from hashelld.cib.diff import difference
 from hashelld.cib.document import PROPERTY, Cib, Object, Properties, key_of
+from hashelld.cib.dropped import rewritten
 from hashelld.cib.edit import Edit, Put
 from hashelld.cib.properties import WRITTEN_BY_CLUSTER
+from hashelld.cib.schema import OF_PACEMAKER_3, VALIDATE_WITH, schema_of
 from hashelld.cib.xml.write import XmlImpossible, configuration
 from hashelld.model.ids import Version
 from hashelld.model.resource import Primitive, Template, pairs_of
@@ -84,6 +88,7 @@ class Commits:
 
     def _send(self, request: wire.MakeCommit, now: Snapshot, after: Cib) -> wire.Committed | wire.Refused | str:
         """Send the patch. A text says why it was not applied this time."""
+        after, edits, told = _for_schema(now, after, request.edits)
         try:
             patch = patch_of(now, after)
             written = patch.text(now.version)
@@ -91,7 +96,7 @@ class Commits:
             return wire.Refused("invalid", f"The change cannot be written as XML: {impossible}")
         if patch.is_empty:
             return wire.Committed(now.version)
-        sent = Sent(now.version, now.cib, after, request.edits, written)
+        sent = Sent(now.version, now.cib, after, edits, written)
         self._sent[request.id] = sent
         while len(self._sent) > CACHED_MAX:
             self._sent.popitem(last=False)
@@ -100,11 +105,9 @@ class Commits:
         except (Unreachable, TimedOut):
             found = self._settle(sent, now)
         if isinstance(found, Version):
-            return wire.Committed(found, "" if now.has_quorum else WARNING)
+            return wire.Committed(found, "; ".join(told if now.has_quorum else (*told, WARNING)))
         if found == cli.INVALID:
-            schema = now.root.get("validate-with") or "unknown"
-            text = f"Pacemaker does not accept the change: its schema ({schema}) or a reference forbids it."
-            return wire.Refused("invalid", text, ("Nothing was changed. For a newer schema: cibadmin --upgrade",))
+            return refusal_by_schema(now.root, after)
         return "others keep changing it. Try again." if found == cli.OLD else str(found)
 
     def _apply(self, sent: Sent) -> Version | int | str:
@@ -140,6 +143,13 @@ class Commits:
                 if now.version == sent.base and now.has_quorum == before.has_quorum and self._apply(sent) == cli.OK:
                     return cli.OK
         raise TimedOut(LOST)
+
+
+def _for_schema(now: Snapshot, after: Cib, edits: tuple[Edit, ...]) -> tuple[Cib, tuple[Edit, ...], tuple[str, ...]]:
+    """The configuration as the cluster's schema takes it, the edits that lead there, and what the user is told."""
+    named = schema_of(now.root.get(VALIDATE_WITH) or "")
+    written, told = rewritten(after) if named is not None and named >= OF_PACEMAKER_3 else (after, ())
+    return written, (*edits, *difference(after, written)) if told else edits, told
 
 
 def refusal_of(edits: tuple[Edit, ...], *, has_quorum: bool, is_forced: bool) -> wire.Refused | None:
