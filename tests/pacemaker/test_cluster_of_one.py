@@ -73,7 +73,8 @@ def test_the_lines_of_the_other_tests_run_here_too(cluster: PacemakerCluster):
 
 
 def test_an_upgrade_of_the_schema_is_not_advised_if_it_cannot_help(cluster: PacemakerCluster):
-    ran = cluster.shell(HERE, "--force", "configure", "primitive", "odd", "noclass:agent")
+    text = '<primitive id="odd" class="ocf" provider="pacemaker" type="Dummy" colour="blue"/>'
+    ran = cluster.shell(HERE, "--force", "configure", "xml", text)
     assert "Pacemaker does not accept the change" in ran.err
     assert "--upgrade" not in ran.err
 
