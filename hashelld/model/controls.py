@@ -14,8 +14,8 @@ UNSEEN: Final = pattern(f"[{_UNSEEN}]")
 _SEQUENCES: Final = pattern(r"\x1b(?:\[[0-?]*[ -/]*[@-~]|[\]PX^_][^\x07\x1b\n]*(?:\x07|\x1b\\)|[ -~])?")
 _CONTROLS: Final = pattern(f"[\x00-\x08\x0b-\x1f{_UNSEEN}]")
 _PLAIN: Final = bytes((9, 10, *range(32, 127)))
-SIGNS: Final = (b"\\u00", b"\\b", b"\\f", b"\\r", b"\x7f", b"\xc2", b"\xd8\x9c", b"\xe2\x80", b"\xe2\x81")
-"""The JSON of a text with a control character contains one of these."""
+SIGNS: Final = (b"\\", b"\x7f", b"\xc2", b"\xd8", b"\xe2")
+"""The JSON of a text with a control character contains one of these. Single bytes are the fastest to find."""
 
 
 def clean(text: str) -> str:

@@ -43,6 +43,8 @@ from hashelld.model.action import LEFT_RUNNING, Action, ActionKind
 from hashelld.model.device import FENCING_DEVICE
 from hashelld.model.history import ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import Millis, NodeId, ResourceId
+from hashelld.model.secrecy.known import Known
+from hashelld.model.secrecy.values import secrets_in
 from hashelld.policy.graph import Transition
 from hashelld.policy.plan import Planner
 from hashelld.policy.unfinished import Restarts
@@ -188,7 +190,10 @@ class Controller:
         if is_ok and peer != self._state.node:  # This node's own resource manager logs its moves itself.
             self._state.emit(*move_notes(order.action, is_done=True))
         if not is_ok and not is_finding(result):
-            self._state.note("action.failed", action=order.action.label, rc=result.rc, reason=result.reason[:200])
+            # A node with an earlier release has not masked the reason.
+            known = Known(secrets_in(order.action), self._state.configured)
+            reason = known.masked_free(result.reason)[:200]
+            self._state.note("action.failed", action=order.action.label, rc=result.rc, reason=reason)
         if order.index == _SWITCH:
             self.dc_fencing.on_switched(peer, result)
             return

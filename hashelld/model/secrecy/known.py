@@ -6,10 +6,11 @@ the password away, too. So names of the cluster are never masked, and ordinary w
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Iterable
 from typing import Final
+
+import msgspec
 
 from hashelld.model.pattern import pattern
 from hashelld.model.secrecy.names import STARS
@@ -70,7 +71,8 @@ def _forms(secret: str) -> set[str]:
     if secret.isalnum():
         return {secret}
     lines = (line.strip() for line in secret.splitlines())
-    return {secret, json.dumps(secret, ensure_ascii=False)[1:-1], secret.translate(_IN_XML), *lines}
+    in_json = msgspec.json.encode(secret.encode(errors="replace").decode()).decode()[1:-1]
+    return {secret, in_json, secret.translate(_IN_XML), *lines}
 
 
 def _without_part(text: str, secret: str) -> str:

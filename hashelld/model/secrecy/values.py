@@ -56,8 +56,7 @@ def rewritten(value: T, change: Change, signs: Iterable[bytes] = ()) -> T:
 
     With `signs`, only parts whose JSON in lower case contains one of them need to be visited. That is much faster.
     """
-    walk = _Walk(change, tuple(signs))
-    return cast("T", walk.visit(value)) if walk.may_differ(value) else value
+    return cast("T", _Walk(change, tuple(signs)).visit(value))
 
 
 class _Walk:
@@ -113,10 +112,14 @@ class _Walk:
 
     def _items(self, items: tuple[object, ...]) -> object:
         is_long = len(items) >= _LONG
+        if not self.may_differ(items):
+            return items
         new = [item if is_long and not self.may_differ(item) else self.visit(item) for item in items]
         return items if all(one is old for one, old in zip(new, items, strict=True)) else type(items)(new)
 
     def _mapping(self, mapping: dict[Any, object], name_of: Callable[[Any], str]) -> object:
+        if not self.may_differ(mapping):
+            return mapping
         new = {self.visit(key): self.visit(item, name_of(key)) for key, item in mapping.items()}
         return mapping if new == mapping else new
 
