@@ -79,6 +79,8 @@ class Stored(msgspec.Struct, frozen=True, kw_only=True):
     may_vote: bool = True
     was_set_aside: bool = False
     """The file was damaged and set aside: the node is empty, and must not create a cluster."""
+    damaged_file: str = ""
+    """Where a damaged store was set aside, until this node votes again. The log, if any, is what was left of it."""
     incidents: tuple[Incident, ...] = ()
     tokens: dict[str, AccessToken] = {}
     """Access tokens by their hashes."""
@@ -101,14 +103,14 @@ class KeepDevices(msgspec.Struct, frozen=True):
 
 
 class KeepTokens(msgspec.Struct, frozen=True):
-    """Access tokens were made, or ended. Keep them on disk by their hashes, at once; nothing waits for it."""
+    """Access tokens were made, or ended. They are stored by their hashes, with the next `Persist`."""
 
     made: dict[str, AccessToken]
     ended: tuple[str, ...] = ()
 
 
 class Record(msgspec.Struct, frozen=True):
-    """Incidents began, changed or ended. Keep them on disk; nothing waits for that.
+    """Incidents began, changed or ended. They are on disk with the next `Persist` at the latest.
 
     Alerts and metrics begin here. `is_first`: this node noticed them, as DC. All others learn of them from it.
     """

@@ -370,6 +370,7 @@ class Node:
             state.note("log.founded", cluster=founding.cluster)
         state.note("dc.elected", epoch=str(state.epoch), alone=change is not None)
         if forced is not None:
+            state.may_vote = True  # The administrator has accepted what its store may have lost.
             dc.quorum_changes.expect(state.log.version.serial + 1, forced.origin, forced.told)
         dc.recorder.remember(now, self.role.picture, self.role.memory, self.role.told_until_ms(now))
         dc.nodes.arrivals.remember(self.role.picture)

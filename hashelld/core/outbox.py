@@ -6,27 +6,34 @@ from collections import deque
 from typing import Final
 
 from hashelld.core.effects import (
+    Announce,
     Arm,
     DiskRound,
     Effect,
-    Exit,
     KeepAttributes,
     KeepDevices,
     KeepTokens,
     KillAgent,
-    Note,
     Persist,
     Ping,
     Record,
+    Reply,
     RunAgent,
     SelfFence,
     Send,
     SetBeat,
+    SignIn,
 )
+from hashelld.wire.client import Refused
 from hashelld.wire.peer import Pulse
 
 
 _FREE: Final = (RunAgent, KillAgent, DiskRound, Ping, Arm, SelfFence, Record, KeepTokens, KeepDevices, KeepAttributes)
+_UNSTORED: Final = Refused(
+    "lost",
+    "the disk of this node has failed, so this may not be stored",
+    ("repair the disk or make room on it, then check and try again",),
+)
 
 
 class Outbox:
@@ -44,8 +51,10 @@ class Outbox:
     def feed(self, effects: list[Effect]) -> list[Effect]:
         """Effects that may be carried out now."""
         free: list[Effect] = []
+        is_unstored = False
         for effect in effects:
-            (free if _is_free(effect) else self._held).append(effect)
+            is_unstored = is_unstored or (self._is_broken and isinstance(effect, Persist))
+            (free if _is_free(effect) else self._held).append(_refused(effect) if is_unstored else effect)
         return free + self._drain()
 
     def on_persisted(self, token: int) -> list[Effect]:
@@ -58,10 +67,11 @@ class Outbox:
     def on_store_failed(self) -> list[Effect]:
         """Nothing can be stored any more: messages that promise something are dropped, agents still run.
 
-        Waiting beats would tell of data that is not on disk, and are dropped, too; later beats do not.
+        Waiting beats would tell of data that is not on disk, and are dropped, too; later beats do not. A shell whose
+        answer depends on a write is refused. Other requests are answered, because agents need that to stop.
         """
         self._is_broken = True
-        self._held = deque(effect for effect in self._held if not isinstance(effect, SetBeat))
+        self._held = deque(_refused(effect) for effect in self._held if not isinstance(effect, SetBeat))
         self._waiting.clear()
         return self._drain()
 
@@ -69,12 +79,16 @@ class Outbox:
         ready: list[Effect] = []
         while self._held and not self._waiting:
             effect = self._held.popleft()
-            if self._is_broken and not isinstance(effect, RunAgent | KillAgent | Ping | Note | Exit | SetBeat):
+            if self._is_broken and isinstance(effect, Send | Persist | Announce):
                 continue
             ready.append(effect)
             if isinstance(effect, Persist):
                 self._waiting.append(effect.token)
         return ready
+
+
+def _refused(effect: Effect) -> Effect:
+    return Reply(effect.client, effect.ticket, _UNSTORED) if isinstance(effect, Reply | SignIn) else effect
 
 
 def _is_free(effect: Effect) -> bool:

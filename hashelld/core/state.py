@@ -51,6 +51,7 @@ class NodeState:
         self.highest = stored.promised
         """The highest election number seen anywhere: a new candidacy needs a higher one."""
         self.was_set_aside = stored.was_set_aside
+        self.damaged_file = stored.damaged_file
         self.in_sync = False
         """In this incarnation, the node was elected with others' votes, or stored the log of an acknowledged DC."""
         self.remembered = dict(stored.remembered)
@@ -316,6 +317,10 @@ class NodeState:
         )
         self._stored_by_token[self._token] = self.log.version.serial
         self._effects.append(numbered)
+
+    def await_disk(self) -> None:
+        """Hold back what follows until the incidents and access tokens are stored (`Record`, `KeepTokens`)."""
+        self.persist(Persist(token=0))
 
     def on_persisted(self, token: int) -> None:
         """The write is on disk, and everything before it, too."""

@@ -7,6 +7,7 @@ import pwd
 import socket
 import stat
 from collections.abc import Iterator
+from contextlib import suppress
 from grp import getgrgid, getgrnam
 from pathlib import Path
 from typing import Final
@@ -108,6 +109,7 @@ class ClientSocket:
     """Receives the requests of shells and sends the answers."""
 
     def __init__(self, context: Context, path: str, node: NodeId) -> None:
+        """Without a path, no shell can connect."""
         self.dropped = 0
         self.unread = 0
         self.refused = 0
@@ -117,7 +119,8 @@ class ClientSocket:
         self._open: set[int] = set()
         self._silent = SilentConnections(path)
         self._path = path
-        _prepare(path)
+        if path:
+            _prepare(path)
         self._router = context.socket(zmq.ROUTER)
         self._router.set(zmq.LINGER, 0)
         self._router.set(zmq.MAXMSGSIZE, ASK_BYTES_MAX)
@@ -128,6 +131,10 @@ class ClientSocket:
         self._monitor = self._router.get_monitor_socket(MONITORED)
         self._handshakes = Handshakes(self._monitor, ignores_hung_up=True)
         self._now: Millis = 0
+        if path:
+            self._bind(path)
+
+    def _bind(self, path: str) -> None:
         mask = os.umask(0o117)
         try:
             self._router.bind(f"ipc://{path}")
@@ -197,7 +204,8 @@ class ClientSocket:
         is_bound = bool(self._router.get(zmq.LAST_ENDPOINT))
         self._router.close(linger=linger_ms)
         if is_bound:
-            Path(self._path).unlink(missing_ok=True)
+            with suppress(OSError):  # Its disk has failed. The next daemon removes it.
+                Path(self._path).unlink()
 
     def _ended(self) -> Iterator[ClientGone]:
         for handle, is_begun in self._handshakes.read(self._now):

@@ -5,7 +5,9 @@ from __future__ import annotations
 import os
 import select
 import signal
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from hashlib import blake2b
 from pathlib import Path
 from typing import Final
 
@@ -14,6 +16,7 @@ import msgspec
 from hashelld.config.limits import KILL_AFTER_MS, ORPHANS_GONE_MS
 from hashelld.config.reading import content_of, text_in
 from hashelld.io.clock import Clock
+from hashelld.io.stored.disk_errors import is_disk_error
 from hashelld.model.ids import Millis
 
 
@@ -24,6 +27,9 @@ NODE_VARIABLE: Final = "HASHELL_STATE"
 _BOOT_ID: Final = Path("/proc/sys/kernel/random/boot_id")
 _PROC: Final = Path("/proc")
 _POLL_MS: Final = 20
+_FLAGS: Final = os.O_RDWR | os.O_CREAT | os.O_APPEND | os.O_CLOEXEC | os.O_NOFOLLOW
+_WORDS_SIGNED: Final = 2
+"""How many words at the end of an agent's command line its token names. An interpreter adds words at the front."""
 
 
 class ProcessStat(msgspec.Struct, frozen=True):
@@ -48,7 +54,8 @@ class Noted(msgspec.Struct):
 class Journal:
     """One line for each event of a run. The file is empty while no agent is running.
 
-    It is written without fsync, because it has to survive the daemon, not the machine.
+    It is written without fsync, because it has to survive the daemon, not the machine. If it cannot be written, agents
+    run all the same, or nothing could be stopped on a full disk. Their tokens then give them away (`_unnoted`).
     """
 
     def __init__(self, directory: str, clock: Clock) -> None:
@@ -57,32 +64,46 @@ class Journal:
         self._clock = clock
         self._boot = text_in(_BOOT_ID).strip()
         self._tokens: dict[int, str] = {}
-        self._handle = os.open(self._path, os.O_RDWR | os.O_CREAT | os.O_APPEND | os.O_CLOEXEC | os.O_NOFOLLOW, 0o600)
+        self._lines: dict[int, str] = {}
+        """What the file has to say about each run."""
+        self.failure = ""
+        """Why the file is not up to date; empty if it is."""
+        self._handle: int | None = None
+        try:
+            self._handle = os.open(self._path, _FLAGS, 0o600)
+        except OSError as failure:
+            if not is_disk_error(failure):
+                raise
+            self.failure = f"{self._path}: {failure.strerror}"
 
-    def begin(self, run: int) -> str:
+    def begin(self, run: int, argv: Sequence[str] = ()) -> str:
         """Note that an agent is about to start. The returned token goes into its environment."""
-        token = self._clock.token()
+        token = self._clock.token() + _signature([word.encode(errors="replace") for word in argv])
         self._tokens[run] = token
-        self._write(f"begin {token} {self._boot}")
+        self._lines[run] = f"begin {token} {self._boot}\n"
+        self._write(self._lines[run])
         return token
 
     def started(self, run: int, pid: int) -> None:
         """Note the run's process group."""
         found = read_stat(pid)
-        self._write(f"group {self._tokens[run]} {pid} {0 if found is None else found.start}")
+        line = f"group {self._tokens[run]} {pid} {0 if found is None else found.start}\n"
+        self._lines[run] += line
+        self._write(line)
 
     def ended(self, run: int) -> None:
         """Note that the run has ended."""
         token = self._tokens.pop(run)
-        if self._tokens:
-            self._write(f"end {token}")
-        else:
-            os.ftruncate(self._handle, 0)
+        del self._lines[run]
+        self._write(f"end {token}\n" if self._tokens else "")
 
     def left_over(self) -> list[Noted]:
         """Agents that an earlier daemon started since the machine booted, and whose end it did not note."""
         noted: dict[str, Noted] = {}
-        for line in text_in(self._path).splitlines():
+        text = ""
+        with suppress(OSError):
+            text = text_in(self._path)
+        for line in text.splitlines():
             match line.split():
                 case ["begin", token, boot] if boot == self._boot:
                     noted[token] = Noted(token)
@@ -96,19 +117,21 @@ class Journal:
 
     def end_orphans(self) -> list[int]:
         """End leftover agents with SIGTERM, then SIGKILL. Returns the processes that survived (normally none)."""
-        groups = {group for noted in self.left_over() if (group := _group_of(noted))}
+        groups = {group for noted in self.left_over() if (group := _group_of(noted))} | _unnoted(self.state)
         for deadline_ms, number in ((KILL_AFTER_MS, signal.SIGTERM), (ORPHANS_GONE_MS, signal.SIGKILL)):
             for group in groups:
                 signal_group(group, number)
             self._wait(groups, deadline_ms)
         remaining = [found.pid for found in members(groups)]
         if not remaining:
-            os.ftruncate(self._handle, 0)
+            self._write("")
         return remaining
 
     def close(self) -> None:
         """Close the file. It stays on disk for the next daemon."""
-        os.close(self._handle)
+        if self._handle is not None:
+            with suppress(OSError):  # The disk is gone.
+                os.close(self._handle)
 
     def _wait(self, groups: set[int], span_ms: Millis) -> None:
         idle = select.poll()
@@ -117,7 +140,21 @@ class Journal:
             idle.poll(_POLL_MS)
 
     def _write(self, line: str) -> None:
-        os.write(self._handle, f"{line}\n".encode())
+        """Append a line. Without one, or after a failure, write the whole file anew: it may lack the end of a run."""
+        is_anew = not line or bool(self.failure)
+        data = ("".join(self._lines.values()) if is_anew else line).encode()
+        try:
+            if self._handle is None:
+                self._handle = os.open(self._path, _FLAGS, 0o600)
+            if is_anew:
+                os.ftruncate(self._handle, 0)
+            rest = data
+            while rest:
+                rest = rest[os.write(self._handle, rest) :]
+        except OSError as failure:
+            self.failure = f"{self._path}: {failure.strerror}"
+        else:
+            self.failure = "" if data else self.failure  # An empty file fits on a full disk.
 
 
 def read_stat(pid: int) -> ProcessStat | None:
@@ -154,6 +191,39 @@ def _group_of(noted: Noted) -> int:
         return noted.group if leader.start == noted.start else 0
     # The leader has ended. This may be the same group without its leader, or a newer one with the same number.
     return noted.group if any(_is_marked(found.pid, noted.token) for found in members({noted.group})) else 0
+
+
+def _unnoted(state: str) -> set[int]:
+    """The groups of this node's agents, found without the journal, which may be damaged or out of date.
+
+    What an agent has started inherits its token. But only the agent leads a session, still has the command line that
+    the token names, and writes to a pipe.
+    """
+    leaders = (found.pid for found in processes() if found.pid == found.session)
+    return {pid for pid in leaders if has_variable(pid, NODE_VARIABLE, state) and _is_agent(pid)}
+
+
+def _is_agent(pid: int) -> bool:
+    folder = _PROC / str(pid)
+    try:
+        argv = content_of(folder / "cmdline").split(b"\0")[:-1]
+        variables = content_of(folder / "environ").split(b"\0")
+    except OSError:
+        return False
+    endings = (_signature(argv).encode(), _signature(argv[-1:]).encode())  # An agent may have no argument.
+    is_signed = any(one.startswith(f"{TOKEN_VARIABLE}=".encode()) and one.endswith(endings) for one in variables)
+    return is_signed and any(_is_pipe(folder / "fd" / name) for name in ("1", "2"))
+
+
+def _is_pipe(handle: Path) -> bool:
+    try:
+        return str(handle.readlink()).startswith("pipe:")
+    except OSError:
+        return False
+
+
+def _signature(argv: Sequence[bytes]) -> str:
+    return "-" + blake2b(b"\0".join(argv[-_WORDS_SIGNED:]), digest_size=8).hexdigest()
 
 
 def _is_marked(pid: int, token: str) -> bool:

@@ -27,7 +27,16 @@ from hashelld.model.secrecy.values import masked
 MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     "io.store-set-aside": (
         Level.ERROR,
-        "the store was corrupt: it was renamed, and this node starts with an empty one",
+        "the store was damaged, and was renamed: this node does not vote until it has the log of a DC; "
+        "if no other node has the log, see hashell-troubleshooting(7)",
+    ),
+    "io.journal-unwritten": (
+        Level.WARNING,
+        "the journal of agents cannot be written: agents still run, but this node leaves if its store fails, too",
+    ),
+    "io.incidents-unwritten": (
+        Level.WARNING,
+        "the incidents cannot be stored: they are tried again, and this node leaves if its next vote or entry fails",
     ),
     "io.no-realtime": (Level.WARNING, "the system does not allow real-time priority: beats may be late under load"),
     "io.few-files": (Level.WARNING, "the hard limit of open files is low: only so many agents run at the same time"),

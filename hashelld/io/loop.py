@@ -125,6 +125,8 @@ class Loop:
         """Run until the machine asks to exit, and return its exit code."""
         self._carry_out(self._machine.start(self._clock.now()))
         self._step(ClockSet(self._offset_ms))
+        if self._world.failure:
+            self._on_event(StoreFailed(self._world.failure))
         while self._world.exit is None:
             self._turn(frozenset(source for source, _ in self._poller.poll(self._timeout())))
         self._world.note("io.exit", code=self._world.exit.code, reason=self._world.exit.reason)
@@ -233,6 +235,7 @@ class Loop:
             self._read_keys()
         assert world.beats.is_running, "the beat thread has ended"
         world.watchdog.pet(self._clock.now())
+        world.tell_unwritten()
         silent_ms = world.store.silent_ms(now)
         if silent_ms > world.config.initdead_ms and not self._is_store_lost:
             self._on_event(StoreFailed(f"the disk has not answered for {silent_ms} ms"))
@@ -292,7 +295,8 @@ def run(
         signal.signal(signal.SIGUSR1, lambda *_: loop.on_new_keys())
         world.start()
         settle_memory()
-        notify("READY=1")
+        if not world.failure:
+            notify("READY=1")
         code = loop.run()
         watchdog.disarm()  # Only after a clean exit: otherwise resources may still be running.
         return code

@@ -133,7 +133,7 @@ class Processes:
         error = self._objection(effect, resolved.stdin, account)
         if error:
             return AgentEnded(run=effect.run, rc=None, error=error)
-        token = self._journal.begin(effect.run)
+        token = self._journal.begin(effect.run, effect.argv)
         own = {TOKEN_VARIABLE: token, NODE_VARIABLE: self._journal.state}
         environment = {**BASE_ENVIRONMENT, **resolved.environment, **own}
         try:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import fcntl
 import mmap
 import os
@@ -95,21 +96,23 @@ class QuorumDisk:
             self._close()  # The file was replaced. All nodes have to use the same one.
         self._buffer = self._buffer or mmap.mmap(-1, image_bytes(PLACES_MAX))
         self._block = self._block or mmap.mmap(-1, BLOCK_BYTES)
-        try:
-            self._handle = os.open(self._path, _FLAGS | os.O_DIRECT)
-            os.preadv(self._handle, [self._block], 0)
-            self._is_direct = True
-        except OSError:  # tmpfs and some NFS servers do not support O_DIRECT, and some of them fail only when read.
-            self._close()
-            self._handle = os.open(self._path, _FLAGS)
-            self._is_direct = False
+        self._handle = os.open(self._path, _FLAGS)
         mode = os.fstat(self._handle).st_mode
         if not (stat.S_ISREG(mode) or stat.S_ISBLK(mode)):
-            self._close()
             raise ProtocolError("it is neither a file nor a block device")
-        flags = fcntl.fcntl(self._handle, fcntl.F_GETFL)
         # O_NONBLOCK was only needed to open the file: opening a FIFO would block.
-        fcntl.fcntl(self._handle, fcntl.F_SETFL, flags & ~os.O_NONBLOCK)
+        flags = fcntl.fcntl(self._handle, fcntl.F_GETFL) & ~os.O_NONBLOCK
+        try:
+            fcntl.fcntl(self._handle, fcntl.F_SETFL, flags | os.O_DIRECT)
+            os.preadv(self._handle, [self._block], 0)
+            self._is_direct = True
+        except OSError as failure:
+            # Only EINVAL says that a file system has no direct IO; some say it when they are read. After any other
+            # error, or on a device, the page cache could hide what the other nodes write.
+            if failure.errno != errno.EINVAL or stat.S_ISBLK(mode):
+                raise
+            fcntl.fcntl(self._handle, fcntl.F_SETFL, flags)
+            self._is_direct = False
 
     def _close(self) -> None:
         handle, self._handle = self._handle, None

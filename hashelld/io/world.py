@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from contextlib import ExitStack
+from functools import partial
 from pathlib import Path
+from typing import Final
 
 import msgspec
 import zmq
@@ -49,7 +51,7 @@ from hashelld.io.agents.state_folder import (
 )
 from hashelld.io.announce import announce
 from hashelld.io.beats import BeatThread
-from hashelld.io.clients import ClientSocket
+from hashelld.io.clients import ClientSocket, SocketTaken
 from hashelld.io.clock import Clock
 from hashelld.io.inbox import Inbox
 from hashelld.io.journal import Journal
@@ -61,6 +63,7 @@ from hashelld.io.qdisk import QuorumDisk
 from hashelld.io.secrets import Secrets
 from hashelld.io.sockets import Context, Gatekeeper, PeerSockets
 from hashelld.io.store import Store
+from hashelld.io.stored.disk_errors import failure_text, is_disk_error
 from hashelld.io.watchdog import NO_WATCHDOG, Watchdog
 from hashelld.model.ids import Millis
 from hashelld.wire.client import LogIs
@@ -69,6 +72,7 @@ from hashelld.wire.drops import Dropped
 
 Draw = Callable[[int, int], int]
 """Returns a random integer between two others, both included."""
+_FOR_EVER_MS: Final[Millis] = 1 << 62
 
 
 class StartFailed(Exception):
@@ -90,22 +94,22 @@ class World:
         self._files = OpenFiles()
         self._files.raise_limit()
         self._room = self._files.room(sum(len(node.addresses) for node in config.nodes))
+        self._unwritten: dict[str, str] = {}
         accepted = keys.load(config.keys)
         with ExitStack() as opened:
             self.inbox = Inbox()
             opened.callback(self.inbox.close)
             self.store = Store(config.state, clock)
             opened.callback(self.store.close)
+            self.failure = self.store.failure
+            """Why a disk keeps this daemon from starting. It then only stops what an earlier one left running."""
             # From here on this daemon holds the store's lock, so the agents in the journal belong to no other daemon.
             try:
                 self.journal = Journal(config.state, clock)
-                settings = to_settings(config)
-                write_shims(Path(settings.shims_dir), config.socket)
-                self._state_folder = Path(settings.state_dir or SYSTEM)
-                open_state_folder(Path(config.state), self._state_folder)
             except OSError as failure:
                 raise StartFailed(f"{failure.filename}: {failure.strerror}") from failure
             opened.callback(self.journal.close)
+            self._prepare_for_agents()
             _end_orphans(self.journal)
             stored, folder = self.store.load(), self._state_folder
             attributes = inherit_attributes(folder, stored.previous_counter, stored.incarnation.counter)
@@ -121,6 +125,25 @@ class World:
             self._open_sockets(opened, accepted)
             self._opened = opened.pop_all()
 
+    def _prepare_for_agents(self) -> None:
+        settings = to_settings(self.config)
+        shims, self._state_folder = Path(settings.shims_dir), Path(settings.state_dir or SYSTEM)
+        for folder, prepare in (
+            (shims, partial(write_shims, shims, self.config.socket)),
+            (self._state_folder, partial(open_state_folder, Path(self.config.state), self._state_folder)),
+        ):
+            try:
+                prepare()
+            except OSError as failure:
+                self._cannot_start(failure_text(folder, failure), failure)
+
+    def _cannot_start(self, reason: str, cause: BaseException | None) -> None:
+        """Give up at once, unless the cause is a disk and the log names resources that may be running."""
+        stored = self.store.load()
+        if not (self.failure or is_disk_error(cause)) or (stored.checkpoint is None and not stored.entries):
+            raise StartFailed(reason) from cause
+        self.failure = self.failure or reason
+
     def _open_sockets(self, opened: ExitStack, accepted: tuple[keys.ClusterKey, ...]) -> None:
         config = self.config
         context: Context = zmq.Context()
@@ -134,19 +157,33 @@ class World:
         except (OSError, zmq.ZMQError) as failure:
             address = f"{', '.join(config.own.addresses)} port {config.own.port}"
             raise StartFailed(f"cannot listen on {address}: {failure.strerror}") from failure
-        self.clients = ClientSocket(context, config.socket, config.node)
+        try:
+            self.clients = ClientSocket(context, config.socket, config.node)
+        except SocketTaken as failure:
+            if not is_disk_error(failure.__cause__):
+                raise
+            self._cannot_start(str(failure), failure.__cause__)
+            self.clients = ClientSocket(context, "", config.node)
         opened.callback(self.clients.close, FLUSH_MS)
 
     def start(self) -> None:
-        """Start the threads."""
-        self.store.start(self.inbox.put)
+        """Start the threads.
+
+        A daemon that only stops resources is silent: its incarnation may not be stored, and if it is restarted again
+        and again, its peers must still lose it and take over.
+        """
+        if self.failure:
+            self._cut_off(_FOR_EVER_MS)
+        else:
+            self.store.start(self.inbox.put)
         self.beats.start()
-        if self.qdisk is not None:
+        if self.qdisk is not None and not self.failure:
             self.qdisk.start(self.inbox.put)
-        if self.store.set_aside:
-            self.note("io.store-set-aside", file=self.store.set_aside)
         if self._room < AGENTS_MAX:
             self.note("io.few-files", limit=self._files.limit, agents=self._room)
+        if self.stored.damaged_file and not self.store.failure:
+            reason = self.store.damage or "found at an earlier start"
+            self.note("io.store-set-aside", file=self.stored.damaged_file, reason=reason)
         if self.config.realtime and not raise_priority():
             self.note("io.no-realtime")
         if self.config.realtime and not lock_memory():
@@ -158,6 +195,14 @@ class World:
         """Log an event of hashelld.io itself."""
         level, _ = MESSAGES[event]
         self.log.note(Note(event, fields, level))
+
+    def tell_unwritten(self) -> None:
+        """Log it when writes begin to fail that the node can do without."""
+        now = {"io.journal-unwritten": self.journal.failure, "io.incidents-unwritten": self.store.incidents_failure}
+        for event, reason in now.items():
+            if reason and reason != self._unwritten.get(event):
+                self.note(event, reason=reason)
+        self._unwritten = now
 
     def carry_out(self, effects: list[Effect]) -> list[Event]:
         """Carry out effects in order. Returns events for those that failed at once."""
@@ -192,8 +237,7 @@ class World:
             case Announce():
                 self._announce(effect)
             case CutOff(until_ms=until_ms):
-                self._cut_off_until_ms = until_ms
-                self.beats.cut_off(until_ms)
+                self._cut_off(_FOR_EVER_MS if self.failure else until_ms)
             case Ping():
                 self.pings.ask(self.clock.now(), effect.addresses)
             case Reply():
@@ -213,8 +257,12 @@ class World:
             case Exit():
                 self.exit = effect
 
+    def _cut_off(self, until_ms: Millis) -> None:
+        self._cut_off_until_ms = until_ms
+        self.beats.cut_off(until_ms)
+
     def is_cut_off(self) -> bool:
-        """Is this node cut off from its peers for a crash test?"""
+        """Is this node cut off from its peers, for a crash test or because it cannot start?"""
         return self.clock.now() < self._cut_off_until_ms
 
     def read_keys(self) -> None:

@@ -7,7 +7,7 @@ import pytest
 from hashelld.core.effects import Exit, KillAgent, Note, Persist, Reply, RunAgent, SetBeat
 from hashelld.core.outbox import Outbox
 from hashelld.model.ids import NO_EPOCH, NO_VERSION
-from hashelld.wire.client import Done
+from hashelld.wire.client import Done, Refused
 from hashelld.wire.peer import BeatContent
 
 
@@ -57,7 +57,7 @@ def test_a_second_write_begins_when_the_first_is_done() -> None:
 def test_beats_that_waited_for_a_failed_write_are_not_sent() -> None:
     """They would tell the other nodes of a version that was never stored."""
     outbox = Outbox()
-    outbox.feed([persist(1), BEAT, NOTE, REPLY])
+    outbox.feed([persist(1), BEAT, NOTE])
     assert outbox.on_store_failed() == [NOTE]
     assert outbox.feed([BEAT]) == [BEAT]
 
@@ -74,9 +74,20 @@ def test_a_report_without_a_write_raises() -> None:
         Outbox().on_persisted(1)
 
 
-def test_after_a_failed_write_replies_are_dropped_and_agents_are_still_killed() -> None:
+def test_after_a_failed_write_what_depends_on_it_is_refused_and_agents_are_still_killed() -> None:
     outbox = Outbox()
     kill, leave = KillAgent(1), Exit(1, "disk")
     outbox.feed([persist(1), REPLY, NOTE])
-    assert outbox.on_store_failed() == [NOTE]
-    assert outbox.feed([persist(2), REPLY, kill, NOTE, leave]) == [kill, NOTE, leave]
+    refusal, *rest = outbox.on_store_failed()
+    assert isinstance(refusal, Reply)
+    assert isinstance(refusal.answer, Refused)
+    assert (refusal.client, refusal.ticket, refusal.answer.code, rest) == (b"shell", 1, "lost", [NOTE])
+    assert outbox.feed([persist(2), REPLY, kill, NOTE, leave]) == [kill, refusal, NOTE, leave]
+
+
+def test_after_a_failed_write_other_requests_are_answered() -> None:
+    """An agent may have to ask the daemon before it can stop its resource."""
+    outbox = Outbox()
+    outbox.feed([persist(1)])
+    outbox.on_store_failed()
+    assert outbox.feed([REPLY]) == [REPLY]

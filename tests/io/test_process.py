@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import os
+import random
 import signal
 import sys
 from collections.abc import Iterator
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -17,6 +19,7 @@ from hashelld.io.agents.spawning import spawn
 from hashelld.io.journal import FILE_NAME, Journal, read_stat
 from hashelld.io.process import Processes
 from tests.io.build import CLOCK, script, until
+from tests.io.damage import KINDS, damage
 
 
 @pytest.fixture
@@ -261,3 +264,22 @@ def test_other_processes_with_a_noted_number_are_spared(tmp_path: Path, text: st
     os.kill(pid, signal.SIGKILL)
     os.waitpid(pid, 0)
     journal.close()
+
+
+@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.parametrize("seed", range(3))
+def test_an_agent_is_found_although_the_journal_is_damaged(
+    processes: Processes, journal: Journal, tmp_path: Path, kind: str, seed: int
+) -> None:
+    note = tmp_path / "pids"
+    run(processes, script(tmp_path, f"setsid sleep 100 & echo $$ $! end >> {note}; wait"))
+    until(lambda: note.exists() and "end" in note.read_text())
+    agent, daemon = (int(word) for word in note.read_text().split()[:2])
+    until(lambda: Path(f"/proc/{daemon}/cmdline").read_bytes().startswith(b"sleep"))
+    damage(tmp_path / "state" / FILE_NAME, kind, random.Random(seed))
+    with closing(Journal(journal.state, CLOCK)) as later:
+        assert later.end_orphans() == []
+    assert not is_alive(agent)
+    assert is_alive(daemon)
+    os.kill(daemon, signal.SIGKILL)
+    ended(processes)

@@ -2,7 +2,7 @@
 
 The test copies the store's files after each write that was reported as done. A crash during the next write leaves each
 sector that this write changes with either its old or its new bytes. The file may have its old length, its new length,
-or one in between.
+or one in between. The mark is never synced again, so it may be any earlier one, or torn.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ import pytest
 
 from hashelld.core.effects import Persist
 from hashelld.core.events import Event, Persisted
-from hashelld.io.store import FILE_NAME, Store
+from hashelld.io.store import FILE_NAME, MARK_NAME, Store
 from hashelld.model.ids import NodeId
 from hashelld.wire.log import Entry
 from tests.io.build import CLOCK, until
@@ -25,7 +25,7 @@ WRITES = 24
 CRASHES = 6
 """The number of crashes tried for each write. They differ in the sectors that reach the disk."""
 SECTOR_BYTES = 512
-ENDINGS = ("", "-wal")
+ENDINGS = ("", "-wal", "-mark")
 Image = tuple[bytes, ...]
 
 
@@ -77,13 +77,15 @@ def test_finished_writes_survive_and_no_write_is_half_done(tmp_path: Path, seed:
         for crash in range(CRASHES):
             place = tmp_path / f"crash-{done}-{crash}"
             place.mkdir(mode=0o700)
-            for ending, before, after in zip(ENDINGS, synced, written, strict=True):
+            for ending, before, after in zip(ENDINGS[:2], synced, written, strict=False):
                 path = place / f"{FILE_NAME}{ending}"
                 path.write_bytes(before if not ending else torn(before, after, chance))
                 path.chmod(0o600)
+            older, newest = chance.choice(images[: done + 1])[2], synced[2]
+            (place / MARK_NAME).write_bytes(chance.choice((older, newest, older[:12] + newest[12:])))
             stored = again(place)
             found = len(stored.entries)
-            assert not stored.was_set_aside
+            assert not stored.damaged_file
             assert found in (done, done + 1), f"{done} writes were reported done"
             assert stored.entries == entries[:found]
             vote = NodeId(f"n{found}") if found else None

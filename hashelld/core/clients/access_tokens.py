@@ -155,6 +155,7 @@ class AccessTokens:
         for key, one in self._tokens.items():
             if one.id == request.id and _may_see(author, one):
                 self._drop(key)
+                self._state.await_disk()
                 self.revoked += 1
                 self._note("token.revoked", one, author)
                 return Done(f"the access token {one.id} of {one.user} is revoked")
@@ -179,6 +180,7 @@ class AccessTokens:
         )
         self._tokens[key] = kept
         self._state.emit(KeepTokens({key: kept}))
+        self._state.await_disk()
         return TokenIs(kept, token)
 
     def _drop(self, *keys: str) -> None:

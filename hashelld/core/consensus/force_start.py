@@ -158,7 +158,8 @@ class ForcedStart:
             advice = (
                 "run this on a node that has one; to create a new cluster, start the nodes that hashelld.toml names"
             )
-            return Refused("invalid", text, (advice,))
+            after_damage = "run this on a node that has one, or see hashell-troubleshooting(7), The store is damaged"
+            return Refused("invalid", text, (after_damage if state.was_set_aside else advice,))
         if self._wish is not None:
             return Refused("busy", "a force-start is already under way on this node")
         if state.is_leaving:
@@ -176,6 +177,8 @@ class ForcedStart:
         state = self._state
         names = " ".join(sorted(voters))
         lines = [f"{names} would vote alone, with version {state.log.version}."]
+        if state.damaged_file and not state.may_vote:
+            lines.append("This node's store was damaged: changes after that version are lost.")
         lines += [f"Taken to be off: {self._told(name)}" for name in self._absent()]
         return "\n".join(lines)
 

@@ -62,6 +62,7 @@ _NO_QUORUM = Refused(
 
 
 _AS_AGENT = Refused("invalid", f"the id of a commit may not begin with '{BY_TOOL}': that marks agents")
+_WITHOUT_DISK = Refused("disk", "the disk of this node has failed: nothing was changed; ask on another node")
 _ELSEWHERE = Refused("invalid", "only the node itself answers this")
 
 
@@ -210,12 +211,16 @@ class Requests:
             machines.role.dc.recorder.incident_log.on_acknowledgements(records)
         else:
             machines.member.on_acknowledgements(records)
+        state.await_disk()
         text = f"acknowledged {counted(len(fresh), 'incident')}"
         self._note(author, text)
         return Done(text)
 
     def _forward(self, event: ClientAsked, to: NodeId, request: Request) -> None:
-        self._machines.clients.forward(event.client, event.ticket, to, event.author, request)
+        if self._machines.state.is_store_broken:
+            self._machines.clients.reply(event.client, event.ticket, _WITHOUT_DISK)
+        else:
+            self._machines.clients.forward(event.client, event.ticket, to, event.author, request)
 
     def on_forwarded_here(self, now: Millis, peer: NodeId, ticket: int, author: Author, request: Request) -> None:
         """A shell of another node asks this DC, sets an attribute of this node, or asks what its agents said."""

@@ -114,6 +114,7 @@ def status_of(machines: Machines, now: Millis) -> StatusIs:
         older_agents=older_peers(machines),
         notices=(
             *state.notices.values(),
+            *_damage(machines),
             *state.ping_nodes.notices(now),
             *asked_in_vain,
             *_cut_off(picture),
@@ -198,6 +199,22 @@ def _waits_for(machines: Machines) -> Iterator[str]:
             f"{waiting}: without it there is no quorum, and nothing starts here; if it does not come back, and is off:"
             " cluster quorum force-start"
         )
+
+
+def _damage(machines: Machines) -> tuple[str, ...]:
+    """That this node has lost stored data, and the way out, until it votes again."""
+    state = machines.state
+    if not state.damaged_file or state.may_vote or state.is_store_broken:
+        return ()
+    way_out = (
+        "see hashell-troubleshooting(7), The store is damaged"
+        if state.log.is_empty
+        else f"'hashell cluster quorum force-start' goes on with version {state.log.version}, without later changes"
+    )
+    return (
+        f"the store of {state.node} was damaged and is kept as {state.damaged_file}: this node does not vote until it "
+        f"has the log of a DC; if no other node has the log, {way_out}",
+    )
 
 
 def _foreign(machines: Machines) -> Iterator[str]:

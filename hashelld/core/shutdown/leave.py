@@ -60,6 +60,7 @@ class Leave:
         machines, state, role = self._machines, self._machines.state, self._machines.role
         state.note("node.store-failed", reason=reason)
         state.is_store_broken = True
+        state.notices["store"] = f"the disk of {state.node} has failed ({reason}): it stops its resources and exits"
         role.end(now, "the disk failed")
         state.is_leaving, state.may_vote = True, False
         machines.stop_all.begin(now)
@@ -102,7 +103,8 @@ class Leave:
                 machines.member.goodbye = Goodbye.GRANTED
                 is_running = machines.stop_all.is_needed()
                 done = "ended in maintenance; resources go on running" if is_running else "stopped everything and ended"
-                state.emit(Exit(int(state.is_store_broken), f"{done} without a DC"))
+                why = ", because the disk failed: repair it or make room on it" if state.is_store_broken else ""
+                state.emit(Exit(int(state.is_store_broken), f"{done} without a DC{why}"))
 
     def _has_to_stop(self, now: Millis) -> bool:
         """Is anything left to stop? In maintenance, only an operation that is under way has to end."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import shlex
+import stat
 import sys
 from pathlib import Path
 from typing import Final
@@ -31,9 +32,13 @@ def write_shims(folder: Path, socket: str) -> None:
 def _write(path: Path, body: str) -> None:
     text = f"#!/bin/sh\n# Written by hashelld when it starts.\n\n{body}".encode()
     if path.is_symlink() or not path.is_file() or path.stat().st_size != len(text) or content_of(path) != text:
-        path.unlink(missing_ok=True)
-        path.write_bytes(text)
-    path.chmod(0o755)
+        fresh = path.with_name(f".{path.name}.new")  # On a full disk, the old script stays: agents need it to stop.
+        fresh.unlink(missing_ok=True)
+        fresh.write_bytes(text)
+        fresh.chmod(0o755)
+        fresh.replace(path)
+    elif stat.S_IMODE(path.stat().st_mode) != 0o755:
+        path.chmod(0o755)
 
 
 def _function(folder: Path, name: str) -> str:

@@ -32,10 +32,11 @@ def open_state_folder(state: Path, folder: Path, boot: str | None = None) -> Non
     boot = text_in(_BOOT_ID).strip() if boot is None else boot
     if folder.is_relative_to(state):
         mark = folder / _MARK
-        if folder.exists() and (not mark.is_file() or text_in(mark) != boot):
-            shutil.rmtree(folder)
-        folder.mkdir(mode=0o755, exist_ok=True)
-        mark.write_text(boot)
+        if not mark.is_file() or text_in(mark) != boot:  # Never rewritten: a full disk would empty it.
+            if folder.exists():
+                shutil.rmtree(folder)
+            folder.mkdir(mode=0o755)
+            mark.write_text(boot)
     else:
         folder.mkdir(mode=0o755, parents=True, exist_ok=True)
     _move_old_files(state, folder)

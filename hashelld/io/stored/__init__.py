@@ -1,0 +1,1 @@
+"""The files of the store, and how damage to them is found."""
