@@ -14,6 +14,8 @@ from hashell.options import Options
 from hashell.outcomes import Checked, Listing, Message, Outcome, Readiness, Simulation
 from hashell.outlet.typed import without_secrets
 from hashell.session import Session
+from hashelld.model.secrecy.known import Known
+from hashelld.model.secrecy.texts import secrets_of_command
 from hashelld.wire.client import StatusIs
 
 
@@ -92,7 +94,8 @@ def shown(session: Session, outcome: Outcome | None) -> Outcome | None:
 def mask_error(session: Session, error: HashellError) -> None:
     """Take the secrets out of an error's text. It often ends in a log, so that holds for every command."""
     if not session.options.asks_for_secrets:
-        error.args = (session.known_secrets().masked(str(error)),)
+        typed = Known(secrets_of_command(session.command_line))  # An error may repeat the line.
+        error.args = (typed.masked_free(session.known_secrets().masked(str(error))),)
 
 
 def _through_gate(session: Session, call: Call) -> Outcome | None:

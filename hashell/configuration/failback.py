@@ -119,7 +119,7 @@ def _way(session: Session, view: ClusterView, resources: Sequence[str], nodes: S
     """Plan for what was named, and for what has to go with it."""
     away = [
         one
-        for one in away_from_home(view, read_past(session.client, session.status()))
+        for one in away_from_home(view, read_past(session.client, session.status(), view.cib))
         if not nodes or one.home in nodes
     ]
     names = {_outermost(view.cib, name) for name in resources} or {one.resource for one in away}

@@ -163,7 +163,8 @@ def _pull(together: list[Item]) -> Score:
 
 def _home(session: Session, view: ClusterView, top: Item) -> Location:
     """A location for a home that only the past names: the cluster itself goes by constraints."""
-    away = (one for one in away_from_home(view, read_past(session.client, session.status())) if one.resource == top.id)
+    past = read_past(session.client, session.status(), view.cib)
+    away = (one for one in away_from_home(view, past) if one.resource == top.id)
     situation = observed(view)
     present = [situation.node_id(at) for at in seats(top, is_role=top.is_promotable)]
     home = next((one.home for one in away if one.is_role == top.is_promotable), next(iter(present), None))

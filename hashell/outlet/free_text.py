@@ -15,43 +15,59 @@ from hashell.outlet.typed import known_in
 from hashelld.cib.document import Cib
 from hashelld.cib.view import NodeView
 from hashelld.model.history import ActionResult
+from hashelld.model.incident import Incident
 from hashelld.model.secrecy.known import Known
 from hashelld.model.secrecy.texts import masked_command
 from hashelld.model.secrecy.values import secrets_in
-from hashelld.wire.client import HistoryEntry, HistoryIs, LogIs, StatusIs
+from hashelld.wire.client import Fenced, HistoryEntry, HistoryIs, LogIs, StatusIs
 
 
 A = TypeVar("A")
+R = TypeVar("R", ActionResult, Incident, Fenced)
 
 
 def heard(answer: A, cib: Callable[[], Cib]) -> A:
     """An answer without secrets in its free text. `cib` is called only if there is any."""
     match answer:
-        case StatusIs() if _has_reasons(answer.nodes):
-            return cast("A", replace(answer, nodes=heard_nodes(answer.nodes, cib())))
+        case StatusIs() if _has_reasons(answer.nodes) or answer.incidents or answer.fenced:
+            return cast("A", _status(answer, known_in(cib(), nodes=(view.node for view in answer.nodes))))
         case LogIs() if answer.lines or answer.said:
             return cast("A", _log(answer, known_in(cib())))
         case HistoryIs():
-            return cast("A", _history(answer, cib))
+            entries = tuple(map(_entry, answer.entries))
+            return cast("A", replace(answer, entries=entries, incidents=heard_incidents(answer, cib)))
         case _:
             return answer
 
 
 def heard_nodes(nodes: tuple[NodeView, ...], cib: Cib) -> tuple[NodeView, ...]:
     """The nodes without secrets in the reasons of their operations."""
-    if not _has_reasons(nodes):
-        return nodes
-    known = known_in(cib, nodes=(view.node for view in nodes))
+    return _nodes(nodes, known_in(cib, nodes=(view.node for view in nodes))) if _has_reasons(nodes) else nodes
 
-    def results(found: tuple[ActionResult, ...]) -> tuple[ActionResult, ...]:
-        return tuple(replace(one, reason=known.masked_free(one.reason)) if one.reason else one for one in found)
 
+def heard_incidents(history: HistoryIs, cib: Callable[[], Cib]) -> tuple[Incident, ...] | None:
+    """The incidents without secrets in their reasons, also without those that were changed since."""
+    if not history.incidents or not any(one.reason for one in history.incidents):
+        return history.incidents
+    earlier = secrets_in(tuple(entry.edits for entry in history.entries))
+    return _reasons(history.incidents, known_in(cib(), more=earlier))
+
+
+def _status(status: StatusIs, known: Known) -> StatusIs:
+    incidents, fenced = _reasons(status.incidents, known), _reasons(status.fenced, known)
+    return replace(status, nodes=_nodes(status.nodes, known), incidents=incidents, fenced=fenced)
+
+
+def _nodes(nodes: tuple[NodeView, ...], known: Known) -> tuple[NodeView, ...]:
     def masked(view: NodeView) -> NodeView:
-        old = view.status
-        new = replace(old, operations=results(old.operations), past_failures=results(old.past_failures))
-        return replace(view, status=new)
+        operations, past = _reasons(view.status.operations, known), _reasons(view.status.past_failures, known)
+        return replace(view, status=replace(view.status, operations=operations, past_failures=past))
 
     return tuple(map(masked, nodes))
+
+
+def _reasons(found: tuple[R, ...], known: Known) -> tuple[R, ...]:
+    return tuple(replace(one, reason=known.masked_free(one.reason)) if one.reason else one for one in found)
 
 
 def _has_reasons(nodes: tuple[NodeView, ...]) -> bool:
@@ -61,14 +77,6 @@ def _has_reasons(nodes: tuple[NodeView, ...]) -> bool:
 def _log(log: LogIs, known: Known) -> LogIs:
     said = tuple(replace(one, lines=tuple(map(known.masked_free, one.lines))) for one in log.said)
     return replace(log, lines=tuple(map(known.masked_free, log.lines)), said=said)
-
-
-def _history(history: HistoryIs, cib: Callable[[], Cib]) -> HistoryIs:
-    incidents = history.incidents
-    if incidents and any(one.reason for one in incidents):
-        known = known_in(cib(), more=secrets_in(tuple(entry.edits for entry in history.entries)))
-        incidents = tuple(replace(one, reason=known.masked_free(one.reason)) for one in incidents)
-    return replace(history, entries=tuple(map(_entry, history.entries)), incidents=incidents)
 
 
 def _entry(entry: HistoryEntry) -> HistoryEntry:

@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 
 from hashell.errors import Refused
+from hashell.outlet.free_text import heard_incidents
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, Put, touched
 from hashelld.cib.resources import containers_of
@@ -77,7 +78,7 @@ def past_in(status: StatusIs) -> Past:
     return Past(incidents=status.incidents or None, fenced=status.fenced)
 
 
-def read_past(client: Client, status: StatusIs) -> Past:
+def read_past(client: Client, status: StatusIs, cib: Cib) -> Past:
     """Ask the cluster what it remembers. A user who may not read the history gets what the status has."""
     known = past_in(status)
     if not status.node or len(status.nodes) < 2:
@@ -91,7 +92,7 @@ def read_past(client: Client, status: StatusIs) -> Past:
         return known
     if not isinstance(history, HistoryIs):
         return known
-    return Past(incidents=history.incidents, commits=history.entries, fenced=status.fenced)
+    return Past(incidents=heard_incidents(history, lambda: cib), commits=history.entries, fenced=status.fenced)
 
 
 def _may_have_moved(nodes: tuple[NodeView, ...]) -> bool:

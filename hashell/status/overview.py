@@ -49,7 +49,8 @@ def report(
     end_s = time.monotonic() + within_ms / 1000
     has_cluster, status = session.client.has_cluster, session.status()
     flaw = session.programs.secret_flaw if is_thorough else None
-    cib, past = session.applied().cib, read_past(session.client, status)
+    cib = session.applied().cib
+    past = read_past(session.client, status, cib)
     shown = report_of(
         status, cib, past=past, has_cluster=has_cluster, secret_flaw=flaw, has_time=lambda: time.monotonic() < end_s
     )

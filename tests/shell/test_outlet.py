@@ -67,6 +67,13 @@ def test_an_error_does_not_repeat_a_secret() -> None:
     assert SECRET not in str(error.value)
 
 
+def test_an_error_does_not_repeat_an_ordinary_word_that_was_typed_as_a_secret() -> None:
+    with pytest.raises(HashellError) as error:
+        Shell(WEB).run("resource param web set password geheim surplus")
+    assert "surplus" in str(error.value)
+    assert "geheim" not in str(error.value)
+
+
 def test_a_difference_tells_that_the_password_in_a_url_has_changed() -> None:
     shell = Shell(CONFIGURATION, options=Options(shows_secrets=False, force=True))
     shell.enter("configure")

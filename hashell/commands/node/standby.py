@@ -89,7 +89,7 @@ def _staying_away(session: Session, wish: Wish) -> str:
     from hashell.planning.failovers import read_past
 
     view = forecast(session.applied_view(), _end_of_standby(session, wish), frozenset()).after
-    away = away_from_home(view, read_past(session.client, session.status()))
+    away = away_from_home(view, read_past(session.client, session.status(), view.cib))
     names = dict.fromkeys(one.subject for one in away if one.is_ready and one.home in wish.nodes)
     stay = by_count(len(names), "stays where it is; failback moves it", "stay where they are; failback moves them")
     return f"{some(names)} {stay} home." if names else ""

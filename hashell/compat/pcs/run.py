@@ -34,6 +34,7 @@ from hashelld.cib.edit import EditRefused
 from hashelld.model.duration import parse_duration
 from hashelld.model.ids import NO_VERSION
 from hashelld.model.resource import Agent
+from hashelld.model.secrecy.texts import masked_command
 from hashelld.model.secrecy.values import masked
 from hashelld.wire.client import CibIs, StatusIs
 
@@ -236,10 +237,10 @@ def _run_own(session: Session, own: Own) -> Outcome:
         except HashellError as error:
             if own.otherwise and isinstance(error, Failed | TimedOut):
                 raise type(error)(f"{error}\n{own.otherwise}") from None
-            raise type(error)(f"{error}\n{OWN}{line}") if type(error) is Refused else error from None
+            raise type(error)(f"{error}\n{OWN}{masked_command(line)}") if type(error) is Refused else error from None
     outcome = ran.outcome or Message(text="")
     if isinstance(outcome, Message):
-        return replace(outcome, notes=tuple(f"{OWN}{line}" for line in lines))
+        return replace(outcome, notes=tuple(f"{OWN}{masked_command(line)}" for line in lines))
     return outcome
 
 

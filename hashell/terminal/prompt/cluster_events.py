@@ -103,7 +103,7 @@ class Watch(Follower):
                 from hashell.planning.failovers import read_past
                 from hashell.status.overview import report_of
 
-                told, past = heard(status, lambda: cib.cib), read_past(client, status)
+                told, past = heard(status, lambda: cib.cib), read_past(client, status, cib.cib)
                 self.report = without_controls(report_of(told, cib.cib, past=past, has_cluster=not self._is_file))
             self._changed()
 

@@ -35,6 +35,8 @@ from hashelld.model.action import Action, ActionKind
 from hashelld.model.device import FENCING_DEVICE
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId
+from hashelld.model.secrecy.known import Known
+from hashelld.model.secrecy.values import secrets_in
 from hashelld.takeover.devices import Device, levels_for
 from hashelld.takeover.priority_delay import delay_of
 from hashelld.wire.log import Entry, PathChange, PathState
@@ -297,7 +299,9 @@ class DcFencing:
             if waiting is not None:
                 steps.wait_for(serial, waiting)
             return
-        state.note("fence.failed", target=done.target, reason=done.reason)
+        # A node with an earlier release has not masked the reason.
+        reason = Known(secrets_in(state.log.cib), state.configured).masked_free(done.reason)
+        state.note("fence.failed", target=done.target, reason=reason)
         if done.is_survived and cluster_nodes.is_joined(done.target):
             self._tell_survivor(done.target, done.device)
         if done.path is not None:

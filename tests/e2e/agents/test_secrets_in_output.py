@@ -105,6 +105,7 @@ def test_what_the_last_release_has_stored_is_masked_and_breaks_no_xml(tmp_path: 
         assert SECRET in answers_of(machine)
         shown = machine.sh(MASKING + "cibadmin -Q -o nodes | grep colour; hashell configure save saved.xml").ok()
         assert REASON in shown.out
+        assert "public and" not in shown.out
         assert SECRET[:4] not in shown.out + shown.err
         assert not set("\x1b\x9b\u202e") & set(shown.out + shown.err)
         assert "spaces in place of control characters" in shown.err

@@ -86,7 +86,8 @@ class Cluster(Shell):
 
     def away(self) -> tuple[Away, ...]:
         self.session.forget()
-        return away_from_home(self.session.applied_view(), read_past(self.client, self.session.status()))
+        view = self.session.applied_view()
+        return away_from_home(view, read_past(self.client, self.session.status(), view.cib))
 
     def homes(self) -> dict[str, str]:
         return {one.resource: one.home for one in self.away()}
