@@ -6,6 +6,8 @@ import errno
 import os
 from typing import ClassVar, Final
 
+from hashelld.model.unplannable import Unplannable
+
 
 NEXT_ERROR: Final = "\nerror: "
 """Joins several errors into one text. Whoever shows it labels the first."""
@@ -88,10 +90,14 @@ def report_of(bug: Exception) -> str:
     """The line for an error that nothing has handled. With HASHELL_DEBUG it is raised again, to show its traceback."""
     if os.environ.get("HASHELL_DEBUG"):
         raise bug
+    if isinstance(bug, Unplannable):
+        return _internal(bug)
     return unwritten(bug) or f"{_internal(bug)} (HASHELL_DEBUG=1 shows where)"
 
 
 def _internal(bug: Exception) -> str:
+    if isinstance(bug, Unplannable):
+        return f"cannot plan with this configuration: {bug}"
     return unwritten(bug) or f"internal error: {type(bug).__name__}: {bug}"
 
 

@@ -7,7 +7,7 @@ from typing import cast
 import msgspec
 
 from hashell.changing.gate import Gate
-from hashell.errors import HashellError, Refused
+from hashell.errors import Failed, HashellError, Refused, report_of
 from hashell.grammar.bind import Call, Target, call_of
 from hashell.grammar.registry import EVERYWHERE, Command
 from hashell.options import Options
@@ -16,6 +16,7 @@ from hashell.outlet.typed import without_secrets
 from hashell.session import Session
 from hashelld.model.secrecy.known import Known
 from hashelld.model.secrecy.texts import secrets_of_command
+from hashelld.model.unplannable import Unplannable
 from hashelld.wire.client import StatusIs
 
 
@@ -57,6 +58,8 @@ def run_line(session: Session, line: str, status: StatusIs | None = None) -> Ran
     except HashellError as error:
         mask_error(session, error)
         raise
+    except Unplannable as failure:
+        raise (Refused if session.committed is None else Failed)(report_of(failure)) from failure
     finally:
         session.needs_file = outer
 

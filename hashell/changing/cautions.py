@@ -7,7 +7,9 @@ from typing import Final
 
 from hashell.errors import HashellError
 from hashell.planning.consequences import Forecast
+from hashell.planning.engine import briefly
 from hashell.session import Session
+from hashelld.model.unplannable import Unplannable
 
 
 BUDGET_S: Final = 0.2
@@ -31,4 +33,7 @@ def cautions(session: Session, found: Forecast) -> tuple[str, ...]:
     except HashellError:  # The change is made, and may have stopped the daemon that answered.
         return ()
     end_s = time.thread_time() + BUDGET_S
-    return worse(found.before, found.idle, status, lambda: time.thread_time() < end_s)
+    try:
+        return briefly(found.after, lambda: worse(found.before, found.idle, status, lambda: time.thread_time() < end_s))
+    except Unplannable:  # It concerns a loss that may never happen, or the configuration before the change.
+        return ()

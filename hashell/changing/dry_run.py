@@ -17,10 +17,11 @@ from hashell.draft import edited
 from hashell.errors import Unreachable
 from hashell.intent import Foreseen, Intent
 from hashell.outcomes import Outcome, Planned
-from hashell.planning.consequences import forecast
+from hashell.planning.consequences import forecast, unforeseen
 from hashell.session import Session
 from hashelld.cib.diff import difference, unified
 from hashelld.cib.document import Cib
+from hashelld.model.unplannable import Unplannable
 from hashelld.policy.graph import Transition
 from hashelld.wire.client import HIDDEN_QUORUM
 
@@ -70,7 +71,11 @@ def preview(session: Session, intent: Intent) -> Planned:
     if status.quorum == HIDDEN_QUORUM:
         return Planned(transition=Transition(), diff=diff, deeds=deeds, warnings=(*warnings, _NO_PLAN), has_plan=False)
     warnings += (_PART,) if status.is_restricted else ()
-    found = forecast(view, intent, session.meant_to_stop)
+    try:
+        found = forecast(view, intent, session.meant_to_stop)
+    except Unplannable as failure:
+        warnings += (unforeseen(failure),)
+        return Planned(transition=Transition(), diff=diff, deeds=deeds, warnings=warnings, has_plan=False)
     return replace(found.planned, diff=diff, deeds=deeds, warnings=(*warnings, *cautions(session, found)))
 
 
@@ -81,8 +86,12 @@ def preview_draft(session: Session, before: Cib | None = None) -> Planned:
     """
     draft, view = session.draft, session.applied_view()
     errors, warnings = check_change(session, draft.original, draft.cib).apart(is_forced=session.options.force)
-    found = forecast(view, Intent(edits=difference(view.cib, draft.cib)))
     labels = ("applied", "draft") if before is None else ("draft", "with this")
     diff = unified(*shown_pair(session, draft.original if before is None else before, draft.cib), *labels)
+    try:
+        found = forecast(view, Intent(edits=difference(view.cib, draft.cib)))
+    except Unplannable as failure:
+        warnings += (unforeseen(failure),)
+        return Planned(transition=Transition(), diff=diff, errors=errors, warnings=warnings, has_plan=False)
     more = () if errors else cautions(session, found)
     return replace(found.planned, diff=diff, errors=errors, warnings=(*warnings, *more))

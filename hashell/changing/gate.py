@@ -6,7 +6,7 @@ nowhere, and the command's message then says what the cluster does.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
@@ -15,6 +15,7 @@ from hashell.intent import Foreseen, Intent
 from hashell.outcomes import Message, Outcome
 from hashell.session import Session
 from hashelld.cib.view import ClusterView
+from hashelld.model.unplannable import Unplannable
 from hashelld.wire.client import SetAttribute, SetTicket
 
 
@@ -22,15 +23,20 @@ if TYPE_CHECKING:
     from hashell.planning.consequences import Forecast
 
 
+WITHOUT_PLAN: Final = "The DC had no plan before this change, so its effect is not known. See: status"
+
+
 class Gate:
     """Sees the changes of one command."""
 
-    __slots__ = ("_forecast", "_is_told", "_seen", "settings")
+    __slots__ = ("_forecast", "_is_told", "_seen", "_unforeseen", "settings")
 
     def __init__(self) -> None:
         self._seen: tuple[ClusterView, Intent, frozenset[str]] | None = None
         """The first change that concerns the cluster, the view before it, and what the user stops by name."""
         self._forecast: Forecast | None = None
+        self._unforeseen = ""
+        """Why there is no forecast. That hinders no change: it may be the one that lets the cluster plan again."""
         self._is_told = False
         self.settings: list[SetAttribute | SetTicket] = []
         """What was set without a commit, so that no version shows when the cluster has it."""
@@ -54,8 +60,12 @@ class Gate:
     def _look(self, session: Session, view: ClusterView, intent: Intent) -> str:
         """Note a change, and return the question about it. If nobody is asked, the change does not wait for a plan."""
         seen, found = (view, intent, session.meant_to_stop), None
-        if session.is_interactive and not (session.options.yes or session.options.is_script):
-            found = _forecast(*seen)
+        if session.status().unplanned is not None:
+            self._unforeseen = WITHOUT_PLAN
+        elif session.is_interactive and not (session.options.yes or session.options.is_script):
+            found = self._foresee(*seen)
+            if self._unforeseen:
+                intent = replace(intent, question=f"{self._unforeseen} {intent.question or 'Do it anyway?'}")
         if self._seen is None:
             self._seen, self._forecast = seen, found
         if found is None:
@@ -69,9 +79,9 @@ class Gate:
         """The outcome of the command, with what the cluster does because of it."""
         if self._seen is None or not isinstance(outcome, Message):
             return outcome
-        found = self._forecast or _forecast(*self._seen)
+        found = self._forecast or self._foresee(*self._seen)
         if found is None:
-            return outcome
+            return replace(outcome, warnings=(*outcome.warnings, self._unforeseen)) if self._unforeseen else outcome
         from hashell.changing.cautions import cautions
         from hashell.changing.sentences import effect, facts
 
@@ -82,6 +92,18 @@ class Gate:
             warnings=(*outcome.warnings, *cautions(session, found)),
         )
 
+    def _foresee(self, view: ClusterView, intent: Intent, meant_to_stop: frozenset[str]) -> Forecast | None:
+        """None if planning fails, or the edits do not fit the configuration any more; the cluster then says why."""
+        from hashell.planning.consequences import forecast, unforeseen
+
+        try:
+            return None if self._unforeseen else forecast(view, intent, meant_to_stop)
+        except HashellError:
+            return None
+        except Unplannable as failure:
+            self._unforeseen = unforeseen(failure)
+            return None
+
 
 def _view(session: Session) -> ClusterView | None:
     """The cluster as it is. None if no cluster acts on the change, or if it cannot be seen: that hinders no change."""
@@ -89,15 +111,5 @@ def _view(session: Session) -> ClusterView | None:
         return None
     try:
         return session.applied_view()
-    except HashellError:
-        return None
-
-
-def _forecast(view: ClusterView, intent: Intent, meant_to_stop: frozenset[str]) -> Forecast | None:
-    """None if the edits do not fit the configuration any more; the cluster then says why."""
-    from hashell.planning.consequences import forecast
-
-    try:
-        return forecast(view, intent, meant_to_stop)
     except HashellError:
         return None

@@ -11,13 +11,13 @@ from msgspec.structs import replace
 
 from hashell.compat.services import Service
 from hashell.configuration.objects import CLI_PREFER
+from hashell.planning.engine import whole_plan
 from hashell.session import Session
 from hashelld.cib.edit import Put, apply
 from hashelld.cib.resources import members_of
 from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
 from hashelld.model.score import INFINITY, format_score, parse_score
-from hashelld.policy.plan import Plan
 
 
 def home_of(session: Session, service: Service) -> NodeId | None:
@@ -40,6 +40,6 @@ def next_home(session: Session, service: Service) -> NodeId | None:
     name, never = ResourceId(service.resource), format_score(-INFINITY)
     away = Location(id=ConstraintId("away"), resource=name, node=service.owner, score=never)
     cib = apply(view.cib, (Put(away),)) if service.owner else view.cib
-    situation = Plan(replace(view, cib=cib)).situation
+    situation = whole_plan(replace(view, cib=cib)).situation
     homes = [part.home for part in situation.by_id[service.resource].primitives() if part.home is not None]
     return situation.node_id(homes[0]) if homes else None

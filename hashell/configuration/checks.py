@@ -21,9 +21,11 @@ from hashelld.cib.resources import is_device
 from hashelld.cib.unsupported import UNSUPPORTED, unsupported_findings
 from hashelld.cib.verify.configuration import verify
 from hashelld.cib.verify.ignored import beyond_hashelld
+from hashelld.io.plans.effort import bounded
 from hashelld.model.resource import Agent, Clone, Primitive, Template
 from hashelld.model.secrecy.texts import REFERENCE
 from hashelld.model.secrecy.values import texts_in
+from hashelld.model.unplannable import Unplannable
 
 
 class Origin(msgspec.Struct, frozen=True):
@@ -99,8 +101,8 @@ def _first_line(diagnostics: Sequence[Diagnostic], origin: Origin) -> int:
 
 def check_change(session: Session, before: Cib, after: Cib) -> Checked:
     """Check `after`: only what is new since `before` counts. Another program may have written an error before."""
-    known = {(found.code, found.message) for found in (*verify(before), *_cluster_findings(session, before))}
-    found = [*verify(after), *_cluster_findings(session, after)]
+    known = {(found.code, found.message) for found in _known(session, before)}
+    found = [*_verified(after), *_cluster_findings(session, after)]
     old = {o.id: o for o in before.objects}
     changed = {o.id for o in after.objects if old.get(o.id) != o}
     agents = _agent_findings(session, after, _concerned(after, changed), _clones(after) & changed)
@@ -111,6 +113,19 @@ def check_change(session: Session, before: Cib, after: Cib) -> Checked:
         objections=[d for d in both if d.is_objection and (d.code, d.message) not in known],
         warnings=[d for d in both if d.is_warning and (d.code, d.message) not in known],
     )
+
+
+def _verified(cib: Cib) -> Sequence[Diagnostic]:
+    """Raises `Unplannable`."""
+    return bounded(lambda: verify(cib))
+
+
+def _known(session: Session, before: Cib) -> Sequence[Diagnostic]:
+    """What was wrong before a change. A configuration that cannot be checked must not prevent its own correction."""
+    try:
+        return (*_verified(before), *_cluster_findings(session, before))
+    except Unplannable:
+        return ()
 
 
 def check_commit(session: Session, before: Cib, after: Cib) -> tuple[str, ...]:
@@ -137,7 +152,7 @@ def check_supported(session: Session, before: Cib, after: Cib, *, is_forced: boo
 
 def check_all(session: Session, cib: Cib) -> Checked:
     """Check a whole configuration: all errors, objections and warnings."""
-    found = [*verify(cib), *_cluster_findings(session, cib)]
+    found = [*_verified(cib), *_cluster_findings(session, cib)]
     all_: set[str] = {p.id for p in cib.resources if isinstance(p, Primitive | Template)}
     agents = _agent_findings(session, cib, all_, _clones(cib))
     both = (*found, *agents, *_secret_findings(session, cib))
@@ -165,7 +180,10 @@ def _fencing_findings(session: Session, cib: Cib) -> list[Diagnostic]:
         status = session.status()
     except Unreachable:  # A draft can be checked while the cluster is away.
         status = None
-    return list(coverage_warnings(cib, status))
+    try:
+        return bounded(lambda: list(coverage_warnings(cib, status)))
+    except Unplannable as failure:
+        return [Diagnostic(Severity.WARNING, "unplannable", f"fencing could not be checked: {failure}")]
 
 
 def _demo_findings(session: Session, before: Cib, after: Cib) -> tuple[Diagnostic, ...]:

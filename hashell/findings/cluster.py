@@ -8,6 +8,7 @@ from hashell.findings.facts import Facts
 from hashell.outcomes import CRITICAL, WARNING, Finding
 from hashell.views.times import since
 from hashelld.model.wording import times
+from hashelld.wire.work import MEND_PLANNING
 
 
 def quorum(facts: Facts) -> Iterator[Finding]:
@@ -30,6 +31,22 @@ def quorum(facts: Facts) -> Iterator[Finding]:
     if status.watchdog is not None and status.watchdog.ended:
         text = f"{status.node} is being ended by its watchdog: {status.watchdog.ended}"
         yield Finding(CRITICAL, "fencing", "FENCING", text, node=status.node, advice="see the log of hashelld")
+
+
+def unplanned(facts: Facts) -> Iterator[Finding]:
+    """A DC without a plan. That concerns every resource."""
+    found, everything = facts.status.unplanned, facts.within(facts.services)
+    if found is not None:
+        text = f"there has been no plan {since(found.since_ms)}, because {found.text}"
+        state, advice = (CRITICAL, MEND_PLANNING) if found.failure else (WARNING, "wait, or take the last change back")
+        yield Finding(state, "unplanned", "NO PLAN", text, resources=everything, command="history log", advice=advice)
+
+
+def unexamined(facts: Facts) -> Iterator[Finding]:
+    """The shell's own planning has failed."""
+    if facts.failure is not None:
+        text = f"findings may be missing, because the shell cannot plan with this configuration: {facts.failure}"
+        yield Finding(WARNING, "unplanned", "NO PLAN", text, advice=MEND_PLANNING)
 
 
 def replanning(facts: Facts) -> Iterator[Finding]:

@@ -9,6 +9,7 @@ from typing import Final
 from hashell.outcomes import Instance, Readiness, StatusReport
 from hashell.planning.failovers import Past
 from hashelld.model.ids import without_number
+from hashelld.model.unplannable import Unplannable
 from hashelld.model.wording import shortened
 from hashelld.policy.prospects import Prospects
 from hashelld.policy.state.situation import Situation
@@ -46,6 +47,8 @@ class Facts:
         self.secret_flaw = secret_flaw
         """Tells why the file of a secret cannot be used on this machine; None if this machine does not count."""
         self._has_time = has_time
+        self.failure: Unplannable | None = None
+        """Why the shell could not plan, if it has tried."""
 
     @property
     def is_file(self) -> bool:
@@ -86,12 +89,16 @@ class Facts:
 
     @cached_property
     def readiness(self) -> Readiness | None:
-        """What each loss would do, as far as there is time to plan; None without quorum, or without a state."""
-        if not self.has_state or not self.status.quorum.has_quorum:
+        """What each loss would do, as far as there is time to plan; None without quorum, a state or plans."""
+        if not self.has_state or not self.status.quorum.has_quorum or self.status.unplanned:
             return None
         from hashell.readiness.report import examine
 
-        return examine(self.view, self.status, go_on=lambda *_: self._has_time(), is_quick=True)
+        try:
+            return examine(self.view, self.status, go_on=lambda *_: self._has_time(), is_quick=True)
+        except Unplannable as failure:
+            self.failure = failure
+            return None
 
     def within(self, services: Iterable[str]) -> tuple[str, ...]:
         """These services and their primitives, for `Finding.resources`."""

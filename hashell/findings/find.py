@@ -13,12 +13,14 @@ from hashell.findings import away, cluster, fencing, nodes, past, protection, re
 from hashell.findings.facts import Facts
 from hashell.findings.labels import LABELS
 from hashell.outcomes import Finding
+from hashelld.model.unplannable import Unplannable
 
 
 Source = Callable[[Facts], Iterable[Finding]]
 
 _SOURCES: Final[tuple[Source, ...]] = (
     cluster.quorum,
+    cluster.unplanned,
     cluster.replanning,
     cluster.settings,
     nodes.links,
@@ -41,6 +43,10 @@ _SOURCES: Final[tuple[Source, ...]] = (
     past.earlier,
 )
 """These are asked after every change of the cluster, so they plan as little as they can."""
+_PLANNING: Final = frozenset({protection.unprotected, away.away, away.unfinished})
+"""These may plan. They are not asked while the DC has no plan: they would wait for theirs in vain."""
+_OF_NODES: Final = (cluster.quorum, cluster.unplanned, cluster.settings, nodes.links, nodes.absent, fencing.attempts)
+"""These need to know nothing of the resources."""
 
 
 def _thorough_sources() -> tuple[Source, ...]:
@@ -53,7 +59,19 @@ def _thorough_sources() -> tuple[Source, ...]:
 def find(facts: Facts, *, is_thorough: bool = False) -> tuple[Finding, ...]:
     """Everything that is wrong, the worst first. A thorough search finds the same, and perhaps more."""
     sources = (*_SOURCES, *(_thorough_sources() if is_thorough else ()))
-    return in_order(one for source in sources for one in source(facts))
+    found: list[Finding] = []
+    for source in sources:
+        try:
+            has_plans = facts.status.unplanned is None and facts.failure is None
+            found += source(facts) if has_plans or source not in _PLANNING else ()
+        except Unplannable as failure:
+            facts.failure = failure
+    return in_order((*found, *cluster.unexamined(facts)))
+
+
+def find_without_resources(facts: Facts) -> tuple[Finding, ...]:
+    """What can be told although the policy engine fails at the configuration."""
+    return in_order(one for source in (*_OF_NODES, cluster.unexamined) for one in source(facts))
 
 
 def in_order(findings: Iterable[Finding]) -> tuple[Finding, ...]:

@@ -7,6 +7,7 @@ from typing import Final
 
 LABELS: Final = {
     "QUORUM": "the node has no quorum, or there is no DC",
+    "NO PLAN": "planning fails or takes very long, so the cluster does nothing",
     "DOUBLE": "a resource runs on several nodes, or did so and nobody has acknowledged it",
     "UNCLEAN": "a lost node may still run its resources",
     "FENCING": "a node is being fenced, or could not be fenced",
@@ -39,6 +40,7 @@ LABELS: Final = {
 
 KINDS: Final = {
     "quorum": "the node has no quorum",
+    "unplanned": "planning fails or takes very long",
     "double": "a resource runs on several nodes, or did so",
     "unclean": "a lost node may still run its resources",
     "fencing": "a node could not be fenced, or is being fenced",

@@ -74,7 +74,10 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
         Limit("hashelld.cib.rights.xpath.LENGTH_MAX", "XPath of a role", "The role is refused.", Unit.CHARACTERS),
         Limit("hashelld.cib.rights.xpath.NESTED_MAX", "Parentheses in the XPath of a role", "The role is refused."),
     ),
-    "Planning": (),
+    "Planning": (
+        Limit("hashelld.policy.state.build_items.ITEMS_MAX", "Resources and instances that are planned",
+              "Planning fails."),
+    ),
     "Agents": (),
     "Connections": (
         Limit("hashell.client.zmtp.MESSAGE_BYTES_MAX", "A message to `hashell`", "The command fails.", Unit.BYTES),

@@ -11,6 +11,7 @@ from hashell.draft import edited
 from hashell.intent import Intent
 from hashell.outcomes import Planned
 from hashell.planning.changes import Placement
+from hashell.planning.engine import briefly
 from hashell.planning.preview import active, active_of, planned, until_idle
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import is_device, is_promotable, members_of
@@ -19,6 +20,7 @@ from hashelld.model.history import FailureCount, NodeStatus, Role, read_fail_cou
 from hashelld.model.ids import without_number
 from hashelld.model.resource import Primitive
 from hashelld.model.score import parse_score
+from hashelld.model.unplannable import Unplannable
 from hashelld.policy import whatif
 from hashelld.policy.active import observed
 from hashelld.policy.state.situation import Situation
@@ -39,7 +41,14 @@ class Forecast(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def forecast(before: ClusterView, intent: Intent, meant_to_stop: Collection[str] = ()) -> Forecast:
-    """What the cluster does after a change. Resources that the user stops or demotes by name do not count as lost."""
+    """What the cluster does after a change. Resources that the user stops or demotes by name do not count as lost.
+
+    Raises `Unplannable`.
+    """
+    return briefly(before, lambda: _forecast(before, intent, meant_to_stop))
+
+
+def _forecast(before: ClusterView, intent: Intent, meant_to_stop: Collection[str]) -> Forecast:
     view = changed(before, intent)
     transition, after = until_idle(intent.events[0](view) if intent.events else view, intent.events[1:])
     idle = observed(after)
@@ -56,6 +65,11 @@ def forecast(before: ClusterView, intent: Intent, meant_to_stop: Collection[str]
         unpromoted = tuple(name for name in unpromoted if name not in demoting)
     whole = replace(planned(transition, was), nowhere=nowhere, unpromoted=unpromoted)
     return Forecast(planned=whole, before=before, after=after, idle=idle, placement=placement)
+
+
+def unforeseen(failure: Unplannable) -> str:
+    """The warning about a change that has no forecast."""
+    return f"The effect is not known, because planning has failed: {failure}. See: status"
 
 
 def changed(before: ClusterView, intent: Intent) -> ClusterView:

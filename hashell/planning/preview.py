@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from hashell.intent import Event
 from hashell.outcomes import Planned, Why
 from hashell.planning.changes import Placement, changes_of, steps_of, untouched
+from hashell.planning.engine import briefly, plan
 from hashell.session import Session
 from hashelld.cib.maintenance import may_leave_running
 from hashelld.cib.view import ClusterView
@@ -19,7 +20,6 @@ from hashelld.policy.explain import explain
 from hashelld.policy.explanation import Explanation
 from hashelld.policy.graph import Transition
 from hashelld.policy.no_quorum import as_without_dc
-from hashelld.policy.plan import plan
 from hashelld.policy.simulate import carry_out
 from hashelld.policy.state.situation import Situation
 
@@ -30,7 +30,7 @@ ROUNDS_MAX = 10
 
 def foresee(view: ClusterView, diff: str) -> Planned:
     """Everything that the cluster would do until it is idle, with the draft's difference."""
-    return planned(until_idle(view)[0], active(view), diff)
+    return briefly(view, lambda: planned(until_idle(view)[0], active(view), diff))
 
 
 def until_idle(view: ClusterView, events: Sequence[Event] = ()) -> tuple[Transition, ClusterView]:
@@ -94,7 +94,8 @@ def left_running(view: ClusterView, node: str) -> str:
 
 def explain_placement(session: Session, resource: ResourceId, node: NodeId | None) -> Why:
     """Explain why a resource runs where it does; with `node`, only what concerns that node."""
-    found = explain(as_without_dc(session.view()), resource)
+    view = as_without_dc(session.view())
+    found = briefly(view, lambda: explain(view, resource))
     return Why(found if node is None else _at(found, node))
 
 

@@ -11,6 +11,7 @@ from hashell.files import name_of, read_file
 from hashell.graphs.transition import transition_graph
 from hashell.outcomes import Listing, Outcome, Simulated, Simulation
 from hashell.planning.assumptions import Assumptions
+from hashell.planning.engine import plan
 from hashell.planning.preview import active, planned
 from hashell.planning.unfenced import without_fencing
 from hashell.session import Session
@@ -26,7 +27,6 @@ from hashelld.model.text import XML
 from hashelld.model.wording import counted
 from hashelld.policy.active import plain_name
 from hashelld.policy.graph import Transition
-from hashelld.policy.plan import plan
 from hashelld.policy.simulate import execute, without_departures
 from hashelld.takeover.coverage import Cover, Coverage
 

@@ -7,8 +7,9 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashell.errors import TimedOut
+from hashell.errors import Failed, TimedOut
 from hashell.planning.activity import ended, under_way
+from hashell.planning.engine import plan
 from hashell.planning.failures import fresh_failures
 from hashell.planning.promotions import clone_with_roles, is_score_awaited
 from hashell.retry import EventClock, NotYet, wait_until
@@ -24,8 +25,8 @@ from hashelld.model.ids import Version
 from hashelld.model.score import parse_score
 from hashelld.model.wording import counted
 from hashelld.policy.pending import pending_operations
-from hashelld.policy.plan import plan
 from hashelld.wire.client import SetAttribute, SetTicket, StatusIs
+from hashelld.wire.work import MEND_PLANNING
 
 
 QUIET_S: Final = 3.0
@@ -56,6 +57,7 @@ def settle(
         nonlocal busy_at, before, seen_ms
         session.forget()
         status, now = session.status(), clock.now()
+        _refuse_unplanned(status, version)
         timed = _with_times(session)
         before = before or status
         seen_ms = {step.text: seen_ms.get(step.text, status.wall_ms) for step in under_way(timed)}
@@ -76,6 +78,12 @@ def settle(
     session.committed = None  # The command has waited for it.
     session.has_waited = True
     return idle
+
+
+def _refuse_unplanned(status: StatusIs, version: Version | None) -> None:
+    """Raise `Failed` if the DC cannot plan with this version or a later one: it will not become idle."""
+    if status.unplanned is not None and status.unplanned.failure and (version is None or status.version >= version):
+        raise Failed(f"The cluster cannot act, because {status.unplanned.text}. To correct that, {MEND_PLANNING}.")
 
 
 def _with_times(session: Session) -> StatusIs:

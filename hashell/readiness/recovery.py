@@ -8,6 +8,7 @@ from typing import Final
 import msgspec
 from msgspec.structs import replace
 
+from hashell.planning.engine import whole_plan
 from hashell.planning.preview import ROUNDS_MAX
 from hashell.planning.unfenced import until_fenced, without_fencing
 from hashell.readiness.durations import Durations
@@ -56,7 +57,7 @@ def recover(
     fenced_ms = 0
     plan, transition, restarts = None, Transition(), Restarts()
     for _round in range(rounds):
-        plan = Plan(restarts.shown(view))
+        plan = whole_plan(restarts.shown(view))
         transition = without_fencing(plan.transition, unfenceable)
         if all(action.kind is ActionKind.PSEUDO for action in transition.actions):
             if restarts.on_idle():

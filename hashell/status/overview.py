@@ -18,11 +18,13 @@ from hashelld.cib.properties import properties
 from hashelld.cib.resources import effective_agent, is_promotable, members_of, parents_of, stopped_by
 from hashelld.cib.unsupported import unsupported
 from hashelld.cib.view import NodeView
+from hashelld.io.plans.effort import bounded
 from hashelld.model.history import ACTIVITIES, Role
 from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Bundle, Clone, Group, Primitive, Template
 from hashelld.model.score import INFINITY
+from hashelld.model.unplannable import Unplannable
 from hashelld.model.wording import listed
 
 
@@ -77,14 +79,18 @@ def report_of(
 ) -> StatusReport:
     """The same from values. With a way to look at the secrets of this machine, the search for findings is thorough."""
     from hashell.findings.facts import Facts
-    from hashell.findings.find import find
+    from hashell.findings.find import find, find_without_resources
     from hashell.planning.failovers import past_in
     from hashelld.policy.certainty import certain_instances_of
     from hashelld.policy.history.report import instances_of
     from hashelld.policy.prospects import located
 
-    situation = located(view_of(status, cib))
-    states = certain_instances_of(situation, _unseen(status)) if has_cluster else instances_of(situation)
+    view, failure = view_of(status, cib), None
+    try:
+        situation = bounded(lambda: located(view))
+        states = certain_instances_of(situation, _unseen(status)) if has_cluster else instances_of(situation)
+    except Unplannable as error:
+        situation, states, failure = located(replace(view, cib=Cib(cib.nodes))), _reported(status, cib), error
     found = _instances(status, cib, states)
     shown = StatusReport(
         status=status,
@@ -102,6 +108,9 @@ def report_of(
         is_in_maintenance=properties(cib).is_in_maintenance,
     )
     facts = Facts(shown, situation, past or past_in(status), secret_flaw, has_time)
+    if failure is not None:
+        facts.failure = failure
+        return replace(shown, findings=find_without_resources(facts))
     is_thorough = secret_flaw is not None
     readiness = facts.readiness if is_thorough else None
     return replace(shown, findings=find(facts, is_thorough=is_thorough), readiness=readiness)
@@ -165,7 +174,22 @@ def _state(view: NodeView | None, given: Mapping[str, str], presence: str) -> st
 def instances(session: Session) -> tuple[Instance, ...]:
     """Every primitive, in the order of the configuration: once for each role that it has somewhere, or once stopped."""
     status, cib = session.status(), session.applied().cib
-    return _instances(status, cib, _states(status, cib, has_cluster=session.client.has_cluster))
+    try:
+        states = bounded(lambda: _states(status, cib, has_cluster=session.client.has_cluster))
+    except Unplannable:
+        states = _reported(status, cib)
+    return _instances(status, cib, states)
+
+
+def _reported(status: StatusIs, cib: Cib) -> tuple[InstanceState, ...]:
+    """Where resources are running by the word of each node. This works when the policy engine does not."""
+    from hashelld.policy.history.report import InstanceState, active
+
+    unseen = _unseen(status)
+    seen = (view for view in status.nodes if view.node not in unseen)
+    found = [InstanceState(name, view.node, role) for view in seen for name, role in active(view.status).items()]
+    primitives = (one.id for one in cib.resources if isinstance(one, Primitive))
+    return (*found, *(InstanceState(name, node, Role.STARTED, is_sure=False) for name in primitives for node in unseen))
 
 
 def _instances(status: StatusIs, cib: Cib, known: Iterable[InstanceState]) -> tuple[Instance, ...]:

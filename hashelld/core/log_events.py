@@ -81,6 +81,8 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     "join.asked": (Level.DEBUG, "the DC asks a node to join"),
     "join.done": (Level.INFO, "a node joined this DC"),
     "plan.made": (Level.INFO, "a transition was planned"),
+    "plan.failed": (Level.ERROR, "planning failed or did not end: resources stay as they are until that is corrected"),
+    "plan.own-failed": (Level.ERROR, "this node could not plan without a DC: it uses an earlier configuration"),
     "plan.done": (Level.INFO, "a transition is complete"),
     "plan.aborted": (Level.INFO, "a transition was aborted: the cluster changed, or an action failed"),
     "takeover.begun": (Level.INFO, "a node begins to start a service that ran on another node"),

@@ -40,6 +40,7 @@ SENTENCES: Final = {
     "commit.acknowledged": "{user} on {at} committed {version}: {what}.",
     "join.done": "{peer} has joined the cluster.",
     "plan.made": "Transition {number} begins.",
+    "plan.failed": "Planning has failed, so resources stay as they are: {reason}.",
     "plan.done": "Transition {number} is complete.",
     "plan.aborted": "Transition {number} was aborted: {reason}.",
     "takeover.begun": "{node} takes {service} over from {source}.",

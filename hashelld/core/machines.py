@@ -24,6 +24,7 @@ from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.member import Member
 from hashelld.core.lrm.stop_all import StopAll
 from hashelld.core.message_checks import MessageChecks
+from hashelld.core.planning import Planning
 from hashelld.core.settings import Settings
 from hashelld.core.state import Draw, NodeState
 from hashelld.model.ids import Millis, NodeId
@@ -33,9 +34,11 @@ from hashelld.takeover.priority_delay import claim_delay_ms
 class Machines:
     """The parts of one node. Requests, messages and shutdown need most of the others: the node itself creates them."""
 
-    def __init__(self, now: Millis, settings: Settings, stored: Stored, draw: Draw, read: Read) -> None:
+    def __init__(
+        self, now: Millis, settings: Settings, stored: Stored, draw: Draw, read: Read, planning: Planning
+    ) -> None:
         runs = count(1)
-        self.state = state = NodeState(now, settings, stored, draw)
+        self.state = state = NodeState(now, settings, stored, draw, planning)
         self.disk = disk = QuorumDiskVote(state)
         self.message_checks = MessageChecks(state)
         self.clients = Clients(state)
@@ -58,5 +61,5 @@ class Machines:
         return None if self.role.dc is None else self.role.dc.recorder.last_node(name)
 
     def _claim_delay_ms(self, now: Millis, peer: NodeId) -> Millis:
-        cib, wall_ms = self.state.log.cib, now + self.state.wall_offset_ms
-        return claim_delay_ms(cib, wall_ms, self.lrm.status(), peer, self.role.picture)
+        wall_ms, own = now + self.state.wall_offset_ms, self.lrm.status()
+        return self.stop_all.plans.make(lambda cib: claim_delay_ms(cib, wall_ms, own, peer, self.role.picture))

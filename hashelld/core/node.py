@@ -40,6 +40,7 @@ from hashelld.core.lrm.queues import OrderDone, StatusChanged
 from hashelld.core.machines import Machines
 from hashelld.core.membership.presence import MESSAGES_STILL_FACTOR, Presence, PresenceChanged
 from hashelld.core.messages import Messages
+from hashelld.core.planning import UNBOUNDED, Planning
 from hashelld.core.requests.shells import Requests
 from hashelld.core.requests.status import addresses_of
 from hashelld.core.settings import Settings
@@ -66,8 +67,17 @@ _PRESENCE_NOTES: Final = {
 class Node:
     """A cluster node without any IO. Give it `Stored`, events and the time; carry out its effects in order."""
 
-    def __init__(self, now: Millis, settings: Settings, stored: Stored, draw: Draw, read: Read = read_nothing) -> None:
-        self.machines = machines = Machines(now, settings, stored, draw, read)
+    def __init__(
+        self,
+        now: Millis,
+        settings: Settings,
+        stored: Stored,
+        draw: Draw,
+        read: Read = read_nothing,
+        *,
+        planning: Planning = UNBOUNDED,
+    ) -> None:
+        self.machines = machines = Machines(now, settings, stored, draw, read, planning)
         self.state = machines.state
         self.role = machines.role
         self.requests = Requests(machines)

@@ -17,6 +17,7 @@ from hashelld.core.log import Log, members_of
 from hashelld.core.log_events import MESSAGES
 from hashelld.core.membership.presence import Membership, Presence
 from hashelld.core.off_nodes import OffNodes
+from hashelld.core.planning import UNBOUNDED, Planning
 from hashelld.core.quorum.ping_nodes import PingNodes, Reach
 from hashelld.core.settings import Settings
 from hashelld.model.ids import NO_EPOCH, NO_INCARNATION, NO_VERSION, Epoch, Incarnation, Millis, NodeId, Version
@@ -32,16 +33,20 @@ Draw = Callable[[int, int], int]
 
 BEAT_UNREAD_MS: Final = 120
 """Beats are read in batches, so a peer's clock may seem behind by this much although it agrees with this node's."""
+BLOCKING_CPU_MS: Final = 2_000
+BLOCKING_CPU_MS_PER_OBJECT: Final = 5
 
 
 class NodeState:
     """The state of one node that several parts need."""
 
-    def __init__(self, now: Millis, settings: Settings, stored: Stored, draw: Draw) -> None:
+    def __init__(
+        self, now: Millis, settings: Settings, stored: Stored, draw: Draw, planning: Planning = UNBOUNDED
+    ) -> None:
         self.settings = settings
         self.node = settings.node
         self.incarnation = stored.incarnation
-        self.draw = draw
+        self.draw, self.planning = draw, planning
         self.started_ms = now
         self.wall_offset_ms = 0
         self.promised = stored.promised
@@ -94,6 +99,12 @@ class NodeState:
         offset_ms = self.membership.last_wall_offset_ms(node)
         behind_ms = 0 if offset_ms is None else self.wall_offset_ms - offset_ms
         return at_ms if 0 <= behind_ms <= BEAT_UNREAD_MS else at_ms + behind_ms
+
+    def blocking_cpu_ms(self, objects: int) -> Millis:
+        """For how much processor time work on a configuration with so many objects may hold up the loop."""
+        watchdog = self.settings.watchdog
+        least_ms = BLOCKING_CPU_MS if watchdog is None else min(BLOCKING_CPU_MS, watchdog.timeout_ms // 4)
+        return least_ms + objects * BLOCKING_CPU_MS_PER_OBJECT
 
     # -- who votes
 

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from hashelld.config.values import DaemonConfig
 from hashelld.core.effects import Level
 from hashelld.core.node import Node
+from hashelld.core.planning import Planning
 from hashelld.core.settings import DEVICE
 from hashelld.io import preload  # noqa: F401 - see there
 from hashelld.io.agents.files import read_file
@@ -19,6 +20,7 @@ from hashelld.io.journald import Journald, leads_to_journal
 from hashelld.io.log_file import LogFile
 from hashelld.io.logs import Form, Log
 from hashelld.io.loop import run
+from hashelld.io.plans.child import BOUNDED
 from hashelld.io.supervisor import supervised
 from hashelld.io.watchdog import NO_WATCHDOG, DeviceWatchdog, Watchdog, has_nowayout
 
@@ -28,7 +30,7 @@ FORMS: Final = tuple(form.value for form in Form)
 LEVELS: Final = tuple(level.value for level in Level)
 
 
-def run_node(config: DaemonConfig, *, form: str, level: str) -> int:
+def run_node(config: DaemonConfig, *, form: str, level: str, planning: Planning = BOUNDED) -> int:
     """Run until the node leaves, and return the exit code. For the exceptions see `loop.run`."""
     clock, found = Clock(), config.watchdog
     if found is not None and found.mode == DEVICE and has_nowayout(found.device):
@@ -40,7 +42,7 @@ def run_node(config: DaemonConfig, *, form: str, level: str) -> int:
         file = LogFile(config.log_file) if config.log_file else None
         log = Log(clock.wall_ms, form=Form(form), least=Level(level), journald=journald, file=file, node=config.node)
         try:
-            return run(config, partial(Node, read=read_file), log, watchdog)
+            return run(config, partial(Node, read=read_file, planning=planning), log, watchdog)
         finally:
             if file is not None:
                 file.close()

@@ -8,12 +8,15 @@ import msgspec
 
 from hashelld.cib.document import DEFAULT_SETS, PROPERTY, Cib, Properties
 from hashelld.cib.properties import NoQuorum
+from hashelld.cib.resources import parents_of
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import ActionResult, NodeStatus, Role
-from hashelld.model.ids import NodeId, ResourceId
-from hashelld.model.resource import AttributeSet, NvPair
+from hashelld.model.ids import NodeId, ResourceId, without_number
+from hashelld.model.option import parse_boolean
+from hashelld.model.resource import AttributeSet, Clone, Group, NvPair, Primitive, value_of
 from hashelld.policy.graph import Transition
+from hashelld.policy.history.observation import call_order
 from hashelld.policy.history.report import active
 from hashelld.policy.plan import plan
 from hashelld.policy.settings import settings_of
@@ -22,6 +25,8 @@ from hashelld.policy.settings import settings_of
 _ALONE: Final = (("stonith-enabled", "false"), ("stop-orphan-resources", "true"))
 _STOP_ALL: Final = ("stop-all-resources", "true")
 _DOWN: Final = frozenset({"stop", "demote"})
+_LEFT_ALONE: Final = (("is-managed", False), ("maintenance", True))
+_UP: Final = frozenset({"start", "migrate_from", "monitor"})
 
 
 def all_probes(cib: Cib, node: NodeId, now_ms: int) -> tuple[Action, ...]:
@@ -62,6 +67,28 @@ def independent_of(transition: Transition, resources: frozenset[ResourceId]) -> 
             kept[index] = len(actions)
             actions.append(msgspec.structs.replace(action, after=tuple(kept[first] for first in action.after)))
     return Transition(tuple(actions))
+
+
+def left_alone(cib: Cib, status: NodeStatus) -> frozenset[ResourceId]:
+    """The active resources that are not managed, by their own options or those around them. This needs no plan."""
+
+    def is_left_alone(name: str) -> bool:
+        metas = [
+            one.meta for one in (cib.find(name), *parents_of(cib, name)) if isinstance(one, Primitive | Group | Clone)
+        ]
+        return any(parse_boolean(value_of(meta, key) or "") is value for meta in metas for key, value in _LEFT_ALONE)
+
+    return frozenset(name for name in active(status) if is_left_alone(without_number(name)))
+
+
+def in_reverse(transition: Transition, status: NodeStatus) -> Transition:
+    """The actions one after the other: those for the resource that was started last come first."""
+    beginnings = (one for one in status.operations if one.operation in _UP and not one.interval_ms)
+    started: dict[ResourceId | None, int] = {one.resource: one.call for one in sorted(beginnings, key=call_order)}
+    actions = sorted(transition.actions, key=lambda action: -started.get(action.resource, 0))
+    return Transition(
+        tuple(msgspec.structs.replace(one, after=(at - 1,) if at else ()) for at, one in enumerate(actions))
+    )
 
 
 def as_without_dc(view: ClusterView) -> ClusterView:

@@ -99,31 +99,25 @@ def _explained(before: tuple[Blocked, ...], now: tuple[Blocked, ...], held: set[
     return (*kept, *(notice for notice in now if (notice.resource, notice.node) not in told))
 
 
-class Planner:
-    """Plans, and returns the last transition again while the view has not changed."""
+class Made(msgspec.Struct, frozen=True):
+    """What the DC needs of a plan: plain values, which can come from another process."""
 
-    __slots__ = ("_transition", "_view", "implied")
+    transition: Transition
+    implied: Implied
+    """The restarts that the starts of the transition imply."""
 
-    def __init__(self) -> None:
-        self._view: ClusterView | None = None
-        self._transition = Transition()
-        self.implied: Implied = {}
-        """The restarts that the starts of the last transition imply."""
 
-    def plan(self, view: ClusterView) -> Transition:
-        """Like the function `plan`. Time alone changes nothing before the `wake_ms` of the last transition."""
-        last, wake_ms = self._view, self._transition.wake_ms
-        is_same = (
-            last is not None
-            and last.now_ms <= view.now_ms
-            and (wake_ms is None or view.now_ms < wake_ms)
-            and msgspec.structs.replace(last, now_ms=view.now_ms) == view
-        )
-        if not is_same:
-            made = Plan(view)
-            self._view, self._transition = view, made.transition
-            self.implied = implied_restarts(made.situation, made.graph)
-        return self._transition
+def make_plan(view: ClusterView) -> Made:
+    """Plan for the DC."""
+    made = Plan(view)
+    return Made(made.transition, implied_restarts(made.situation, made.graph))
+
+
+def holds_for(planned: ClusterView, made: Made, view: ClusterView) -> bool:
+    """Is the plan for an earlier view also that for this one? Time alone changes nothing before its `wake_ms`."""
+    wake_ms = made.transition.wake_ms
+    is_in_time = planned.now_ms <= view.now_ms and (wake_ms is None or view.now_ms < wake_ms)
+    return is_in_time and replace(planned, now_ms=view.now_ms) == view
 
 
 def plan(view: ClusterView) -> Transition:

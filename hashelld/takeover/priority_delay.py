@@ -12,7 +12,7 @@ from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import Millis, NodeId
-from hashelld.policy.plan import Planner
+from hashelld.policy.plan import plan
 
 
 def delay_of(action: Action) -> Millis:
@@ -31,5 +31,5 @@ def claim_delay_ms(cib: Cib, wall_ms: int, own: NodeStatus, peer: NodeId, pictur
     here = NodeView(node=own.node, online=True, status=own)
     lost = NodeView(node=peer, unclean=True, status=known.get(peer) or NodeStatus(node=peer))
     view = ClusterView(cib=cib, nodes=(here, lost), has_quorum=True, may_start=True, now_ms=wall_ms, dc=own.node)
-    actions = Planner().plan(view).actions
+    actions = plan(view).actions
     return max((delay_of(a) for a in actions if a.kind is ActionKind.FENCE and a.node == peer), default=0)

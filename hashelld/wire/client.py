@@ -15,7 +15,7 @@ from hashelld.wire.log import Author
 from hashelld.wire.said import Said
 from hashelld.wire.setup import Setup
 from hashelld.wire.unknown import Unknown
-from hashelld.wire.work import Replanning, Takeover, UnderWay
+from hashelld.wire.work import Replanning, Takeover, UnderWay, Unplanned
 
 
 PROTOCOL = 1
@@ -317,6 +317,8 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     """The lost nodes whose resources wait before they are started elsewhere."""
     replanning: Replanning | None = None
     """Set while plans are replaced again and again before they are carried out."""
+    unplanned: Unplanned | None = None
+    """Set while planning fails, or takes remarkably long."""
     pending: int = 0
     """How many actions of the current transition have not begun."""
     blocked: tuple[str, ...] = ()

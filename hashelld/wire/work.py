@@ -16,6 +16,7 @@ RESTART_GRACE: Final = "restart-grace"
 QUORUM_DISK: Final = "quorum-disk"
 ELECTION: Final = "election"
 CONFIRMATION: Final = "confirmation"
+PLAN: Final = "plan"
 
 _WAITS: Final = {
     TAKEOVER_DELAY: "takeover_delay",
@@ -26,6 +27,7 @@ _WAITS: Final = {
     QUORUM_DISK: "the vote of the quorum disk",
     ELECTION: "the election of a DC",
     CONFIRMATION: "a user to confirm that it is off",
+    PLAN: "the DC to make a plan",
 }
 
 
@@ -68,3 +70,22 @@ class Replanning(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """When the first of them was replaced."""
     reasons: tuple[str, ...] = ()
     """What changed, in words, the most frequent first: `the attribute pingd changed on node2`."""
+
+
+class Unplanned(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
+    """The DC has no plan for the cluster as it is, so it orders nothing."""
+
+    since_ms: int
+    failure: str = ""
+    """Why planning has failed; empty while the DC is still at it."""
+
+    @property
+    def text(self) -> str:
+        """What is wrong, and what follows from it."""
+        what = f"planning has failed: {self.failure}" if self.failure else "the DC is still planning"
+        return f"{what}; resources stay as they are: nothing is started, stopped, recovered or fenced"
+
+
+UNPLANNED: Final = "cluster: "
+"""`Unplanned.text` also stands in `blocked` after this, because older daemons and shells know only that."""
+MEND_PLANNING: Final = "take the last change back with configure rollback, or commit a correction"

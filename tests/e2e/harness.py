@@ -67,7 +67,7 @@ def run_program(*arguments: str, text: str = "", more: Mapping[str, str] | None 
 class Daemon:
     """One node: its folder, its hashelld.toml, and its process while it is running."""
 
-    __slots__ = ("_process", "folder", "name", "prefix", "root")
+    __slots__ = ("_process", "folder", "module", "name", "prefix", "root")
 
     def __init__(self, name: str, folder: Path) -> None:
         self.name = name
@@ -76,6 +76,7 @@ class Daemon:
         """The source tree of the daemon."""
         self.prefix: tuple[str, ...] = ()
         """A command that the daemon is started through."""
+        self.module = "hashelld"
         self._process: subprocess.Popen[bytes] | None = None
 
     @property
@@ -99,7 +100,7 @@ class Daemon:
         assert self._process is None, f"{self.name} is already running"
         with self.log.open("ab") as log:
             self._process = subprocess.Popen(
-                [*self.prefix, sys.executable, "-m", "hashelld", "run", "--config", str(self.config)],
+                [*self.prefix, sys.executable, "-m", self.module, "run", "--config", str(self.config)],
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,

@@ -1,10 +1,10 @@
-"""The planner plans again only when the view has changed or the wake time is reached."""
+"""A plan holds until the view has changed or the wake time is reached."""
 
 from __future__ import annotations
 
 import msgspec
 
-from hashelld.policy.plan import Planner, plan
+from hashelld.policy.plan import holds_for, make_plan
 from tests.build import cluster
 
 
@@ -25,32 +25,23 @@ def later(view, span_ms):
     return msgspec.structs.replace(view, now_ms=view.now_ms + span_ms)
 
 
-def test_an_equal_view_returns_the_last_transition():
-    planner = Planner()
-    first = planner.plan(cluster(RUNNING))
-    assert planner.plan(later(cluster(RUNNING), 1_000)) is first
+def holds(planned, view):
+    return holds_for(planned, make_plan(planned), view)
+
+
+def test_a_plan_holds_for_an_equal_view():
+    assert holds(cluster(RUNNING), later(cluster(RUNNING), 1_000))
 
 
 def test_a_changed_view_is_planned_again():
-    planner = Planner()
-    planner.plan(cluster(RUNNING))
-    view = cluster(RUNNING + "node n1 standby\n")
-    assert planner.plan(view) == plan(view)
-    assert planner.plan(view).actions
+    assert not holds(cluster(RUNNING), cluster(RUNNING + "node n1 standby\n"))
 
 
 def test_it_plans_again_when_the_wake_time_is_reached():
-    planner = Planner()
     view = cluster(FAILED)
-    first = planner.plan(view)
-    assert first.wake_ms is not None
-    assert planner.plan(later(view, 39_000)) is first
-    assert planner.plan(later(view, 41_000)) == plan(later(view, 41_000))
-    assert planner.plan(later(view, 41_000)) is not first
+    assert holds(view, later(view, 39_000))
+    assert not holds(view, later(view, 41_000))
 
 
 def test_it_plans_again_when_the_clock_was_set_back():
-    planner = Planner()
-    view = cluster(RUNNING)
-    first = planner.plan(view)
-    assert planner.plan(later(view, -1_000)) is not first
+    assert not holds(cluster(RUNNING), later(cluster(RUNNING), -1_000))

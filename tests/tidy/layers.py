@@ -56,7 +56,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("state",),
         ("off_nodes", "absences"),
         ("quorum", "membership", "incidents", "log_events", "log_sentences", "properties", "outbox"),
-        ("events", "effects", "settings", "log", "transition"),
+        ("events", "effects", "settings", "log", "transition", "planning"),
         ("earlier", "load"),
     ),
 }
@@ -74,6 +74,7 @@ LIBRARY = (
     "hashelld.takeover",
     "hashelld.answers",
     "hashelld.config",
+    "hashelld.io.plans.effort",
 )
 """The parts of the daemon that the shell may use."""
 

@@ -145,9 +145,10 @@ def _blocked(view: ClusterView) -> tuple[str, ...]:
         if isinstance(one, Primitive)
     ):
         return ()
+    from hashelld.io.plans.effort import bounded
     from hashelld.policy.plan import plan
 
-    return tuple(f"{one.resource}: {one.reason}" for one in plan(view).blocked)
+    return tuple(f"{one.resource}: {one.reason}" for one in bounded(lambda: plan(view)).blocked)
 
 
 def _newest(node: NodeView) -> dict[ResourceId, ActionResult]:

@@ -20,6 +20,7 @@ from hashelld.cib.maintenance import why_kept
 from hashelld.cib.resources import resource_names_of
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import counted, listed
+from hashelld.wire.work import MEND_PLANNING
 
 
 STARTUP_MS: Final = 60_000
@@ -143,6 +144,8 @@ def _refuse_kept(session: Session, nodes: tuple[str, ...]) -> None:
         view = session.view()
     except HashellError:
         return  # Its daemon is down, or on another machine.
+    if (unplanned := session.status().unplanned) is not None and unplanned.failure:
+        raise Refused(f"No node can leave, because {unplanned.text}. First {MEND_PLANNING}.")
     from hashell.planning.preview import left_running
 
     for node in nodes:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 from hashell.configuration.objects import node_of, resource_of
 from hashell.grammar.kinds import NodeRef, ResourceRef
 from hashell.grammar.registry import command
@@ -106,6 +108,7 @@ def resource_operations(session: Session, resource: ResourceRef, node: NodeRef |
 @command("resource", "scores", examples=("resource scores", "resource scores web"))
 def resource_scores(session: Session, *resources: ResourceRef) -> Outcome:
     """Show each node's score for each resource; `resource why` explains how a score is made up."""
+    from hashelld.io.plans.effort import bounded
     from hashelld.policy.explain import explain
 
     view = session.view()
@@ -113,7 +116,7 @@ def resource_scores(session: Session, *resources: ResourceRef) -> Outcome:
     rows = [
         (name, score.node, format_score(score.total), "chosen" if score.node in found.planned_on else "")
         for name in names
-        for found in (explain(view, name),)
+        for found in (bounded(partial(explain, view, name)),)
         for score in found.scores
     ]
     return Table(columns=("resource", "node", "score", "placed"), rows=tuple(rows))

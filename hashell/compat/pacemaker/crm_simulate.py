@@ -8,6 +8,7 @@ from hashell.compat.pacemaker.cib_file import CibFile
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.run import Answer
 from hashell.planning.changes import changes_of, steps_of
+from hashell.planning.engine import whole_plan
 from hashelld.agents.shims.declared import VERBOSE, WITH_H
 from hashelld.agents.shims.options import (
     Command,
@@ -45,7 +46,7 @@ def answer(cluster: Cluster, options: Options) -> Answer:
     """Print the state, the scores if asked for, the summary of the next transition, and the state after it."""
     path = options.value("file")
     view = (cluster if path is None else CibFile(path)).view()
-    plan = Plan(view)
+    plan = whole_plan(view)
     lines = [] if "quiet" in options else ["Current cluster status:", *_state(view, options)]
     if "scores" in options:
         lines += ["Allocation Scores:", *_allocation(plan), "", "Promotion Scores:", *_scores(plan), ""]

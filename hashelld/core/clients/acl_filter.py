@@ -17,6 +17,7 @@ from hashelld.cib.view import NodeView
 from hashelld.core.state import NodeState
 from hashelld.model.resource import Bundle, Clone, Group
 from hashelld.wire.client import HIDDEN_QUORUM, Answer, CibIs, Conflict, HistoryEntry, HistoryIs, StatusIs
+from hashelld.wire.work import Unplanned
 
 
 SHOWN_MAX = 100
@@ -75,6 +76,7 @@ class AclFilter:
             quorum=status.quorum if is_open else HIDDEN_QUORUM,
             links=status.links if is_open else (),
             nodes=self._seen_nodes,
+            unplanned=_without_names(status.unplanned) if is_open else None,
             wall_ms=status.wall_ms,
             daemon_version=status.daemon_version,
             may_change=status.may_change,
@@ -174,3 +176,10 @@ def _children(item: Object) -> tuple[str, ...]:
             return (child,)
         case _:
             return ()
+
+
+def _without_names(unplanned: Unplanned | None) -> Unplanned | None:
+    """The reason for a failure may name a resource."""
+    if unplanned is None or not unplanned.failure:
+        return unplanned
+    return msgspec.structs.replace(unplanned, failure="the reason is hidden by access rights")

@@ -33,11 +33,14 @@ from hashelld.core.log import members_of
 from hashelld.core.properties import unsafe_reasons
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Version
+from hashelld.model.unplannable import Unplannable
 from hashelld.wire.client import Answer, Committed, Conflict, MakeCommit, Refused
 from hashelld.wire.log import BY_TOOL, Author, Commit, Entry
 
 
 QUEUE_MAX: Final = 1000
+_CHECK_FACTOR: Final = 3
+"""The check of a commit may hold up the loop for longer than a plan: if it is ended, the commit is refused."""
 
 
 class Commits:
@@ -84,23 +87,31 @@ class Commits:
             return None
         if busy := _without_room(author, self._authors.values()):
             return busy
-        request = self._up_to_date(author, request)
+        cpu_ms = _CHECK_FACTOR * state.blocking_cpu_ms(len(tail.cib.objects) + len(request.edits))
         try:
-            meant = judged(tail.cib, author, request)
-        except NotPermitted as refusal:
-            return Refused("permission", "you are not permitted to make this change", refusal.texts)
-        except EditRefused as refusal:
-            return Refused("invalid", str(refusal))
-        refused = self._conflict(request) or self._objection(author, meant)
-        if refused is not None:
-            return refused
+            meant = state.planning.run(lambda cib: self._checked(cib, author, request), tail.cib, cpu_ms)
+        except Unplannable as failure:
+            return Refused("invalid", f"the change could not be checked: {failure}; nothing was changed")
+        if not isinstance(meant, MakeCommit):
+            return meant
         signed = author.signature(request.command)
-        change = Commit(id=request.id, author=signed, edits=meant.edits, base=request.base)
+        change = Commit(id=request.id, author=signed, edits=meant.edits, base=meant.base)
         version = self._replication.order(change, wall_ms)
         self._waiting[version.serial] = [origin]
         self._authors[version.serial] = author
         self._ids[request.id] = version.serial
         return None
+
+    def _checked(self, cib: Cib, author: Author, request: MakeCommit) -> MakeCommit | Answer:
+        """The commit as it is to be stored, or why it is not. This changes nothing, so it may be interrupted."""
+        request = self._up_to_date(author, request)
+        try:
+            meant = judged(cib, author, request)
+        except NotPermitted as refusal:
+            return Refused("permission", "you are not permitted to make this change", refusal.texts)
+        except EditRefused as refusal:
+            return Refused("invalid", str(refusal))
+        return self._conflict(request) or self._objection(author, meant) or meant
 
     def on_acknowledged(self, entry: Entry) -> list[tuple[Origin, Answer]]:
         """The answers that became possible with an acknowledged entry."""

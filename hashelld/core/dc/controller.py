@@ -19,9 +19,10 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.maintenance import may_leave_running
+from hashelld.core.dc.attempts import Attempts
 from hashelld.core.dc.fencing import DcFencing
 from hashelld.core.dc.moves import Moves
-from hashelld.core.dc.nodes import ClusterNodes
+from hashelld.core.dc.nodes import CANNOT_LEAVE, ClusterNodes
 from hashelld.core.dc.notifications import Notifications
 from hashelld.core.dc.orders import Ordered, unsettled
 from hashelld.core.dc.pace import Pace
@@ -46,11 +47,10 @@ from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.model.secrecy.known import Known
 from hashelld.model.secrecy.values import secrets_in
 from hashelld.policy.graph import Transition
-from hashelld.policy.plan import Planner
 from hashelld.policy.unfinished import Restarts
 from hashelld.wire.log import Confirmation, Departure, Entry
 from hashelld.wire.peer import Join, LeaveGranted, Order
-from hashelld.wire.work import Takeover
+from hashelld.wire.work import MEND_PLANNING, PLAN, UNPLANNED, Takeover, Unplanned
 
 
 _SWITCH: Final = -2
@@ -75,7 +75,7 @@ class Controller:
         self._execution: TransitionRun | None = None
         """The transition under way; None between two transitions."""
         self._transition = Transition()
-        self._planner = Planner()
+        self.attempts = Attempts(state)
         self.transition_number = 0
         """The number of the newest plan.
 
@@ -126,18 +126,22 @@ class Controller:
         return node == self._state.node or self.nodes.is_joined(node)
 
     def _takeovers(self, now: Millis) -> tuple[Takeover, ...]:
-        return takeovers_of(now, self._state, self.nodes, self._fencer, self.dc_fencing.survivors)
+        found = takeovers_of(now, self._state, self.nodes, self._fencer, self.dc_fencing.survivors)
+        if self.attempts.report(now) is None:
+            return found
+        return tuple(Takeover(node=one.node, waits_for=PLAN) for one in found)
 
     def summary(self, now: Millis) -> Summary:
         """What the DC is doing, for people."""
         offset_ms = self._state.wall_offset_ms
         pending = self._execution.remaining if self._execution is not None else 0
+        unplanned = self.attempts.report(now)
         return Summary(
             phase=self.phase(now).value,
             version=self._state.log.acknowledged,
             in_flight=tuple(order.action.label for order in self.orders),
             pending=pending,
-            blocked=(*self.nodes.told_kept(), *(f"{b.resource}: {b.reason}" for b in self._transition.blocked)),
+            blocked=self._blocked(unplanned),
             fencing=self._fencer.in_progress(),
             fenced=self._fencer.history.told(offset_ms),
             starting=self.orders.starting(),
@@ -145,11 +149,25 @@ class Controller:
             takeovers=self._takeovers(now),
             replanning=self._replaced.report(now, offset_ms),
             newest_order=self.orders.newest,
+            unplanned=unplanned,
         )
+
+    def _blocked(self, unplanned: Unplanned | None) -> tuple[str, ...]:
+        """What cannot be done. Without a plan, that is everything, and what the last plan said may be untrue."""
+        if unplanned is None:
+            return (*self.nodes.told_kept(), *(f"{b.resource}: {b.reason}" for b in self._transition.blocked))
+        own = (self._state.node,) if self._state.is_leaving else ()
+        leaving = sorted({*own, *self.nodes.leaving}) if unplanned.failure else ()
+        kept = (f"{node}: {CANNOT_LEAVE}: planning has failed; {MEND_PLANNING}" for node in leaving)
+        return (UNPLANNED + unplanned.text, *kept)
 
     def is_planning_due(self, now: Millis) -> bool:
         """Did something change, and is enough known to plan?"""
-        return self._has_to_plan and now >= max(self._plan_after_ms, self._pace.plan_after_ms)
+        return self._has_to_plan and now >= self._earliest_plan_ms
+
+    @property
+    def _earliest_plan_ms(self) -> Millis:
+        return max(self._plan_after_ms, self._pace.plan_after_ms, self.attempts.next_ms)
 
     @property
     def _has_to_plan(self) -> bool:
@@ -164,7 +182,7 @@ class Controller:
         """When something is due because time has passed."""
         moments = [order.sent_ms + self._state.settings.again_ms for _, order in self.orders.sent(self._state.node)]
         if self._has_to_plan:
-            moments.append(max(self._plan_after_ms, self._pace.plan_after_ms, now))
+            moments.append(max(self._earliest_plan_ms, now))
         if self._wake_wall_ms is not None:
             moments.append(self._wake_wall_ms - self._state.wall_offset_ms)
         return min(moments, default=None)
@@ -362,7 +380,7 @@ class Controller:
         if self.nodes.needs_plan and self._execution is not None:
             self._give_up("its input changed")
         self._pace.on_time(now)
-        if self.is_planning_due(now):
+        if self.is_planning_due(now) and self.attempts.look(now):
             self._plan(now, wall_ms, is_leaving=is_leaving)
         self._walk(now, wall_ms)
         self._notify_late(now, wall_ms)
@@ -370,18 +388,21 @@ class Controller:
         self._repeat(now)
 
     def _plan(self, now: Millis, wall_ms: int, *, is_leaving: bool) -> None:
-        if self.nodes.disturbances and (self._is_abandoned or self.orders):
-            self._replaced.on_replaced(now, self.nodes.disturbances, (order.action.label for order in self.orders))
-        self.plan_reasons = self.nodes.take_replan_reasons()
-        self._pace.on_planned()
-        self._has_news, self._is_abandoned, self._planned_ms = False, False, now
         view = self.nodes.view(now, wall_ms, self._lrm.status(), is_leaving=is_leaving)
         self.notifications.close()  # Again: a node may have been fenced since the last transition ended.
         notifying = self.notifications.unfinished()
         nodes = tuple(self.notifications.shown(self.orders.shown(node), view.cib) for node in view.nodes)
         view = msgspec.structs.replace(view, nodes=nodes, notifying=notifying)
-        transition = self.notifications.adopt(self._planner.plan(self._restarts.shown(view)), view.cib, notifying)
-        self._restarts.on_plan(transition, self._planner.implied)
+        made = self.attempts.plan(now, self._restarts.shown(view))
+        if made is None:
+            return  # The reasons for a plan stay, so the DC is not idle, and comes back here.
+        if self.nodes.disturbances and (self._is_abandoned or self.orders):
+            self._replaced.on_replaced(now, self.nodes.disturbances, (order.action.label for order in self.orders))
+        self.plan_reasons = self.nodes.take_replan_reasons()
+        self._pace.on_planned()
+        self._has_news, self._is_abandoned, self._planned_ms = False, False, now
+        transition = self.notifications.adopt(made.transition, view.cib, notifying)
+        self._restarts.on_plan(transition, made.implied)
         self._transition = transition
         self.transition_number += 1
         self._wake_wall_ms = transition.wake_ms

@@ -143,6 +143,7 @@ class Dc:
 
     def end(self) -> list[tuple[Origin, Answer]]:
         """This node is no longer DC: the outcome of what shells wait for is unknown."""
+        self.controller.attempts.end()
         return self.commits.end() + self.quorum_changes.end()
 
     # -- work

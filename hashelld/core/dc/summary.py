@@ -14,7 +14,7 @@ import msgspec
 
 from hashelld.model.ids import NO_VERSION, NodeId, ResourceId, Version
 from hashelld.wire.client import Fenced
-from hashelld.wire.work import Replanning, Takeover, UnderWay
+from hashelld.wire.work import Replanning, Takeover, UnderWay, Unplanned
 
 
 class Phase(Enum):
@@ -56,6 +56,7 @@ class Summary(msgspec.Struct, frozen=True):
     replanning: Replanning | None = None
     newest_order: int | None = None
     """The number of the newest order: the state of the nodes contains all that led to it. None from an older DC."""
+    unplanned: Unplanned | None = None
 
 
 NO_SUMMARY: Final = Summary("", NO_VERSION, (), 0, (), ())

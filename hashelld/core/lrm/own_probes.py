@@ -11,6 +11,7 @@ from hashelld.policy.no_quorum import all_probes
 if TYPE_CHECKING:
     from hashelld.cib.document import Cib
     from hashelld.core.lrm.lrm import Lrm
+    from hashelld.core.lrm.own_plans import OwnPlans
     from hashelld.core.state import NodeState
     from hashelld.model.action import Action
     from hashelld.model.ids import ResourceId
@@ -19,9 +20,10 @@ if TYPE_CHECKING:
 class OwnProbes:
     """Which resources may be running on this node without its knowledge."""
 
-    def __init__(self, state: NodeState, lrm: Lrm) -> None:
+    def __init__(self, state: NodeState, lrm: Lrm, plans: OwnPlans) -> None:
         self._state = state
         self._lrm = lrm
+        self._plans = plans
         self._planned: tuple[Cib, tuple[Action, ...]] | None = None
 
     def missing(self, wall_ms: int) -> list[Action]:
@@ -31,7 +33,7 @@ class OwnProbes:
         if not cib.resources or state.is_arbiter(state.node) or properties(cib).is_in_maintenance:
             return []
         if self._planned is None or self._planned[0] is not cib:
-            self._planned = (cib, all_probes(cib, state.node, wall_ms))
+            self._planned = (cib, self._plans.make(lambda usable: all_probes(usable, state.node, wall_ms)))
         known = {result.resource for result in lrm.status().operations} | lrm.active() | self.under_way()
         return [probe for probe in self._planned[1] if probe.resource not in known]
 

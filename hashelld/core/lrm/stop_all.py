@@ -11,9 +11,11 @@ from typing import Final
 
 import msgspec
 
+from hashelld.cib.maintenance import may_leave_running
 from hashelld.core.effects import Effect
 from hashelld.core.load import Limits
 from hashelld.core.lrm.lrm import Lrm
+from hashelld.core.lrm.own_plans import OwnPlans
 from hashelld.core.lrm.own_probes import OwnProbes
 from hashelld.core.lrm.queues import OrderDone, OrderKey, StatusChanged, resource_of
 from hashelld.core.state import NodeState
@@ -22,7 +24,7 @@ from hashelld.model.action import Action
 from hashelld.model.history import ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import Epoch, Millis, NodeId, ResourceId
 from hashelld.policy.graph import Transition
-from hashelld.policy.no_quorum import demote_everything, independent_of, stop_everything
+from hashelld.policy.no_quorum import demote_everything, in_reverse, independent_of, left_alone, stop_everything
 
 
 RETRY_MS: Final = 5_000
@@ -40,7 +42,8 @@ class StopAll:
         self._number = 0
         self._calls: dict[int, int] = {}
         self._call = 0
-        self._probes = OwnProbes(state, lrm)
+        self.plans = OwnPlans(state)
+        self._probes = OwnProbes(state, lrm, self.plans)
         self._to_probe: deque[Action] = deque()
         self._awaited: set[ResourceId] = set()
         """When the probes of these resources are done, the remaining stops are planned."""
@@ -66,7 +69,8 @@ class StopAll:
 
     def is_unsure(self, now: Millis) -> bool:
         """Is there a resource that was not probed here, so that it may be running?"""
-        return bool(self._probes.missing(now + self._state.wall_offset_ms))
+        is_missing = bool(self._probes.missing(now + self._state.wall_offset_ms))
+        return is_missing or (self.plans.is_blind and not self._lrm.status().operations)
 
     def left_running(self) -> frozenset[ResourceId]:
         """What is still active after an attempt to stop everything has ended."""
@@ -107,7 +111,13 @@ class StopAll:
 
     def _down(self, unknown: frozenset[ResourceId], *, only_demote: bool) -> Transition:
         down = demote_everything if only_demote and not self._has_failed else stop_everything
-        return down(self._state.log.cib, self._status(unknown), self._state.node)
+        state, status = self._state, self._status(unknown)
+        transition = self.plans.make(lambda cib: down(cib, status, state.node))
+        if self.plans.has_failed and may_leave_running(state.log.cib, state.node, has_watchdog=False):
+            return Transition()  # An earlier configuration does not know of the maintenance.
+        if self.plans.has_failed:
+            transition = independent_of(transition, left_alone(state.log.cib, status))
+        return in_reverse(transition, status) if self.plans.is_blind else transition
 
     def _status(self, unknown: frozenset[ResourceId]) -> NodeStatus:
         """The lrm's status, with everything that is running or promoted: the history alone does not say it after a

@@ -8,6 +8,7 @@ a report that the DC made after the newest order, and the configuration that bel
 from __future__ import annotations
 
 from collections import deque
+from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 
 import msgspec
@@ -19,6 +20,7 @@ from hashelld.answers.resource_values import PLACES
 from hashelld.answers.roles import with_first_monitors
 from hashelld.answers.snapshot import Snapshot
 from hashelld.answers.times import LastChange, last_change
+from hashelld.cib.document import Cib
 from hashelld.cib.view import ClusterView
 from hashelld.core.clients.acl import rights_for
 from hashelld.core.clients.history import author_of
@@ -28,6 +30,7 @@ from hashelld.core.fencing.watchdog import counts_on_watchdogs
 from hashelld.core.lrm.queues import OrderKey
 from hashelld.core.requests.unknown import is_told, nodes_of
 from hashelld.model.ids import Millis
+from hashelld.model.unplannable import Unplannable
 from hashelld.wire.client import AgentAsk, AgentTold
 
 
@@ -57,6 +60,7 @@ class Queries:
         self._machines = machines
         self._waiting: list[_Waiting] = []
         self._snapshot: Snapshot | None = None
+        self._failed: Cib | None = None
         self._printed: deque[Snapshot] = deque(maxlen=_CACHED_MAX)
         """Agents pass the output of `cibadmin -Q` to `crm_mon` as a file, and the state may change in between."""
 
@@ -124,16 +128,27 @@ class Queries:
             snapshot = next((one for one in self._printed if one.is_printed_as(ask.document)), None)
             if snapshot is None or _program(ask) != "crm_mon":
                 return _FOR_SHELL
-            return _told(snapshot.answer(ask.words, wall_ms))
+            return self._bounded(lambda: _told(snapshot.answer(ask.words, wall_ms)))
         if _program(ask) in shims.QUERIED:
-            return self._printing(ask, wall_ms)
+            return self._bounded(lambda: self._printing(ask, wall_ms))
         match understand(ask.words, ask.resource) if _program(ask) == "crm_resource" else None:
             case ForShell():
-                return self._printing(ask, wall_ms)
+                return self._bounded(lambda: self._printing(ask, wall_ms))
             case Get(slot=slot) if slot.place in PLACES:
-                return _told(self._current(wall_ms).value(slot, wall_ms))
+                return self._bounded(lambda: _told(self._current(wall_ms).value(slot, wall_ms)))
             case _:
                 return None
+
+    def _bounded(self, answer: Callable[[], AgentTold]) -> AgentTold:
+        """The answer. If the policy engine fails at it, a shell answers all queries about this configuration."""
+        state = self._machines.state
+        if self._failed is not state.log.cib:
+            cpu_ms = state.blocking_cpu_ms(len(state.log.cib.objects))
+            try:
+                return state.planning.run(lambda _: answer(), state.log.cib, cpu_ms)
+            except Unplannable:
+                self._failed, self._snapshot = state.log.cib, None
+        return _FOR_SHELL
 
     def _printing(self, ask: AgentAsk, wall_ms: int) -> AgentTold:
         snapshot = self._current(wall_ms)

@@ -49,6 +49,7 @@ from hashelld.wire.client import (
     Subscribe,
 )
 from hashelld.wire.log import BY_TOOL, Author, Operation
+from hashelld.wire.work import MEND_PLANNING
 
 
 if TYPE_CHECKING:
@@ -332,6 +333,8 @@ class Requests:
                     "fencing is disabled (stonith-enabled=false): configure a device and enable fencing, or "
                     f"power off {request.node} by hand and confirm it: node fence {request.node} --confirm",
                 )
+            if dc.controller.attempts.failure:  # It would be fenced at some later time, when nobody expects it.
+                return Refused("invalid", f"no node is fenced while planning fails: {MEND_PLANNING}")
             if why := objection(self._machines, request):
                 return Refused("invalid", why)
             if request.node == state.node:

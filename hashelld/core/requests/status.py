@@ -22,7 +22,7 @@ from hashelld.core.quorum.electorate import awaited, disagreements, is_pair_with
 from hashelld.core.requests.chosen_fencing import older_peers
 from hashelld.core.requests.setup import setup_of
 from hashelld.core.requests.unknown import nodes_of, unknown_of
-from hashelld.core.requests.work import replanning_of, under_way_of, waiting_takeovers
+from hashelld.core.requests.work import replanning_of, under_way_of, unplanned_of, waiting_takeovers
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import NO_INCARNATION, Millis, NodeId, ResourceId
 from hashelld.model.resource import Primitive, value_of
@@ -103,6 +103,7 @@ def status_of(machines: Machines, now: Millis) -> StatusIs:
         under_way=under_way_of(machines, now, nodes, summary),
         takeovers=waiting_takeovers(machines, summary),
         replanning=replanning_of(machines, summary),
+        unplanned=unplanned_of(machines, summary),
         pending=summary.pending,
         blocked=summary.blocked,
         fencing=summary.fencing or machines.fencer.in_progress(),

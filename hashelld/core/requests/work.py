@@ -14,7 +14,7 @@ from hashelld.core.membership.presence import Presence
 from hashelld.core.requests.unknown import is_told
 from hashelld.model.ids import Millis, NodeId
 from hashelld.policy.pending import pending_operations
-from hashelld.wire.work import ELECTION, QUORUM_DISK, RESTART_GRACE, Replanning, Takeover, UnderWay
+from hashelld.wire.work import ELECTION, QUORUM_DISK, RESTART_GRACE, Replanning, Takeover, UnderWay, Unplanned
 
 
 if TYPE_CHECKING:
@@ -37,6 +37,13 @@ def under_way_of(
 def replanning_of(machines: Machines, summary: Summary) -> Replanning | None:
     """Whether the DC replaces its plans again and again."""
     found = summary.replanning if is_told(machines) else None
+    return None if found is None else replace(found, since_ms=_from_dc(machines, found.since_ms))
+
+
+def unplanned_of(machines: Machines, summary: Summary) -> Unplanned | None:
+    """Whether the DC is without a plan. What it said of an earlier configuration does not count."""
+    is_current = is_told(machines) and summary.version >= machines.state.log.acknowledged
+    found = summary.unplanned if is_current else None
     return None if found is None else replace(found, since_ms=_from_dc(machines, found.since_ms))
 
 

@@ -19,6 +19,11 @@ from hashelld.policy.state.table import Table
 
 _UNUSABLE: Final = -100 * INFINITY
 """Marks a node while preferences are added: with `only_positive`, its score would have become negative."""
+_REPEATS_IN_PLAN: Final = 200_000
+_REPEATS_LEAST: Final = 100
+"""A dependent's preferences count once for each path of colocations that leads to it, as in Pacemaker. Among n
+resources that all keep apart there are 2^n paths. So each colocation follows only its share of the paths that lead
+somewhere for a second time."""
 
 
 class Colocations:
@@ -31,6 +36,10 @@ class Colocations:
         self._values: dict[str, list[str | None]] = {}
         self._usable = [node.is_usable for node in situation.nodes]
         self.count = len(situation.nodes)
+        ties = sum(len(item.ties_of) for item in situation.items)
+        self._share = max(_REPEATS_LEAST, _REPEATS_IN_PLAN // max(1, ties))
+        self._depth = self._repeats = 0
+        self._reached: set[int] = set()
 
     def refresh(self) -> None:
         """Look again at which nodes are usable: placing a connection changes that of its remote node."""
@@ -210,9 +219,10 @@ class Colocations:
         `makes_room`: a primary moves away for a dependent that avoids it and can run on one node only. `is_upward`:
         `source` is a primary, and its own primaries come next instead of its dependents.
         """
-        if source.is_merging:
+        if source.is_merging or not self._may_reach(source):
             return table
         source.is_merging = True
+        self._depth += 1
         try:
             if source.kind is Kind.GROUP:
                 return self.with_preferences(
@@ -251,6 +261,17 @@ class Colocations:
             return work
         finally:
             source.is_merging = False
+            self._depth -= 1
+
+    def _may_reach(self, source: Item) -> bool:
+        """May the search that is under way take this item, perhaps once more?"""
+        if not self._depth:
+            self._reached, self._repeats = set(), 0
+        if source.index in self._reached:
+            self._repeats += 1
+            return self._repeats <= self._share
+        self._reached.add(source.index)
+        return True
 
     def _added(
         self, table: Table, source: Item, tie: ColocationPair, factor: float, *, skips: bool, only_positive: bool

@@ -30,11 +30,12 @@ _CHOSEN: Final = ("location ", "score of ", "resource-discovery ")
 class Objections:
     """Finds out why nodes cannot run resources. Use it once everything has been placed."""
 
-    __slots__ = ("_absent", "_seats", "_situation")
+    __slots__ = ("_absent", "_homes", "_seats", "_situation")
 
     def __init__(self, situation: Situation) -> None:
         self._situation = situation
         self._seats: dict[ColocationPair, frozenset[int]] = {}
+        self._homes: dict[tuple[int, str], frozenset[int | None]] = {}
         self._absent: str | None = None
 
     # -- One node
@@ -80,7 +81,7 @@ class Objections:
         at, table = node.index, item.table
         if not table.allows(at):
             return self._unnamed(item, node)
-        if any(other.home == at for other in _instances_of(item)):
+        if at in self._homes_of(item):
             return ""
         for tie in ties_with(item):
             if tie.score >= INFINITY and at not in self.seats(tie):
@@ -88,6 +89,14 @@ class Objections:
             if tie.score < 0 and at in self.seats(tie):
                 return _kept_apart(tie, node)
         return f"it is not allowed on {node.id}" if table.score(at) < 0 else ""
+
+    def _homes_of(self, item: Item) -> frozenset[int | None]:
+        """The nodes of all instances of the same resource. Each of thousands of instances may ask."""
+        clone = item.clone
+        key = (item.index if clone is None else clone.index, item.base_id)
+        if key not in self._homes:
+            self._homes[key] = frozenset(other.home for other in _instances_of(item))
+        return self._homes[key]
 
     def _unnamed(self, item: Item, node: Node) -> str:
         """In an asymmetric cluster a resource runs only where a location allows it."""
@@ -171,7 +180,7 @@ class Objections:
 
     def is_full(self, item: Item) -> bool:
         """Does every allowed node run as many instances as it may?"""
-        return bool(_instances_of(item)) and not (self.whole(item) or self._gathered(item, self._situation.nodes))
+        return _is_instance(item) and not (self.whole(item) or self._gathered(item, self._situation.nodes))
 
     def _at_all(self, item: Item) -> str:
         return self.whole(item) or self._by_node(item)
@@ -212,7 +221,7 @@ class Objections:
             return reason
         clone = item.clone
         most = 1 if clone is None else clone.instance_node_max
-        return f"every node already runs {_instances(most)}" if _instances_of(item) else "no node can run it"
+        return f"every node already runs {_instances(most)}" if _is_instance(item) else "no node can run it"
 
     def _all_absent(self) -> str:
         """Why no node is usable; the same for all resources."""
@@ -291,6 +300,10 @@ def is_closed(item: Item, node: Node) -> bool:
         return item.bundle_host != node.index
     is_guest = not item.is_bundle_container and any(filler.is_remote_connection for filler in item.fillers)
     return item.is_isolated or item.is_device or item.is_remote_connection or is_guest
+
+
+def _is_instance(item: Item) -> bool:
+    return item.clone is not None or (item.parent is not None and item.is_bundle_container)
 
 
 def _instances_of(item: Item) -> list[Item]:

@@ -19,6 +19,7 @@ from hashelld.model.resource import (
     Template,
     value_of,
 )
+from hashelld.model.unplannable import Unplannable
 from hashelld.model.unsupported import Unsupported, never_run
 from hashelld.policy.attributes import META_SUFFIX, UTILIZATION_SUFFIX
 from hashelld.policy.rules import Facts
@@ -33,6 +34,10 @@ from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind, Needs, Stage
 
 
+ITEMS_MAX: Final = 100_000
+"""Resources and their instances. One number in a configuration could otherwise use up all memory."""
+_SPARE_INSTANCES: Final = 32
+"""A node runs only one instance of an anonymous clone. Of those that can never get a node, only these are made."""
 _DISTINCT: Final = frozenset({"ocf", DEVICE})
 """Standards of agents that support globally unique instances."""
 
@@ -154,10 +159,19 @@ class Builder:
         settle_clone(item, len(self.counted), is_master=source.is_master, can_be_unique=can_be_unique)
         self.settle(item)
         self._note_base(source.child, item)
-        for _ in range(max(1, item.instance_max) if is_known else 0):
+        most = item.instance_max
+        if not (item.is_unique or is_isolated):
+            most = min(most, len(self.counted) + _SPARE_INSTANCES)
+        self.make_room(source.id, most, 1 + len(child.members) if isinstance(child, Group) else 1)
+        for _ in range(max(1, most) if is_known else 0):
             self.add_instance(item)
         item.is_device = any(instance.is_device for instance in item.children)
         return item
+
+    def make_room(self, name: str, instances: int, parts: int) -> None:
+        """Raise `Unplannable` if so many instances, each with so many parts, are more than a plan can have."""
+        if len(self.situation.items) + instances * parts > ITEMS_MAX:
+            raise Unplannable(f"with the {instances} instances of {name}, there are more than {ITEMS_MAX} resources")
 
     def add_instance(self, clone: Item) -> Item:
         """Add an instance to a clone; those beyond clone-max are surplus."""

@@ -28,6 +28,8 @@ _ADDRESS: Final = pattern(r"(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})\Z", re.AS
 _KEY: Final = "/etc/pacemaker/authkey"
 _LOGS: Final = "/var/log/pacemaker/bundles"
 _DAEMON: Final = "/usr/sbin/pacemaker-remoted"
+_PARTS_OF_REPLICA: Final = 4
+"""The container, its address, the connection, and the resource inside."""
 
 
 class _Plan(msgspec.Struct, frozen=True):
@@ -60,7 +62,7 @@ class _Plan(msgspec.Struct, frozen=True):
 
 def add_bundle(builder: Builder, source: Bundle) -> Item | None:
     """Add a bundle with all its replicas."""
-    plan = _plan(source)
+    plan = _plan(builder, source)
     situation = builder.situation
     bundle = builder.new(source.id, Kind.BUNDLE, None, builder.meta_of(source.meta, None, None))
     situation.top.append(bundle)
@@ -82,10 +84,11 @@ def add_bundle(builder: Builder, source: Bundle) -> Item | None:
     return bundle
 
 
-def _plan(source: Bundle) -> _Plan:
+def _plan(builder: Builder, source: Bundle) -> _Plan:
     options, network = dict(source.options), dict(source.network or ())
     promoted_max = count_of(options, "promoted-max", "masters", default=0)
     replica_max = count_of(options, "replicas", default=max(promoted_max, 1)) or 1
+    builder.make_room(source.id, replica_max, _PARTS_OF_REPLICA)
     per_host = count_of(options, "replicas-per-host", default=1) or 1
     start = network.get("ip-range-start")
     addresses = () if start is None else _addresses(start, replica_max)

@@ -20,6 +20,7 @@ from tests.sim.machines.agents import Running
 from tests.sim.modes import Mode
 from tests.sim.scenarios.role_steps import add_database, promote, promoted_on, say
 from tests.sim.scenarios.steps import leave, other, settled
+from tests.sim.unplannable import RAISES, Troubled
 from tests.sim.world import SimWorld
 
 
@@ -216,6 +217,13 @@ def replanning() -> Scene:
     return scene
 
 
+def unplanned() -> Scene:
+    """The DC fails to plan a change."""
+    scene = Scene()
+    scene.world.daemon(scene.viewer).node.state.planning = Troubled(scene.world.timeline)
+    return scene.configure(f"rsc_template {RAISES} {DUMMY}")
+
+
 class Situation(NamedTuple):
     """How it comes about, the exit code of `check`, and labels that have to be among the findings."""
 
@@ -284,4 +292,5 @@ SITUATIONS: dict[str, Situation] = {
     "a group is being moved": Situation(_slow_move, 1, "STARTING,STANDBY"),
     "a failed resource starts slowly": Situation(lambda: Scene().slows("alpha", "start", 9_000).crash(), 2, "DOWN"),
     "plans keep being replaced": Situation(replanning, 1, "UNSTABLE"),
+    "planning fails": Situation(unplanned, 2, "NO PLAN"),
 }

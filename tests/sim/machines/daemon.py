@@ -95,7 +95,7 @@ class Daemon:
         self._woken_ms: Millis = 0
         self._spins = 0
         self.has_store_failed = False
-        self.node = Node(host.local_now, settings, stored, self._timeline.between)
+        self.node = Node(host.local_now, settings, stored, self._timeline.between, planning=world.planning)
 
     def start(self) -> None:
         """Run the first turn of the loop."""

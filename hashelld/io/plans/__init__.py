@@ -1,0 +1,1 @@
+"""Runs plans within bounds on time and memory."""

@@ -1,0 +1,192 @@
+"""Bounds the processor time and the memory of pure work, such as a plan. The shell uses this, too.
+
+The work is interrupted by an exception, wherever it is. So it must not hold locks or change anything that outlives it.
+"""
+
+from __future__ import annotations
+
+import os
+import signal
+import sys
+import threading
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from typing import Final, TypeVar
+
+from hashelld.model.duration import format_duration
+from hashelld.model.ids import Millis
+from hashelld.model.unplannable import Unplannable
+
+
+PLAN_CPU_MS: Final = 60_000
+"""The processor time of one plan: about forty times what 1000 resources on 32 nodes need."""
+PLAN_BYTES: Final = 1 << 30
+"""How much the memory of a process may grow during one plan."""
+_FRAMES: Final = 3_000
+"""The policy engine follows chains of colocations by recursion. Many more frames could overflow the stack."""
+_STATM_BYTES: Final = 200
+_LOOK_EVERY_S: Final = 0.01
+
+Result = TypeVar("Result")
+
+
+class Impatient(Exception):
+    """The caller cannot wait any longer. Nothing is wrong with the work."""
+
+
+class _Interrupt(BaseException):
+    """Ends the work. It is no `Exception`, so that the work does not catch it."""
+
+
+class _Bounds:
+    """What one piece of work may use. It is made in the thread that does the work."""
+
+    def __init__(self, cpu_ms: Millis, patience_ms: Millis | None, memory_bytes: int) -> None:
+        self._cpu_ms, self._memory_bytes = cpu_ms, memory_bytes
+        self._clock = time.pthread_getcpuclockid(threading.get_ident())
+        self._cpu_end_s = time.clock_gettime(self._clock) + cpu_ms / 1000
+        self._end_s = None if patience_ms is None else time.monotonic() + patience_ms / 1000
+        self._first_bytes: int | None = None
+        self.failure: Exception | None = None
+
+    def is_exceeded(self) -> bool:
+        """Does the work have to end? `failure` then says why."""
+        used = _resident_bytes()
+        self._first_bytes = self._first_bytes or used
+        if time.clock_gettime(self._clock) > self._cpu_end_s:
+            self.failure = Unplannable(f"it did not end within {format_duration(self._cpu_ms)} of processor time")
+        elif used - self._first_bytes > self._memory_bytes:
+            self.failure = Unplannable(f"it needs more than {self._memory_bytes >> 20} MiB of memory")
+        elif self._end_s is not None and time.monotonic() > self._end_s:
+            self.failure = Impatient()
+        return self.failure is not None
+
+
+class _Thread(threading.local):
+    bounds: _Bounds | None = None
+
+
+class _Depth:
+    """The limit on recursion, which all threads share."""
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._users = self._usual = 0
+
+    @contextmanager
+    def raised(self) -> Iterator[None]:
+        """Allow `_FRAMES` meanwhile."""
+        with self._lock:
+            self._usual = self._usual if self._users else sys.getrecursionlimit()
+            self._users += 1
+            sys.setrecursionlimit(max(self._usual, _FRAMES))
+        try:
+            yield
+        finally:
+            with self._lock:
+                self._users -= 1
+                if not self._users:
+                    sys.setrecursionlimit(self._usual)
+
+
+_THREAD: Final = _Thread()
+_DEPTH: Final = _Depth()
+
+
+def bounded(
+    work: Callable[[], Result],
+    cpu_ms: Millis = PLAN_CPU_MS,
+    *,
+    patience_ms: Millis | None = None,
+    memory_bytes: int = PLAN_BYTES,
+    passed: tuple[type[Exception], ...] = (),
+) -> Result:
+    """The result of the work. Raises `Unplannable` if it exceeds a bound, or raises anything but what is `passed` on.
+
+    Raises `Impatient` after `patience_ms` by the clock. Inside other bounded work, only the outer bounds apply.
+    """
+    bounds = _Bounds(cpu_ms, patience_ms, memory_bytes)
+    try:
+        if _THREAD.bounds is not None:
+            return work()
+        is_main = threading.current_thread() is threading.main_thread()
+        try:
+            _THREAD.bounds = bounds
+            with _DEPTH.raised(), _timer() if is_main else _watcher(bounds):
+                return work()
+        finally:
+            _THREAD.bounds = None
+    except _Interrupt:
+        if bounds.failure is None:
+            raise
+        _THREAD.bounds = None
+        failure = bounds.failure
+    except Exception as bug:
+        if isinstance(bug, (Unplannable, *passed)):
+            raise
+        raise Unplannable(_described(bug)) from bug
+    raise failure  # Outside of the handler, so that it does not keep the memory of the work alive.
+
+
+def _described(bug: Exception) -> str:
+    """What was raised, and where. Its text is left out: it may quote a password."""
+    if isinstance(bug, MemoryError):
+        return "there is not enough memory for it"
+    trace = bug.__traceback__
+    assert trace is not None
+    while trace.tb_next is not None:
+        trace = trace.tb_next
+    return (
+        f"internal error ({type(bug).__name__} in {trace.tb_frame.f_globals.get('__name__')}, line {trace.tb_lineno})"
+    )
+
+
+def _resident_bytes() -> int:
+    try:
+        with open("/proc/self/statm", "rb") as file:  # noqa: PTH123 - pathlib is slow to load
+            return int(file.read(_STATM_BYTES).split()[1]) * os.sysconf("SC_PAGE_SIZE")
+    except OSError:
+        return 0
+
+
+@contextmanager
+def _timer() -> Iterator[None]:
+    """Look at the bounds of the main thread by a signal. The handler stays: without it, a late signal would kill."""
+    signal.signal(signal.SIGVTALRM, _on_signal)
+    try:
+        signal.setitimer(signal.ITIMER_VIRTUAL, _LOOK_EVERY_S, _LOOK_EVERY_S)
+        yield
+    finally:
+        signal.setitimer(signal.ITIMER_VIRTUAL, 0)
+
+
+def _on_signal(*_: object) -> None:
+    bounds = _THREAD.bounds
+    if bounds is None:
+        signal.setitimer(signal.ITIMER_VIRTUAL, 0)  # The work was interrupted just when it was to stop the timer.
+    elif bounds.is_exceeded():
+        raise _Interrupt
+
+
+@contextmanager
+def _watcher(bounds: _Bounds) -> Iterator[None]:
+    """Look at the bounds of this thread from another one: only the main thread handles signals."""
+    import ctypes
+
+    interrupt, worker = ctypes.pythonapi.PyThreadState_SetAsyncExc, ctypes.c_ulong(threading.get_ident())
+    ended, lock = threading.Event(), threading.Lock()
+
+    def watch() -> None:
+        while not ended.wait(5 * _LOOK_EVERY_S):
+            with lock:
+                if not ended.is_set() and bounds.is_exceeded():
+                    interrupt(worker, ctypes.py_object(_Interrupt))
+                    return
+
+    threading.Thread(target=watch, name="bounds", daemon=True).start()
+    try:
+        yield
+    finally:
+        with lock:
+            ended.set()

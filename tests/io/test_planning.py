@@ -1,0 +1,105 @@
+"""Work that fails, does not end or uses up memory is ended: in this thread, in another one, and in a child."""
+
+from __future__ import annotations
+
+import os
+import signal
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from itertools import count
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from hashelld.io.plans.child import BoundedPlanning
+from hashelld.io.plans.effort import bounded
+from hashelld.model.unplannable import Unplannable
+from hashelld.policy.plan import make_plan
+from tests.build import cluster
+from tests.e2e.waiting import let_pass, wait_until
+
+
+pytestmark = pytest.mark.filterwarnings("ignore:.*use of fork:DeprecationWarning")
+
+
+def spin(*_: object) -> None:
+    while True:
+        try:
+            int("x")
+        except Exception:  # noqa: BLE001 - not even this keeps the work alive
+            continue
+
+
+def recurse() -> None:
+    sorted([1, 2], key=lambda _: recurse() or 0)  # Through C, which takes much of the stack.
+
+
+def hoard() -> object:
+    return [str(number) * 100 for number in count()]
+
+
+def in_thread(work: Callable[[], object]) -> object:
+    with ThreadPoolExecutor(1) as threads:
+        return threads.submit(work).result()
+
+
+def in_child(work: Callable[[], object], cpu_ms: int = 60_000) -> Any:
+    parent = os.getpid()
+    return BoundedPlanning(cpu_ms).begin(lambda _: spin() if os.getpid() == parent else work(), None, 0)
+
+
+@pytest.mark.parametrize("call", [lambda work: work(), in_thread], ids=["main", "thread"])
+@pytest.mark.parametrize(
+    ("work", "cpu_ms", "reason"),
+    [
+        (spin, 50, "did not end within 50ms"),
+        (lambda: bounded(spin), 50, "did not end within 50ms"),
+        (recurse, 60_000, r"RecursionError in tests.io.test_planning, line \d+"),
+        (hoard, 60_000, "more than 20 MiB"),
+        (lambda: bytes(1 << 60), 60_000, "not enough memory"),
+        (lambda: int("password"), 60_000, r"^internal error \(ValueError in [\w.]+, line \d+\)$"),
+    ],
+)
+def test_work_is_ended_and_the_next_is_done(call: Callable, work: Callable, cpu_ms: int, reason: str) -> None:
+    def both() -> int:
+        with pytest.raises(Unplannable, match=reason):
+            bounded(work, cpu_ms, memory_bytes=20 << 20)
+        return bounded(lambda: sum(range(5)))
+
+    assert call(both) == 10
+
+
+def test_time_without_the_processor_does_not_count() -> None:
+    assert in_thread(lambda: bounded(lambda: let_pass(0.3) or "done", 100)) == "done"
+
+
+def test_a_plan_from_a_child_equals_one_made_here() -> None:
+    lines = "".join(f"  primitive r{number} ocf:heartbeat:Dummy\n" for number in range(20))
+    view = cluster(f"cluster nodes=n1,n2\n{lines}")
+    job = in_child(lambda: (make_plan(view), bytes(3 << 20)))
+    assert wait_until(job.result, 300, "the plan") == (make_plan(view), bytes(3 << 20))
+
+
+@pytest.mark.parametrize(
+    ("work", "reason"),
+    [(spin, "did not end"), (recurse, "RecursionError"), (lambda: signal.raise_signal(signal.SIGKILL), "signal 9")],
+)
+def test_the_failure_of_a_child_is_told(work: Callable, reason: str) -> None:
+    job = in_child(work, 500)
+    with pytest.raises(Unplannable, match=reason):
+        wait_until(job.result, 300, "the failure")
+
+
+def test_a_child_keeps_no_file_of_the_daemon_open(tmp_path: Path) -> None:
+    with (tmp_path / "lock").open("w") as held:
+        job = in_child(lambda: [Path(f"/proc/self/fd/{held.fileno()}").exists()])
+        assert wait_until(job.result, 300, "the answer") == [False]
+
+
+def test_a_cancelled_child_is_gone(tmp_path: Path) -> None:
+    told = tmp_path / "pid"
+    job = in_child(lambda: spin(told.write_text(str(os.getpid()))))
+    pid = wait_until(lambda: told.exists() and told.read_text(), 300, "the child runs")
+    job.cancel()
+    assert not Path(f"/proc/{pid}").exists()
