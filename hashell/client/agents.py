@@ -31,6 +31,7 @@ from hashelld.model.device import USELESS_PLUGINS
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.metadata import METADATA_LENGTH_MAX, Metadata, MetadataRefused, Parameter, parse_metadata
 from hashelld.model.resource import Agent
+from hashelld.wire.undecodable import UNDECODABLE
 
 
 STANDARDS: Final = ("heartbeat", "lsb", "ocf", "service", "stonith", "systemd")
@@ -409,7 +410,7 @@ def _load(file: Path | None) -> Metadata | None:
         return None
     try:
         return msgspec.json.decode(content_of(file), type=Metadata)
-    except (OSError, msgspec.MsgspecError):
+    except (OSError, *UNDECODABLE):
         return None
 
 

@@ -17,6 +17,7 @@ from hashell.errors import Refused, SignedOut, TimedOut, Unreachable
 from hashelld.wire.access_tokens import AccessToken, TokenIs
 from hashelld.wire.client import PROTOCOL, Answer, Ask, MakeCommit, Request, Tell
 from hashelld.wire.client import Refused as Denied
+from hashelld.wire.undecodable import UNDECODABLE
 
 
 _PID_BYTES: Final = 4
@@ -88,7 +89,7 @@ class DaemonSocket:
                     "update the older one."
                 )
             answer = self._decoder(told.answer).decode(told.answer)
-        except (msgspec.MsgspecError, ValueError, OverflowError, RecursionError) as error:
+        except UNDECODABLE as error:
             raise Refused(f"hashelld at {self.path} sent an invalid answer: {error}") from None
         return Tell(told.protocol, told.ticket, answer)
 

@@ -10,6 +10,7 @@ import msgspec
 
 from hashell.client.demo_folder import CONTROL
 from hashell.errors import Refused, TimedOut, Unreachable
+from hashelld.wire.undecodable import UNDECODABLE
 
 
 ANSWER_S: Final = 600.0
@@ -48,7 +49,7 @@ def order(demo: str, verb: Verb, node: str = "") -> dict[str, State]:
                 report = msgspec.json.decode(answers.readline(LINE_BUFFER_BYTES), type=Report)
         except TimeoutError:
             raise TimedOut(f"The demo did not answer within {ANSWER_S:g} s.") from None
-        except (OSError, msgspec.MsgspecError):
+        except (OSError, *UNDECODABLE):
             raise Unreachable("The demo has ended. Start a new one with hashell demo.") from None
     if report.error:
         raise Refused(report.error)

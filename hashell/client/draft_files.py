@@ -16,6 +16,7 @@ from hashell.settings import own_folder
 from hashelld.cib.document import Cib
 from hashelld.config.reading import content_of
 from hashelld.model.ids import Version
+from hashelld.wire.undecodable import UNDECODABLE
 
 
 class FileDraftStore:
@@ -39,7 +40,7 @@ class FileDraftStore:
             if self._path.stat().st_uid != os.getuid():
                 return None
             return msgspec.msgpack.decode(content_of(self._path), type=SavedDraft)
-        except (OSError, msgspec.MsgspecError):
+        except (OSError, *UNDECODABLE):
             return None
 
     def drop(self) -> None:

@@ -26,6 +26,7 @@ from hashelld.cib.document import Cib
 from hashelld.config.reading import content_of
 from hashelld.model.ids import NO_EPOCH, Version, is_id
 from hashelld.wire import client as wire
+from hashelld.wire.undecodable import UNDECODABLE
 
 
 _PREFIX: Final = "shadow."
@@ -65,7 +66,7 @@ class FileShadows:
             return None
         except OSError as error:
             raise Refused(f"{path}: {error.strerror}") from None
-        except msgspec.MsgspecError as error:
+        except UNDECODABLE as error:
             raise Refused(f"The shadow {name} cannot be read ({error}): cib delete {name}") from None
 
     def put(self, name: str, saved: SavedDraft) -> None:

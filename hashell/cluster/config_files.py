@@ -21,6 +21,7 @@ from hashell.views.layout import one_line
 from hashelld.config.toml import read_toml
 from hashelld.model.text import TextRefused
 from hashelld.model.wording import by_count, listed
+from hashelld.wire.undecodable import UNDECODABLE
 
 
 if TYPE_CHECKING:
@@ -172,7 +173,7 @@ def read_token(text: str) -> Token:
     body = word.removeprefix(TOKEN_PREFIX)
     try:
         token = msgspec.json.decode(urlsafe_b64decode(body + "=" * (-len(body) % 4)), type=Token)
-    except (ValueError, RecursionError, msgspec.MsgspecError):
+    except UNDECODABLE:
         raise Refused("The join token is damaged. Copy all of it.") from None
     check_key(token.key)
     return token

@@ -19,6 +19,7 @@ from hashell.demo.nodes import DemoCluster, DemoNode
 from hashell.errors import HashellError, Refused
 from hashell.retry import Clock, NotYet, wait_until
 from hashelld.wire.client import ISOLATION_MS_MAX, ISOLATION_MS_MIN, Done, GetStatus, Isolate, StatusIs
+from hashelld.wire.undecodable import UNDECODABLE
 
 
 LOOK_S: Final = 0.05
@@ -82,7 +83,7 @@ class Supervisor:
             self._cut(node)
 
     def _answer(self, connection: socket) -> None:
-        with connection, suppress(OSError, msgspec.MsgspecError), connection.makefile("rb") as lines:
+        with connection, suppress(OSError, *UNDECODABLE), connection.makefile("rb") as lines:
             order = msgspec.json.decode(lines.readline(LINE_BUFFER_BYTES), type=Order)
             error = ""
             try:

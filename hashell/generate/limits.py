@@ -57,6 +57,9 @@ _STEPS: Final = {
     Unit.MILLISECONDS: ((86_400_000, "days"), (60_000, "min"), (1_000, "s"), (1, "ms")),
 }
 
+_KEEPALIVED: Final = "hashell.migration.keepalived"
+_NO_IMPORT: Final = "The import is refused."
+
 TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
     "Nodes": (
         Limit("hashelld.config.limits.NODES_MAX", "Nodes of a cluster", "hashelld.toml is refused."),
@@ -114,6 +117,13 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
               Unit.BYTES),
         Limit("hashelld.config.limits.ENVIRONMENT_BYTES_MAX", "`[agents] environment`", "hashelld.toml is refused.",
               Unit.BYTES),
+    ),
+    "Imports": (
+        Limit("hashell.migration.account.DEPTH_MAX", "Levels in keepalived.conf or corosync.conf", _NO_IMPORT),
+        Limit(f"{_KEEPALIVED}.lines.DEPTH_MAX", "Levels of keepalived's includes, loops and definitions", _NO_IMPORT),
+        Limit(f"{_KEEPALIVED}.lines.LINES_MAX", "Lines that these make of keepalived.conf", _NO_IMPORT),
+        Limit(f"{_KEEPALIVED}.lines.LENGTH_MAX", "Length of all these lines", _NO_IMPORT, Unit.CHARACTERS),
+        Limit(f"{_KEEPALIVED}.files.ALTERNATIVES_MAX", "Alternatives in the braces of one `include`", _NO_IMPORT),
     ),
     "History": (),
 }  # fmt: skip

@@ -8,7 +8,7 @@ import msgspec
 
 from hashell.grammar.elsewhere import hint as elsewhere_hint
 from hashell.grammar.kinds import BadWord
-from hashell.grammar.mistake import BadLine, Mistake, did_you_mean
+from hashell.grammar.mistake import SHOWN_MAX, BadLine, Mistake, did_you_mean
 from hashell.grammar.registry import EVERYWHERE, LEVELS, Command, Parameter, commands_of, exact_command
 from hashell.grammar.scope import Scope
 from hashell.grammar.words import Word, join, split
@@ -167,7 +167,7 @@ class _Binder:
 
     def bind(self) -> Call:
         rest = self.rest
-        while self.at < len(self.words):
+        while self.at < len(self.words) and len(self.mistakes) < SHOWN_MAX:
             word = self.words[self.at]
             if rest and rest[0].kind.is_raw:
                 self._raw(rest[0])

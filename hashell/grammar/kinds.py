@@ -140,7 +140,8 @@ def user(meaning: str, name: str = "user") -> Kind:
 
 def resource_candidates(scope: Scope, before: tuple[str, ...] = ()) -> list[Candidate]:
     """Resources that can be started and stopped, without those already given."""
-    return [one for one in scope.cib().derived(_resources) if one.text not in before]
+    given = frozenset(before)
+    return [one for one in scope.cib().derived(_resources) if one.text not in given]
 
 
 def _resources(cib: Cib) -> tuple[Candidate, ...]:

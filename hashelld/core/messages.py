@@ -36,6 +36,7 @@ from hashelld.wire.peer import (
     Vote,
     VoteAnswer,
 )
+from hashelld.wire.undecodable import UNDECODABLE
 
 
 if TYPE_CHECKING:
@@ -172,7 +173,7 @@ class Messages:
         if body.nodes != self._read[0]:  # Often, only the summary has changed.
             try:
                 self._read = (body.nodes, msgspec.msgpack.decode(body.nodes, type=tuple[NodeView, ...]))
-            except (msgspec.MsgspecError, ValueError):
+            except UNDECODABLE:
                 self._machines.state.note("peer.refused", peer=peer, reason="no picture")
                 return
         self._role.picture = self._read[1]

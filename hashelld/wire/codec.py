@@ -10,6 +10,7 @@ import msgspec
 
 from hashelld.wire.client import PROTOCOL, Ask, MakeCommit, Tell
 from hashelld.wire.peer import Beat, Envelope
+from hashelld.wire.undecodable import UNDECODABLE
 
 
 FRAME_BYTES: Final = 1 << 20
@@ -88,6 +89,5 @@ def _decode(decoder: msgspec.msgpack.Decoder[_Message], data: bytes, bytes_max: 
     _bounded(data, bytes_max)
     try:
         return decoder.decode(data)
-    except (msgspec.MsgspecError, ValueError, OverflowError, RecursionError) as failure:
-        # ValueError: text that is not UTF-8. RecursionError: nested more deeply than any valid message.
+    except UNDECODABLE as failure:
         raise ProtocolError(str(failure)) from failure

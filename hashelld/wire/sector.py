@@ -15,6 +15,7 @@ import msgspec
 
 from hashelld.model.ids import NO_EPOCH, NO_INCARNATION, NO_VERSION, Epoch, Incarnation, Millis, NodeId, Version
 from hashelld.wire.codec import ProtocolError
+from hashelld.wire.undecodable import UNDECODABLE
 
 
 BLOCK_BYTES: Final = 4096
@@ -173,5 +174,5 @@ def _value(block: bytes, magic: bytes, place: int, copy: int, decoder: msgspec.m
         raise ProtocolError("a block of the quorum disk is in the wrong position")
     try:
         return decoder.decode(rest[:length])
-    except (msgspec.MsgspecError, ValueError) as failure:
+    except UNDECODABLE as failure:
         raise ProtocolError(f"a block of the quorum disk has invalid content: {failure}") from failure

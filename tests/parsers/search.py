@@ -112,8 +112,8 @@ def _capped(cpu_s: float) -> Iterator[None]:
     def stop(_signal: int, _frame: object) -> None:
         raise TooSlow
 
-    hard = resource.getrlimit(resource.RLIMIT_CPU)[1]
-    resource.setrlimit(resource.RLIMIT_CPU, (int(time.process_time() + cpu_s) + 60, hard))
+    soft, hard = int(time.process_time() + cpu_s) + 60, resource.getrlimit(resource.RLIMIT_CPU)[1]
+    resource.setrlimit(resource.RLIMIT_CPU, (soft if hard == resource.RLIM_INFINITY else min(soft, hard), hard))
     signal.signal(signal.SIGPROF, stop)
     signal.setitimer(signal.ITIMER_PROF, cpu_s)
     try:

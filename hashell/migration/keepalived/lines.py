@@ -12,7 +12,7 @@ import msgspec
 from hashell.migration.account import Account, Entry
 
 
-_PIECE: Final = re.compile(r'"(?:\\.|[^"\\])*"?|\\.|[#!].*|.')
+_PIECE: Final = re.compile(r'"(?:\\.|[^"\\])*"?|\\.|[#!].*|[^"\\#!]+|.')
 _DEFINITION: Final = re.compile(r"\$([A-Za-z_]\w*)\s*=\s*(.*)", re.DOTALL)
 _USE: Final = re.compile(r"\$\{(\w+)\}|\$(\w+)(?!\S)")
 _LOOP: Final = re.compile(r"~(SEQx?|LST)\(([^)]*)\)\s*(.*)")
@@ -20,7 +20,7 @@ _INCLUDE: Final = re.compile(r'include[ramwb]?\s+(?!\s)"?([^"]+)"?')
 DEPTH_MAX: Final = 15
 """Includes, loops, conditions and uses of definitions within each other."""
 LINES_MAX: Final = 100_000
-LENGTH_MAX: Final = 16_000_000
+LENGTH_MAX: Final = 8_000_000
 """Both count each line again whenever it is repeated or rewritten."""
 
 

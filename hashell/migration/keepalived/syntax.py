@@ -12,7 +12,7 @@ from hashell.migration.account import DEPTH_MAX, TOO_DEEP, Account, Entry
 from hashell.migration.keepalived.lines import Line
 
 
-_TOKEN: Final = re.compile(r'"([^"]*)"?|([{}])|((?:\$\{\w*\}|[^\s{}"])+)')
+_TOKEN: Final = re.compile(r'"([^"]*)"?|([{}])|((?:\$\{\w*\}|[^\s{}"$]+|\$)+)')
 _TAKES_THE_REST: Final = re.compile(r"script|notify(_(master|backup|fault|stop))?|misc_path|auth_pass")
 """Braces in a command or a password are no blocks."""
 _CLOSING_BACKWARDS: Final = re.compile(r'(?:\}(?:\s+|(?=")))+')

@@ -10,6 +10,7 @@ import msgspec
 from hashell.cluster.config_files import Member, write_all
 from hashell.errors import Refused
 from hashelld.config.reading import content_of
+from hashelld.wire.undecodable import UNDECODABLE
 
 
 FILE: Final = Path("/etc/hashell/move.json")
@@ -40,7 +41,7 @@ def load(path: Path = FILE) -> Record | None:
         return msgspec.json.decode(content_of(path), type=Record)
     except FileNotFoundError:
         return None
-    except (OSError, msgspec.MsgspecError) as error:
+    except (OSError, *UNDECODABLE) as error:
         raise Refused(f"{path}: {error}. It says how far a move has come: see hashell-pacemaker(7)") from None
 
 

@@ -10,6 +10,7 @@ import msgspec
 from hashell.errors import Refused
 from hashell.web.access.values import BYTES_MAX, SOCKET, SignedIn, SignIn
 from hashelld.config.reading import all_of
+from hashelld.wire.undecodable import UNDECODABLE
 
 
 LIMIT_S: Final = 60.0
@@ -28,7 +29,7 @@ def token_for(user: str, password: str, address: str, path: str = SOCKET) -> str
             connection.sendall(asked)
             connection.shutdown(SHUT_WR)
             found = msgspec.json.decode(all_of(connection.recv), type=SignedIn)
-        except (OSError, msgspec.MsgspecError):
+        except (OSError, *UNDECODABLE):
             raise Refused(
                 "Passwords cannot be checked on this node (systemctl status hashell-sign-in.socket). "
                 "Sign in with a link: run hashell web link."

@@ -26,6 +26,7 @@ from hashell.web.access.values import BYTES_MAX, SignedIn, SignIn
 from hashelld.config.reading import TooLong, all_of
 from hashelld.wire import client as wire
 from hashelld.wire.access_tokens import MakeToken, TokenIs
+from hashelld.wire.undecodable import UNDECODABLE
 
 
 SERVICE: Final = "hashell"
@@ -89,7 +90,7 @@ class Passwords:
                 connection.settimeout(READ_S)
                 answer = self.answer(_read(connection))
                 connection.sendall(msgspec.json.encode(answer))
-            except (OSError, msgspec.MsgspecError):
+            except (OSError, *UNDECODABLE):
                 return  # The web service says that passwords cannot be checked.
             finally:
                 self._places.release()

@@ -23,6 +23,7 @@ from hashell.web.server.openapi import API, description
 from hashell.web.server.reads import find
 from hashell.web.server.user_client import UserClient
 from hashelld import __version__
+from hashelld.wire.undecodable import UNDECODABLE
 
 
 KEYS_MAX: Final = 1_000
@@ -191,7 +192,7 @@ class Acting(Api):
             raise HTTPError(415, reason="The body has to be application/json")
         try:
             found = msgspec.json.decode(self.request.body, type=Wanted)
-        except msgspec.MsgspecError as error:
+        except UNDECODABLE as error:
             raise Usage(f"The body is wrong: {error}") from None
         if not 0 < len(found.commands) <= LINES_MAX:
             raise Usage(f"commands has 1 to {LINES_MAX} lines")

@@ -165,7 +165,7 @@ class _Lowering:
                 continue
             before = len(self.found)
             for child in children_of(container):
-                self._check_child(container, child, statement.word(child))
+                self._check_child(container, child, statement)
             if len(self.found) > before:
                 self._restore(container.id)
 
@@ -196,17 +196,24 @@ class _Lowering:
         if object_id in self._before:
             self._objects[object_id] = self._before[object_id]
 
-    def _check_child(self, container: Group | Clone | Bundle, child: ResourceId, word: Word) -> None:
+    def _check_child(self, container: Group | Clone | Bundle, child: ResourceId, statement: Statement) -> None:
         found = self._child(child)
         owner = self._parents.setdefault(child, container.id)
         allowed, rule = _ALLOWED[type(container)]
         if found is None:
             hint = suggest(child, (o.id for o in self._objects.values() if isinstance(o, allowed)))
-            self._report(word, "unknown-resource", f"no resource '{child}' to put into {container.id}", hint)
+            self._report(
+                statement.word(child), "unknown-resource", f"no resource '{child}' to put into {container.id}", hint
+            )
         elif owner != container.id:
-            self._report(word, "child-in-use", f"'{child}' is already in '{owner}'", "remove it from there first")
+            self._report(
+                statement.word(child),
+                "child-in-use",
+                f"'{child}' is already in '{owner}'",
+                "remove it from there first",
+            )
         elif not isinstance(found, allowed):
-            self._report(word, "bad-member", f"'{child}' is a {kind_name(found)}; {rule}")
+            self._report(statement.word(child), "bad-member", f"'{child}' is a {kind_name(found)}; {rule}")
 
     def _child(self, name: str) -> Object | None:
         return next((self._objects[key] for key in candidate_keys(name) if key in self._objects), None)

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from functools import cached_property
+
 import msgspec
 
 from hashelld.cib.document import Object
@@ -33,7 +36,7 @@ class Fragment(msgspec.Struct, frozen=True, kw_only=True):
 Item = Object | Monitor | Fragment
 
 
-class Statement(msgspec.Struct, frozen=True):
+class Statement(msgspec.Struct, frozen=True, dict=True):
     """A valid statement. The agent of a primitive may still be a type alone, with an empty standard."""
 
     words: tuple[Word, ...]
@@ -62,16 +65,24 @@ class Statement(msgspec.Struct, frozen=True):
 
         `operation` limits the search to one of a resource's operations, by its place in the statement.
         """
-        later = self.words[1:]
-        if operation is not None:
-            starts = [at for at, word in enumerate(later) if word.text.lower() == "op" and not word.is_quoted]
-            later = later[starts[operation] :] if operation < len(starts) else later
-            later = later[: starts[operation + 1] - starts[operation]] if operation + 1 < len(starts) else later
-        exact = [w for w in later if w.text == text]
-        if exact:
-            return exact[-1]
-        parts = (w for w in later if text in _parts(w.text))
-        return next(parts, self.name)
+        if operation is None or operation >= len(self._operations) - 1:
+            return self._by_text.get(text, self.name)
+        return _by_text(self.words[self._operations[operation] : self._operations[operation + 1]]).get(text, self.name)
+
+    @cached_property
+    def _by_text(self) -> dict[str, Word]:
+        return _by_text(self.words[1:])
+
+    @cached_property
+    def _operations(self) -> list[int]:
+        """Where each operation begins, and where the last one ends."""
+        starts = [at for at, word in enumerate(self.words) if at and word.text.lower() == "op" and not word.is_quoted]
+        return [*starts, len(self.words)]
+
+
+def _by_text(words: Sequence[Word]) -> dict[str, Word]:
+    """The last word that is a text, or else the first one that has it as a part."""
+    return {part: word for word in reversed(words) for part in _parts(word.text)} | {word.text: word for word in words}
 
 
 def _parts(text: str) -> tuple[str, ...]:

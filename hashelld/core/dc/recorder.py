@@ -49,6 +49,7 @@ from hashelld.model.incident import (
 )
 from hashelld.policy.state.findings import failure_text
 from hashelld.wire.log import Commit, Confirmation, Departure, Entry
+from hashelld.wire.undecodable import UNDECODABLE
 
 
 PROBED_MS: Final = 60_000
@@ -431,7 +432,7 @@ def _decoded(encoded: bytes) -> Memory | None:
     """None if there is no memory, or none that this release can read."""
     try:
         return msgspec.msgpack.decode(encoded, type=Memory)
-    except (msgspec.MsgspecError, ValueError):
+    except UNDECODABLE:
         return None
 
 

@@ -15,6 +15,7 @@ import msgspec
 from hashelld.config.reading import content_of, text_in
 from hashelld.model.ids import ResourceId
 from hashelld.wire.attributes import KeptAttributes
+from hashelld.wire.undecodable import UNDECODABLE
 
 
 SYSTEM: Final = Path("/run/resource-agents")
@@ -68,7 +69,7 @@ def inherit_attributes(folder: Path, previous: int, counter: int) -> KeptAttribu
         if noted != previous:
             return None
         keep_attributes(folder, counter, kept)
-    except (OSError, ValueError, msgspec.MsgspecError):
+    except (OSError, *UNDECODABLE):
         return None
     return kept
 

@@ -12,6 +12,8 @@ from hashell.client import zmtp
 from hashell.client.programs import LocalPrograms
 from hashell.errors import Refused
 from hashell.files import read_bytes
+from hashell.migration.account import Account
+from hashell.migration.keepalived.files import read_files
 from hashelld.cib.rights.xpath import XPathRefused, parse_xpath
 from hashelld.config.toml import read_toml
 from hashelld.model.metadata import MetadataRefused, parse_metadata
@@ -72,3 +74,38 @@ def message(amount: int, folder: Path) -> str:
             with suppress(ConnectionResetError):
                 return said_by(zmtp.TooLong, lambda _: connection.receive(time.monotonic() + 600), "")
     return ""
+
+
+def keepalived(text: str, folder: Path) -> str:
+    (folder / "keepalived.conf").write_text(text)
+    account = Account()
+    read_files(("oak",), {"oak": str(folder / "keepalived.conf")}, account)
+    return "\n".join(account.errors)
+
+
+@trial("hashell.migration.account.DEPTH_MAX", place="keepalived.conf:33")
+def blocks(amount: int, folder: Path) -> str:
+    return keepalived("a {\n" * amount + "}\n" * amount, folder)
+
+
+@trial("hashell.migration.keepalived.lines.DEPTH_MAX", place="16.conf:1")
+def includes(amount: int, folder: Path) -> str:
+    for level in range(1, amount + 1):
+        (folder / f"{level}.conf").write_text(f"include {level + 1}.conf")
+    return keepalived("include 1.conf", folder)
+
+
+@trial("hashell.migration.keepalived.lines.LINES_MAX", place="keepalived.conf:1")
+def lines(amount: int, folder: Path) -> str:
+    return keepalived(f"~SEQ(A, {amount - 1})", folder)
+
+
+@trial("hashell.migration.keepalived.lines.LENGTH_MAX", place="keepalived.conf:2")
+def characters(amount: int, folder: Path) -> str:
+    loop = f"~SEQ(A, 9) {'a' * (amount // 10 - 1000)}"
+    return keepalived(f"{loop}\n{'b' * (amount - len(loop) - 9 * loop.count('a'))}", folder)
+
+
+@trial("hashell.migration.keepalived.files.ALTERNATIVES_MAX", place="keepalived.conf:1")
+def alternatives(amount: int, folder: Path) -> str:
+    return keepalived(f"include {{{','.join(map(str, range(amount)))}}}.conf", folder)

@@ -140,7 +140,9 @@ class Browser:
     def origin(self) -> str:
         return f"http://127.0.0.1:{self.port}"
 
-    def ask(self, method: str, path: str, body: str | None = None, headers: Mapping[str, str] | None = None) -> Answer:
+    def ask(
+        self, method: str, path: str, body: str | bytes | None = None, headers: Mapping[str, str] | None = None
+    ) -> Answer:
         connection, response = self._open(method, path, body, headers)
         try:
             text = response.read().decode()
@@ -178,7 +180,7 @@ class Browser:
         return self.streams[-1]
 
     def _open(
-        self, method: str, path: str, body: str | None, headers: Mapping[str, str] | None
+        self, method: str, path: str, body: str | bytes | None, headers: Mapping[str, str] | None
     ) -> tuple[HTTPConnection, HTTPResponse]:
         connection = HTTPConnection("127.0.0.1", self.port, timeout=LIMIT_S)
         cookie = {"Cookie": self.cookie} if self.cookie else {}
