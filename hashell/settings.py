@@ -103,6 +103,15 @@ class Preference:
         self.values = values
         self.default = default or (values[0] if values else "")
 
+    def meant(self, text: str) -> str | None:
+        """A value as people write it in the settings file; None if it is not valid. A command keeps its quotes."""
+        if self.variable in ("VISUAL", "HASHELL_PAGER"):
+            return text
+        value = text.replace("\t#", " #").partition(" #")[0].strip()
+        if value[:1] in ("'", '"') and value[1:].endswith(value[0]):
+            value = value[1:-1]
+        return value if not self.values else value.lower() if value.lower() in self.values else None
+
     def written(self, value: str) -> str:
         """Convert a value of the settings file to one of the variable; an empty NO_COLOR means colours."""
         return {"plain": "1", "color": ""}.get(value, value) if self.variable == "NO_COLOR" else value
@@ -134,18 +143,35 @@ def settings_path(environment: Mapping[str, str]) -> str | None:
 
 def read_settings(path: str | None) -> dict[str, str]:
     """Read the settings file, with lines `name = value`. Unknown names and values are ignored."""
-    if path is None or not os.access(path, os.R_OK):
-        return {}
+    return _settings(path)[0]
+
+
+def unused_settings(path: str | None) -> list[str]:
+    """What `read_settings` ignores, each with its place."""
+    return _settings(path)[1]
+
+
+def _settings(path: str | None) -> tuple[dict[str, str], list[str]]:
+    if path is None or not os.access(path, os.F_OK):
+        return {}, []
     from hashelld.config.reading import content_of  # Most users have no such file.
     from hashelld.model.text import LINES, TextRefused, text_of
 
     try:
         lines = text_of(content_of(path), LINES).splitlines()
-    except (OSError, TextRefused):
-        return {}
-    pairs = (line.partition("=") for line in lines if not line.lstrip().startswith("#"))
-    given = {name.strip(): value.strip() for name, equals, value in pairs if equals}
-    return {name: value for name, value in given.items() if name in KNOWN and value in (KNOWN[name].values or (value,))}
+    except (OSError, TextRefused) as error:
+        return {}, [f"{path} is not used: {getattr(error, 'strerror', error)}"]
+    values, unused = {}, []
+    for number, line in enumerate(lines, 1):
+        name, equals, written = (part.strip() for part in line.partition("="))
+        known = KNOWN.get(name.lower()) if equals else None
+        value = known and known.meant(written)
+        if value is not None:
+            values[name.lower()] = value
+        elif line.strip() and not name.startswith("#"):
+            wanted = f"one of {', '.join(known.values)}" if known else "OPTION = VALUE"
+            unused.append(f"{path}:{number} is not used: expected {wanted}")
+    return values, unused
 
 
 def write_settings(path: str, values: Mapping[str, str]) -> None:

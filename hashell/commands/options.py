@@ -14,7 +14,7 @@ from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome, Table
 from hashell.session import Session
-from hashell.settings import KNOWN, read_settings, settings_path, write_settings
+from hashell.settings import KNOWN, read_settings, settings_path, unused_settings, write_settings
 
 
 LEVEL = "options"
@@ -51,7 +51,8 @@ def options_show(session: Session, *names: OptionName) -> Outcome:
         value = os.environ.get(known.variable)
         origin = "default" if value is None else "file" if kept.get(name) == known.read(value) else "environment"
         rows.append((name, known.default if value is None else known.read(value), origin, known.help))
-    return Table(columns=("option", "value", "from", "what"), rows=tuple(rows))
+    unused = "\n".join(unused_settings(settings_path(os.environ)))
+    return Table(columns=("option", "value", "from", "what"), rows=tuple(rows), note=unused)
 
 
 @command(LEVEL, "set", examples=("options set editing vi", "options set editor nano"), changes=True)

@@ -44,6 +44,7 @@ from hashelld.cib.lang.diagnostic import errors
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.rights.xpath import XPathRefused, parse_xpath, selects
+from hashelld.cib.verify.configuration import verify
 from hashelld.cib.xml.read import read_xml
 from hashelld.cib.xml.tree import XmlImpossible, read_tree
 from hashelld.cib.xml.write import write_xml
@@ -112,6 +113,7 @@ def _configuration(data: bytes, _sample: Sample) -> bool:
     cib = shell.session.draft.cib
     if _ran(shell.session, "commit"):
         _ran(shell.session, "status full", "pcs config")
+    if all(found.is_warning for found in verify(cib)):
         again, found = read_cib(format_cib(cib))
         assert not errors(found), f"what `show` prints cannot be read: {errors(found)[0].message}"
         assert len(again.objects) == len(cib.objects), "what `show` prints has other objects"

@@ -15,6 +15,7 @@ from hashell.grammar.classify import classify
 from hashell.grammar.lines import first_step
 from hashell.grammar.pasted import statements
 from hashell.migration.sources import Order, convert
+from hashell.settings import read_settings, unused_settings
 from hashelld.agents.shims.parse import understand
 from hashelld.cib.xml.read import XmlRefused, read_xml
 from hashelld.config.file import parse
@@ -111,7 +112,7 @@ def test_deep_msgpack_is_an_invalid_answer():
 def test_deep_msgpack_is_a_damaged_shadow(tmp_path: Path):
     shell = Shell(shadows=FileShadows(tmp_path))
     shell.run("cib new s")
-    for path in tmp_path.glob("s.*"):
+    for path in tmp_path.iterdir():
         path.write_bytes(DEEP)
     with pytest.raises(Refused, match="The shadow s cannot be read"):
         FileShadows(tmp_path).find("s")
@@ -196,3 +197,13 @@ def test_a_command_can_follow_many_semicolons_in_values():
 
 def test_a_line_can_have_many_commands():
     assert len(classify("status;" * 2000, "")) == 2000
+
+
+def test_settings_are_read_as_people_write_them_and_the_others_are_named(tmp_path: Path):
+    path = tmp_path / "settings"
+    path.write_text('Editing = "VI" # mine\nsocket = \'/run/a.sock\'\neditor = "/my programs/ed"\n\nwait = soon\nvi\n')
+    assert read_settings(str(path)) == {"editing": "vi", "socket": "/run/a.sock", "editor": '"/my programs/ed"'}
+    assert unused_settings(str(path)) == [
+        f"{path}:5 is not used: expected one of off, on",
+        f"{path}:6 is not used: expected OPTION = VALUE",
+    ]

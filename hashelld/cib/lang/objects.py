@@ -139,11 +139,13 @@ def read_group(cursor: Cursor) -> Group:
     """`group ID MEMBER… [description=…] [params …] [meta …]`."""
     name = cursor.take_id("group id")
     members = [ResourceId(cursor.take_id("member").text)]
+    listed = set(members)
     while _is_plain(cursor, CONTAINER_SECTIONS):
         word = cursor.take_id("member")
-        if word.text in members:
+        if word.text in listed:
             cursor.report(word, "duplicate-member", f"'{word.text}' is listed twice")
         members.append(ResourceId(word.text))
+        listed.add(members[-1])
     description = cursor.take_option("description")
     body = Body()
     body.read(cursor, CONTAINER_SECTIONS, PARAMS)

@@ -49,7 +49,7 @@ class Statement(msgspec.Struct, frozen=True, dict=True):
         """The first word."""
         return self.words[0]
 
-    @property
+    @cached_property
     def name(self) -> Word:
         """The word with the object's id, or the keyword if the id is not written (`property`)."""
         return next((w for w in self.words[1:] if w.text.removesuffix(":") == self.item.id), self.words[0])
