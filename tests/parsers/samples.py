@@ -9,6 +9,8 @@ import msgspec
 
 from hashell.commands.script import BUILT_IN
 from hashell.grammar.registry import all_commands
+from hashelld.agents import shims
+from tests.shell.compat.pacemaker.forms import FORMS
 from tests.shell.compat.pcs import walk as pcs
 from tests.shell.compat.pcs.lines import typed
 from tests.shell.compat.walk.examples import EXAMPLES
@@ -77,6 +79,11 @@ def tool_lines() -> list[Sample]:
             lasts = [line.rpartition("; ")[2] for line in text.replace("$", program).split(" | ")]
             lines += [f"{line} {option}" for line in lasts for option in ("", *options)]
     return _harmless([line.removeprefix("CIB_file=t ") for line in lines])
+
+
+def agents_lines() -> list[Sample]:
+    lines = [*given(*(call.words for call in FORMS.values())), *tool_lines()]
+    return [one for one in lines if one.text.split()[0] in shims.ASKED]
 
 
 XPATHS = given(

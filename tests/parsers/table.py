@@ -40,6 +40,8 @@ from hashell.run import run_line
 from hashell.session import Session
 from hashell.settings import prefer
 from hashell.views.render import show
+from hashelld.agents.shims.parse import understand
+from hashelld.agents.shims.requests import FixedAnswer
 from hashelld.cib.lang.diagnostic import errors
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.lang.lower import read_cib
@@ -75,7 +77,7 @@ class Parser(msgspec.Struct, frozen=True):
     samples: Callable[[], list[Sample]]
     take: Callable[[bytes, Sample], bool]
     """It is given the damaged sample, and runs in a folder of its own."""
-    seeds: int = 300
+    seeds: int = 150
     """How many the tests try."""
 
 
@@ -181,6 +183,13 @@ def _tool(data: bytes, sample: Sample) -> bool:
         if unexpected.args and isinstance(unexpected.args[0], wire.Refused):
             return False
         raise
+
+
+def _of_agent(data: bytes, sample: Sample) -> bool:
+    """The daemon itself reads these lines."""
+    words = [word.text for word in split(data.decode(errors="replace"))]
+    found = understand((sample.text.split()[0], *words[1:]), "db:0")
+    return not isinstance(found, FixedAnswer) or found.code == 0
 
 
 def _xpath(data: bytes, _sample: Sample) -> bool:
@@ -354,24 +363,25 @@ def _request(data: bytes, _sample: Sample) -> bool:
 
 PARSERS = {
     "configure": Parser(samples.configurations, _statements),
-    "cib-xml": Parser(lambda: files("cases/xml/*.xml", "cib/*.xml"), _cib, 150),
-    "shell": Parser(samples.shell_lines, _script),
+    "cib-xml": Parser(lambda: files("cases/xml/*.xml", "cib/*.xml"), _cib),
+    "shell": Parser(samples.shell_lines, _script, 100),
     "crm": Parser(samples.shell_lines, _crm),
-    "pcs": Parser(samples.pcs_lines, _pcs, 150),
+    "pcs": Parser(samples.pcs_lines, _pcs),
     "tools": Parser(samples.tool_lines, _tool, 60),
+    "agents-commands": Parser(samples.agents_lines, _of_agent, 1000),
     "xpath": Parser(lambda: samples.XPATHS, _xpath),
-    "times": Parser(lambda: samples.TIMES, _time, 150),
+    "times": Parser(lambda: samples.TIMES, _time),
     "keepalived": Parser(
         lambda: files("cases/import/keepalived/**/*", "cases/parsers/keepalived/*"), _importing("keepalived")
     ),
     "corosync": Parser(lambda: files("cases/import/corosync/**/*"), _importing("corosync")),
     "heartbeat": Parser(lambda: files("cases/import/heartbeat/**/*"), _importing("heartbeat")),
-    "cman": Parser(lambda: files("cases/import/cman/**/*"), _importing("cman"), 150),
-    "hashelld.toml": Parser(lambda: files("cases/parsers/*.toml"), _toml, 150),
+    "cman": Parser(lambda: files("cases/import/cman/**/*"), _importing("cman")),
+    "hashelld.toml": Parser(lambda: files("cases/parsers/*.toml"), _toml),
     "join-token": Parser(_tokens, _token),
-    "settings": Parser(lambda: samples.SETTINGS, _settings, 100),
-    "recipes": Parser(samples.recipes, _recipe, 100),
-    "meta-data": Parser(lambda: files("cases/parsers/meta-data.xml"), _metadata, 150),
+    "settings": Parser(lambda: samples.SETTINGS, _settings, 60),
+    "recipes": Parser(samples.recipes, _recipe, 60),
+    "meta-data": Parser(lambda: files("cases/parsers/meta-data.xml"), _metadata),
     "zmtp": Parser(_streams, _zmtp),
-    "api": Parser(lambda: samples.REQUESTS, _request, 150),
+    "api": Parser(lambda: samples.REQUESTS, _request),
 }

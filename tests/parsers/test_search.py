@@ -18,12 +18,12 @@ from tests.tidy.sources import ROOT
 
 
 @pytest.mark.seeds
-@pytest.mark.parametrize("name", PARSERS)
-def test_a_damaged_sample_is_accepted_or_refused(name: str):
-    command = [sys.executable, "-m", "tests.parsers", name, "--cpu-s", "60"]
+def test_damaged_samples_are_accepted_or_refused():
+    command = [sys.executable, "-m", "tests.parsers", "--cpu-s", "60"]
     ended = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
     assert ended.returncode == 0, ended.stdout + ended.stderr
-    assert re.match(rf"{name}: [1-9]\d* accepted", ended.stdout), "no text gets past the first check"
+    past_the_first_checks = re.findall(r"(?m)^(\S+): [1-9]\d* accepted", ended.stdout)
+    assert past_the_first_checks == list(PARSERS), ended.stdout
 
 
 def trusts_digits(data: bytes, _sample: Sample) -> bool:

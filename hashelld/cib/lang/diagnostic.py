@@ -14,7 +14,7 @@ from hashelld.cib.lang.source import Source
 from hashelld.model.secrecy.texts import masked_text
 
 
-SHOWN_MAX: Final = 100
+SHOWN_LENGTH_MAX: Final = 50_000
 
 
 class Severity(Enum):
@@ -91,8 +91,13 @@ def render(diagnostic: Diagnostic, source_text: str = "") -> str:
 
 def all_rendered(diagnostics: Sequence[Diagnostic], rendered: Callable[[Diagnostic], str]) -> list[str]:
     """The texts of the first errors, and the number of the others. Each repeats its line, which can be long."""
-    texts = [rendered(one) for one in diagnostics[:SHOWN_MAX]]
-    return [*texts, f"and {len(diagnostics) - SHOWN_MAX} more"] if len(diagnostics) > SHOWN_MAX else texts
+    texts, length = list[str](), 0
+    for one in diagnostics:
+        if length > SHOWN_LENGTH_MAX:
+            return [*texts, f"and {len(diagnostics) - len(texts)} more"]
+        texts.append(rendered(one))
+        length += len(texts[-1])
+    return texts
 
 
 @lru_cache(maxsize=1)
