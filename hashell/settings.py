@@ -165,7 +165,7 @@ def _settings(path: str | None) -> tuple[dict[str, str], list[str]]:
     for number, line in enumerate(lines, 1):
         name, equals, written = (part.strip() for part in line.partition("="))
         known = KNOWN.get(name.lower()) if equals else None
-        value = known and known.meant(written)
+        value = known.meant(written) if known else None
         if value is not None:
             values[name.lower()] = value
         elif line.strip() and not name.startswith("#"):

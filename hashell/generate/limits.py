@@ -130,7 +130,8 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
 """The rows, in the order of the page."""
 
 _DESCRIPTION: Final = """\
-These limits are fixed. A refusal names the limit and the place, and changes nothing."""
+These limits are fixed. A refusal names the limit and the place, and changes nothing. A duration of more than
+1000 years counts as 1000 years."""
 _SEE_ALSO: Final = "[hashell(1)](hashell.1.md), [hashelld.toml(5)](hashelld.toml.5.md)"
 
 

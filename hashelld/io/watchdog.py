@@ -10,6 +10,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Final, Protocol
 
+from hashelld.config.reading import content_of
 from hashelld.core.settings import NOWAYOUT_S
 from hashelld.model.ids import Millis
 
@@ -64,7 +65,7 @@ def has_nowayout(path: str, sysfs: Path = Path("/sys")) -> bool:
         number = Path(path).stat().st_rdev
         pair = f"{os.major(number)}:{os.minor(number)}"
         folder = sysfs / ("class/watchdog/watchdog0" if pair == _FIRST_DEVICE else f"dev/char/{pair}")
-        return (folder / "nowayout").read_bytes().strip() == b"1"
+        return content_of(folder / "nowayout").strip() == b"1"
     except OSError:
         return False
 

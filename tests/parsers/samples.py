@@ -20,7 +20,7 @@ from tests.shell.lines import LINES
 
 TESTS = Path(__file__).parents[1]
 CASES = TESTS / "cases"
-_OF_THE_MACHINE = ("cluster", "tools", "demo", "web", "mon", "report", "metrics", "events", "pcs cluster", "crm_mon")
+OF_THE_MACHINE = ("cluster", "tools", "demo", "web", "mon", "report", "metrics", "events", "pcs cluster", "crm_mon")
 """These commands work on the machine, or run until they are ended."""
 
 
@@ -54,7 +54,7 @@ def recipes() -> list[Sample]:
 
 
 def _harmless(lines: list[str]) -> list[Sample]:
-    return given(*(line for line in lines if not any(part.startswith(_OF_THE_MACHINE) for part in line.split("\n"))))
+    return given(*(line for line in lines if not any(part.startswith(OF_THE_MACHINE) for part in line.split("\n"))))
 
 
 def shell_lines() -> list[Sample]:

@@ -61,6 +61,10 @@ def _guard(folder: Path, event: str, arguments: tuple) -> None:
         is_allowed = all(_is_within(folder, path) for path in arguments[:2])
     elif event == "open":
         is_allowed = not arguments[2] & (os.O_WRONLY | os.O_RDWR) or _is_within(folder, arguments[0])
+    elif event == "socket.bind":
+        is_allowed = arguments[1] == ("127.0.0.1", 0) or (
+            isinstance(arguments[1], str) and _is_within(folder, arguments[1])
+        )
     elif event == "socket.connect":
         is_allowed = (
             arguments[1] in OWN_SERVERS if isinstance(arguments[1], tuple) else _is_within(folder, arguments[1])

@@ -28,6 +28,7 @@ from hashell.cluster import config_files
 from hashell.compat.crmsh import lines as crm
 from hashell.errors import HashellError, Refused
 from hashell.files import read_file
+from hashell.grammar.bind import resolve
 from hashell.grammar.classify import classify
 from hashell.grammar.complete import complete
 from hashell.grammar.lines import first_step
@@ -137,6 +138,20 @@ def _cib(data: bytes, sample: Sample) -> bool:
     return _configuration(data, sample)
 
 
+def _is_harmless(session: Session, line: str) -> bool:
+    """Damage can make another command of a line, such as `web`, which runs until it is ended."""
+    with suppress(HashellError):
+        words = split(line)
+        command = resolve(line, words, session.level).command if words else None
+        return command is None or not command.path.startswith(samples.OF_THE_MACHINE)
+    return True
+
+
+def _typed(session: Session, *lines: str) -> bool:
+    results = [_is_harmless(session, line) and _ran(session, line) for line in lines]
+    return all(results)
+
+
 def _script(data: bytes, _sample: Sample) -> bool:
     """As a script, as the words of a command line, and as the prompt colours and completes it."""
     line, session = _argument(data), Shell(options=Options(wait_ms=1)).session
@@ -146,24 +161,24 @@ def _script(data: bytes, _sample: Sample) -> bool:
     is_unfinished(line)
     list(unfolded(as_typed(line).split("\n"), ""))
     complete(line, len(line), session)
-    _ran(Shell(options=Options(wait_ms=1)).session, join(words))
+    _typed(Shell(options=Options(wait_ms=1)).session, join(words))
     try:
         steps = [first_step(text, "", takes_programs=False) for _, text in script("", read_file(_file(data), COMMANDS))]
     except HashellError:
         return False
-    return _ran(session, *(step.command for step in steps))
+    return _typed(session, *(step.command for step in steps))
 
 
 def _crm(data: bytes, _sample: Sample) -> bool:
     shutil.rmtree("shadows", ignore_errors=True)
     session = Shell(options=Options(wait_ms=1, yes=True), shadows=FileShadows(Path("shadows"))).session
-    return all(crm.run(session, line) for line in _argument(data).split("\n"))
+    return all(_is_harmless(session, line) and crm.run(session, line) for line in _argument(data).split("\n"))
 
 
 def _pcs(data: bytes, _sample: Sample) -> bool:
     cluster, options = pcs.Cluster(pcs.CLUSTER), Options(wait_ms=1, tells_effects=False)
     session = Session(cluster, options, agents=pcs.Agents(), programs=pcs.Programs(), patience=Hasty())
-    return _ran(session, join([word.text for word in split(_argument(data))]))
+    return _typed(session, join([word.text for word in split(_argument(data))]))
 
 
 @cache

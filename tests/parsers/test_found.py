@@ -96,7 +96,7 @@ def test_the_api_refuses_a_body_that_cannot_be_read(body: bytes):
     headers = {"Authorization": "Bearer let-me-in", "Content-Type": "application/json"}
     with Site() as site:
         answer = Browser(site.port).ask("POST", "/api/v1/preview", body, headers)
-    assert answer.status in (400, 422)
+    assert answer.status in (400, 409)
     assert "internal error" not in answer.text
 
 

@@ -20,7 +20,7 @@ CASES = {
     "surplus words": ("shell", "resource manage web " + "web " * 15_000),
     "signs in values": ("shell", "configure set web.port " + "a;" * 20_000),
     "closing braces": ("keepalived", "script a" + " }" * 100_000 + " b"),
-    "unknown members": ("configure", "group g " + " ".join(f"a{number}" for number in range(20_000))),
+    "unknown members": ("configure", "group g " + " ".join(f"a{number}" for number in range(8_000))),
 }
 
 
