@@ -15,7 +15,7 @@ import msgspec
 from hashell.client.demo_folder import demo_of, node_of, sockets_of
 from hashell.errors import Refused, SignedOut, TimedOut, Unreachable
 from hashelld.wire.access_tokens import AccessToken, TokenIs
-from hashelld.wire.client import PROTOCOL, Answer, Ask, MakeCommit, Request, Tell
+from hashelld.wire.client import ASK_BYTES_MAX, PROTOCOL, Answer, Ask, MakeCommit, Request, Tell
 from hashelld.wire.client import Refused as Denied
 from hashelld.wire.undecodable import UNDECODABLE
 
@@ -29,8 +29,6 @@ NO_TICKET: Final = 0
 """The ticket of an answer to a request that the daemon did not understand."""
 CONFIG: Final = "/etc/hashell/hashelld.toml"
 """The file that every node of a cluster has."""
-REQUEST_BYTES_MAX: Final = 7 << 20
-"""The largest request that a daemon accepts: the same as `wire.codec.ASK_BYTES_MAX` (a test compares them)."""
 
 
 _ANSWERS: Final = {one.__struct_config__.tag: one for one in get_args(Answer)}
@@ -72,9 +70,9 @@ class DaemonSocket:
     def encoded(self, ticket: int, request: Request) -> bytes:
         """Encode a request; `Refused` if it is too large for a daemon."""
         frame = msgspec.msgpack.encode(Ask(PROTOCOL, ticket, request))
-        if len(frame) > REQUEST_BYTES_MAX:
+        if len(frame) > ASK_BYTES_MAX:
             raise Refused(
-                f"The change is too large for one commit ({len(frame)} bytes; the limit is {REQUEST_BYTES_MAX >> 20} "
+                f"The change is too large for one commit ({len(frame)} bytes; the limit is {ASK_BYTES_MAX >> 20} "
                 "MiB): commit it in parts."
             )
         return frame

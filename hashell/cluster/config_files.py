@@ -18,6 +18,7 @@ from hashell.errors import Refused
 from hashell.files import install_file, make_folder, replace_file
 from hashell.settings import SOCKET_DEFAULT
 from hashell.views.layout import one_line
+from hashelld.config.limits import SOCKET_PATH_LENGTH_MAX
 from hashelld.config.toml import read_toml
 from hashelld.model.text import TextRefused
 from hashelld.model.wording import by_count, listed
@@ -32,14 +33,12 @@ if TYPE_CHECKING:
 CONFIG_NAME = "hashelld.toml"
 KEY_NAME = "cluster.key"
 SOCKET_NAME = "hashelld.sock"
-SOCKET_PATH_LENGTH_MAX = 100
-"""The longest path that hashelld accepts."""
 STATE_NAME = "state"
 KEY_BYTES = 32
 DEFAULT_DIR = "/etc/hashell"
 DEFAULT_PORT = 5409
 TOKEN_PREFIX = "hashell1-"  # noqa: S105 - it says what the token is, and of which form
-TOKEN_LENGTH_MAX = 200_000
+LONGEST_TOKEN = 200_000
 
 Tables = Mapping[str, Mapping[str, object]]
 """Tables of hashelld.toml by name. A key whose value is None is left out, and so is a table without keys."""
@@ -168,7 +167,7 @@ def make_token(toml: str, key: str) -> str:
 def read_token(text: str) -> Token:
     """Decode a join token; `Refused` if it is not valid."""
     word = "".join(text.split())
-    if not word.startswith(TOKEN_PREFIX) or len(word) > TOKEN_LENGTH_MAX:
+    if not word.startswith(TOKEN_PREFIX) or len(word) > LONGEST_TOKEN:
         raise Refused(f"This is not a join token. A token starts with {TOKEN_PREFIX} and is printed by cluster init.")
     body = word.removeprefix(TOKEN_PREFIX)
     try:

@@ -18,7 +18,7 @@ from hashell.cluster.crash_test.snapshot import is_member
 from hashell.demo.nodes import DemoCluster, DemoNode
 from hashell.errors import HashellError, Refused
 from hashell.retry import Clock, NotYet, wait_until
-from hashelld.wire.client import ISOLATION_MS_MAX, ISOLATION_MS_MIN, Done, GetStatus, Isolate, StatusIs
+from hashelld.wire.client import ISOLATION_MAX_MS, ISOLATION_MIN_MS, Done, GetStatus, Isolate, StatusIs
 from hashelld.wire.undecodable import UNDECODABLE
 
 
@@ -28,7 +28,7 @@ JOIN_S: Final = 10.0
 """How long a start waits until the node has joined, so that the next command counts its vote."""
 BOOT_S: Final = 5.0
 """How long a node boots after the power switch has switched it on: long enough to see it fenced."""
-RENEW_S: Final = ISOLATION_MS_MAX / 1000 * 0.75
+RENEW_S: Final = ISOLATION_MAX_MS / 1000 * 0.75
 """A daemon ends a cut by itself, so the cut is ordered again before that."""
 
 
@@ -118,7 +118,7 @@ class Supervisor:
             case "start" | "revive", "off" | "booting" | "stopped":
                 self._boot(node)
             case "revive", "cut off":
-                _isolate(node, ISOLATION_MS_MIN)
+                _isolate(node, ISOLATION_MIN_MS)
                 self._states[node.name] = "running"
             case "cut", "running":
                 self._cut(node)
@@ -140,7 +140,7 @@ class Supervisor:
         self._states[node.name] = "running"
 
     def _cut(self, node: DemoNode) -> None:
-        _isolate(node, ISOLATION_MS_MAX)
+        _isolate(node, ISOLATION_MAX_MS)
         self._states[node.name], self._due[node.name] = "cut off", time.monotonic() + RENEW_S
 
     def _stop(self, node: DemoNode) -> None:

@@ -63,8 +63,33 @@ _NO_IMPORT: Final = "The import is refused."
 TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
     "Nodes": (
         Limit("hashelld.config.limits.NODES_MAX", "Nodes of a cluster", "hashelld.toml is refused."),
+        Limit("hashelld.config.limits.NODE_NAME_LENGTH_MAX", "A node's name",
+              "hashelld.toml is refused.", Unit.CHARACTERS),
+        Limit("hashelld.config.limits.LINKS_MAX", "Links of a node", "hashelld.toml is refused."),
+        Limit("hashelld.takeover.electorate.VOTES_MAX", "Votes of a node", "The file or the command is refused."),
+        Limit("hashelld.config.arbiters.TARGETS_MAX", "Ping nodes", "hashelld.toml is refused."),
+        Limit("hashelld.wire.sector.PLACES_MAX", "Nodes on a quorum disk", "The disk is not created."),
+        Limit("hashelld.config.limits.KEYS_MAX", "Cluster keys in use at once", "The key files are refused."),
+        Limit("hashelld.config.limits.SOCKET_PATH_LENGTH_MAX", "The path of the socket",
+              "hashelld.toml is refused.", Unit.BYTES),
+        Limit("hashelld.wire.codec.ENVELOPE_BYTES_MAX", "A message between nodes",
+              "It is not sent. The limits below keep messages smaller.", Unit.BYTES),
     ),
     "Configuration": (
+        Limit("hashelld.cib.verify.sizes.CONFIGURATION_BYTES_MAX", "The configuration, as it is stored",
+              "The commit is refused, unless it adds less than 1 KiB and stays below the next whole MiB.", Unit.BYTES),
+        Limit("hashelld.wire.client.ASK_BYTES_MAX", "One commit", "The commit is refused.", Unit.BYTES),
+        Limit("hashelld.core.requests.sizes.COMMIT_BYTES_PER_S_MAX", "One commit, for each second of `deadtime`",
+              "The commit is refused, if it has more than 1 MiB.", Unit.BYTES),
+        Limit("hashelld.cib.verify.sizes.INSTANCES_MAX", "Resources, with all instances of clones",
+              "The commit is refused."),
+        Limit("hashelld.cib.resources.COPIES_MAX", "`clone-max` and `replicas`", "The number is reduced to the limit."),
+        Limit("hashelld.cib.verify.sizes.STATUS_BYTES_MAX",
+              "The status, at about 200 bytes for each resource on each node",
+              "The commit is refused.", Unit.BYTES),
+        Limit("hashelld.model.ids.ID_LENGTH_MAX", "An id", "The commit is refused.", Unit.CHARACTERS),
+        Limit("hashelld.model.rule.NESTING_MAX", "Levels inside a rule, or inside unknown XML",
+              "The commit is refused."),
         Limit("hashelld.cib.xml.tree.DEPTH_MAX", "Levels of XML elements", "The XML is refused."),
         Limit("hashelld.model.regex.matching.PATTERN_LENGTH_MAX", "A pattern", "The commit is refused.",
               Unit.CHARACTERS),
@@ -81,7 +106,25 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
         Limit("hashelld.policy.state.build_items.ITEMS_MAX", "Resources and instances that are planned",
               "Planning fails."),
     ),
-    "Agents": (),
+    "Agents": (
+        Limit("hashelld.cib.verify.environments.VALUE_BYTES_MAX", "A parameter or meta attribute, with its name",
+              "The commit is refused.", Unit.BYTES),
+        Limit("hashelld.cib.verify.environments.ENVIRONMENT_BYTES_MAX",
+              "All values for one agent, with 30 bytes more for each",
+              "The commit is refused.", Unit.BYTES),
+        Limit("hashelld.cib.verify.environments.DEVICE_BYTES_MAX", "Parameters of a fence agent, without `pcmk_…`",
+              "The commit is refused.", Unit.BYTES),
+        Limit("hashelld.model.secret.SECRET_BYTES_MAX", "The file of a secret", "The operation fails.", Unit.BYTES),
+        Limit("hashelld.config.limits.AGENTS_MAX", "Agents that run at once on a node", "The next waits; see below."),
+        Limit("hashelld.config.limits.OUTPUT_BYTES_MAX", "Output of an agent", "Only the end is kept.", Unit.BYTES),
+        Limit("hashelld.core.alerts.alerts.WAITING_MAX", "Alerts that wait on a node",
+              "The oldest are dropped, and the log says so."),
+        Limit("hashelld.core.attributes.own.ATTRIBUTES_MAX", "Transient attributes of a node", "The next is refused."),
+        Limit("hashelld.core.attributes.own.ATTRIBUTE_LENGTH_MAX", "A transient attribute, with its name",
+              "It is refused.", Unit.CHARACTERS),
+        Limit("hashelld.core.attributes.own.ATTRIBUTES_BYTES_MAX", "Transient attributes of all nodes",
+              "Each node has an equal share, and refuses what goes past it.", Unit.BYTES),
+    ),
     "Connections": (
         Limit("hashell.client.zmtp.MESSAGE_BYTES_MAX", "A message to `hashell`", "The command fails.", Unit.BYTES),
         Limit("hashelld.config.limits.CLIENTS_MAX", "Shells and agents of root, on one node", "The next is refused."),
@@ -91,12 +134,33 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
               "The next is refused."),
         Limit("hashell.monitoring.exporter.CONNECTIONS_MAX", "Connections to `metrics --listen`",
               "The address with the most loses its oldest."),
+        Limit("hashelld.wire.codec.TELL_BYTES_MAX", "An answer of hashelld", "The command fails.", Unit.BYTES),
     ),
     "Web service": (
         Limit("hashell.web.server.connections.CONNECTIONS_MAX", "Connections",
               "The address with the most loses its oldest."),
         Limit("hashell.web.server.context.USER_STREAMS_MAX", "Open pages and streams of one user", "Status 503."),
         Limit("hashell.web.server.context.USER_COMMANDS_MAX", "Running commands of one user", "The next is refused."),
+        Limit("hashell.web.server.serve.BODY_BYTES_MAX", "The body of a request",
+              "Status 400, and the connection is closed.", Unit.BYTES),
+        Limit("hashell.web.server.serve.HEADER_BYTES_MAX", "The headers of a request",
+              "The connection is closed.", Unit.BYTES),
+        Limit("hashell.web.server.api.LINES_MAX", "Commands in a request of the API", "Status 400."),
+        Limit("hashell.web.server.api.KEY_LENGTH_MAX", "An `Idempotency-Key`", "Status 400.", Unit.CHARACTERS),
+        Limit("hashell.web.server.api.KEYS_MAX", "Answers that are kept for their `Idempotency-Key`",
+              "The oldest is forgotten."),
+        Limit("hashell.web.server.browser.COMMAND_LENGTH_MAX", "The commands of a form",
+              "Status 400.", Unit.CHARACTERS),
+        Limit("hashell.web.server.sessions.SESSIONS_MAX", "Sessions", "The user with the most loses the oldest."),
+        Limit("hashell.web.access.values.BYTES_MAX", "Name and password of a sign-in, as JSON",
+              "The sign-in is refused.", Unit.BYTES),
+        Limit("hashelld.core.clients.access_tokens.TOKENS_MAX", "Access tokens on a node", "The next is refused."),
+        Limit("hashelld.core.clients.access_tokens.OF_USER_MAX", "Access tokens of a user",
+              "The next is refused; a sign-in replaces the oldest one."),
+        Limit("hashelld.core.clients.access_tokens.PURPOSE_LENGTH_MAX", "The purpose of a token",
+              "The token is refused.", Unit.CHARACTERS),
+        Limit("hashelld.wire.access_tokens.VALID_MS_MAX", "How long a token is valid",
+              "The token is refused.", Unit.MILLISECONDS),
     ),
     "Files": (
         Limit("hashelld.config.limits.CONFIG_BYTES_MAX", "hashelld.toml", "The file is refused.", Unit.BYTES),
@@ -117,6 +181,30 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
               Unit.BYTES),
         Limit("hashelld.config.limits.ENVIRONMENT_BYTES_MAX", "`[agents] environment`", "hashelld.toml is refused.",
               Unit.BYTES),
+        Limit("hashelld.cib.xml.tree.LENGTH_MAX", "A text in XML", "The XML is refused.", Unit.BYTES),
+        Limit("hashelld.cib.xml.tree.ELEMENTS_MAX", "Elements in XML", "The XML is refused."),
+        Limit("hashelld.io.keys._FILE_BYTES_MAX", "A key file", "The file is refused.", Unit.BYTES),
+        Limit("hashell.recipes.facts.BYTES_MAX", "A server's file that a recipe checks",
+              "That point is reported as not checked.", Unit.BYTES),
+    ),
+    "History": (
+        Limit("hashelld.core.log.KEPT_ENTRIES", "Entries that `history log` and `rollback` can rely on",
+              "Older ones are forgotten, 200 at a time."),
+        Limit("hashelld.core.earlier.BYTES_MAX", "Entries that are kept when agents' commits push them out",
+              "Older ones are forgotten.", Unit.BYTES),
+        Limit("hashelld.core.clients.history.HISTORY_BYTES_MAX", "Entries that a command gets, with their changes",
+              "Older ones are left out.", Unit.BYTES),
+        Limit("hashelld.wire.log.COMMAND_LENGTH_MAX", "The command line of an entry", "It is cut.", Unit.CHARACTERS),
+        Limit("hashelld.core.log.COMMIT_IDS_MAX", "Commits whose outcome a shell can ask for",
+              "The oldest is forgotten."),
+        Limit("hashelld.config.limits.ASIDE_ROWS_MAX", "Entries that a store keeps aside", "The oldest are deleted."),
+        Limit("hashelld.core.incidents.OF_A_KIND_MAX", "Incidents of one kind", "The oldest is forgotten."),
+        Limit("hashelld.core.incidents.AGE_MAX_MS", "Age of an incident, counted from the tenth newest",
+              "It is forgotten.", Unit.MILLISECONDS),
+        Limit("hashelld.core.fencing.history.HISTORY_MAX", "Fencings in `status`",
+              "The oldest is left out; it stays an incident."),
+        Limit("hashelld.config.limits.LINES_KEPT", "Lines of the daemon's log in `report`", "The oldest are left out."),
+        Limit("hashelld.config.limits.LINE_BYTES_MAX", "A line of the daemon's log", "It is cut.", Unit.BYTES),
     ),
     "Imports": (
         Limit("hashell.migration.account.DEPTH_MAX", "Levels in keepalived.conf or corosync.conf", _NO_IMPORT),
@@ -125,13 +213,30 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
         Limit(f"{_KEEPALIVED}.lines.LENGTH_MAX", "Length of all these lines", _NO_IMPORT, Unit.CHARACTERS),
         Limit(f"{_KEEPALIVED}.files.ALTERNATIVES_MAX", "Alternatives in the braces of one `include`", _NO_IMPORT),
     ),
-    "History": (),
 }  # fmt: skip
 """The rows, in the order of the page."""
 
 _DESCRIPTION: Final = """\
-These limits are fixed. A refusal names the limit and the place, and changes nothing. A duration of more than
+These limits are fixed. A refusal names the limit and the place, and changes nothing. Only what a change brings in is
+refused: a configuration that is already past a limit can be read, changed and made smaller. A duration of more than
 1000 years counts as 1000 years."""
+_NOTES: Final = """\
+## LARGE CONFIGURATIONS
+
+A resource with four parameters, six operations and a location takes about 800 bytes. The DC checks the whole
+configuration at each commit, and does nothing else meanwhile. Give `deadtime` at least 400 ms for each MiB of
+configuration, or the DC may count as lost.
+
+A daemon of an earlier release takes commits of 1 MiB. While such a daemon is the DC, it does not check the sizes above.
+
+## OPEN FILES
+
+hashelld raises its soft limit of open files when it starts, and agents get the limit that it was started with. If the
+hard limit is below about 5500, fewer agents run at once, and the log says how many (`io.few-files`).
+
+Monitors wait when five eighths of the room for agents are taken. Starts and other operations wait at six eighths, stops
+at seven, and the last eighth is for fencing. The timeout of a monitor begins when it starts; for all others, the wait
+counts."""
 _SEE_ALSO: Final = "[hashell(1)](hashell.1.md), [hashelld.toml(5)](hashelld.toml.5.md)"
 
 
@@ -148,5 +253,5 @@ def limits_page() -> str:
         for index, limit in enumerate(of_topic)
     )
     heads = ("Topic", "What", "At most", "Past the limit")
-    parts = ("## DESCRIPTION", _DESCRIPTION, table(heads, rows), "## SEE ALSO", _SEE_ALSO)
+    parts = ("## DESCRIPTION", _DESCRIPTION, table(heads, rows), _NOTES, "## SEE ALSO", _SEE_ALSO)
     return page("hashell-limits", 7, "how much a cluster and its programs take, and what happens past that", parts)

@@ -7,9 +7,11 @@ import select
 from collections.abc import Iterator, Mapping
 from typing import Final
 
+from hashelld.cib.verify.environments import DEVICE_BYTES_MAX
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import Millis
-from hashelld.wire.codec import ASK_BYTES_MAX, BEAT_ROOM_BYTES, ENVELOPE_BYTES_MAX, FRAME_BYTES, FRAMES_MAX
+from hashelld.wire.client import ASK_BYTES_MAX
+from hashelld.wire.codec import BEAT_ROOM_BYTES, ENVELOPE_BYTES_MAX, FRAME_BYTES, FRAMES
 
 
 # Configuration.
@@ -35,7 +37,7 @@ KEEPALIVE_MS_MIN: Final = 10
 # Beats.
 BEAT_TAG_BYTES: Final = 16
 BEAT_MARK_BYTES: Final = 4
-DATAGRAM_BYTES_MAX: Final = 1 + BEAT_MARK_BYTES + BEAT_TAG_BYTES + BEAT_ROOM_BYTES
+DATAGRAM_ROOM_BYTES: Final = 1 + BEAT_MARK_BYTES + BEAT_TAG_BYTES + BEAT_ROOM_BYTES
 DATAGRAMS_BUFFER_BYTES: Final = 4 << 20
 DATAGRAMS_PER_TURN_MAX: Final = 256
 """How many are read from one socket before the thread sends again, so that a flood cannot stop it from sending."""
@@ -81,7 +83,7 @@ USER_CLIENTS_MAX: Final = 64
 """Connections of any other user. One that has presented an access token counts for the token's owner."""
 USERS_CLIENTS_MAX: Final = 512
 """Connections of all other users together."""
-SILENT_CLIENTS_MAX: Final = 128
+SILENT_AT_ONCE_MAX: Final = 128
 """Further connections of a user, which have asked for nothing or were refused."""
 CLIENT_QUEUE_MAX: Final = 256
 CLIENT_RECEIVE_QUEUE_MAX: Final = 8
@@ -89,7 +91,7 @@ CLIENT_RECEIVE_QUEUE_MAX: Final = 8
 
 # Agents.
 OUTPUT_BYTES_MAX: Final = 64 * 1024
-STDIN_BYTES_MAX: Final = 64 * 1024
+STDIN_BYTES_MAX: Final = DEVICE_BYTES_MAX + 1024
 """The size of a pipe's buffer: the whole input is written before the agent starts."""
 KILL_AFTER_MS: Final = 2_000
 """The time between SIGTERM and SIGKILL."""
@@ -103,11 +105,11 @@ ASIDE_ROWS_MAX: Final = 1_000
 STORE_QUEUE_MAX: Final = 10_000
 STORE_BUSY_MS: Final = 1_000
 
-assert DATAGRAM_BYTES_MAX <= 65_507 - 28, "a beat must fit into one UDP datagram"
+assert DATAGRAM_ROOM_BYTES <= 65_507 - 28, "a beat must fit into one UDP datagram"
 assert NODES_MAX * (NODE_NAME_LENGTH_MAX + 2) < BEAT_ROOM_BYTES // 2 + 512, (
     "a beat must have room for the names of all nodes"
 )
-assert FRAME_BYTES < 2 * ASK_BYTES_MAX < ENVELOPE_BYTES_MAX == FRAME_BYTES * (FRAMES_MAX - 1)
+assert FRAME_BYTES < 2 * ASK_BYTES_MAX < ENVELOPE_BYTES_MAX == FRAME_BYTES * (FRAMES - 1)
 assert CLIENTS_MAX <= CLIENT_QUEUE_MAX
 assert MESSAGES_PER_TURN_MAX < INBOX_QUEUE_MAX
 assert LINE_BYTES_MAX < select.PIPE_BUF

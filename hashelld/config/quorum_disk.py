@@ -18,7 +18,7 @@ from hashelld.wire.sector import INTERVAL_MS, PLACES_MAX, TKO
 
 
 INTERVAL_MS_MIN: Final[Millis] = 100
-TKO_MIN, TKO_MAX = 4, 100
+TKO_MIN, TKO_HIGHEST = 4, 100
 KEYS: Final = ("path", "interval", "tko")
 TABLE: Final = "quorum.disk"
 Report = Callable[[str, int, str, str], None]
@@ -63,9 +63,9 @@ def _read(table: dict[str, object], directory: Path, report: Callable[[str, str]
         report("interval", f"interval ({interval}) must be at least {INTERVAL_MS_MIN}ms")
     elif problem := duration_problem("interval", interval_ms):
         report("interval", problem)
-    if not isinstance(tko, int) or isinstance(tko, bool) or not TKO_MIN <= tko <= TKO_MAX:
+    if not isinstance(tko, int) or isinstance(tko, bool) or not TKO_MIN <= tko <= TKO_HIGHEST:
         why = "the disk's vote expires after tko - 2 intervals without a successful round"
-        report("tko", f"'tko': {tko!r} is not a whole number from {TKO_MIN} to {TKO_MAX}; {why}")
+        report("tko", f"'tko': {tko!r} is not a whole number from {TKO_MIN} to {TKO_HIGHEST}; {why}")
         return None
     if not isinstance(path, str) or not path or interval_ms is None:
         return None

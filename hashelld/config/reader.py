@@ -38,6 +38,7 @@ from hashelld.core.settings import OFF, PingSettings, Watchdog
 from hashelld.model.address import is_address
 from hashelld.model.duration import parse_duration
 from hashelld.model.ids import Millis, NodeId, is_id
+from hashelld.takeover.electorate import VOTES_MAX
 from hashelld.wire.log import HIGHEST, LOWEST, Electorate
 
 
@@ -214,8 +215,8 @@ class Reader:
         if not 1 <= port <= 65_535:
             table, index = ("nodes", at) if member.port else ("cluster", 0)
             self._report(table, index, "port", f"{port} is not a port (use 1 to 65535)")
-        if not 0 <= member.votes <= 100:
-            self._report("nodes", at, "votes", f"{member.votes} votes; a node can have 0 to 100")
+        if not 0 <= member.votes <= VOTES_MAX:
+            self._report("nodes", at, "votes", f"{member.votes} votes; a node can have 0 to {VOTES_MAX}")
 
     def _electorate(self, entries: tuple[NodeEntry, ...], quorum: QuorumTable) -> Electorate:
         votes = {entry.name: entry.votes for entry in entries}

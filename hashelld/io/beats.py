@@ -12,7 +12,7 @@ from typing import Final
 from hashelld.config.limits import (
     BEAT_MARK_BYTES,
     BEAT_TAG_BYTES,
-    DATAGRAM_BYTES_MAX,
+    DATAGRAM_ROOM_BYTES,
     DATAGRAMS_PER_TURN_MAX,
     POLL_MS_HIGHEST,
 )
@@ -53,7 +53,7 @@ def pack(beat: Beat, receiver: NodeId, key: ClusterKey) -> bytes:
 
 def unpack(datagram: bytes, receiver: NodeId, keys: tuple[ClusterKey, ...]) -> tuple[Beat, int] | None:
     """The beat and the index of its key; None if it is not authentic or not for this node."""
-    if datagram[: len(FORMAT)] != FORMAT or len(datagram) > DATAGRAM_BYTES_MAX:
+    if datagram[: len(FORMAT)] != FORMAT or len(datagram) > DATAGRAM_ROOM_BYTES:
         return None
     mark, tag, payload = datagram[len(FORMAT) : _TAG], datagram[_TAG:_PAYLOAD], datagram[_PAYLOAD:]
     used = next((at for at, key in enumerate(keys) if key.mark == mark and key.fits(receiver, payload, tag)), None)
@@ -285,7 +285,7 @@ class BeatThread:
         opened = self._receivers[link]
         for taken in range(DATAGRAMS_PER_TURN_MAX):
             try:
-                datagram = opened.recv(DATAGRAM_BYTES_MAX + 1)
+                datagram = opened.recv(DATAGRAM_ROOM_BYTES + 1)
             except BlockingIOError:
                 return taken
             except OSError:

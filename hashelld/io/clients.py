@@ -29,8 +29,8 @@ from hashelld.io.places import SilentConnections, why_full
 from hashelld.io.sockets import Context, Opened
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.access_tokens import TokenIs, UseToken
-from hashelld.wire.client import PROTOCOL, Answer, Refused, Request, Tell
-from hashelld.wire.codec import ASK_BYTES_MAX, ProtocolError, decode_ask, encode_tell
+from hashelld.wire.client import ASK_BYTES_MAX, PROTOCOL, Answer, Refused, Request, Tell
+from hashelld.wire.codec import ProtocolError, decode_ask, encode_tell
 from hashelld.wire.log import Author
 
 

@@ -11,7 +11,7 @@ import struct
 from collections.abc import Collection
 from typing import Final
 
-from hashelld.config.limits import BEAT_MARK_BYTES, DATAGRAM_BYTES_MAX, DATAGRAMS_BUFFER_BYTES
+from hashelld.config.limits import BEAT_MARK_BYTES, DATAGRAM_ROOM_BYTES, DATAGRAMS_BUFFER_BYTES
 
 
 FORMAT: Final = b"\x02"
@@ -73,7 +73,7 @@ def _program(marks: Collection[bytes]) -> list[bytes]:
     to_drop = len(marks)
     lines = [
         _line(_LOAD_LENGTH),
-        _line(_IF_GREATER, _UDP_HEADER_BYTES + DATAGRAM_BYTES_MAX, if_so=to_drop + 3),
+        _line(_IF_GREATER, _UDP_HEADER_BYTES + DATAGRAM_ROOM_BYTES, if_so=to_drop + 3),
         _line(_LOAD_BYTE, _UDP_HEADER_BYTES),
         _line(_IF_EQUAL, FORMAT[0], if_not=to_drop + 1),
         _line(_LOAD_WORD, _UDP_HEADER_BYTES + len(FORMAT)),

@@ -139,5 +139,6 @@ def _check(path: str, status: os.stat_result) -> None:
         )
     if status.st_size > _FILE_BYTES_MAX:
         raise KeyFileError(
-            f"{path}: too long for a key file ({status.st_size} bytes); it has one short line for each key"
+            f"{path}: too long for a key file ({status.st_size} bytes, more than {_FILE_BYTES_MAX}); "
+            "it has one short line for each key"
         )

@@ -9,7 +9,7 @@ from collections.abc import Collection
 from contextlib import suppress
 from typing import Final
 
-from hashelld.config.limits import CLIENTS_MAX, SILENT_CLIENTS_MAX, USER_CLIENTS_MAX, USERS_CLIENTS_MAX
+from hashelld.config.limits import CLIENTS_MAX, SILENT_AT_ONCE_MAX, USER_CLIENTS_MAX, USERS_CLIENTS_MAX
 from hashelld.wire.log import Author
 
 
@@ -61,7 +61,7 @@ class SilentConnections:
         if uid in _owners():
             return
         own = self._of_user.setdefault(uid, set())
-        if len(own) >= SILENT_CLIENTS_MAX:
+        if len(own) >= SILENT_AT_ONCE_MAX:
             connection.shutdown(socket.SHUT_RDWR)
         else:
             own.add(handle)

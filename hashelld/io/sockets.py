@@ -28,7 +28,7 @@ from hashelld.config.values import DaemonConfig, NodeEntry
 from hashelld.io.handshakes import HUNG_UP, MONITORED, Handshakes
 from hashelld.io.keys import ClusterKey
 from hashelld.model.ids import Millis, NodeId
-from hashelld.wire.codec import FRAME_BYTES, FRAMES_MAX, ProtocolError, decode_envelope, encode_envelope
+from hashelld.wire.codec import FRAME_BYTES, FRAMES, ProtocolError, decode_envelope, encode_envelope
 from hashelld.wire.peer import Envelope
 
 
@@ -342,7 +342,7 @@ def _cut(data: bytes) -> list[bytes]:
 
 def _joined(frames: list[bytes]) -> Envelope | None:
     """Join the frames and decode the message; None if it is malformed or has a false sender."""
-    if not 2 <= len(frames) <= FRAMES_MAX:
+    if not 2 <= len(frames) <= FRAMES:
         return None
     try:
         envelope = decode_envelope(b"".join(frames[1:]))

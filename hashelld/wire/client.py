@@ -19,9 +19,11 @@ from hashelld.wire.work import Replanning, Takeover, UnderWay, Unplanned
 
 
 PROTOCOL = 1
+ASK_BYTES_MAX: Final = 7 << 20
+"""Limit for a request: a commit can bring the largest configuration. Other requests have at most 1 MiB."""
 OLDER_REQUEST_BYTES: Final = (1 << 20) - 4096
-ISOLATION_MS_MIN: Final = 1_000
-ISOLATION_MS_MAX: Final = 60_000
+ISOLATION_MIN_MS: Final = 1_000
+ISOLATION_MAX_MS: Final = 60_000
 
 
 class GetCib(msgspec.Struct, frozen=True, omit_defaults=True, tag="get-cib"):
@@ -152,7 +154,7 @@ class Isolate(msgspec.Struct, frozen=True, tag="isolate"):
     """
 
     for_ms: int
-    """Between `ISOLATION_MS_MIN` and `ISOLATION_MS_MAX`."""
+    """Between `ISOLATION_MIN_MS` and `ISOLATION_MAX_MS`."""
 
 
 class Acknowledge(msgspec.Struct, frozen=True, tag="acknowledge"):

@@ -8,19 +8,17 @@ from typing import Final, TypeVar
 
 import msgspec
 
-from hashelld.wire.client import PROTOCOL, Ask, MakeCommit, Tell
+from hashelld.wire.client import ASK_BYTES_MAX, PROTOCOL, Ask, MakeCommit, Tell
 from hashelld.wire.peer import Beat, Envelope
 from hashelld.wire.undecodable import UNDECODABLE
 
 
 FRAME_BYTES: Final = 1 << 20
 """Limit for one ZeroMQ frame. libzmq closes a connection that announces a longer one."""
-FRAMES_MAX: Final = 16
+FRAMES: Final = 16
 """Limit for the frames of one message, including the routing id."""
-ENVELOPE_BYTES_MAX: Final = FRAME_BYTES * (FRAMES_MAX - 1)
+ENVELOPE_BYTES_MAX: Final = FRAME_BYTES * (FRAMES - 1)
 """Limit for a message between nodes. The longest ones are checkpoints, which are split into frames."""
-ASK_BYTES_MAX: Final = 7 << 20
-"""Limit for a request: a commit can bring the largest configuration. Other requests have at most `FRAME_BYTES`."""
 TELL_BYTES_MAX: Final = 64 << 20
 """What a shell takes. A configuration that an earlier release let grow past a message can still be read and mended."""
 BEAT_ROOM_BYTES: Final = 4096

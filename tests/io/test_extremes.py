@@ -82,7 +82,7 @@ VALID: dict[str, dict[str, object]] = {
         **timers(QUARTER, HALF, *[LONGEST] * 10),
         "quorum.takeover_delay": "auto",
         "watchdog.mode": "off",
-        "quorum.disk.tko": quorum_disk.TKO_MAX,
+        "quorum.disk.tko": quorum_disk.TKO_HIGHEST,
         "quorum.last_man_standing": True,
         "nodes": nodes(3),
     },

@@ -15,7 +15,7 @@ import zmq
 from hashelld.config.values import DaemonConfig
 from hashelld.io.keys import ClusterKey
 from hashelld.io.sockets import Context, Gatekeeper, PeerSockets, borrowed, persist
-from hashelld.wire.codec import FRAME_BYTES, FRAMES_MAX, encode_envelope
+from hashelld.wire.codec import FRAME_BYTES, FRAMES, encode_envelope
 from hashelld.wire.peer import Envelope, Picture
 from tests.io.build import KEY, KEYS, OTHER_KEY, configs, envelope, until
 
@@ -86,7 +86,7 @@ def test_long_messages_are_split_and_joined(pair: tuple[Node, Node, DaemonConfig
     one, two, _ = pair
     exchange(one, two, envelope("a", "b", body=Picture(bytes(range(256)) * 12_000, b"plan")))
     unsent = one.sockets.unsent
-    one.sockets.send(envelope("a", "b", body=Picture(bytes(FRAME_BYTES * FRAMES_MAX), b"")), [0], 0)
+    one.sockets.send(envelope("a", "b", body=Picture(bytes(FRAME_BYTES * FRAMES), b"")), [0], 0)
     assert one.sockets.unsent == unsent + 1
 
 
@@ -137,7 +137,7 @@ def test_messages_without_a_cluster_key_are_not_accepted(
         (b"a", [encode_envelope(envelope("a", "b", 666))]),
         (b"\xff/0", [encode_envelope(envelope("a", "b", 666))]),
         (b"c/0", [b"garbage"]),
-        (b"c/0", [b""] * FRAMES_MAX),
+        (b"c/0", [b""] * FRAMES),
         (b"c/0", []),
     ],
 )

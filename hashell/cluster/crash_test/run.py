@@ -26,7 +26,7 @@ from hashelld.model.ids import NodeId
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Primitive, value_of
 from hashelld.policy import whatif
-from hashelld.wire.client import ISOLATION_MS_MAX, ISOLATION_MS_MIN, StatusIs
+from hashelld.wire.client import ISOLATION_MAX_MS, ISOLATION_MIN_MS, StatusIs
 
 
 SCENARIOS: Final[dict[str, Scenario]] = {"kill": kill_daemon, "split": split, "fence": fence, "resource": resource}
@@ -80,8 +80,8 @@ def _task(session: Session, test: str, target: str, for_ms: int) -> Task:
     if (test in _TARGETS) != bool(target):
         needs = f"needs {_TARGETS[test]}" if test in _TARGETS else "takes no target: it tests the node that answers"
         raise Usage(f"crash-test {test} {needs}")
-    if test == "split" and not ISOLATION_MS_MIN <= for_ms <= ISOLATION_MS_MAX:
-        raise Usage(f"--for must be {ISOLATION_MS_MIN // 1000}s to {ISOLATION_MS_MAX // 1000}s")
+    if test == "split" and not ISOLATION_MIN_MS <= for_ms <= ISOLATION_MAX_MS:
+        raise Usage(f"--for must be {ISOLATION_MIN_MS // 1000}s to {ISOLATION_MAX_MS // 1000}s")
     if not session.client.has_cluster:
         raise Refused("A crash test needs a running cluster, not a file or a shadow.")
     node = session.status().node

@@ -8,7 +8,7 @@ from hashell.migration.membership import PINGS, Disk, Membership, pinged_by
 from hashell.migration.names import Names
 from hashell.migration.reasons import LOGS
 from hashell.migration.tags import Tag
-from hashelld.config.quorum_disk import TKO_MAX, TKO_MIN
+from hashelld.config.quorum_disk import TKO_HIGHEST, TKO_MIN
 from hashelld.model.number import is_number
 
 
@@ -37,9 +37,9 @@ def read_disk(disk: Tag, membership: Membership, *, is_pair: bool) -> None:
         disk.notice("votes", "the quorum disk has one vote, so it does not keep a single node of many quorate")
     disk.ignore("the quorum disk has one vote, and either node can get it", "votes", "master_wins")
     interval_s, tko = disk.take_number("interval"), disk.take_number("tko")
-    if tko is not None and not TKO_MIN <= tko <= TKO_MAX:
-        tko = min(max(tko, TKO_MIN), TKO_MAX)
-        disk.notice("tko", f"it becomes {tko}: hashelld needs {TKO_MIN} to {TKO_MAX}")
+    if tko is not None and not TKO_MIN <= tko <= TKO_HIGHEST:
+        tko = min(max(tko, TKO_MIN), TKO_HIGHEST)
+        disk.notice("tko", f"it becomes {tko}: hashelld needs {TKO_MIN} to {TKO_HIGHEST}")
     timers = (f" --interval {interval_s}s" if interval_s else "") + (f" --tko {tko}" if tko else "")
     command = f"hashell cluster qdisk create {path or 'DEVICE'} --cluster {membership.cluster}{timers}"
     disk.entry.notice(f"when the old cluster has stopped, make the quorum disk anew: {command}")

@@ -21,7 +21,7 @@ def token_for(user: str, password: str, address: str, path: str = SOCKET) -> str
     """An access token of this user; `Refused` says why there is none. This may take some seconds."""
     asked = msgspec.json.encode(SignIn(user=user, password=password, address=address))
     if len(asked) > BYTES_MAX:
-        raise Refused("The name or the password is too long.")
+        raise Refused(f"The name or the password is too long: a sign-in has at most {BYTES_MAX} bytes.")
     with socket(AF_UNIX, SOCK_STREAM) as connection:
         connection.settimeout(LIMIT_S)
         try:

@@ -63,7 +63,7 @@ def token(session: Session, name: str, user: str, for_ms: int) -> Outcome:
     if not for_ms:
         raise Usage("Say how long the token is to be valid, such as --for 90d.")
     if session.options.dry_run and not VALID_MS_MIN <= for_ms <= VALID_MS_MAX:
-        raise Refused("an access token is valid for at least a minute, and at most a year (366d)")
+        raise Refused("an access token is valid for at least a minute, and at most 366 days")
     session.intend(f"make an access token with the rights of {user or 'your user'} for {format_duration(for_ms)}")
     made = session.expect(MakeToken(user=user, for_ms=for_ms, purpose=name or "script"), TokenIs)
     end = local_time(made.about.ends_ms, TO_THE_MINUTE)

@@ -132,7 +132,7 @@ def command_in(handler: Guarded) -> str:
     """The commands of a form, one a line."""
     command = "\n".join(lines_in(handler.get_body_argument("command", "")))
     if not 0 < len(command) <= COMMAND_LENGTH_MAX:
-        raise HTTPError(400, reason="The form has no command, or one that is too long")
+        raise HTTPError(400, reason=f"The form has no command, or more than {COMMAND_LENGTH_MAX} characters")
     return command
 
 

@@ -9,7 +9,7 @@ import msgspec
 
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity, suggest
 from hashelld.cib.lang.tokens import Word
-from hashelld.model.ids import is_id
+from hashelld.model.ids import ID_LENGTH_MAX, is_id
 from hashelld.model.options import ROLES, canonical_role
 from hashelld.model.pattern import pattern
 
@@ -77,9 +77,9 @@ class Cursor:
         word = self.take(wanted)
         text = word.text.removeprefix("id=")
         if not is_id(text):
-            self.refuse(
-                word, "bad-id", f"'{text}' is not a valid {wanted}", "use a letter or _, then letters, digits, _ . -"
-            )
+            is_long = len(text) > ID_LENGTH_MAX
+            hint = f"at most {ID_LENGTH_MAX} characters" if is_long else "a letter or _, then letters, digits, _ . -"
+            self.refuse(word, "bad-id", f"'{text}' is not a valid {wanted}", f"use {hint}")
         return Word(text, word.line, word.column, word.length, word.is_quoted)
 
     def take_keyword(self, keywords: Iterable[str]) -> str | None:

@@ -33,7 +33,7 @@ OF_USER_MAX: Final = 50
 LINK_MS: Final = 10 * 60_000
 """A link can be opened for so long."""
 PURPOSE_LENGTH_MAX: Final = 100
-USER_LENGTH_MAX: Final = 256
+LOGIN_NAME_LENGTH: Final = 256
 REFUSED_NOTED_EVERY_MS: Final = 60_000
 ID_LENGTH: Final = 8
 _DRAW_BITS: Final = 64
@@ -104,10 +104,10 @@ class AccessTokens:
             return Refused("permission", "you are signed in with an access token, which cannot make another one")
         if user != author.user and author.uid != 0:
             return Refused("permission", "only root may make an access token for another user")
-        if len(user) > USER_LENGTH_MAX or not user.isprintable():
+        if len(user) > LOGIN_NAME_LENGTH or not user.isprintable():
             return Refused("invalid", "this is not the name of a user")
         if not VALID_MS_MIN <= request.for_ms <= VALID_MS_MAX:
-            return Refused("invalid", "an access token is valid for at least a minute, and at most a year (366d)")
+            return Refused("invalid", "an access token is valid for at least a minute, and at most 366 days")
         if len(request.purpose) > PURPOSE_LENGTH_MAX or not request.purpose.isprintable():
             return Refused("invalid", f"a purpose has {PURPOSE_LENGTH_MAX} printable characters at most")
         own = [key for key, one in self._tokens.items() if one.user == user]

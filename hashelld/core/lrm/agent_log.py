@@ -16,7 +16,7 @@ from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.wire.said import Said
 
 
-LOGGED_LINES_MAX: Final = 20
+SHOWN_LINES_MAX: Final = 20
 """So many lines of one run are logged, the newest ones. Each is cut to `REASON_LENGTH_MAX` characters."""
 TOLD_RUNS_MAX: Final = 3
 TOLD_LINES_MAX: Final = 3
@@ -37,7 +37,7 @@ def said(run: Run, event: AgentEnded) -> list[Note]:
     if recurring is not None:
         before, recurring.said = recurring.said, frozenset(lines)
         lines = [line for line in lines if line not in before]
-    return [_note(run, line) for line in lines[-LOGGED_LINES_MAX:]]
+    return [_note(run, line) for line in lines[-SHOWN_LINES_MAX:]]
 
 
 class LastWords:

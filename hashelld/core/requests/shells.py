@@ -22,8 +22,8 @@ from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.model.wording import counted
 from hashelld.wire.access_tokens import ListTokens, MakeToken, RevokeToken, UseToken
 from hashelld.wire.client import (
-    ISOLATION_MS_MAX,
-    ISOLATION_MS_MIN,
+    ISOLATION_MAX_MS,
+    ISOLATION_MIN_MS,
     Acknowledge,
     AgentAsk,
     AgentTold,
@@ -190,8 +190,8 @@ class Requests:
         return done(request, refusal)
 
     def _isolate(self, now: Millis, author: Author, request: Isolate) -> Answer:
-        if not ISOLATION_MS_MIN <= request.for_ms <= ISOLATION_MS_MAX:
-            span = f"{ISOLATION_MS_MIN // 1000} to {ISOLATION_MS_MAX // 1000} s"
+        if not ISOLATION_MIN_MS <= request.for_ms <= ISOLATION_MAX_MS:
+            span = f"{ISOLATION_MIN_MS // 1000} to {ISOLATION_MAX_MS // 1000} s"
             return Refused("invalid", f"a node is cut off for {span}")
         self._note(author, f"cut {self._machines.state.node} off for {request.for_ms} ms")
         self._machines.state.emit(CutOff(now + request.for_ms))

@@ -18,7 +18,7 @@ WITHOUT_CIB = ("crm_node", "corosync-cmapctl")
 """The originals ask the cluster, whatever the variables say."""
 ELSEWHERE = ("CIB_shadow", "CIB_server", "CIB_port", "CIB_user")
 """The shell follows these variables, or refuses the command (`hashell.client.variables`)."""
-DOCUMENT_BYTES_MAX = 900_000
+DOCUMENT_ROOM_BYTES = 900_000
 """A larger CIB does not fit into a request."""
 _PIPED_BYTES = 64 << 20
 """The shell refuses a file that is longer, so it needs no more of it."""
@@ -205,7 +205,7 @@ def piped(file: str) -> str:
         posix.dup2(copy, int(number))
     except OSError:
         return ""
-    return content.decode(errors="replace") if len(content) <= DOCUMENT_BYTES_MAX else ""
+    return content.decode(errors="replace") if len(content) <= DOCUMENT_ROOM_BYTES else ""
 
 
 def answer_to(path: str, request: dict[str, object], *, is_queried: bool) -> dict[str, object] | None:

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Final
 
 
-BYTES_MAX: Final = 1 << 20
+HEAD_BYTES: Final = 1 << 20
 
 
 def read_file(path: str) -> str | None:
@@ -17,6 +17,6 @@ def read_file(path: str) -> str | None:
         if not stat.S_ISREG(found.stat().st_mode):
             return None
         with found.open("rb") as opened:
-            return opened.read(BYTES_MAX).decode(errors="replace")
+            return opened.read(HEAD_BYTES).decode(errors="replace")
     except OSError:
         return None

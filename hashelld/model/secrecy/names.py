@@ -25,10 +25,10 @@ _HARMLESS: Final = pattern(
     re.IGNORECASE,
 )
 """`passwd_script` says where a secret comes from. `master-vault_secrets` is a score, named after its resource."""
-_NAMES_MAX: Final = 1_024
+_CACHED_MAX: Final = 1_024
 
 
-@lru_cache(_NAMES_MAX)
+@lru_cache(_CACHED_MAX)
 def is_secret(name: str) -> bool:
     """Is the value of a parameter or attribute with this name a secret?"""
     return has_stem(name) and _SECRET.search(name) is not None and _HARMLESS.search(name) is None

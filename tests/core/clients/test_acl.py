@@ -17,8 +17,8 @@ from hashelld.model.ids import NO_VERSION, NodeId, ResourceId
 from hashelld.model.resource import Primitive, value_of
 from hashelld.wire.access_tokens import ListTokens, MakeToken, RevokeToken, UseToken
 from hashelld.wire.client import (
-    ISOLATION_MS_MAX,
-    ISOLATION_MS_MIN,
+    ISOLATION_MAX_MS,
+    ISOLATION_MIN_MS,
     Acknowledge,
     AgentAsk,
     AgentTold,
@@ -399,11 +399,11 @@ def test_a_fail_count_can_be_set() -> None:
 
 def test_an_isolation_drill_has_limits() -> None:
     alone = cluster()
-    for span in (0, ISOLATION_MS_MIN - 1, ISOLATION_MS_MAX + 1):
+    for span in (0, ISOLATION_MIN_MS - 1, ISOLATION_MAX_MS + 1):
         assert isinstance(alone.ask(ROOT, Isolate(span)), Refused)
     assert alone.cuts == []
-    assert isinstance(alone.ask(ROOT, Isolate(ISOLATION_MS_MIN)), Done)
-    assert [one.until_ms for one in alone.cuts] == [alone.now + ISOLATION_MS_MIN]
+    assert isinstance(alone.ask(ROOT, Isolate(ISOLATION_MIN_MS)), Done)
+    assert [one.until_ms for one in alone.cuts] == [alone.now + ISOLATION_MIN_MS]
     assert alone.noted("request.done")[-1]["user"] == "root"
 
 

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from hashelld.config.limits import SILENT_CLIENTS_MAX, USER_CLIENTS_MAX
+from hashelld.config.limits import SILENT_AT_ONCE_MAX, USER_CLIENTS_MAX
 from tests.e2e.harness import Daemon, environment, run_program
 from tests.e2e.waiting import wait_until
 
@@ -67,7 +67,7 @@ def test_a_user_at_the_limit_shuts_out_nobody_else(daemon: Daemon) -> None:
 
 def test_connections_that_ask_for_nothing_do_not_use_up_the_open_files(daemon: Daemon) -> None:
     before = open_files(daemon)
-    with holding(daemon, 61_003, 1, silent=4 * SILENT_CLIENTS_MAX) as refusals:
+    with holding(daemon, 61_003, 1, silent=4 * SILENT_AT_ONCE_MAX) as refusals:
         assert refusals == "[]"
         daemon.shell("status").ok()
-        wait_until(lambda: open_files(daemon) < before + 2 * SILENT_CLIENTS_MAX, LIMIT_S, "the excess is closed")
+        wait_until(lambda: open_files(daemon) < before + 2 * SILENT_AT_ONCE_MAX, LIMIT_S, "the excess is closed")

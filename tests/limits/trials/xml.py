@@ -19,3 +19,13 @@ def read(text: str) -> str:
 @trial("hashelld.cib.xml.tree.DEPTH_MAX", place="line 65")
 def depth(amount: int, _folder: Path) -> str:
     return read("<a>\n" * amount + "</a>" * amount)
+
+
+@trial("hashelld.cib.xml.tree.LENGTH_MAX", place="line 1")
+def length(amount: int, _folder: Path) -> str:
+    return read("<a/>".ljust(amount))
+
+
+@trial("hashelld.cib.xml.tree.ELEMENTS_MAX", place="line 2")
+def elements(amount: int, _folder: Path) -> str:
+    return read(f"<a>\n{'<b/>' * (amount - 1)}</a>")

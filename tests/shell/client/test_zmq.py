@@ -10,14 +10,12 @@ from contextlib import contextmanager
 import msgspec
 import pytest
 
-from hashell.client.daemon import REQUEST_BYTES_MAX
 from hashell.client.one_shot import OneShotClient
 from hashell.client.zmq import ZmqClient
 from hashell.errors import Refused, TimedOut, Unreachable
 from hashelld.cib.edit import Delete
 from hashelld.model.ids import NO_VERSION
 from hashelld.wire import client as wire
-from hashelld.wire.codec import ASK_BYTES_MAX
 from tests.shell.client.scripted_daemon import daemon, tell
 
 
@@ -117,11 +115,10 @@ def test_a_file_is_not_a_socket(connect, tmp_path):
 
 
 def test_a_request_that_is_too_large_is_not_sent(connect, path):
-    assert REQUEST_BYTES_MAX == ASK_BYTES_MAX
     with daemon(path, lambda _ask: []):
         client = connect(path)
         with pytest.raises(Refused, match="too large"):
-            client.ask(wire.MakeCommit(id="1", base=NO_VERSION, edits=(Delete("x" * REQUEST_BYTES_MAX),)))
+            client.ask(wire.MakeCommit(id="1", base=NO_VERSION, edits=(Delete("x" * wire.ASK_BYTES_MAX),)))
         client.close()
 
 

@@ -1,0 +1,32 @@
+"""The limits of single commands of the shell."""
+
+from __future__ import annotations
+
+import subprocess
+from pathlib import Path
+
+from hashell.errors import HashellError
+from hashell.recipes.facts import Facts, Unknown
+from tests.limits.trial import trial
+from tests.shell.memory import Shell
+
+
+@trial("hashelld.wire.sector.PLACES_MAX", place="--nodes")
+def places(amount: int, folder: Path) -> str:
+    try:
+        Shell(answers=True).run(f"cluster qdisk create {folder}/disk --cluster web --nodes {amount}")
+    except HashellError as refusal:
+        return str(refusal)
+    return ""
+
+
+@trial("hashell.recipes.facts.BYTES_MAX", place="my.cnf")
+def file_of_a_server(amount: int, folder: Path) -> str:
+    path, facts = folder / "my.cnf", Facts("node1")
+    path.write_text("#" * amount)
+    try:
+        while len(facts.text(str(path))) < amount:
+            facts.learn(subprocess.run(["sh"], input=facts.script(), capture_output=True, text=True, check=True).stdout)
+    except Unknown as refusal:
+        return str(refusal)
+    return ""
