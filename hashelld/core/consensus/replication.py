@@ -270,6 +270,8 @@ class MemberReplication:
         """Acknowledged entries were set aside. This node stops its resources before it joins: it may have started them
         in a history that the cluster does not share, and they may run elsewhere, too.
         """
+        self._first_acknowledged: Version | None = None
+        """What the first DC that sent entries to this incarnation had acknowledged."""
 
     def on_append(self, peer: NodeId, epoch: Epoch, message: Append) -> tuple[Entry, ...]:
         """Store the entries, and answer when they are on disk. Returns the entries that are newly acknowledged."""
@@ -278,6 +280,7 @@ class MemberReplication:
         is_voter = state.is_voter  # Read before entries are stored: a founder is known by its empty log.
         state.accept(epoch)
         state.has_log(peer)
+        self._first_acknowledged = self._first_acknowledged or message.acknowledged
         last = _last(message)
         is_behind_base = message.previous.serial < log.base_serial
         is_forked = is_behind_base and _contradicts_base(log, epoch, message)
@@ -417,7 +420,7 @@ class MemberReplication:
         """
         state = self._state
         log, tail = state.log, state.log.tail
-        if state.may_vote or tail is None:
+        if state.may_vote or tail is None or self._is_from_before_damage(tail.electorate_version):
             return
         is_added = state.node in tail.electorate.votes and state.node not in tail.previous_electorate.votes
         changes = [e.version for e in log.entries if isinstance(e.change, ElectorateChange)]
@@ -439,9 +442,13 @@ class MemberReplication:
             and state.node in change.electorate.votes
             and state.node not in tail.previous_electorate.votes
         )
-        if is_added:
+        if is_added and not self._is_from_before_damage(entry.version):
             state.may_vote = True
             state.persist(Persist(token=0, may_vote=True))
+
+    def _is_from_before_damage(self, addition: Version) -> bool:
+        """An addition does not make up for entries and votes that this node's store has lost after it."""
+        return bool(self._state.damaged_file) and addition <= (self._first_acknowledged or NO_VERSION)
 
 
 def _last(message: Append) -> Version:

@@ -39,6 +39,7 @@ class Content:
         self.remembered: dict[NodeId, Remembered] = {}
         self.may_vote = True
         self.was_set_aside = False
+        self.damaged_file = ""
         self.incidents: dict[str, Incident] = {}
 
     @property
@@ -84,6 +85,7 @@ class Content:
             self.acknowledged = write.acknowledged
         if write.may_vote is not None:
             self.may_vote = write.may_vote
+            self.damaged_file = "" if write.may_vote else self.damaged_file
         if write.remember is not None:
             self.remembered = {**self.remembered, **write.remember}
 
@@ -190,6 +192,12 @@ class Disk:
         self.content = copy(content)
         self._flushed = copy(content)
 
+    def lose_writes_since(self, content: Content) -> None:
+        """The end of the file was damaged. The store goes on with an older log, and knows it."""
+        older = copy(content)
+        older.counter, older.may_vote, older.damaged_file = self.content.counter, False, "hashelld.sqlite.corrupt-1"
+        self.restore(older)
+
     def load(self, token: str) -> Stored:
         """What a new daemon reads, with its new incarnation already written."""
         content = self.content
@@ -208,6 +216,7 @@ class Disk:
             remembered=dict(content.remembered),
             may_vote=content.may_vote,
             was_set_aside=content.was_set_aside,
+            damaged_file=content.damaged_file,
             incidents=tuple(content.incidents.values()),
         )
 

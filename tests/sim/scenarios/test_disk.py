@@ -81,6 +81,31 @@ def test_flipped_bytes(is_dc: bool) -> None:
     assert may_vote(world, damaged)
 
 
+def test_an_addition_from_before_the_damage_gives_no_vote() -> None:
+    """The newest electorate has added the node, but it has lost writes since: it is removed and added once more."""
+    world = settled(3)
+    dc, damaged = pair(world)
+    world.boots_fenced = False
+    world.checkers.excused.add(NodeId(damaged))
+    disk = world.host(damaged).disk
+    disk.is_damaged = True
+    world.host(damaged).crash_daemon(300)
+    world.run(5_000)
+    assert may_vote(world, damaged)
+    older = disk.snapshot()
+    asked = mark_commit(world, dc, "mark-lost-here")
+    world.until(lambda: was_acknowledged(asked), 5_000, "the commit")
+    world.run(500)
+    newest = disk.content.version
+    world.host(damaged).crash_daemon(300)
+    disk.lose_writes_since(older)
+    while not may_vote(world, damaged):
+        assert world.timeline.now < 200_000, "it never votes again"
+        world.run(1)
+    assert disk.content.version.serial >= newest.serial + 2
+    assert "mark-lost-here" in ids_of(finish(world))
+
+
 def test_a_dc_with_only_a_node_that_lost_its_store_steps_down() -> None:
     """That node is heard but has no vote: no other node stores the DC's barrier, so no-quorum-policy applies."""
     world = settled(3)
