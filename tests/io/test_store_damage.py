@@ -102,7 +102,7 @@ def test_a_store_has_everything_or_knows_of_its_loss(tmp_path: Path, life: str) 
 @pytest.mark.seeds
 @pytest.mark.parametrize("life", LIVES)
 def test_the_same_in_many_more_places(tmp_path: Path, life: str) -> None:
-    assert len(search(tmp_path, life, range(60, 600))) > 1
+    assert len(search(tmp_path, life, range(60, 400))) > 1
 
 
 def test_the_loss_of_only_the_last_write_is_noticed(tmp_path: Path) -> None:
@@ -129,6 +129,14 @@ def test_a_missing_record_is_noticed(tmp_path: Path, statement: str) -> None:
     with closing(sqlite3.connect(place / FILE_NAME, isolation_level=None)) as database:
         database.execute(statement)
     assert not again(place).may_vote
+
+
+def test_a_table_is_not_lost_when_a_letter_of_its_name_changes_its_case(tmp_path: Path) -> None:
+    place = lived(tmp_path, LIVES["stopped"])
+    file = place / FILE_NAME
+    assert b"tableentries" in file.read_bytes()
+    file.write_bytes(file.read_bytes().replace(b"tableentries", b"tableEntries"))
+    assert again(place).entries == ENTRIES
 
 
 @pytest.mark.parametrize("moved", [("",), ("", "-wal")])

@@ -98,7 +98,7 @@ class Tables:
 
     def _rows(self, table: str) -> Iterable[tuple[object, ...]]:
         """The rows in the order of their keys. A new store lacks all tables, and one of an older release some."""
-        is_there = self.database.execute("select 1 from sqlite_master where name = ?", (table,)).fetchone()
+        is_there = self.database.execute("select 1 from pragma_table_info(?)", (table,)).fetchone()
         return self.database.execute(f"select * from {table}") if is_there else ()  # noqa: S608 - our own names
 
     def _facts(self) -> dict[str, bytes]:
