@@ -8,7 +8,7 @@ from hashell.findings.facts import Facts
 from hashell.outcomes import CRITICAL, WARNING, Finding
 from hashell.views.times import since
 from hashelld.model.wording import times
-from hashelld.wire.work import MEND_PLANNING
+from hashelld.wire.work import MEND_PLANNING, PLANNING_FAILED, UNPLANNED
 
 
 def quorum(facts: Facts) -> Iterator[Finding]:
@@ -37,9 +37,12 @@ def unplanned(facts: Facts) -> Iterator[Finding]:
     """A DC without a plan. That concerns every resource."""
     found, everything = facts.status.unplanned, facts.within(facts.services)
     if found is not None:
-        text = f"there has been no plan {since(found.since_ms)}, because {found.text}"
         state, advice = (CRITICAL, MEND_PLANNING) if found.failure else (WARNING, "wait, or take the last change back")
-        yield Finding(state, "unplanned", "NO PLAN", text, resources=everything, command="history log", advice=advice)
+        text = f"there has been no plan {since(found.since_ms)}, because {found.text}. {advice.capitalize()}"
+        yield Finding(state, "unplanned", "NO PLAN", text, resources=everything, command="history log")
+    elif told := next((text for text in facts.status.blocked if text.startswith(UNPLANNED + PLANNING_FAILED)), ""):
+        text = f"{told.removeprefix(UNPLANNED)}. {MEND_PLANNING.capitalize()}"  # An older daemon passes on only this.
+        yield Finding(CRITICAL, "unplanned", "NO PLAN", text, resources=everything, command="history log")
 
 
 def unexamined(facts: Facts) -> Iterator[Finding]:

@@ -20,7 +20,7 @@ from hashelld.model.option import parse_boolean
 from hashelld.model.resource import Bundle, Resource, value_of
 from hashelld.model.wording import by_count, listed, times
 from hashelld.policy.incident_text import cause_of, failure_on, lasted
-from hashelld.wire.work import UNPLANNED
+from hashelld.wire.work import PLANNING_FAILED, UNPLANNED
 
 
 _AWAY: Final = frozenset({"offline", "UNCLEAN", "pending"})
@@ -275,7 +275,7 @@ def held_back(facts: Facts) -> Iterator[Finding]:
     told = {one.resource for one in facts.instances if facts.has_state and _is_down(facts, one)}
     failed = {(one.resource, text) for one in facts.instances for text in one.failures}
     for text in facts.status.blocked:
-        if facts.status.unplanned is not None and text.startswith(UNPLANNED):
+        if text.startswith(UNPLANNED + ("" if facts.status.unplanned else PLANNING_FAILED)):
             continue  # It has a finding of its own.
         name, _, reason = text.partition(": ")
         name = without_number(name)

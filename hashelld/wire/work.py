@@ -82,10 +82,11 @@ class Unplanned(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     @property
     def text(self) -> str:
         """What is wrong, and what follows from it."""
-        what = f"planning has failed: {self.failure}" if self.failure else "the DC is still planning"
+        what = f"{PLANNING_FAILED}: {self.failure}" if self.failure else "the DC is still planning"
         return f"{what}; resources stay as they are: nothing is started, stopped, recovered or fenced"
 
 
 UNPLANNED: Final = "cluster: "
 """`Unplanned.text` also stands in `blocked` after this, because older daemons and shells know only that."""
+PLANNING_FAILED: Final = "planning has failed"
 MEND_PLANNING: Final = "take the last change back with configure rollback, or commit a correction"

@@ -25,6 +25,7 @@ from hashelld.model.regex.program import (
 )
 from hashelld.model.regex.python import PythonReader, compiled, is_python, python_part
 from hashelld.model.regex.reading import Reader
+from hashelld.model.unplannable import Unplannable
 
 
 PATTERN_LENGTH_MAX: Final = 16_384
@@ -38,7 +39,7 @@ _State = tuple[int, int, _Marks]
 """The next instruction, the position in the text, and the marks so far (-1: not passed)."""
 
 
-class TooManySteps(Exception):
+class TooManySteps(Unplannable):
     """It stays unknown whether a pattern matches a text."""
 
 

@@ -61,3 +61,18 @@ def test_the_dc_stays_and_takes_a_rollback_also_after_a_restart(tmp_path: Path, 
         two.shell("--wait", "configure", "rollback", "-2").ok()
         cluster.await_place("web", place[0], limit_s=LIMIT_S)
         assert logged(cluster, "web_stop_0") == logged(cluster, f"{trouble}_start_0") == 0
+
+
+def test_the_shell_corrects_a_configuration_that_it_cannot_plan_either(tmp_path: Path) -> None:
+    name, pattern = "a" * 38, r"/(.*)(.*)(.*)(.*)(.*)(.*)\1\2\3\4\5\6-/"
+    with LoopbackCluster(tmp_path, ("node1",), timers=TIMERS) as cluster:
+        cluster.start()
+        node = cluster["node1"]
+        node.shell("configure", "property", "stonith-enabled=false").ok()
+        node.shell("--wait", "configure", "primitive", name, *DUMMY.split()).ok()
+        waited = node.shell("--wait", "--force", "configure", "location", "ban", pattern, "-inf:", "node1")
+        assert (waited.code, "planning has failed: the pattern" in waited.err) == (1, True), waited
+        assert cluster.places(name, "node1") == ["node1"]
+        assert "cannot plan with this configuration" in node.shell("resource", "why", name).err
+        node.shell("--wait", "configure", "delete", "ban").ok()
+        assert "NO PLAN" not in node.shell("status").ok().out

@@ -124,6 +124,15 @@ def test_a_slow_agent_is_starting_and_does_not_count_as_running() -> None:
     assert checked(scene.wait(30_000)).state is CheckState.OK
 
 
+def test_a_failure_to_plan_is_told_once_also_through_an_older_daemon() -> None:
+    session = situations.unplanned().session
+    for status in (session.status(), replace(session.status(), unplanned=None)):
+        found = report_of(status, session.applied().cib).findings
+        assert [(one.label, one.severity) for one in found if "planning has failed" in one.text] == [
+            ("NO PLAN", "critical")
+        ]
+
+
 def test_plans_that_keep_being_replaced_say_what_changed() -> None:
     scene = situations.replanning()
     (line,) = lines_of(scene, "UNSTABLE")
