@@ -7,10 +7,12 @@ import pytest
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, Edit, Put
 from hashelld.cib.lang.lower import read_cib
+from hashelld.core.clients.connections import USER_REQUESTS_MAX, Origin
 from hashelld.core.events import Woken
 from hashelld.core.log import TAKEOVER_DELAY
 from hashelld.model.ids import Incarnation, NodeId
 from hashelld.wire.client import Answer, CibIs, Committed, GetCib, MakeCommit, Refused
+from hashelld.wire.log import Author
 from tests.core.alone import ROOT, Alone
 
 
@@ -95,3 +97,19 @@ def confirm(alone: Alone, by: str) -> None:
     dc.nodes.confirm(NodeId("n2"), Incarnation(0, ""), by, alone.now)
     alone.take(Woken())
     alone.wait(5)
+
+
+def test_one_user_cannot_fill_the_queue_of_commits(alone: Alone) -> None:
+    dc = alone.node.machines.role.dc
+    assert dc is not None
+
+    def ordered(author: Author, number: int) -> Answer | None:
+        """The store does not answer in between, so the commit waits."""
+        edits = put(f"primitive {author.user}{number} ocf:x:A")
+        made = MakeCommit(id=f"{author.user}{number}", base=alone.node.state.log.version, edits=edits)
+        return dc.commits.on_commit(0, author, made, Origin(number, client=b"shell"))
+
+    anna, ben = Author(user="anna", uid=1000), Author(user="ben", uid=1001)
+    assert {ordered(anna, number) for number in range(USER_REQUESTS_MAX)} == {None}
+    assert refusal(ordered(anna, USER_REQUESTS_MAX)).startswith(f"busy: {USER_REQUESTS_MAX} requests of anna")
+    assert (ordered(ben, 0), ordered(ROOT, 0)) == (None, None)
