@@ -11,7 +11,7 @@ from hashell import files
 from hashell.changing.cautions import cautions
 from hashell.changing.refusals import refuse_impossible
 from hashell.changing.sentences import deed_of
-from hashell.configuration.checks import check_change, check_commit
+from hashell.configuration.checks import check_commit, check_preview
 from hashell.configuration.masking import shown_pair
 from hashell.draft import edited
 from hashell.errors import Unreachable
@@ -85,7 +85,7 @@ def preview_draft(session: Session, before: Cib | None = None) -> Planned:
     The difference is that to the cluster's configuration, or to the draft as it was `before`.
     """
     draft, view = session.draft, session.applied_view()
-    errors, warnings = check_change(session, draft.original, draft.cib).apart(is_forced=session.options.force)
+    errors, warnings = check_preview(session, draft.original, draft.cib).apart(is_forced=session.options.force)
     labels = ("applied", "draft") if before is None else ("draft", "with this")
     diff = unified(*shown_pair(session, draft.original if before is None else before, draft.cib), *labels)
     try:

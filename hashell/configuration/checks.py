@@ -19,6 +19,7 @@ from hashelld.cib.lang.lower import Resolver, default_agent, locate
 from hashelld.cib.lang.tree import Statement
 from hashelld.cib.resources import is_device
 from hashelld.cib.unsupported import UNSUPPORTED, unsupported_findings
+from hashelld.cib.verify.admission import inadmissible
 from hashelld.cib.verify.configuration import verify
 from hashelld.cib.verify.ignored import beyond_hashelld
 from hashelld.io.plans.effort import bounded
@@ -128,9 +129,16 @@ def _known(session: Session, before: Cib) -> Sequence[Diagnostic]:
         return ()
 
 
+def check_preview(session: Session, before: Cib, after: Cib) -> Checked:
+    """The same for a change that is only shown. No daemon sees it, so what a daemon would refuse is added."""
+    checked = check_change(session, before, after)
+    refused = inadmissible(before, after) if session.client.software == HASHELLD and session.client.has_cluster else []
+    return Checked([*checked.errors, *refused], checked.objections, checked.warnings)
+
+
 def check_commit(session: Session, before: Cib, after: Cib) -> tuple[str, ...]:
     """The warnings about a commit; `Refused` if the cluster would refuse it. The cluster does not ask the agents."""
-    checked = check_change(session, before, after)
+    checked = check_preview(session, before, after)
     own = [*verify(after), *unsupported_findings(after)] if checked.objections and session.client.has_cluster else []
     objections = [one for one in checked.objections if one in own]
     warnings = [*(one for one in checked.objections if one not in own), *checked.warnings]

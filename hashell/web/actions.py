@@ -15,7 +15,7 @@ import msgspec
 
 from hashell.changing import dry_run
 from hashell.client.port import Client
-from hashell.configuration.checks import check_change
+from hashell.configuration.checks import check_preview
 from hashell.draft import edited
 from hashell.errors import HashellError, Refused, Usage
 from hashell.grammar.bind import Call, call_of
@@ -168,7 +168,7 @@ def _run_all(session: Session, lines: Sequence[str], agents: AgentSource | None)
     session.begin(told(lines))
     if not edits:
         return Message(text="Nothing to change.", data={"changed": False})
-    warnings = check_change(session, original.cib, cib).settle(is_forced=session.options.force)
+    warnings = check_preview(session, original.cib, cib).settle(is_forced=session.options.force)
     settled = session.commit(edits, base=original.version)
     warnings = (*warnings, settled.warning) if settled.warning else warnings
     return Message(text="Done.", data={"changed": True, "version": str(settled.version)}, warnings=warnings)
@@ -211,7 +211,7 @@ def _foretold(session: Session, command: str, change: wire.Request, warnings: tu
 def _of_commit(
     session: Session, command: str, version: Version, after: Cib, warnings: tuple[str, ...] = ()
 ) -> Question:
-    found = check_change(session, session.applied().cib, after).settle(is_forced=session.options.force)
+    found = check_preview(session, session.applied().cib, after).settle(is_forced=session.options.force)
     planned = dry_run.preview(session, Intent(edits=difference(session.applied().cib, after)))
     return Question(command=command, changes=planned, warnings=(*warnings, *found), version=str(version))
 

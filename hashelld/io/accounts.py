@@ -1,4 +1,4 @@
-"""Whether the administrator has closed an account, by shadow(5). A token must not outlast its owner's account."""
+"""Whether the administrator has closed an account in /etc/shadow. A token must not outlast its owner's account."""
 
 from __future__ import annotations
 

@@ -38,7 +38,7 @@ NODE: Final = NameRule("node name", r"[\w:][\w.:+-]*", "use letters, digits and 
 DESTINATION: Final = NameRule(
     "destination for ssh",
     r"(?:ssh://)?(?:\w[\w.@\\-]*@)?[\w:\[][\w.:+%\[\]-]*",
-    "use a node's name or address, or USER@NODE; remove a node with such a name from the configuration",
+    'use a node\'s name or address, or USER@NODE; configure delete "NAME" removes a node with such a name',
 )
 """A node as the user may name it, or as an earlier release or Pacemaker has stored it."""
 FILE: Final = NameRule("file name", _PLAIN, "use letters, digits and _ . @ : + -, and no - or . at the start")

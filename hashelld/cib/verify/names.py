@@ -64,15 +64,18 @@ def _of_part(part: msgspec.Struct) -> Iterator[Named]:
 
 
 def _of_place(part: msgspec.Struct) -> Iterator[Named]:
-    """The names of nodes, and of the attributes that select nodes."""
+    """The names of nodes, and of the attributes that select nodes.
+
+    A name that only refers to a node reaches no program, and need not be that of a host.
+    """
     match part:
         case Node():
             yield NODE, part.id
             yield NODE, part.number if part.number != part.id else None
         case Location():
-            yield NODE, part.node
+            yield ATTRIBUTE, part.node
         case FencingLevel():
-            yield NODE, part.target
+            yield ATTRIBUTE, part.target
             yield ATTRIBUTE, part.attribute
         case AttributeTest():
             yield ATTRIBUTE, part.attribute

@@ -29,6 +29,11 @@ def test_from_the_shell(daemon: Daemon, statement: str) -> None:
     assert (ran.code, f"'{OPTION}' is not a valid" in ran.err) == (1, True), ran.err
 
 
+def test_a_dry_run_says_so_too(daemon: Daemon) -> None:
+    ran = daemon.shell("-f", "-", text=f'configure node "{OPTION}" --dry-run\n')
+    assert f"'{OPTION}' is not a valid node name" in ran.out + ran.err
+
+
 def test_from_cibadmin(daemon: Daemon) -> None:
     ran = run_program("hashell.compat.pacemaker", str(daemon.socket), "cibadmin", "-C", "-o", "nodes", "-X", XML)
     assert ran.code != 0
@@ -67,5 +72,5 @@ def test_a_name_that_a_release_has_stored_blocks_nothing(tmp_path: Path, last_re
         ran = node.shell("cluster", "run", "true")
         assert f"'{OPTION}' is not a valid destination for ssh" in ran.err
         node.shell("-f", "-", text=f'configure node "{OPTION}" attributes a=1\n').ok()
-        node.shell("configure", "delete", "--", OPTION).ok()
+        node.shell("-f", "-", text=f'configure delete "{OPTION}"\n').ok()
         assert OPTION not in node.shell("configure", "show").ok().out
