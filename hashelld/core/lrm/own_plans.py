@@ -17,7 +17,7 @@ from hashelld.model.unplannable import Unplannable
 from hashelld.wire.log import Commit
 
 
-EARLIER_MAX: Final = 4
+EARLIER_TRIES_MAX: Final = 4
 """So many earlier configurations are tried. Together they get as much time as the applied one."""
 _EMPTY: Final = Cib(())
 
@@ -49,10 +49,10 @@ class OwnPlans:
                 return state.planning.run(work, state.log.cib, cpu_ms)
             except Unplannable as failure:
                 state.note("plan.own-failed", reason=str(failure))
-                self._failed, self._earlier = state.log.cib, list(islice(self._before_commits(), EARLIER_MAX))
+                self._failed, self._earlier = state.log.cib, list(islice(self._before_commits(), EARLIER_TRIES_MAX))
         while self._earlier:
             try:
-                return state.planning.run(work, self._earlier[0], cpu_ms // EARLIER_MAX)
+                return state.planning.run(work, self._earlier[0], cpu_ms // EARLIER_TRIES_MAX)
             except Unplannable:
                 del self._earlier[0]
         return work(_EMPTY)

@@ -8,7 +8,7 @@ from hashell.errors import Failed, Refused
 from hashell.outcomes import CRITICAL, WARNING, StatusReport
 from hashelld.cib.edit import Put
 from hashelld.core.events import Terminate
-from hashelld.core.lrm.own_plans import EARLIER_MAX
+from hashelld.core.lrm.own_plans import EARLIER_TRIES_MAX
 from hashelld.core.settings import Watchdog
 from hashelld.wire import work
 from hashelld.wire.client import AgentAsk, AgentTold
@@ -157,7 +157,7 @@ def test_a_node_that_wants_to_leave_says_why_it_waits() -> None:
     world.until(lambda: world.host(member).daemon is None, what=f"{member} leaves")
 
 
-@pytest.mark.parametrize("later_commits", [0, EARLIER_MAX])
+@pytest.mark.parametrize("later_commits", [0, EARLIER_TRIES_MAX])
 def test_a_node_without_quorum_still_stops_its_resources_in_order(later_commits: int) -> None:
     world, _ = troubled(watchdog=WATCHDOG)
     break_planning(world)
