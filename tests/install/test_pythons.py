@@ -3,14 +3,18 @@
 from __future__ import annotations
 
 import json
+import re
 import subprocess
+from importlib import import_module
 from pathlib import Path
+from urllib.request import HTTPCookieProcessor, ProxyHandler, build_opener
 
 import pexpect
 import pytest
 
-from tests.e2e.harness import environment
-from tests.install.pythons import lowest, python
+from tests.e2e.harness import LoopbackCluster, environment
+from tests.install.pythons import ROOT, lowest, python
+from tests.io.build import free_port
 
 
 LIMIT_S = 300
@@ -28,6 +32,14 @@ for package in (hashell, hashelld):
     for module in pkgutil.walk_packages(package.__path__, f"{package.__name__}."):
         if not module.name.endswith("__main__"):
             importlib.import_module(module.name)
+"""
+OPTIONAL = "os|posix|signal|_signal|socket|_socket|select|sqlite3|fcntl|resource|mmap|time|ssl"
+"""The modules whose content depends on how Python was built."""
+MISSING = """
+import sys
+for module, _, name in (word.partition(".") for word in sys.argv[1:]):
+    if not hasattr(__import__(module), name):
+        print(f"{module}.{name}")
 """
 
 
@@ -70,3 +82,39 @@ def test_the_prompt_runs_a_command(name: str, tmp_path: Path) -> None:
         shell.send("quit\r")
         shell.expect(pexpect.EOF)
     assert shell.exitstatus == 0
+
+
+@pytest.mark.needs("python:lowest")
+def test_the_web_page_shows_a_cluster(tmp_path: Path) -> None:
+    with LoopbackCluster(tmp_path, ("node1",)) as cluster:
+        cluster.start()
+        words = [
+            "-m",
+            "hashell",
+            "--socket",
+            str(cluster["node1"].socket),
+            "web",
+            "--listen",
+            f"127.0.0.1:{free_port()}",
+        ]
+        with pexpect.spawn(str(python("lowest")), words, env=environment(), encoding="utf-8", timeout=LIMIT_S) as web:
+            web.expect(r"(http://[^\s\x1b]+)[\s\x1b]")
+            browser = build_opener(ProxyHandler({}), HTTPCookieProcessor())
+            with browser.open(web.match[1], timeout=LIMIT_S) as page:
+                assert "node1" in page.read().decode()
+
+
+@pytest.mark.needs("python:portable")
+def test_the_source_uses_no_function_that_a_portable_build_lacks(tmp_path: Path) -> None:
+    """A file may use one if it names it in quotes, to ask whether it is there."""
+    used = set()
+    for file in (*ROOT.glob("hashell*/**/*.py"), *ROOT.glob("hashelld/agents/*/**/*")):
+        text = file.read_text() if file.is_file() and file.suffix != ".pyc" else ""
+        imported = set(re.findall(rf"^ *import ({OPTIONAL})$", text, re.MULTILINE))
+        names = [pair for pair in re.findall(rf"(?<![\w.\"/`])({OPTIONAL})\.(\w+)", text) if pair[0] in imported]
+        for module, listed in re.findall(rf"^ *from ({OPTIONAL}) import ([\w, ]+)$", text, re.MULTILINE):
+            names += [(module, name.split()[0]) for name in listed.split(",")]
+        here = (pair for pair in names if hasattr(import_module(pair[0]), pair[1]))
+        used |= {f"{module}.{name}" for module, name in here if f'"{name}"' not in text}
+    assert "os.posix_spawn" in used
+    assert run("portable", tmp_path, "-c", MISSING, *used).split() == []
