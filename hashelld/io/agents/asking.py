@@ -198,7 +198,7 @@ def piped(file: str) -> str:
     if number == file or not number.isdecimal():
         return ""
     try:
-        copy = posix.memfd_create("cib")
+        copy = _nameless_file()
         with open(file, "rb") as pipe, open(copy, "wb", closefd=False) as kept:
             content = pipe.read(_PIPED_BYTES + 1)
             kept.write(content)
@@ -206,6 +206,16 @@ def piped(file: str) -> str:
     except OSError:
         return ""
     return content.decode(errors="replace") if len(content) <= DOCUMENT_ROOM_BYTES else ""
+
+
+def _nameless_file() -> int:
+    """A file that only this process has. Portable builds of Python cannot make one in memory."""
+    if hasattr(posix, "memfd_create"):
+        return posix.memfd_create("cib")
+    import tempfile
+
+    with tempfile.TemporaryFile() as file:
+        return posix.dup(file.fileno())
 
 
 def answer_to(path: str, request: dict[str, object], *, is_queried: bool) -> dict[str, object] | None:
