@@ -49,7 +49,7 @@ CLIENT_REQUESTS_PER_TURN_MAX: Final = 128
 TURN_SHARE_MS: Final = 10
 """How long the loop handles the events of one source before it looks at the others."""
 POLL_MS_HIGHEST: Final = 2**31 - 1
-"""The longest wait that poll(2) takes."""
+"""The longest wait that `poll` takes."""
 WALL_JUMP_MS: Final = 1_000
 DROPS_REPORTED_EVERY_MS: Final = 1_000
 MEMORY_RETURNED_EVERY_MS: Final = 5_000

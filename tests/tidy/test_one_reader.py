@@ -18,6 +18,7 @@ OTHER_USES = {
     "hashell.migration.live.steps": {"maintenance-mode", "stonith-enabled"},
     "hashelld.policy.no_quorum": {"stonith-enabled", "stop-orphan-resources", "stop-all-resources", "no-quorum-policy"},
     # They convert old configurations.
+    "hashelld.cib.dropped": {"remove-after-stop", "stonith-action"},
     "hashelld.cib.upgrade": {"cluster-delay"},
     "hashelld.cib.xml.oldest.upgrade": {
         "cluster-delay",
