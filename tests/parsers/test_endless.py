@@ -33,14 +33,15 @@ def test_the_daemon_refuses_a_file_without_end(path: str):
     assert (ended.returncode, ended.stderr) == (1, f"hashelld: {path}: longer than 1048576 bytes\n")
 
 
-def test_an_agent_whose_meta_data_has_no_end_counts_as_one_without(tmp_path: Path):
+def test_an_agent_whose_meta_data_is_too_long_is_ended_and_counts_as_one_without(tmp_path: Path):
     agent = tmp_path / "resource.d" / "test" / "Talker"
     agent.parent.mkdir(parents=True)
-    agent.write_text("#!/bin/sh\nexec cat /dev/zero\n")
+    agent.write_text(f"#!/bin/sh\nhead -c 20000000 /dev/zero && touch {tmp_path}/all-was-read\n")
     agent.chmod(0o755)
     ended = python("hashell", "ra", "info", "ocf:test:Talker", OCF_ROOT=str(tmp_path))
     assert ended.returncode == 1
     assert "meta-data" in ended.stderr
+    assert not (tmp_path / "all-was-read").exists()
 
 
 def programs_without_end() -> tuple[object, ...]:
