@@ -15,6 +15,7 @@ from hashell.monitoring.cluster_metrics import cluster_metrics
 from hashell.monitoring.exposition import Metric, exposition
 from hashell.monitoring.own_metrics import finding_metrics, incident_metrics, own_metrics, up
 from hashell.outcomes import Listing, Message, Outcome
+from hashell.outlet.typed import without_controls, without_secrets
 from hashell.session import Session
 from hashell.status.overview import report
 from hashelld.config.reading import text_in
@@ -53,7 +54,7 @@ def metrics(session: Session, *, listen: Address = "", rules: Rules = False, das
     if not session.client.has_cluster:
         raise Refused("metrics needs a running cluster, not a file")
     if not listen:
-        return Listing(text=exposition(_all(session, time.monotonic())).rstrip("\n"), language="text")
+        return Listing(text=_text(session, time.monotonic()).rstrip("\n"), language="text")
     from hashell.monitoring.exporter import parse_address, serve
 
     serve(parse_address(listen), lambda: current(session))
@@ -70,9 +71,15 @@ def current(session: Session) -> str:
     session.forget()
     try:
         session.ask(GetStatus(), _PATIENCE_MS)
-        return exposition(_all(session, began_s))
+        return _text(session, began_s)
     except HashellError:
         return exposition([up(is_up=False), *_scraped(began_s, is_done=False)])
+
+
+def _text(session: Session, began_s: float) -> str:
+    """The port has no sign-in, and Prometheus keeps what it gets: no option prints secrets here."""
+    found = tuple(_all(session, began_s))
+    return exposition(without_controls(without_secrets(found, session.known_secrets())))
 
 
 def _all(session: Session, began_s: float) -> Iterator[Metric]:

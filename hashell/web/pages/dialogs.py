@@ -6,13 +6,14 @@ from hashell.web.pages.buttons import button, in_shell, label_of, undo_label
 from hashell.web.pages.markup import Html, joined, path, tag
 from hashell.web.pages.plans import plan_of
 from hashell.web.values import Question, Result, Viewer
+from hashelld.model.secrecy.texts import masked_command
 
 
 def question(asked: Question, viewer: Viewer) -> str:
     """What would happen, the same as a command of the shell, and the verb again to agree."""
-    verb = label_of(asked.command)
+    verb = label_of(_shown(asked.command))
     title = tag("h2", f"{verb}?", id="question-title")
-    line = in_shell(asked.command)
+    line = in_shell(_shown(asked.command))
     command = tag(
         "p",
         "The same in the shell: ",
@@ -27,6 +28,11 @@ def question(asked: Question, viewer: Viewer) -> str:
     warnings = [tag("p", text, class_="warning") for text in asked.warnings]
     plan = plan_of(asked.changes) if asked.changes is not None else None
     return str(joined(title, warnings, plan, command, _agree(asked, viewer, verb)))
+
+
+def _shown(command: str) -> str:
+    """What the user has typed goes back whole only in the hidden field of the form."""
+    return "\n".join(map(masked_command, command.split("\n")))
 
 
 def _agree(asked: Question, viewer: Viewer, verb: str) -> Html:
@@ -69,11 +75,11 @@ def _cancel(*, is_first: bool) -> Html:
 def result(done: Result, viewer: Viewer) -> str:
     """What became of a command. It stays until somebody has read it."""
     words = "Done" if done.is_done else "Not done"
-    undo = button(viewer, done.undo, undo_label(done.command)) if done.undo else None
+    undo = button(viewer, done.undo, undo_label(_shown(done.command))) if done.undo else None
     return str(
         tag(
             "article",
-            tag("p", tag("strong", f"{words}: "), tag("code", in_shell(done.command), class_="command")),
+            tag("p", tag("strong", f"{words}: "), tag("code", in_shell(_shown(done.command)), class_="command")),
             tag("p", done.text, class_="text"),
             tag("p", undo, tag("button", "Close", type="button", data_dismiss=True), class_="buttons"),
             class_="result good" if done.is_done else "result bad",

@@ -19,6 +19,7 @@ from hashell.web.server.context import ServerContext
 from hashell.web.server.event_queue import EventQueue
 from hashell.web.server.guards import GONE, USED, Guarded, status_of
 from hashell.web.values import Page, Question, Result, Viewer
+from hashelld.model.secrecy.texts import masked_command
 
 
 COMMAND_LENGTH_MAX: Final = 10_000
@@ -101,7 +102,7 @@ class Ask(Guarded):
             asked = Question(command=command, refusal=str(error))
         if not viewer.may_act:
             asked = Question(command=command, refusal="Access rights permit you to read, and to change nothing.")
-        self.answer(asked.command, question(asked, viewer), viewer)
+        self.answer(masked_command(asked.command), question(asked, viewer), viewer)
 
 
 class Run(Guarded):
@@ -125,7 +126,7 @@ class Run(Guarded):
             raise HTTPError(401, reason="The access token has ended") from None
         except HashellError as error:
             done = Result(command=command, is_done=False, text=str(error))
-        self.answer(command, result(done, viewer), viewer)
+        self.answer(masked_command(command), result(done, viewer), viewer)
 
 
 def command_in(handler: Guarded) -> str:

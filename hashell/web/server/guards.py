@@ -5,9 +5,10 @@ from __future__ import annotations
 from typing import Any, Final
 from urllib.parse import urlsplit
 
-from tornado.web import HTTPError, RequestHandler
+from tornado.web import HTTPError, RequestHandler, StaticFileHandler
 
 from hashell.errors import HashellError, SignedOut, TimedOut, Unreachable, Usage
+from hashell.web.outlet import on_the_wire
 from hashell.web.pages.document import document, error_page
 from hashell.web.pages.sign_in import sign_in_page
 from hashell.web.server.context import ServerContext
@@ -85,6 +86,14 @@ class Guarded(RequestHandler):
         """Give the browser the id of its session."""
         is_tls = self.context.server_address.is_tls
         self.set_cookie(self.context.server_address.cookie, cookie, httponly=True, samesite="Lax", secure=is_tls)
+
+    def write(self, chunk: str | bytes | dict[str, Any]) -> None:
+        """Every body comes through here. Only the static files are sent as they are."""
+        assert not isinstance(chunk, dict), "encode JSON with msgspec"
+        if not isinstance(self, StaticFileHandler):
+            text = chunk if isinstance(chunk, str) else chunk.decode()
+            chunk = on_the_wire(text, self._headers.get("Content-Type", ""))
+        super().write(chunk)
 
     def on_connection_close(self) -> None:
         """Tornado calls this when the browser has gone."""

@@ -8,11 +8,12 @@ from threading import Lock
 from typing import Final, TypeVar
 
 from hashell.client.port import Client
-from hashell.errors import SignedOut
+from hashell.errors import HashellError, SignedOut
 from hashell.grammar.scope import AgentSource
 from hashell.session import Session
 from hashell.web import actions
 from hashell.web.actions import Ran
+from hashell.web.outlet import known_to, shown
 from hashell.web.pages.routes import page
 from hashell.web.proxy_clients import ProxyClient
 from hashell.web.remote_session import session_for
@@ -71,7 +72,7 @@ class CachingClient(ProxyClient):
 
 
 class UserClient:
-    """Reads and acts for one user."""
+    """Reads and acts for one user. Nothing that it returns or raises has a secret."""
 
     __slots__ = ("_acting", "_agents", "_lock", "_reader", "_session", "_used_s", "person")
 
@@ -99,21 +100,26 @@ class UserClient:
             if self.person.has_token:
                 self._check_token()
             self._session.begin("")
-            return look(self._session)
+            try:
+                return shown(look(self._session), known_to(self._session))
+            except HashellError as error:
+                shown(error, self._session.known_secrets())
+                raise
 
     def foretell(self, lines: Sequence[str]) -> Question:
         """What lines of the shell would do."""
-        return self._with_client(lambda client: actions.foretell(client, lines, self._agents))
+        return self._with_client(lines, lambda client: actions.foretell(client, lines, self._agents))
 
     def preview(self, lines: Sequence[str]) -> Question:
         """The same; raises the errors of `hashell.errors`."""
-        return self._with_client(lambda client: actions.preview(client, lines, self._agents))
+        return self._with_client(lines, lambda client: actions.preview(client, lines, self._agents))
 
     def run(self, lines: Sequence[str], *, seen: str = "", confirmed: str | None = None, key: str = "") -> Ran:
         """Run lines of the shell."""
         try:
             return self._with_client(
-                lambda client: actions.run(client, lines, seen=seen, confirmed=confirmed, key=key, agents=self._agents)
+                lines,
+                lambda client: actions.run(client, lines, seen=seen, confirmed=confirmed, key=key, agents=self._agents),
             )
         finally:
             self._reader.forget()
@@ -142,10 +148,17 @@ class UserClient:
         cluster = status.cluster or session.client.name
         return Viewer(user=self.person.user, cluster=cluster, may_act=status.may_change, token=token)
 
-    def _with_client(self, act: Callable[[Client], A]) -> A:
+    def _with_client(self, lines: Sequence[str], act: Callable[[Client], A]) -> A:
         """Actions have a connection of their own: they may wait for the cluster while pages are read."""
         client = self.person.connect()
         try:
-            return act(client)
+            before = session_for(client, self._agents)
+            before.begin(actions.told(lines))
+            known = known_to(before)
+            try:
+                return shown(act(client), known, lines)
+            except HashellError as error:
+                shown(error, known, lines)
+                raise
         finally:
             client.close()
