@@ -19,7 +19,7 @@ def node_numbers(cib: Cib, *others: NodeId) -> dict[NodeId, str]:
     nodes there are, so that it outlives their removal.
     """
     given = {node.id: node.number for node in cib.nodes}
-    numbers = {name: number for name, number in given.items() if number}
+    numbers = {name: number for name, number in given.items() if number and number.isprintable()}
     taken = set(numbers.values())
     for name in sorted({*given, *others} - numbers.keys()):
         number = _number_of(name)

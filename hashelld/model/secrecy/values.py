@@ -21,7 +21,9 @@ Change = Callable[[str, str], str]
 
 SIGNS: Final = (*(stem.encode() for stem in STEMS), b"://")
 """The JSON of a value with a secret contains one of these."""
-_BY_NAME: Final = frozenset({"attributes", "parameters", "meta", "utilization", "effective", "private", "options"})
+_BY_NAME: Final = frozenset(
+    {"fields", "attributes", "parameters", "meta", "utilization", "effective", "private", "options"}
+)
 """Fields with names and their values. In other mappings the keys are ids, and a resource may be called `secrets`."""
 _NAMING: Final = ("name", "attribute")
 """The fields that name what the field `value` is."""
