@@ -189,6 +189,8 @@ class Leave(Guarded):
 class Static(Guarded, StaticFileHandler):
     """Style, script and icon. They are the same for everybody, and need no session."""
 
+    is_static = True
+
     def initialize(self, context: ServerContext, path: str) -> None:  # type: ignore[override]
         """Tornado calls this with what the route names."""
         Guarded.initialize(self, context)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any, Final
 from urllib.parse import urlsplit
 
-from tornado.web import HTTPError, RequestHandler, StaticFileHandler
+from tornado.web import HTTPError, RequestHandler
 
 from hashell.errors import HashellError, SignedOut, TimedOut, Unreachable, Usage
 from hashell.web.outlet import on_the_wire
@@ -38,6 +38,7 @@ class Guarded(RequestHandler):
 
     context: ServerContext
     signed_in: SignedIn | None = None
+    is_static = False
     is_gone = False
     """Has the browser closed the connection?"""
 
@@ -90,7 +91,7 @@ class Guarded(RequestHandler):
     def write(self, chunk: str | bytes | dict[str, Any]) -> None:
         """Every body comes through here. Only the static files are sent as they are."""
         assert not isinstance(chunk, dict), "encode JSON with msgspec"
-        if not isinstance(self, StaticFileHandler):
+        if not self.is_static:
             text = chunk if isinstance(chunk, str) else chunk.decode()
             chunk = on_the_wire(text, self._headers.get("Content-Type", ""))
         super().write(chunk)
