@@ -45,6 +45,10 @@ BY_ADMIN: Final = "admin "
 """The prefix of `Confirmation.by` when a user confirmed that a node is off; the user's name follows."""
 TAKEOVER_DELAY: Final = "takeover-delay"
 """`off_by` of a lost node that counts as off only because fencing is disabled."""
+EMPTY_STORE: Final = "empty store"
+DAMAGED_STORE: Final = "damaged store"
+LOST_STORES: Final = (EMPTY_STORE, DAMAGED_STORE)
+"""Reasons for which a node of a pair continues alone although its peer is not off."""
 MAINTENANCE: Final = "maintenance"
 """Why a node of a pair continues alone: its peer's daemon has ended in maintenance. No entry says that it is off."""
 

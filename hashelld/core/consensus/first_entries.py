@@ -15,7 +15,7 @@ from hashelld.cib.document import Cib
 from hashelld.core.consensus.force_start import Forced
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.consensus.two_node import Confirmed
-from hashelld.core.log import MAINTENANCE
+from hashelld.core.log import LOST_STORES, MAINTENANCE
 from hashelld.core.state import NodeState
 from hashelld.model.node import Node as ConfiguredNode
 from hashelld.wire.log import DISK, ElectorateChange, Founding
@@ -47,4 +47,6 @@ def first_entries(
     votes = {state.node: state.electorate.votes[state.node]}
     electorate = msgspec.structs.replace(state.electorate, votes=votes)
     reason = "has ended in maintenance" if alone.by == MAINTENANCE else f"is off ({alone.by})"
+    if alone.by in LOST_STORES:
+        reason = "has lost its stored data"
     return ElectorateChange(electorate, f"{alone.peer} {reason}"), (alone,)

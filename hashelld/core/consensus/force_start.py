@@ -179,6 +179,8 @@ class ForcedStart:
         lines = [f"{names} would vote alone, with version {state.log.version}."]
         if state.damaged_file and not state.may_vote:
             lines.append("This node's store was damaged: changes after that version are lost.")
+        ahead = (name for name in sorted(state.membership.heard - voters) if self._newest(name) > state.log.version)
+        lines += [f"Connected, but without a vote; its newer changes are lost: {self._told(name)}" for name in ahead]
         lines += [f"Taken to be off: {self._told(name)}" for name in self._absent()]
         return "\n".join(lines)
 

@@ -6,8 +6,9 @@ The quorum of a pair is both nodes. In a *claim*, the confirmation that the peer
 - Only a node that is in sync may claim. One that has just started may lack what its peer acknowledged alone.
 - Only devices that end the peer's daemon count, whether the claim calls them or a DC did. A peer that is merely cut off
   from its storage would claim, too.
-- No device is needed if the peer left cleanly, ended in its own maintenance or has an empty store, or if an
-  administrator confirms that it is off.
+- No device is needed if the peer left cleanly, ended in its own maintenance or says that it has lost stored data,
+  or if an administrator confirms that it is off. A peer that has lost data can neither vote nor claim. It is not off:
+  it has to join, or be fenced, before anything is taken over from it.
 - A confirmation holds for one incarnation of the peer. A later one may be running resources again.
 - With ping nodes, a node acts against a silent peer only while they answer: it may be the one that is cut off.
 - Resources keep running during a claim, unless the ping nodes are lost, too. Every failover would otherwise begin with
@@ -27,7 +28,7 @@ from hashelld.cib.properties import properties
 from hashelld.core.effects import Effect
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.fencing.requests import FencingDone
-from hashelld.core.log import MAINTENANCE, TAKEOVER_DELAY
+from hashelld.core.log import DAMAGED_STORE, EMPTY_STORE, MAINTENANCE, TAKEOVER_DELAY
 from hashelld.core.membership.presence import Presence
 from hashelld.core.quorum.ping_nodes import Reach
 from hashelld.core.state import NodeState
@@ -86,12 +87,12 @@ class TwoNodeClaim:
         return self.peer is not None and state.in_sync and state.may_vote and not state.is_leaving
 
     def is_wanted(self) -> bool:
-        """May this node claim, and is its peer lost, off, or without a store?"""
+        """May this node claim, and is its peer lost, off, or without a vote?"""
         peer = self.peer
         if peer is None or not self.is_possible:
             return False
         state = self._state
-        return state.membership.presence(peer) is Presence.LOST or self._is_off(peer) or state.is_blank(peer)
+        return state.membership.presence(peer) is Presence.LOST or self._is_off(peer) or bool(self._loss(peer))
 
     @property
     def freezes(self) -> bool:
@@ -103,11 +104,25 @@ class TwoNodeClaim:
         return self.is_wanted() and self._reach is Reach.YES
 
     def _is_in_doubt(self) -> bool:
-        """Is the peer only silent, so that it may be claiming, too? One that is off or has an empty store cannot."""
-        state, peer = self._state, self.peer
+        """Is the peer only silent, so that it may be claiming, too? One that is off or has lost stored data cannot."""
+        peer = self.peer
         if peer is None or self.confirmed is not None or not self.is_wanted():
             return False
-        return not self._is_off(peer) and not state.is_blank(peer) and not self._has_ended(peer)
+        return not self._is_off(peer) and not self._loss(peer) and not self._has_ended(peer)
+
+    def _loss(self, peer: NodeId) -> str:
+        """What the peer says that it has lost, as the reason of a claim; empty if that is no reason.
+
+        This node is in sync, so it has all that was acknowledged, unless the peer went on alone without fencing it. A
+        peer that has entries of a later epoch may have done so. A peer whose disk has just failed is about to end.
+        """
+        state = self._state
+        if state.is_blank(peer):
+            return EMPTY_STORE
+        content = state.membership.content(peer)
+        if content is None or not state.membership.is_heard(peer) or content.is_voter or content.is_leaving:
+            return ""
+        return DAMAGED_STORE if content.cluster and content.stored.epoch <= state.log.version.epoch else ""
 
     def _has_ended(self, peer: NodeId) -> bool:
         """Has the peer's daemon ended in the maintenance of its node? Its resources stay there."""
@@ -150,8 +165,8 @@ class TwoNodeClaim:
         state = self._state
         if self._is_off(peer):
             self._confirm(peer, incarnation, "left")
-        elif state.is_blank(peer):
-            self._confirm(peer, incarnation, "empty store")
+        elif loss := self._loss(peer):
+            self._confirm(peer, incarnation, loss)
         elif self._has_ended(peer):
             self._confirm(peer, incarnation, MAINTENANCE)
         elif not self._is_qualified(now, peer) or now < self._heard_by_ms:

@@ -26,7 +26,7 @@ from hashelld.core.dc.recorder import Recorder
 from hashelld.core.dc.summary import Phase
 from hashelld.core.dc.voters import Voters
 from hashelld.core.fencing.fencer import Fencer
-from hashelld.core.log import LEFT, MAINTENANCE
+from hashelld.core.log import LEFT, LOST_STORES, MAINTENANCE
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.results import UNRECORDED
 from hashelld.core.membership.presence import Presence, PresenceChanged
@@ -83,7 +83,7 @@ class Dc:
         self.nodes.statuses[self._state.node] = self._lrm.status()
         self.nodes.replication.begin(wall_ms, founding=founding, alone=alone)
         for absent in confirmed:
-            if absent.by not in (LEFT, MAINTENANCE):  # The log says already that it is off, or it is not off.
+            if absent.by not in (LEFT, MAINTENANCE, *LOST_STORES):  # The log has it as off, or it is not off.
                 self.nodes.confirm(absent.peer, absent.incarnation, absent.by, wall_ms)
 
     # -- events

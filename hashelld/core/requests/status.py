@@ -20,6 +20,7 @@ from hashelld.core.membership.presence import Presence
 from hashelld.core.properties import self_fence_ms, unsafe_reasons
 from hashelld.core.quorum.electorate import awaited, disagreements, is_pair_without_mode
 from hashelld.core.requests.chosen_fencing import older_peers
+from hashelld.core.requests.lost_stores import notices_of_stores, without_vote
 from hashelld.core.requests.setup import setup_of
 from hashelld.core.requests.unknown import nodes_of, unknown_of
 from hashelld.core.requests.work import replanning_of, under_way_of, unplanned_of, waiting_takeovers
@@ -115,7 +116,7 @@ def status_of(machines: Machines, now: Millis) -> StatusIs:
         older_agents=older_peers(machines),
         notices=(
             *state.notices.values(),
-            *_damage(machines),
+            *notices_of_stores(machines),
             *state.ping_nodes.notices(now),
             *asked_in_vain,
             *_cut_off(picture),
@@ -165,6 +166,8 @@ def _verdict(machines: Machines) -> Verdict:
     previous = tail.previous_electorate if tail is not None and not state.log.is_settled else None
     is_waiting = machines.role.heard is None and not machines.election.seen_all
     present = frozenset({state.node, *membership.heard, *_disk_here(machines)})
+    if machines.role.heard is None:
+        present -= without_vote(state)
     return judge(state.electorate, present, previous=previous, unseen=state.unseen if is_waiting else NOBODY)
 
 
@@ -193,29 +196,13 @@ def _waits_for(machines: Machines) -> Iterator[str]:
     if role.heard is not None:
         span = format_duration(settings.initdead_ms)
         yield f"{waiting}: nothing starts before it has joined or counts as lost, after {span} (initdead)"
-    elif state.has_quorum(frozenset({state.node, *state.membership.heard})):
+    elif state.has_quorum(frozenset({state.node, *state.membership.heard}) - without_vote(state)):
         yield f"{waiting}: without it there is a DC after {format_duration(machines.election.start_wait_ms())}"
     else:
         yield (
             f"{waiting}: without it there is no quorum, and nothing starts here; if it does not come back, and is off:"
             " cluster quorum force-start"
         )
-
-
-def _damage(machines: Machines) -> tuple[str, ...]:
-    """That this node has lost stored data, and the way out, until it votes again."""
-    state = machines.state
-    if not state.damaged_file or state.may_vote or state.is_store_broken:
-        return ()
-    way_out = (
-        "see hashell-troubleshooting(7), The store is damaged"
-        if state.log.is_empty
-        else f"'hashell cluster quorum force-start' goes on with version {state.log.version}, without later changes"
-    )
-    return (
-        f"the store of {state.node} was damaged and is kept as {state.damaged_file}: this node does not vote until it "
-        f"has the log of a DC; if no other node has the log, {way_out}",
-    )
 
 
 def _foreign(machines: Machines) -> Iterator[str]:

@@ -34,13 +34,13 @@ RESOURCE = "primitive db ocf:test:Noting op monitor interval=300ms timeout=120s 
 
 
 @contextmanager
-def cluster_in(folder: Path, names: tuple[str, ...]) -> Iterator[LoopbackCluster]:
+def cluster_in(folder: Path, names: tuple[str, ...], quorum: str = "", **timers: str) -> Iterator[LoopbackCluster]:
     """Its daemons are not started yet."""
     agent = folder / "ocf" / "resource.d" / "test" / "Noting"
     agent.parent.mkdir(parents=True)
     agent.write_text(AGENT.format(folder=folder))
     agent.chmod(0o755)
-    with LoopbackCluster(folder, names, timers=TIMERS) as cluster:
+    with LoopbackCluster(folder, names, quorum, timers=TIMERS | timers) as cluster:
         for daemon in cluster.daemons.values():
             daemon.config.write_text(f'{daemon.config.read_text()}[agents]\nocf_root = "{folder}/ocf"\n')
         yield cluster

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.disks.steps import LIMIT_S, ONE, THREE, await_log, cluster_in, deeds, load, run_resource
+from tests.e2e.disks.steps import LIMIT_S, ONE, THREE, await_log, cluster_in, dc_of, deeds, load, run_resource
 from tests.e2e.harness import ROOT, Daemon, LoopbackCluster
 from tests.e2e.waiting import stays, wait_until
 
@@ -102,6 +102,22 @@ def test_a_damaged_node_makes_no_quorum_and_catches_up(tmp_path: Path) -> None:
         restart_without(first, "hashelld.sqlite")
         wait_until(lambda: has_caught_up(first), LIMIT_S, "node1 has the commit and votes again", 0.2)
         assert len(list((first.folder / "state").glob("*.corrupt-*"))) >= 2
+
+
+def test_a_pair_goes_on_when_the_store_of_its_dc_is_damaged(tmp_path: Path) -> None:
+    """The restart is within restart_grace, so the sound node has not gone on alone before it."""
+    with cluster_in(tmp_path, ("node1", "node2"), "two_node = true", restart_grace="30s") as cluster:
+        cluster.start()
+        run_resource(cluster, "node1")
+        damaged = cluster[dc_of(cluster)]
+        before = wal_bytes(damaged)
+        load(damaged, "primitive precious ocf:hashell:Dummy meta target-role=Stopped")
+        damaged.end(signal.SIGKILL)
+        flip(damaged, before + 100)
+        damaged.start()
+        await_log(damaged, 'reason="its newest writes are missing"')
+        wait_until(lambda: has_caught_up(damaged), LIMIT_S, "it has the commit and votes", 0.2)
+        cluster.await_place("db", "node1", limit_s=LIMIT_S)
 
 
 def elections(cluster: LoopbackCluster) -> int:

@@ -175,8 +175,7 @@ class Promises:
             if running:
                 raise Violation("S5", f"{host.name} stores that {said.node} ended itself, and it runs {running}")
             return
-        is_empty = said.by == "empty store"  # It replaces fencing: the node is up, but its old state does not count.
-        if victim.daemon is not None and victim.daemon.incarnation == said.incarnation and not is_empty:
+        if victim.daemon is not None and victim.daemon.incarnation == said.incarnation:
             raise Violation("S5", f"{host.name} stores that {said.node} is off by {said.by}, and it runs")
 
     def _has_fabric(self) -> bool:
