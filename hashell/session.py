@@ -19,9 +19,9 @@ from hashell.intent import Event, Intent, intent_of, is_change
 from hashell.names import refuse_new_options, refuse_option
 from hashell.options import Options, Window
 from hashell.outlet.free_text import heard
-from hashell.outlet.typed import known_in
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.edit import Edit, Put, touched
+from hashelld.cib.reasons import known_in
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import Version
 from hashelld.model.secrecy.known import Known

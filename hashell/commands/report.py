@@ -19,11 +19,12 @@ from hashell.files import create_file, install_file, is_pipe_or_terminal, write_
 from hashell.grammar.kinds import number, path
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
-from hashell.outlet.typed import known_in, without_secrets
+from hashell.outlet.typed import without_secrets
 from hashell.session import Session
 from hashelld import __version__
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.format import format_cib
+from hashelld.cib.reasons import known_in
 from hashelld.cib.xml.write import XmlImpossible, write_xml
 from hashelld.model.controls import clean, clean_json
 from hashelld.model.secrecy.names import STARS

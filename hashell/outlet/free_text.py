@@ -11,10 +11,8 @@ from typing import TypeVar, cast
 
 from msgspec.structs import replace
 
-from hashell.outlet.typed import known_in
 from hashelld.cib.document import Cib
-from hashelld.cib.view import NodeView
-from hashelld.model.history import ActionResult
+from hashelld.cib.reasons import has_reasons, known_in, masked_nodes
 from hashelld.model.incident import Incident
 from hashelld.model.secrecy.known import Known
 from hashelld.model.secrecy.texts import masked_command
@@ -23,13 +21,13 @@ from hashelld.wire.client import Fenced, HistoryEntry, HistoryIs, LogIs, StatusI
 
 
 A = TypeVar("A")
-R = TypeVar("R", ActionResult, Incident, Fenced)
+R = TypeVar("R", Incident, Fenced)
 
 
 def heard(answer: A, cib: Callable[[], Cib]) -> A:
     """An answer without secrets in its free text. `cib` is called only if there is any."""
     match answer:
-        case StatusIs() if _has_reasons(answer.nodes) or answer.incidents or answer.fenced:
+        case StatusIs() if has_reasons(answer.nodes) or answer.incidents or answer.fenced:
             return cast("A", _status(answer, known_in(cib(), nodes=(view.node for view in answer.nodes))))
         case LogIs() if answer.lines or answer.said:
             return cast("A", _log(answer, known_in(cib())))
@@ -38,11 +36,6 @@ def heard(answer: A, cib: Callable[[], Cib]) -> A:
             return cast("A", replace(answer, entries=entries, incidents=heard_incidents(answer, cib)))
         case _:
             return answer
-
-
-def heard_nodes(nodes: tuple[NodeView, ...], cib: Cib) -> tuple[NodeView, ...]:
-    """The nodes without secrets in the reasons of their operations."""
-    return _nodes(nodes, known_in(cib, nodes=(view.node for view in nodes))) if _has_reasons(nodes) else nodes
 
 
 def heard_incidents(history: HistoryIs, cib: Callable[[], Cib]) -> tuple[Incident, ...] | None:
@@ -55,23 +48,11 @@ def heard_incidents(history: HistoryIs, cib: Callable[[], Cib]) -> tuple[Inciden
 
 def _status(status: StatusIs, known: Known) -> StatusIs:
     incidents, fenced = _reasons(status.incidents, known), _reasons(status.fenced, known)
-    return replace(status, nodes=_nodes(status.nodes, known), incidents=incidents, fenced=fenced)
-
-
-def _nodes(nodes: tuple[NodeView, ...], known: Known) -> tuple[NodeView, ...]:
-    def masked(view: NodeView) -> NodeView:
-        operations, past = _reasons(view.status.operations, known), _reasons(view.status.past_failures, known)
-        return replace(view, status=replace(view.status, operations=operations, past_failures=past))
-
-    return tuple(map(masked, nodes))
+    return replace(status, nodes=masked_nodes(status.nodes, known), incidents=incidents, fenced=fenced)
 
 
 def _reasons(found: tuple[R, ...], known: Known) -> tuple[R, ...]:
     return tuple(replace(one, reason=known.masked_free(one.reason)) if one.reason else one for one in found)
-
-
-def _has_reasons(nodes: tuple[NodeView, ...]) -> bool:
-    return any(one.reason for view in nodes for one in (*view.status.operations, *view.status.past_failures))
 
 
 def _log(log: LogIs, known: Known) -> LogIs:

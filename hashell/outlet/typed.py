@@ -2,27 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from typing import TypeVar
 
 from msgspec.structs import replace
 
 from hashell.outcomes import Help, StatusReport, Table
-from hashelld.cib.document import Cib
 from hashelld.cib.view import NodeView
 from hashelld.model import controls
 from hashelld.model.secrecy.known import Known
 from hashelld.model.secrecy.texts import masked_value
-from hashelld.model.secrecy.values import SIGNS, rewritten, secrets_in
+from hashelld.model.secrecy.values import SIGNS, rewritten
 
 
 T = TypeVar("T")
-
-
-def known_in(*cibs: Cib, more: Iterable[str] = (), nodes: Iterable[str] = ()) -> Known:
-    """The secrets of these configurations, and `more`. The names of their objects and of `nodes` stay readable."""
-    names = (*nodes, *(found.id for cib in cibs for found in cib.objects))
-    return Known((*secrets_in(cibs), *more), names)
 
 
 def without_secrets(value: T, known: Known) -> T:

@@ -13,6 +13,7 @@ from hashelld.answers import cibadmin, crm_mon, crm_resource
 from hashelld.answers.own_properties import with_own
 from hashelld.answers.resource_values import value_answer
 from hashelld.answers.times import LastChange, moment
+from hashelld.cib.reasons import heard_nodes
 from hashelld.cib.view import ClusterView
 from hashelld.cib.xml.tree import XmlImpossible
 from hashelld.cib.xml.write_status import written_view
@@ -132,7 +133,7 @@ class Snapshot:
 
     def _observed(self) -> Situation:
         self._check_size()
-        return observed(self.view)
+        return observed(replace(self.view, nodes=heard_nodes(self.view.nodes, self.view.cib)))
 
     def _check_size(self) -> None:
         if size_of(self.view) > SIZE_AT_ONCE_MAX:

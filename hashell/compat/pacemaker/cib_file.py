@@ -13,10 +13,10 @@ from hashell.compat.pacemaker.documents import parsed, xml_in
 from hashell.compat.run import ERROR, INVALID, NOT_CONNECTED, ToolFailed
 from hashell.files import NotWritten, write_file
 from hashell.options import Options
-from hashell.outlet.free_text import heard_nodes
 from hashell.session import Session
 from hashelld.answers.times import LastChange
 from hashelld.cib.edit import Edit
+from hashelld.cib.reasons import heard_nodes
 from hashelld.cib.view import ClusterView
 from hashelld.cib.xml.document import raise_epoch
 from hashelld.cib.xml.status import read_view
