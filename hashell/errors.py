@@ -90,7 +90,7 @@ def report_of(bug: Exception) -> str:
     """The line for an error that nothing has handled. With HASHELL_DEBUG it is raised again, to show its traceback."""
     if os.environ.get("HASHELL_DEBUG"):
         raise bug
-    if isinstance(bug, Unplannable):
+    if isinstance(bug, Unplannable) or _foreign_byte(bug):
         return _internal(bug)
     return unwritten(bug) or f"{_internal(bug)} (HASHELL_DEBUG=1 shows where)"
 
@@ -98,7 +98,14 @@ def report_of(bug: Exception) -> str:
 def _internal(bug: Exception) -> str:
     if isinstance(bug, Unplannable):
         return f"cannot plan with this configuration: {bug}"
-    return unwritten(bug) or f"internal error: {type(bug).__name__}: {bug}"
+    return unwritten(bug) or _foreign_byte(bug) or f"internal error: {type(bug).__name__}: {bug}"
+
+
+def _foreign_byte(error: Exception) -> str:
+    """The message if an argument had a byte that is not UTF-8, and cannot be sent or stored; otherwise empty."""
+    if not isinstance(error, UnicodeEncodeError) or not "\udc80" <= (sign := error.object[error.start]) <= "\udcff":
+        return ""
+    return f"the byte {ord(sign) - 0xDC00:#04x} is not UTF-8: convert the text, or set your terminal to UTF-8"
 
 
 def unwritten(error: Exception) -> str:

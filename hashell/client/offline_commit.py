@@ -45,6 +45,7 @@ class Known:
         from hashelld.cib.lang.diagnostic import errors, render
         from hashelld.cib.verify.configuration import verify
         from hashelld.cib.verify.environments import too_long_for_agents
+        from hashelld.cib.verify.names import nodes_like_options
         from hashelld.cib.verify.nesting import too_deep
 
         edits = request.edits
@@ -62,7 +63,7 @@ class Known:
         if wrong and keeps_errors:
             known = {(one.code, one.message) for one in verify(cib)}
             wrong = [one for one in wrong if (one.code, one.message) not in known]
-        wrong += (*too_deep(cib, after.objects), *too_long_for_agents(cib, after))
+        wrong += (*too_deep(cib, after.objects), *too_long_for_agents(cib, after), *nodes_like_options(cib, after))
         if wrong:
             return wire.Refused("invalid", f"{name} was not changed:", tuple(render(one) for one in wrong))
         return after

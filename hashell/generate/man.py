@@ -87,7 +87,8 @@ HTTP API and the commands of other clusters, such as `crm` and `pcs`, are never 
 A word that begins with `--` is an option, also in the middle of a statement, and never becomes a name. A value can
 begin so: `params options=--quiet`. A file that has such a name is loaded only with `--force`.
 
-The file of `--cib` has to exist, except for a command that changes the configuration: that creates it.
+The file of `--cib` has to exist, except for a command that changes the configuration: that creates it. Only you
+can read a new file (mode 0600), because it may get passwords.
 """
 _SECRETS: Final = """
 Secrets are shown as `******`: on the screen, in pipes, with `--json`, in errors, reports, logs and alerts.

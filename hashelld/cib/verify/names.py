@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import msgspec
 
-from hashelld.cib.document import Object, key_of
+from hashelld.cib.document import Cib, Object, key_of
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.model.administration import Alert, FencingLevel, Unmodelled
 from hashelld.model.constraint import Colocation, Location, Order, TicketConstraint
@@ -25,6 +25,13 @@ def bad_names(item: Object) -> Iterator[Diagnostic]:
         if name is not None and not rule.accepts(name):
             where = "" if name == item.id or not item.id.isprintable() else f"{item.id}: "
             yield Diagnostic(Severity.ERROR, "bad-name", where + rule.flaw(name), object=key_of(item), word=name)
+
+
+def nodes_like_options(before: Cib, after: Cib) -> Iterator[Diagnostic]:
+    """An error for each new node whose name begins like an option. Files and Pacemaker may have other odd names."""
+    for node in after.nodes:
+        if node.id.startswith("-") and before.find(key_of(node)) is None:
+            yield from bad_names(node)
 
 
 def _names_in(whole: msgspec.Struct) -> Iterator[Named]:

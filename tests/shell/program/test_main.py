@@ -303,3 +303,31 @@ def test_tags_and_rights_in_xml_name_a_node_by_its_number(tmp_path):
     for name, code in (("n12", 0), ("n13", 1)):
         path.write_text(text.format(name))
         assert in_a_process("--cib", str(path), "configure", "verify").returncode == code
+
+
+@pytest.mark.parametrize("options", [(), ("--force",)])
+def test_a_file_gets_no_node_that_ssh_would_take_for_an_option(run, written, options):
+    code, _, said = run(*options, "configure", "node", "-oLogLevel")
+    assert (code, written()) == (1, "")
+    assert "'-oLogLevel' is not a valid node name" in said
+
+
+def test_a_file_that_has_such_a_node_can_be_changed(run, written, tmp_path):
+    (tmp_path / "cib.crm").write_text("node -oLogLevel\n")
+    assert run("configure", "property", "stonith-enabled=false")[0] == 0
+    assert "stonith-enabled=false" in written()
+
+
+def test_only_its_owner_can_read_a_new_file(run, tmp_path):
+    before = os.umask(0o022)
+    try:
+        assert run("configure", "node", "n1")[0] == 0
+    finally:
+        os.umask(before)
+    assert (tmp_path / "cib.crm").stat().st_mode & 0o777 == 0o600
+
+
+def test_a_byte_that_is_not_utf_8_is_no_internal_error(run, written):
+    code, _, said = run("--force", "configure", "property", os.fsdecode(b"note=caf\xe9"))
+    assert (code, written()) == (1, "")
+    assert said.startswith("error: the byte 0xe9 is not UTF-8")
