@@ -49,6 +49,7 @@ def test_names_of_secrets_are_told_from_the_others_that_agents_have() -> None:
         ('<nvpair value="a > b" name="password"/>', '<nvpair value="*" name="password"/>'),
         ("<nvpair name='passwd' value='was cut he", "<nvpair name='passwd' value='*"),
         ("<longdesc>try password=x</longdesc>", "<longdesc>try password=*</longdesc>"),
+        ("credentials=/etc/smb.cred,password=abc", "credentials=/etc/smb.cred,password=*"),
     ],
 )
 def test_a_text_gives_its_secrets_away(text: str, expected: str) -> None:
@@ -62,6 +63,7 @@ def test_a_text_gives_its_secrets_away(text: str, expected: str) -> None:
         "http://host:80/a@b mailto:a@b",
         '<op reason="with password=" rc="1"/>',
         "token=3000 password=… password={password}",
+        "-o credentials=/etc/smb.cred,vers=3",
         "add --show-secrets to see them",
     ],
 )

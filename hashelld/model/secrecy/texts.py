@@ -65,10 +65,15 @@ def masked_text(text: str, hide: Hide = stars) -> str:
         if found.start() >= done and is_secret(name := found[1] or found[2]):
             start, end = _value_at(text, found.start(), found.end())
             value = text[start:end]
-            if _PLACEHOLDER.match(value) is None and not (name == "token" and value.isdigit()):  # Corosync's timer.
+            if _PLACEHOLDER.match(value) is None and not _is_harmless(name, value):
                 parts += [text[done:start], masked_value(name, value, hide)]
                 done = end
     return "".join((*parts, text[done:]))
+
+
+def _is_harmless(name: str, value: str) -> bool:
+    """Corosync's timer; the file among the options of mount.cifs. A password that follows is found by its own name."""
+    return (name == "token" and value.isdigit()) or (name == "credentials" and value.startswith("/"))
 
 
 def _masked_tag(tag: str, hide: Hide) -> str:
