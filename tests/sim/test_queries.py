@@ -11,7 +11,7 @@ from hashell.compat.pacemaker.run import run
 from hashelld.answers.snapshot import SIZE_AT_ONCE_MAX
 from hashelld.cib.edit import Put
 from hashelld.cib.lang.lower import read_cib
-from hashelld.wire.client import AgentAsk, AgentTold, Cleanup, Committed, Done
+from hashelld.wire.client import AgentAsk, AgentTold, Cleanup, Committed, Done, Refused
 from tests.sim.scenarios.role_steps import SETTLE_MS, add_database, promote, say
 from tests.sim.scenarios.steps import other, pair, resource_of, settled
 from tests.sim.world import SimWorld
@@ -111,9 +111,10 @@ def test_a_remembered_answer_has_the_present_time_and_follows_attributes() -> No
     assert changed.startswith("  * Last updated: ")
     assert isinstance(say(world, member, f"crm_attribute -l forever -N {dc} -n data -v LATEST"), Committed)
     assert "LATEST" in printed(world, member, "crm_mon -1A")
-    assert isinstance(say(world, member, "crm_attribute -l reboot -n colour -v \x1b[31mred"), Done)
+    assert isinstance(say(world, member, "crm_attribute -l reboot -n colour -v \x1b[31mred"), Refused)
+    assert isinstance(say(world, member, "crm_attribute -l reboot -n colour -v <red&>"), Done)
     for line in ("crm_mon -1X", "cibadmin -Q"):
-        assert ET.fromstring(printed(world, member, line)).find(".//*[@value=' [31mred']") is not None
+        assert ET.fromstring(printed(world, member, line)).find(".//*[@value='<red&>']") is not None
 
 
 def test_a_value_is_inherited_but_set_in_the_resource_itself() -> None:

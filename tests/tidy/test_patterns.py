@@ -17,6 +17,7 @@ OURS = {
     "hashelld.model.names": "the table of names",
     "hashell.readiness.causes": "an escaped name",
     "hashell.views.help": "the table of styles",
+    "hashell.migration.export.words": "the table of places",
     "hashell.migration.keepalived.vocabulary": "the table of keywords",
 }
 """The modules that compute a pattern, and why it is not a user's."""
