@@ -10,7 +10,7 @@ from hashell.outcomes import UNKNOWN, Instance
 from hashell.session import Session
 from hashell.status.overview import instances
 from hashelld.model.ids import Millis, NodeId
-from hashelld.wire.client import Answer, Changed, Cleanup, GetLog, MakeCommit, Request, SetAttribute
+from hashelld.wire.client import Acknowledge, Answer, Changed, Cleanup, GetLog, MakeCommit, Request, SetAttribute
 from tests.sim.checks.violation import Violation
 from tests.sim.machines.agents import Running
 
@@ -66,7 +66,7 @@ class SimClient:
 
     def ask(self, request: Request, timeout_ms: int = 10_000) -> Answer:
         """A change takes time; the daemon answers everything else at once."""
-        if isinstance(request, MakeCommit | SetAttribute | Cleanup | GetLog):
+        if isinstance(request, MakeCommit | SetAttribute | Cleanup | GetLog | Acknowledge):
             return self._world.answer(self._node, request, timeout_ms)
         answer = self._world.ask(self._node, request).answer
         if answer is None:

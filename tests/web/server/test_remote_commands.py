@@ -17,6 +17,8 @@ from tests.shell.memory import MemoryClient, TestAgents
 REMOTE = [one.path for one in all_commands() if one.is_remote]
 TOUCHES = ("open", "os.", "shutil.", "socket.connect", "subprocess.", "tempfile.")
 HARMLESS = ("os.putenv", "os.unsetenv", "os.walk")
+OWN_MEMORY = ("/proc/self/statm",)
+"""The bound on a plan's memory reads this, at moments that a timer chooses."""
 
 
 class Guard:
@@ -27,7 +29,7 @@ class Guard:
         sys.addaudithook(self._on_event)
 
     def _on_event(self, name: str, arguments: tuple[object, ...]) -> None:
-        if self.seen is not None and name.startswith(TOUCHES) and name not in HARMLESS:
+        if self.seen is not None and name.startswith(TOUCHES) and name not in HARMLESS and arguments[:1] != OWN_MEMORY:
             self.seen.append(f"{name} {arguments[:1]}")
 
     @contextmanager

@@ -25,6 +25,7 @@ class Following(MemoryClient):
     def __init__(self):
         super().__init__()
         self.happened = threading.Event()
+        self.is_listened_to = threading.Event()
         self.what = "status"
         self.may_tell_status = threading.Event()
         self.may_tell_status.set()
@@ -41,6 +42,7 @@ class Following(MemoryClient):
         return super().ask(request, timeout_ms)
 
     def events(self, timeout_ms):
+        self.is_listened_to.set()
         while True:
             if self.happened.wait(timeout_ms / 1000):
                 self.happened.clear()
@@ -69,6 +71,7 @@ def followed():
     made = Followed()
     made.worker.start()
     made.until(Looked)
+    assert made.client.is_listened_to.wait(LIMIT_S), "it has read the first news, for which it needs the status"
     yield made
     made.client.may_tell_status.set()
     made.worker.stop()
