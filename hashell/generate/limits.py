@@ -14,6 +14,7 @@ from typing import Final
 import msgspec
 
 from hashell.generate.markdown import page, table
+from hashelld.io.plans.effort import PLAN_BYTES, PLAN_CPU_MS
 
 
 class Unit(Enum):
@@ -220,7 +221,12 @@ _DESCRIPTION: Final = """\
 These limits are fixed. A refusal names the limit and the place, and changes nothing. Only what a change brings in is
 refused: a configuration that is already past a limit can be read, changed and made smaller. A duration of more than
 1000 years counts as 1000 years."""
-_NOTES: Final = """\
+_NOTES: Final = f"""\
+## PLANNING
+
+A plan may take {PLAN_CPU_MS // 1000} s of processor time and {PLAN_BYTES >> 20} MiB of memory. Past that,
+planning fails: resources stay as they are, `status` says `NO PLAN`, and commits are still taken.
+
 ## LARGE CONFIGURATIONS
 
 A resource with four parameters, six operations and a location takes about 800 bytes. The DC checks the whole
