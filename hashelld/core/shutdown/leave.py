@@ -78,6 +78,8 @@ class Leave:
             is_running = role.dc.controller.may_leave_running
             if role.dc.controller.may_exit and (is_running or not machines.stop_all.is_serving()):
                 machines.member.leave(is_running=is_running)
+            else:
+                self._tell_kept()
             return
         if state.off_nodes.is_off(state.node) and not machines.stop_all.is_serving():
             # The log says so; the DC's message was lost, or came before the last stop was done.

@@ -157,6 +157,15 @@ def test_a_node_that_wants_to_leave_says_why_it_waits() -> None:
     world.until(lambda: world.host(member).daemon is None, what=f"{member} leaves")
 
 
+def test_the_last_node_logs_why_it_waits_although_it_is_the_dc() -> None:
+    world, _ = troubled(1)
+    break_planning(world)
+    dc = world.dc()
+    world.daemon(dc).take(Terminate())
+    world.run(5_000)
+    assert f"{dc}: cannot leave: planning" in world.timeline.tail(1_000).partition("note node.kept")[2]
+
+
 @pytest.mark.parametrize("later_commits", [0, EARLIER_TRIES_MAX])
 def test_a_node_without_quorum_still_stops_its_resources_in_order(later_commits: int) -> None:
     world, _ = troubled(watchdog=WATCHDOG)
