@@ -12,6 +12,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.lang.format import format_object
 from hashelld.model.constraint import Colocation, Constraint, Location, Order, ResourceSet, TicketConstraint
 from hashelld.model.resource import Agent, Bundle, Clone, Group, Primitive, Resource, Tag, Template
+from hashelld.model.secrecy.values import masked
 
 
 _IS_NODE: Final = "#uname eq "
@@ -191,7 +192,7 @@ def _verb(score: str | None) -> str:
 
 def _rules(location: Location) -> list[str]:
     """Its rules in the configure language; a rule that only names a node becomes the node's name."""
-    parts = re.split(r"\srule\s", format_object(location).replace("\\\n", " "))[1:]
+    parts = re.split(r"\srule\s", format_object(masked(location)).replace("\\\n", " "))[1:]
     texts = [_plain(text) or f"rule of {location.id}" for text in parts]
     return texts if len(texts) == len(location.rules) else [f"rule of {location.id}"] * len(location.rules)
 

@@ -9,6 +9,8 @@ from hashell.client.output import output_of
 from hashell.errors import Refused, Usage
 from hashell.files import write_file
 from hashell.graphs.drawing import Drawing, to_dot
+from hashell.outlet.typed import without_controls
+from hashelld.model.secrecy.values import masked
 
 
 STANDARD: Final = "-"
@@ -19,6 +21,7 @@ def draw(drawing: Drawing, path: str) -> str:
     """Write a graph to `path`, which ends in .txt, .dot or .svg (needs graphviz). For `-`, return the text."""
     if path == STANDARD:
         return drawing.text
+    drawing = without_controls(masked(drawing))
     match Path(path).suffix.lower():
         case ".txt":
             write_file(path, drawing.text)

@@ -79,10 +79,10 @@ def _is_harmless(name: str, value: str) -> bool:
 def _masked_tag(tag: str, hide: Hide) -> str:
     """`<nvpair name="password" value="…"`, in any order."""
     given = {found[1]: found[4] for found in _ATTRIBUTE.finditer(tag)}
-    name = given.get("name") or given.get("attribute", "")
+    name = given.get("name") or given.get("attribute") or given.get("target-attribute", "")
 
     def attribute(found: re.Match[str]) -> str:
-        value = masked_value(name, found[4], hide) if found[1] == "value" else found[4]
+        value = masked_value(name, found[4], hide) if found[1] in ("value", "target-value") else found[4]
         return f"{found[1]}{found[2]}{found[3]}{value}{found[5]}"
 
     return _ATTRIBUTE.sub(attribute, tag) if is_secret(name) else tag
