@@ -36,7 +36,8 @@ try:
         print(type(request).__name__, client.ask(request))
     shown = client.ask(GetCib())
     for edits in (set_param(shown.cib, "vip", "fake", "2"), set_property(shown.cib, "maintenance-mode", "false")):
-        print("MakeCommit", client.ask(MakeCommit(id=str(hash(repr(edits))), base=shown.version, edits=edits, force=True)))
+        commit = MakeCommit(id=str(hash(repr(edits))), base=shown.version, edits=edits, force=True)
+        print("MakeCommit", client.ask(commit))
 except Exception as error:
     print(type(error).__name__, error)
 """
