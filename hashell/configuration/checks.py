@@ -132,7 +132,9 @@ def _known(session: Session, before: Cib) -> Sequence[Diagnostic]:
 def check_preview(session: Session, before: Cib, after: Cib) -> Checked:
     """The same for a change that is only shown. No daemon sees it, so what a daemon would refuse is added."""
     checked = check_change(session, before, after)
-    refused = inadmissible(before, after) if session.client.software == HASHELLD and session.client.has_cluster else []
+    if session.client.software != HASHELLD or not session.client.has_cluster:
+        return checked
+    refused = bounded(lambda: inadmissible(before, after))
     return Checked([*checked.errors, *refused], checked.objections, checked.warnings)
 
 

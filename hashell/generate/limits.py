@@ -99,7 +99,7 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
         Limit("hashelld.model.regex.reading.COPIES_MAX", "Parts of a pattern, with its repetitions written out",
               "The commit is refused."),
         Limit("hashelld.model.regex.matching.STEPS_MAX", "Steps to match a pattern with one name",
-              "For a location, planning fails and resources stay as they are. A fencing level is refused."),
+              "The commit is refused."),
         Limit("hashelld.cib.rights.xpath.LENGTH_MAX", "XPath of a role", "The role is refused.", Unit.CHARACTERS),
         Limit("hashelld.cib.rights.xpath.NESTED_MAX", "Parentheses in the XPath of a role", "The role is refused."),
     ),

@@ -15,7 +15,7 @@ from hashelld.cib.lang.diagnostic import Diagnostic
 from hashelld.cib.verify.controls import control_characters
 from hashelld.cib.verify.environments import too_long_for_agents
 from hashelld.cib.verify.names import bad_names
-from hashelld.cib.verify.patterns import large_patterns
+from hashelld.cib.verify.patterns import costly_patterns, large_patterns
 from hashelld.cib.verify.sizes import too_large
 
 
@@ -28,6 +28,7 @@ OF_OBJECT: Final[tuple[Callable[[Object], Iterable[Diagnostic]], ...]] = (
 OF_WHOLE: Final[tuple[Callable[[Cib, Cib], Iterable[Diagnostic]], ...]] = (
     too_large,
     too_long_for_agents,
+    costly_patterns,
 )
 """Checks of the configurations before and after the commit. Each decides by itself what is new."""
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Final
 
-from hashelld.cib.document import Object, key_of
+from hashelld.cib.document import Cib, Object, key_of
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.cib.verify.findings import Findings
 from hashelld.model.administration import Topology
@@ -13,6 +13,7 @@ from hashelld.model.constraint import Location
 from hashelld.model.regex.matching import TooManySteps, regex, search
 from hashelld.model.regex.program import BadPattern, PatternTooLarge
 from hashelld.model.regex.python import python_part
+from hashelld.model.resource import Template
 
 
 _INSTEAD: Final = {r"\d": "[0-9]", r"\D": "[^0-9]", r"\A": "^", r"\Z": "$", "(?:": "("}
@@ -63,6 +64,34 @@ def large_patterns(item: Object) -> Iterator[Diagnostic]:
                 message = f"{_named(item, pattern)} is too large: {error}"
                 hint = "write a simpler pattern, or several"
                 yield Diagnostic(Severity.ERROR, "large-pattern", message, hint=hint, object=key_of(item), word=pattern)
+
+
+def costly_patterns(before: Cib, after: Cib) -> Iterator[Diagnostic]:
+    """The first location whose pattern takes too many steps for the id of a resource, if one of the two is new.
+
+    There would be no plan for such a configuration.
+    """
+    located = [(item, pattern) for item in after.constraints for pattern in patterns_of(item)]
+    if not located:
+        return
+    known = {pattern for item in before.constraints for pattern in patterns_of(item)}
+    names, known_names = _matched_ids(after), set(_matched_ids(before))
+    new_names = [name for name in names if name not in known_names]
+    for item, pattern in located:
+        try:
+            for name in new_names if pattern in known else names:
+                search(pattern, name)
+        except BadPattern:
+            continue
+        except TooManySteps as error:
+            message, hint = f"{item.id}: {error}", "write a simpler pattern"
+            yield Diagnostic(Severity.ERROR, "large-pattern", message, hint=hint, object=key_of(item), word=pattern)
+            return
+
+
+def _matched_ids(cib: Cib) -> list[str]:
+    """The ids that a plan compares with the patterns of locations."""
+    return [item.id for item in cib.resources if cib.parent_of(item.id) is None and not isinstance(item, Template)]
 
 
 def _named(item: Object, pattern: str) -> str:

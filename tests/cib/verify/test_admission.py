@@ -94,3 +94,11 @@ def test_a_stored_name_can_be_kept_moved_and_removed_but_not_spread() -> None:
     for after in ((replace(stored, description="changed"),), (renamed,), (DUMMY,), ()):
         assert refused((stored,), after) == []
     assert refused((stored,), (stored, renamed)) == ["a=b"]
+
+
+def test_no_commit_brings_a_pattern_and_an_id_together_that_take_too_many_steps() -> None:
+    pattern = r"(.*)(.*)(.*)(.*)(.*)(.*)\1\2\3\4\5\6-"
+    costly, long = replace(LOCATION, resource=None, pattern=pattern), replace(DUMMY, id=ResourceId("a" * 38))
+    assert refused((), (DUMMY, costly)) == []
+    assert refused((long,), (long, costly)) == refused((costly,), (costly, long)) == [pattern]
+    assert refused((long, costly), (long, costly, DUMMY)) == []

@@ -66,8 +66,9 @@ def test_the_dc_stays_and_takes_a_rollback_also_after_a_restart(tmp_path: Path, 
 def test_the_shell_corrects_a_configuration_that_it_cannot_plan_either(tmp_path: Path) -> None:
     name, pattern = "a" * 38, r"/(.*)(.*)(.*)(.*)(.*)(.*)\1\2\3\4\5\6-/"
     with LoopbackCluster(tmp_path, ("node1",), timers=TIMERS) as cluster:
-        cluster.start()
         node = cluster["node1"]
+        node.module = "tests.e2e.load.lenient_daemon"
+        cluster.start()
         node.shell("configure", "property", "stonith-enabled=false").ok()
         node.shell("--wait", "configure", "primitive", name, *DUMMY.split()).ok()
         waited = node.shell("--wait", "--force", "configure", "location", "ban", pattern, "-inf:", "node1")

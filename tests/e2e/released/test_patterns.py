@@ -45,3 +45,6 @@ def test_stored_patterns_are_carried_out(tmp_path: Path, released: Path):
         refused = node.shell("--force", "configure", "location", "huge", "/((a{255}){255}){255}/", "1:", "node1")
         assert refused.code == 1
         assert "is too large" in refused.err
+        costly = r"/(.*)(.*)(.*)(.*)(.*)(.*)\1\2\3\4\5\6-/"
+        refused = node.shell("--force", "configure", "location", "costly", costly, "1:", "node1")
+        assert (refused.code, f"steps to match '{LONG}'" in refused.err) == (1, True), refused
