@@ -17,7 +17,7 @@ from hashelld.wire.said import Said
 
 
 SHOWN_LINES_MAX: Final = 20
-"""So many lines of one run are logged, the newest ones. Each is cut to `REASON_LENGTH_MAX` characters."""
+"""So many lines of one run are logged, the newest ones. Each is cut to `REASON_SHOWN_MAX` characters."""
 TOLD_RUNS_MAX: Final = 3
 TOLD_LINES_MAX: Final = 3
 """For `resource why`, so many lines of so many runs are kept for each resource."""
