@@ -91,6 +91,14 @@ def test_command_lines_of_all_programs_are_masked(line: str) -> None:
     assert masked_command(line.replace("*", "hush")) == line.replace("*", "******")
 
 
+@pytest.mark.parametrize("between", [" ", "="])
+def test_the_file_of_a_key_is_no_secret(between: str) -> None:
+    for file in ("/etc/hashell/web.key", "/etc/ssl/private/web", "web.pem", "./web"):
+        line = f"web service --key{between}{file}"
+        assert masked_command(line) == masked_text(line) == line
+    assert masked_command(f"tool --key{between}/x9Qz+k/1") == f"tool --key{between}******"
+
+
 def test_a_value_of_several_words_is_masked_as_a_whole() -> None:
     expected = "crm_attribute -n password -v ****** -q"
     assert masked_command("crm_attribute -n password -v as it was stored -q") == expected

@@ -35,6 +35,7 @@ _ATTRIBUTE: Final = pattern(r"""([\w:-]+)(\s*=\s*)(\\?"|')(.*?)(\3|\Z)""", re.DO
 _WORD: Final = pattern(r"""(?:\$'(?:\\.|[^'\\])*'|"(?:\\.|[^"\\])*"?|'[^']*'?|\\.?|[^\s"'\\])+""", re.DOTALL)
 _PIECE: Final = pattern(r""""((?:\\.|[^"\\])*)"?|\$?'([^']*)'?|\\(.)""", re.DOTALL)
 _OPTION: Final = pattern(r"(--[\w-]+=?|-[qQVfmzAd]{0,4}[A-Za-z])(.*)", re.DOTALL)
+_KEY_FILE: Final = pattern(r"/(?:etc|home|opt|root|run|srv|tmp|usr|var)/|~/|\.\.?/|[\w./-]+\.(?:key|pem)\Z")
 _GIVES_VALUE: Final = pattern(r"(?:-\w*[vUB]|--(?:upd|attr-v|par|prop|val)[\w-]*=?)\Z")
 _GIVES_NAME: Final = pattern(r"(?:-\w*[np]|--(?:na|attr-n|set-p|set-a)[\w-]*=?)\Z")
 """The options of crm_attribute, attrd_updater and crm_resource, with their abbreviations."""
@@ -73,7 +74,13 @@ def masked_text(text: str, hide: Hide = stars) -> str:
 
 def _is_harmless(name: str, value: str) -> bool:
     """Corosync's timer; the file among the options of mount.cifs. A password that follows is found by its own name."""
-    return (name == "token" and value.isdigit()) or (name == "credentials" and value.startswith("/"))
+    is_file = (name == "credentials" and value.startswith("/")) or _is_key_file(name, value)
+    return is_file or (name == "token" and value.isdigit())
+
+
+def _is_key_file(option: str, value: str) -> bool:
+    """As in `hashell web service --key FILE`, whose messages have to name the file."""
+    return option == "--key" and _KEY_FILE.match(value) is not None
 
 
 def _masked_tag(tag: str, hide: Hide) -> str:
@@ -169,9 +176,11 @@ def _masked_word(words: list[str], at: int, hide: Hide) -> str:
         return masked_value(last.rpartition(".")[2], word, hide)
     if last.rpartition(":")[2] in ("eq", "ne") and is_secret(before):
         return masked_value(before, word, hide)
-    if last.startswith("--") and "=" not in last and is_secret(last):
+    if last.startswith("--") and "=" not in last and is_secret(last) and not _is_key_file(last, word):
         return masked_value(last, word, hide)
     name, equals, value = word.partition("=")
+    if _is_key_file(name, value):
+        return word
     if equals and re.fullmatch(r"[\w.:#$-]+", name):
         return f"{name}={masked_value(name, value, hide)}"
     return masked_text(word, hide)
