@@ -94,11 +94,15 @@ class Pair:
         )
 
     def daemon_pid(self, name: str) -> int:
-        """The real pid of hashelld on a host."""
+        """The real pid of hashelld on a host. Its children have the same command line until they run an agent."""
         namespace = Path(f"/proc/{self.network[name].pid}/ns/pid").stat().st_ino
+        parents = {}
         for folder in Path("/proc").glob("[0-9]*"):
             with suppress(OSError):
                 words = (folder / "cmdline").read_bytes().split(b"\0")
                 if b"hashelld" in words and b"run" in words and (folder / "ns/pid").stat().st_ino == namespace:
-                    return int(folder.name)
+                    parents[int(folder.name)] = int((folder / "stat").read_text().rpartition(")")[2].split()[1])
+        for pid, parent in parents.items():
+            if parent not in parents:
+                return pid
         raise AssertionError(f"no hashelld runs on {name}")
