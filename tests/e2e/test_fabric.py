@@ -12,6 +12,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.e2e.harness import status_of
 from tests.e2e.hosts.fabric import AGENT, Ports, Power
 from tests.e2e.hosts.netns import Network, file_of
 from tests.e2e.hosts.pair import Pair
@@ -61,7 +62,8 @@ class Cluster(Pair):
     def is_steady(self) -> bool:
         is_written = self.ports.writers()[-1:] == ["node1"]
         report = {(row["node"], row["operation"], row["result"]) for row in self.fencings("node2")}
-        return is_written and report >= {(name, "on", "done") for name in THREE}
+        is_idle = status_of(self.network["node2"].shell("--json", "status")).get("status", {}).get("phase") == "idle"
+        return is_written and report >= {(name, "on", "done") for name in THREE} and is_idle
 
     def fencings(self, seer: str) -> list[dict[str, str]]:
         """The finished fencing operations, according to a node."""

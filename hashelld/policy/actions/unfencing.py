@@ -137,12 +137,13 @@ class Unfencing:
             self._steps[node.index] = found
             if self._maker.is_own:
                 found.meta = self._digests(node)
-            changed = next((device for device in self._devices if self._differs(device, node)), None)
-            if changed is not None:
+            differing = [device for device in self._devices if self._differs(device, node)]
+            changed = [device for device in differing if not (self._maker.is_own and _is_new(device, node))]
+            if changed:
                 self._changed.add(node.index)
-            if changed is not None and can_fence(self._maker.situation, node):
+            if differing and can_fence(self._maker.situation, node):
                 found.flags &= ~OPTIONAL
-                found.reason = f"the parameters of {changed.id} changed"
+                found.reason = f"the parameters of {changed[0].id} changed" if changed else f"{differing[0].id} is new"
         return found
 
     def _differs(self, device: Item, node: Node) -> bool:
@@ -165,6 +166,14 @@ class Unfencing:
         found = covered(given, {}, interval_ms=0, timeout_ms=0)
         name = f"{device.id}:{agent}:"
         return f"{name}{all_digest(found)},", f"{name}{secure_digest(found, given, is_fencing=True)},"
+
+
+def _is_new(device: Item, node: Node) -> bool:
+    """Was the node unfenced without this device? Then it keeps the access that it has, and nothing has to stop.
+
+    The DC may learn only after its first plan, from the agent's metadata, that a device gives access.
+    """
+    return f",{device.id}:" not in f",{node.attributes.get(DIGESTS_ALL, '')}"
 
 
 def _is_closed(node: Node) -> bool:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from hashelld.model.action import ActionKind
 from hashelld.policy.actions.fencing import add_fencing
 from hashelld.policy.actions.start_stop import add_actions
@@ -9,7 +11,7 @@ from hashelld.policy.ordering.steps import Edge, Graph
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Needs
-from tests.policy.situations import active, described, edge, required, situation, wanted
+from tests.policy.situations import active, described, edge, required, situation, stays, wanted
 
 
 FENCED = """
@@ -167,3 +169,13 @@ def test_unfencing_is_repeated_when_the_device_has_other_parameters() -> None:
     assert "on@1" in required(graph)
     (step,) = [step for step in graph.steps if step.task == "on"]
     assert step.reason == "the parameters of fencer changed"
+
+
+@pytest.mark.parametrize(("known", "restarts"), [("fencer", True), ("other", False)])
+def test_a_device_that_is_new_to_a_node_restarts_nothing_there(known: str, *, restarts: bool) -> None:
+    found = situation(UNFENCED, is_ours=True)
+    stays(found.by_id["web"], 1)
+    found.nodes[1].attributes.update({"#node-unfenced": "1395255112", "#digests-all": f"{known}:fence_dummy:0123,"})
+    graph = planned(found)
+    assert "on@1" in required(graph)
+    assert bool(edge(graph, "stop web@1", "on@1") & Edge.THEN_IMPLIES_FIRST) == restarts
