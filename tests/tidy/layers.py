@@ -53,6 +53,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("lrm",),
         ("consensus",),
         ("clients", "fencing", "message_checks"),
+        ("statuses",),
         ("state",),
         ("off_nodes", "absences"),
         ("quorum", "membership", "incidents", "log_events", "log_sentences", "properties", "outbox"),

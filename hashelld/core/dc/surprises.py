@@ -9,13 +9,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Final
 
-from hashelld.core.lrm.history import Operation
 from hashelld.core.lrm.lrm import CHANGING
 from hashelld.core.lrm.member import is_cleanup
 from hashelld.core.lrm.results import RELOADS
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.device import DIGESTS_ALL, DIGESTS_SECURE, UNFENCED
 from hashelld.model.history import ActionResult, NodeStatus, OpStatus
+from hashelld.wire.differences import Operation
 
 
 _ACCESS: Final = frozenset({UNFENCED, DIGESTS_ALL, DIGESTS_SECURE})

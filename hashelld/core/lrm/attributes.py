@@ -25,6 +25,7 @@ class Attributes:
 
     def __init__(self, history: OperationHistory) -> None:
         self._history = history
+        self._effective = history.table.attributes.items
         self._private: dict[str, str] = {}
         self._delayed: dict[str, tuple[Millis, str | None]] = {}
         """What is to change, and when."""
@@ -39,7 +40,7 @@ class Attributes:
 
     def kept(self, since: int) -> KeptAttributes:
         """What the next daemon begins with."""
-        effective = {name: value for name, value in self._history.status().attributes.items() if name not in _OF_ACCESS}
+        effective = {name: value for name, value in self._effective.items() if name not in _OF_ACCESS}
         return KeptAttributes(
             since=since, effective=effective, private=dict(self._private), delayed=dict(self._delayed)
         )
@@ -85,7 +86,7 @@ class Attributes:
 
     def told(self) -> dict[str, str]:
         """All attributes, with the private ones and the changes that are not effective yet."""
-        told = self._history.status().attributes | self._private
+        told = self._effective | self._private
         for name, (_, value) in self._delayed.items():
             if value is None:
                 told.pop(name, None)

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from collections.abc import Set as AbstractSet
-from typing import Final, TypeAlias
+from typing import Final
 
 import msgspec
 
 from hashelld.core.lrm.results import RELOADS
+from hashelld.core.statuses.table import StatusTable, operation_of
 from hashelld.model.action import Action
 from hashelld.model.history import (
     OCF_FAILED_PROMOTED,
@@ -19,12 +21,9 @@ from hashelld.model.history import (
     OpStatus,
 )
 from hashelld.model.ids import NodeId, ResourceId
-from hashelld.model.resource import Agent
 from hashelld.model.score import INFINITY, add
+from hashelld.wire.differences import Operation
 
-
-Operation: TypeAlias = tuple[ResourceId, str, int]
-"""Resource, operation and interval in milliseconds: for each, the newest result is kept."""
 
 _STARTING: Final = frozenset({"start", "migrate_from"})
 _COUNTED: Final = frozenset({"start", "stop", "promote", "demote"})
@@ -34,49 +33,26 @@ _PROMOTED: Final = frozenset({OCF_RUNNING_PROMOTED, OCF_FAILED_PROMOTED})
 class OperationHistory:
     """The status of this node. Every change raises the serial."""
 
-    __slots__ = ("_agents", "_attributes", "_failures", "_last_failed", "_node", "_operations", "_status", "promoted",
-                 "running", "serial")  # fmt: skip
+    __slots__ = ("_failures", "_last_failed", "_results", "promoted", "running", "table")
 
     def __init__(self, node: NodeId) -> None:
-        self._node = node
-        self._operations: dict[Operation, ActionResult] = {}
-        self._failures: dict[Operation, FailureCount] = {}
-        self._attributes: dict[str, str] = {}
+        self.table = StatusTable(NodeStatus(node=node))
+        """What is reported; results in the order in which they came. Others only read it."""
+        self._results, self._failures = self.table.results, self.table.failures
         self._last_failed: dict[ResourceId, ActionResult] = {}
-        self._agents: dict[ResourceId, Agent] = {}
-        self._status: NodeStatus | None = None
-        self.serial = 0
         self.running: dict[ResourceId, Action] = {}
         """What is running, or may be, with the start (or probe) that says so."""
         self.promoted: set[ResourceId] = set()
         """What of it is promoted, or may be."""
 
-    def status(self) -> NodeStatus:
-        """What is reported; results in the order in which they came."""
-        if self._status is None:
-            self._status = NodeStatus(
-                node=self._node,
-                serial=self.serial,
-                operations=tuple(self._operations.values()),
-                failures=tuple(self._failures.values()),
-                attributes=dict(self._attributes),
-                agents=dict(self._agents),
-                past_failures=tuple(one for one in self._last_failed.values() if self._is_replaced(one)),
-            )
-        return self._status
-
-    def _is_replaced(self, result: ActionResult) -> bool:
-        newest = self.newest((result.resource, result.operation, result.interval_ms))
-        return newest is None or newest.call != result.call
-
     def newest(self, operation: Operation) -> ActionResult | None:
         """The newest result of an operation."""
-        return self._operations.get(operation)
+        return self._results.items.get(operation)
 
     def take(self, action: Action, result: ActionResult, wall_ms: int, *, is_counted: bool = True) -> None:
         """Remember how an operation ended."""
-        if action.agent is not None:
-            self._agents[result.resource] = action.agent
+        if action.agent is not None and action.agent != self.table.agents.items.get(result.resource):
+            self.table.agents.put(result.resource, action.agent)
         self._see(action, result)
         if action.operation in RELOADS and not result.is_failed:
             self._reload(action, result)
@@ -120,12 +96,13 @@ class OperationHistory:
         """It runs with other parameters now: everything since its start counts as done with these."""
         if result.resource in self.running:
             self.running[result.resource] = action
-        for operation, known in self._operations.items():
-            if operation[0] == result.resource and not operation[2]:
-                self._operations[operation] = msgspec.structs.replace(known, digest=result.digest)
-        for operation in [op for op in self._operations if op[0] == result.resource and op[1] in RELOADS]:
-            del self._operations[operation]
-        self._changed()
+        for operation in self._results.keys_of(result.resource):
+            if operation[1] in RELOADS:
+                self._results.drop(operation)
+            elif not operation[2]:
+                known = self._results.items[operation]
+                self._results.rewrite(operation, msgspec.structs.replace(known, digest=result.digest))
+        self._changed(result.resource)
 
     def _count(self, action: Action, result: ActionResult, wall_ms: int) -> None:
         """Count a failure as Pacemaker does: probes never count; failed stops and (by default) starts are INFINITY."""
@@ -140,42 +117,44 @@ class OperationHistory:
     def set_failures(self, operation: Operation, count: int, wall_ms: int) -> None:
         """Set the fail count of an operation, as if it had just failed; 0: delete it."""
         resource, name, interval_ms = operation
-        before = self._failures.pop(operation, None)
         if count:
-            self._failures[operation] = FailureCount(
+            failure = FailureCount(
                 resource=resource, operation=name, interval_ms=interval_ms, count=count, last_ms=wall_ms
             )
-        if before is not None or count:
+            self._failures.put(operation, failure)
+        if count or self._failures.drop(operation):
             self._changed()
 
     def _add_failure(self, operation: Operation, wall_ms: int, weight: int) -> None:
-        before = self._failures.get(operation)
+        before = self._failures.items.get(operation)
         self.set_failures(operation, add(0 if before is None else before.count, weight), wall_ms)
 
     def put(self, result: ActionResult) -> None:
         """Keep a result in place of the operation's last one."""
-        operation = (result.resource, result.operation, result.interval_ms)
-        self._operations.pop(operation, None)
-        self._operations[operation] = result
+        self._results.put(operation_of(result), result)
         if result.is_failed:
             self._last_failed[result.resource] = result
-        self._changed()
+        self._changed(result.resource)
 
     def drop(self, operation: Operation) -> None:
         """Forget the result of one operation."""
-        if self._operations.pop(operation, None) is not None:
-            self._changed()
+        if self._results.drop(operation):
+            self._changed(operation[0])
 
     def clear_failures(self, resource: ResourceId) -> None:
         """Forget how often a resource failed, and the results of recurring monitors that failed."""
-        counted = [op for op in self._failures if op[0] == resource]
-        failed = [op for op, result in self._operations.items() if op[0] == resource and op[2] and result.is_failed]
+        failed = [operation_of(one) for one in self._results.of(resource) if one.interval_ms and one.is_failed]
+        if self._clear(resource, failed):
+            self._changed(resource)
+
+    def _clear(self, resource: ResourceId, results: Sequence[Operation]) -> bool:
+        """Forget the failures of a resource, and these of its results. Returns whether there were any."""
+        counted = self._failures.keys_of(resource)
         for operation in counted:
-            del self._failures[operation]
-        for operation in failed:
-            del self._operations[operation]
-        if self._last_failed.pop(resource, None) is not None or counted or failed:
-            self._changed()
+            self._failures.drop(operation)
+        for operation in results:
+            self._results.drop(operation)
+        return self._last_failed.pop(resource, None) is not None or bool(counted or results)
 
     def as_started(self, action: Action) -> Action:
         """A resource is stopped with the parameters of its start: the configuration may have changed since."""
@@ -186,16 +165,10 @@ class OperationHistory:
 
     def forget(self, resources: AbstractSet[ResourceId]) -> None:
         """Forget the results and failures of these resources."""
-        results = [op for op in self._operations if op[0] in resources]
-        counted = [op for op in self._failures if op[0] in resources]
-        past = [self._last_failed.pop(name) for name in resources if name in self._last_failed]
-        for operation in results:
-            del self._operations[operation]
-        for operation in counted:
-            del self._failures[operation]
-        nameless = [self._agents.pop(name) for name in resources if name in self._agents and name not in self.running]
-        if results or counted or past or nameless:
-            self._changed()
+        for resource in sorted(resources):
+            is_nameless = resource not in self.running and self.table.agents.drop(resource)
+            if self._clear(resource, self._results.keys_of(resource)) or is_nameless:
+                self._changed(resource)
 
     def remove(self, resource: ResourceId) -> None:
         """Forget a resource that is no longer configured, and that it was running."""
@@ -204,27 +177,34 @@ class OperationHistory:
 
     def resources(self) -> frozenset[ResourceId]:
         """All resources of which something is remembered."""
-        return frozenset(op[0] for op in (*self._operations, *self._failures)).union(self._last_failed)
+        return frozenset((*self._results.resources(), *self._failures.resources(), *self._last_failed))
 
     def failed(self) -> frozenset[ResourceId]:
         """The resources that have a failure, counted or shown."""
-        shown = (op for op, result in self._operations.items() if result.is_failed)
-        return frozenset(op[0] for op in (*self._failures, *shown)).union(self._last_failed)
+        shown = (result.resource for result in self._results.items.values() if result.is_failed)
+        return frozenset((*self._failures.resources(), *shown, *self._last_failed))
 
     def attribute(self, name: str) -> str | None:
         """The value of a transient attribute; None if it is not set."""
-        return self._attributes.get(name)
+        return self.table.attributes.items.get(name)
 
     def set_attribute(self, name: str, value: str | None) -> None:
         """Set a transient attribute of the node, or (None) delete it."""
-        if self._attributes.get(name) == value:
+        if self.attribute(name) == value:
             return
         if value is None:
-            del self._attributes[name]
+            self.table.attributes.drop(name)
         else:
-            self._attributes[name] = value
+            self.table.attributes.put(name, value)
         self._changed()
 
-    def _changed(self) -> None:
-        self.serial += 1
-        self._status = None
+    def _changed(self, resource: ResourceId | None = None) -> None:
+        """Raise the serial. The results of `resource` have changed, so its last failure may be a past one now."""
+        if resource is not None:
+            past, failed = self.table.past_failures, self._last_failed.get(resource)
+            newest = None if failed is None else self.newest(operation_of(failed))
+            if failed is None or (newest is not None and newest.call == failed.call):
+                past.drop(resource)
+            elif past.items.get(resource) is not failed:
+                past.put(resource, failed)
+        self.table.advance(self.table.serial + 1)

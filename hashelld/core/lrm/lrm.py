@@ -19,7 +19,7 @@ from hashelld.core.lrm.agent_log import LastWords, move_notes, said
 from hashelld.core.lrm.attributes import Attributes
 from hashelld.core.lrm.devices import StartedDevices
 from hashelld.core.lrm.first_run import AWAITED_MAX_MS, first_delay_ms
-from hashelld.core.lrm.history import Operation, OperationHistory
+from hashelld.core.lrm.history import OperationHistory
 from hashelld.core.lrm.queues import (
     Job,
     LrmOutput,
@@ -51,6 +51,7 @@ from hashelld.core.transition import ENDING
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import OCF_OK, ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import Epoch, Millis, ResourceId, without_number
+from hashelld.wire.differences import Operation, StatusChange
 
 
 CHANGING: Final = ENDING | {"start", "promote", "migrate_from"}
@@ -75,6 +76,8 @@ class Lrm:
         self._read = read
         self._exists: Exists = lambda path: read(path) is not None
         self._history = OperationHistory(settings.node)
+        self.table = self._history.table
+        """The status of this node, to be read in parts."""
         self._devices = StartedDevices(devices)
         self.transient = Attributes(self._history)
         self._queues: dict[ResourceId, Queue] = {}
@@ -210,7 +213,11 @@ class Lrm:
 
     def status(self) -> NodeStatus:
         """The status that this node reports."""
-        return self._history.status()
+        return self.table.status()
+
+    def change_since(self, serial: int) -> StatusChange | None:
+        """What has changed in the status since it had this serial; None if that is too long ago."""
+        return self.table.since(serial)
 
     def active(self) -> frozenset[ResourceId]:
         """The resources that are running here, or may be: after a failed start, stop or probe, this is unclear."""
@@ -435,7 +442,7 @@ class Lrm:
     def _flush(self) -> list[LrmOutput]:
         """What was collected; a changed status comes before the answers that depend on it."""
         out, self._out = self._out, []
-        if self._history.serial != self._reported_serial:
-            self._reported_serial = self._history.serial
+        if self.table.serial != self._reported_serial:
+            self._reported_serial = self.table.serial
             out.insert(0, StatusChanged())
         return out
