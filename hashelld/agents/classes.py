@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from hashelld.agents import fence, heartbeat, lsb, ocf, systemd
 from hashelld.agents.kinds import AgentRefused, Exists, Invocation, Surroundings, agent_type, exists_nowhere
+from hashelld.agents.signs import Sign, process_sign
 from hashelld.model.action import Action
-from hashelld.model.history import OCF_ERR_INSTALLED
+from hashelld.model.history import OCF_ERR_INSTALLED, OCF_NOT_RUNNING, ActionResult
 from hashelld.model.ids import NodeId
 from hashelld.model.unsupported import never_run
 
@@ -47,6 +48,19 @@ def interpret(action: Action, rc: int, stdout: str, stderr: str, exists: Exists 
             return fence.interpret(action, rc, stdout, stderr)
         case _:
             return ocf.interpret(action, rc, stdout, stderr)
+
+
+def sign_of(action: Action, result: ActionResult, stdout: str, exists: Exists = exists_nowhere) -> Sign | None:
+    """What to watch until the next monitor, after one with this result and output."""
+    if result.is_failed or result.rc == OCF_NOT_RUNNING:
+        return None
+    match _standard(action, exists):
+        case "systemd":
+            return process_sign(stdout, systemd.PID_PREFIX)
+        case "ocf":
+            return process_sign(stdout, ocf.PID_PREFIX)
+        case _:
+            return None
 
 
 def _standard(action: Action, exists: Exists) -> str:

@@ -33,6 +33,8 @@ OCF_DEGRADED_PROMOTED: Final = 191
 _DEGRADED: Final = {OCF_DEGRADED: OCF_OK, OCF_DEGRADED_PROMOTED: OCF_RUNNING_PROMOTED}
 _RC_HIGHEST: Final = 255
 REASON_PREFIX: Final = "ocf-exit-reason:"
+PID_PREFIX: Final = "hashell-watch-pid:"
+"""With this line, a monitor names the process whose end is to make it run again at once."""
 _RELOADS: Final = re.compile(r"<action\s[^>]*name=[\"']reload(?:-agent)?[\"']")
 _PARAMETER: Final = re.compile(r"<parameter\s[^>]*>")
 _IS_RELOADABLE: Final = re.compile(r"\sreloadable=[\"'](?:1|true|yes)[\"']")

@@ -31,6 +31,7 @@ from hashelld.model.ids import NodeId
 
 SYSTEMCTL: Final = "/usr/bin/systemctl"
 UNIT_SUFFIXES: Final = (".service", ".socket", ".target", ".mount", ".timer", ".path", ".device", ".slice")
+PID_PREFIX: Final = "MainPID="
 _NO_SUCH_UNIT: Final = 5
 _SHELL: Final = "/bin/sh"
 _START: Final = """\
@@ -71,7 +72,7 @@ def invocation(action: Action, node: NodeId, around: Surroundings) -> Invocation
     elif action.operation == "reload":
         argv = (SYSTEMCTL, action.operation, unit)
     elif action.operation in ("monitor", "status"):
-        argv = (SYSTEMCTL, "show", "-p", "ActiveState,SubState,LoadState", unit)
+        argv = (SYSTEMCTL, "show", "-p", "ActiveState,SubState,LoadState,MainPID", unit)
     else:
         raise AgentRefused(f"systemd units do not support the operation {action.operation!r}", rc=OCF_ERR_UNIMPLEMENTED)
     return Invocation(

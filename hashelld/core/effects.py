@@ -7,6 +7,7 @@ from enum import Enum
 import msgspec
 
 from hashelld.agents.kinds import Invocation
+from hashelld.agents.signs import Sign
 from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId, Version
 from hashelld.model.incident import Incident
 from hashelld.model.secret import Parameters
@@ -170,6 +171,18 @@ class KillAgent(msgspec.Struct, frozen=True):
     run: int
 
 
+class Watch(msgspec.Struct, frozen=True):
+    """Watch this sign of a resource in place of its earlier one; None: watch nothing.
+
+    `SignGone` follows once, when the sign goes, or at once if it has gone already. That ends the watch.
+    """
+
+    resource: ResourceId
+    sign: Sign | None
+    seen_ms: Millis = 0
+    """When the monitor that saw the sign began."""
+
+
 class Ping(msgspec.Struct, frozen=True):
     """Ping these addresses; `PingAnswered` follows for each that answers. Requests may be lost."""
 
@@ -279,6 +292,7 @@ Effect = (
     | KeepAttributes
     | RunAgent
     | KillAgent
+    | Watch
     | Ping
     | DiskRound
     | Announce

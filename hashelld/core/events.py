@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import msgspec
 
-from hashelld.model.ids import Incarnation, Millis, NodeId
+from hashelld.agents.signs import Sign
+from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId
 from hashelld.wire.client import Request
 from hashelld.wire.drops import Dropped
 from hashelld.wire.log import Author
@@ -90,6 +91,15 @@ class AgentEnded(msgspec.Struct, frozen=True, kw_only=True):
     duration_ms: Millis = 0
 
 
+class SignGone(msgspec.Struct, frozen=True):
+    """The sign of a `Watch` has gone."""
+
+    resource: ResourceId
+    sign: Sign
+    reason: str
+    """What has happened, for the log."""
+
+
 class PingAnswered(msgspec.Struct, frozen=True):
     """An address answered a ping."""
 
@@ -154,6 +164,7 @@ Event = (
     | DiskRead
     | DiskFailed
     | AgentEnded
+    | SignGone
     | PingAnswered
     | ClientAsked
     | ClientGone

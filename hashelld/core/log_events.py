@@ -100,6 +100,7 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     "agent.done": (Level.INFO, "an operation ended as expected"),
     "agent.failed": (Level.WARNING, "an operation failed; exit code and reason"),
     "agent.refused": (Level.ERROR, "an agent cannot be run; the reason"),
+    "watch.noticed": (Level.INFO, "something that a resource needs has gone: its monitor runs at once"),
     "fence.requested": (Level.WARNING, "a node is to be fenced"),
     "fence.delayed": (Level.INFO, "fencing waits for the device's delay"),
     "fence.asked": (Level.INFO, "a fencing device is asked which nodes it can fence, or whether its target is off"),

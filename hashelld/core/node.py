@@ -30,6 +30,7 @@ from hashelld.core.events import (
     Persisted,
     PingAnswered,
     PortRefused,
+    SignGone,
     StoreFailed,
     Terminate,
     Woken,
@@ -170,7 +171,7 @@ class Node:
                 self.leaving.on_store_failed(now, reason)
             case DiskRead() | DiskFailed():
                 machines.election.on_disk(now, event)
-            case AgentEnded():
+            case AgentEnded() | SignGone():
                 self._on_agent(now, event)
             case PingAnswered():
                 state.ping_nodes.on_answered(event.address, event.sent_ms)
@@ -230,9 +231,11 @@ class Node:
         if addresses:
             self.state.emit(Announce(addresses))
 
-    def _on_agent(self, now: Millis, event: AgentEnded) -> None:
+    def _on_agent(self, now: Millis, event: AgentEnded | SignGone) -> None:
         machines, wall_ms = self.machines, now + self.state.wall_offset_ms
-        if machines.lrm.owns(event.run):
+        if isinstance(event, SignGone):
+            self._on_lrm(now, machines.lrm.on_sign_gone(now, wall_ms, event))
+        elif machines.lrm.owns(event.run):
             self._on_lrm(now, machines.lrm.on_agent_ended(now, wall_ms, event))
         elif machines.fencer.owns(event.run):
             self._on_stonith(now, machines.fencer.on_agent_ended(now, event, self._objection))

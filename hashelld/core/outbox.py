@@ -23,12 +23,25 @@ from hashelld.core.effects import (
     Send,
     SetBeat,
     SignIn,
+    Watch,
 )
 from hashelld.wire.client import Refused
 from hashelld.wire.peer import Pulse
 
 
-_FREE: Final = (RunAgent, KillAgent, DiskRound, Ping, Arm, SelfFence, Record, KeepTokens, KeepDevices, KeepAttributes)
+_FREE: Final = (
+    RunAgent,
+    KillAgent,
+    Watch,
+    DiskRound,
+    Ping,
+    Arm,
+    SelfFence,
+    Record,
+    KeepTokens,
+    KeepDevices,
+    KeepAttributes,
+)
 _UNSTORED: Final = Refused(
     "lost",
     "the disk of this node has failed, so this may not be stored",

@@ -60,6 +60,7 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
         Level.WARNING,
         "the system does not allow raw sockets: moved addresses are not announced by ARP",
     ),
+    "io.unwatched": (Level.WARNING, "a resource cannot be watched: only its next monitor notices a failure"),
     "io.log-unwritten": (Level.WARNING, "the file in [log] of hashelld.toml cannot be written: its lines are lost"),
     "io.self-fence": (Level.ERROR, "the watchdog stops this node, for the given reason"),
     "io.exit": (Level.INFO, "the daemon exits"),

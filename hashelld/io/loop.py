@@ -98,6 +98,7 @@ class Loop:
         for source in (
             world.inbox.fileno(),
             self._agents,
+            world.signs.fileno(),
             world.pings.fileno(),
             world.gatekeeper.socket,
             world.peers.socket,
@@ -169,6 +170,8 @@ class Loop:
         world = self._world
         if world.gatekeeper.socket in ready:
             world.gatekeeper.on_ready()
+        if world.signs.fileno() in ready:
+            yield from world.signs.on_ready()
         world.processes.on_time(now)
         if self._agents in ready:
             # Read now, even behind a backlog: an agent that has ended in time must not run into its timeout.

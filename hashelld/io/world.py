@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from contextlib import ExitStack
+from contextlib import ExitStack, closing
 from functools import partial
 from pathlib import Path
 from typing import Final
@@ -36,11 +36,13 @@ from hashelld.core.effects import (
     SetBeat,
     SignIn,
     TellLog,
+    Watch,
 )
 from hashelld.core.events import Event
 from hashelld.io import keys
 from hashelld.io.agents.open_files import OpenFiles
 from hashelld.io.agents.shims import write_shims
+from hashelld.io.agents.signs import Signs
 from hashelld.io.agents.state_folder import (
     SYSTEM,
     inherit_attributes,
@@ -117,8 +119,8 @@ class World:
             secrets = Secrets(config.secrets, tuple(one.name for one in config.nodes))
             self.processes = Processes(self.journal, secrets, self._files, self._room)
             opened.callback(self.processes.close)
-            self.pings = Pinger()
-            opened.callback(self.pings.close)
+            self.signs = opened.enter_context(closing(Signs(self._files)))
+            self.pings = opened.enter_context(closing(Pinger()))
             self.qdisk = QuorumDisk(config.disk.path) if config.disk is not None else None
             if self.qdisk is not None:
                 opened.callback(self.qdisk.close)
@@ -231,6 +233,8 @@ class World:
                 self._run_agent(effect)
             case KillAgent():
                 self.processes.kill(effect.run)
+            case Watch():
+                self._watch_sign(effect)
             case DiskRound():
                 assert self.qdisk is not None
                 self.qdisk.begin(effect)
@@ -335,6 +339,15 @@ class World:
         failed = self.processes.spawn(self.clock.now(), effect)
         if failed is not None:
             self._failed_at_once.append(failed)
+
+    def _watch_sign(self, effect: Watch) -> None:
+        try:
+            gone = self.signs.watch(effect)
+        except OSError as failure:
+            self.note("io.unwatched", resource=effect.resource, reason=failure.strerror)
+            return
+        if gone is not None:
+            self._failed_at_once.append(gone)
 
     def _announce(self, effect: Announce) -> None:
         if self.config.stand_in:

@@ -42,7 +42,7 @@ def test_units_are_controlled_with_systemctl():
         "/usr/bin/systemctl",
         "show",
         "-p",
-        "ActiveState,SubState,LoadState",
+        "ActiveState,SubState,LoadState,MainPID",
         "pg@14-main.service",
     )
     assert invocation(action("systemd:a.socket", "stop"), NODE, Around()).argv[-1] == "a.socket"

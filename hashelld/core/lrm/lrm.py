@@ -10,10 +10,10 @@ from typing import Final
 
 import msgspec
 
-from hashelld.agents.classes import invocation
+from hashelld.agents.classes import invocation, sign_of
 from hashelld.agents.kinds import AgentRefused, Exists, Read, read_nothing
 from hashelld.core.effects import KillAgent, Note, RunAgent, Urgency
-from hashelld.core.events import AgentEnded
+from hashelld.core.events import AgentEnded, SignGone
 from hashelld.core.log_events import MESSAGES
 from hashelld.core.lrm.agent_log import LastWords, move_notes, said
 from hashelld.core.lrm.attributes import Attributes
@@ -35,6 +35,7 @@ from hashelld.core.lrm.queues import (
 )
 from hashelld.core.lrm.results import (
     MERELY_TOLD,
+    RELOADS,
     UNRECORDED,
     Began,
     as_heard,
@@ -46,6 +47,7 @@ from hashelld.core.lrm.results import (
     result_of_agent,
     with_reloadable,
 )
+from hashelld.core.lrm.watches import Watches
 from hashelld.core.settings import Settings
 from hashelld.core.transition import ENDING
 from hashelld.model.action import Action, ActionKind
@@ -86,6 +88,7 @@ class Lrm:
         self._orders = Orders()
         self._calls = 0
         self._wakes = Wakes()
+        self._watches = Watches()
         self._out: list[LrmOutput] = []
         self._reported_serial = 0
         self.last_words = LastWords(settings.node)
@@ -138,9 +141,25 @@ class Lrm:
         else:
             result = result_of_agent(run.began, wall_ms, event, self._exists)
             self._finish(run, wall_ms, with_reloadable(result, run.job.action, self._settings, self._read))
+            if run.job.recurring is not None:
+                sign = sign_of(run.job.action, result, event.stdout, self._exists)
+                self._out += self._watches.on_monitored(now, run, sign)
         self._schedule_next(now, run)
         self._pump(now, wall_ms, resource)
         return self._flush()
+
+    def on_sign_gone(self, now: Millis, wall_ms: int, event: SignGone) -> list[LrmOutput]:
+        """Make the resource's monitor due. If it is running already, it names its sign again when it ends."""
+        watched = self._watches.on_gone(now, event)
+        if watched is None:
+            return []
+        watched.monitor.good_ms = wall_ms  # An outage begins now, not at the last monitor.
+        if watched.monitor.due is not None:
+            self._wake_at(min(watched.monitor.due, now + watched.pause_ms), event.resource, watched.monitor)
+        is_reloading = any(one.resource == event.resource and one.operation in RELOADS for one in self.in_flight())
+        if watched.alarms > 1 or is_reloading:
+            return []
+        return [Note("watch.noticed", {"resource": event.resource, "reason": event.reason})]
 
     def on_deadline(self, now: Millis, wall_ms: int) -> list[LrmOutput]:
         """Begin the monitors that are due, and set the attributes whose delay is over."""
@@ -392,6 +411,7 @@ class Lrm:
         if recurring is None:
             return
         recurring.is_ended = True
+        self._out += self._watches.end(recurring)
         resource = operation[0]
         if recurring.due is not None and recurring.key is not None:
             self._give_up(Job(recurring.action, recurring.key, now, recurring), wall_ms)

@@ -15,6 +15,7 @@ from contextlib import suppress
 from typing import Final
 
 from hashelld.config.reading import content_of
+from hashelld.model.ids import Millis
 
 
 _SYS_PIDFD_OPEN: Final = 434
@@ -55,6 +56,13 @@ def watch_with_thread(pid: int) -> int:
         os.close(end)
         raise OSError(errno.EAGAIN, os.strerror(errno.EAGAIN)) from None
     return handle
+
+
+def started_ms(pid: int) -> Millis | None:
+    """When the process began, in the time of `Clock.now` and rounded down; None if there is no such process."""
+    with suppress(OSError):
+        return int(_state_and_start(pid)[1]) * 1_000 // os.sysconf("SC_CLK_TCK")
+    return None
 
 
 def _wait(pid: int, start: bytes, end: int) -> None:

@@ -8,8 +8,9 @@ from types import MappingProxyType
 
 import msgspec
 
-from hashelld.core.effects import KeepDevices, KillAgent, Note, RunAgent
-from hashelld.core.events import AgentEnded
+from hashelld.agents.signs import Sign
+from hashelld.core.effects import KeepDevices, KillAgent, Note, RunAgent, Watch
+from hashelld.core.events import AgentEnded, SignGone
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.queues import LrmOutput, OrderDone, OrderKey, StatusChanged
 from hashelld.core.settings import Settings
@@ -60,6 +61,8 @@ class Rig:
         self.killed: list[int] = []
         self.changes = 0
         self.said: list[Note] = []
+        self.watched: dict[ResourceId, Sign | None] = {}
+        self.noticed: list[Note] = []
         self._calls = count(1)
 
     def take(self, outputs: list[LrmOutput]) -> list[str]:
@@ -74,6 +77,10 @@ class Rig:
                     begun.append(label)
                 case KillAgent(run=run):
                     self.killed.append(run)
+                case Watch(resource=resource, sign=sign):
+                    self.watched[resource] = sign
+                case Note(event="watch.noticed"):
+                    self.noticed.append(output)
                 case KeepDevices(started=started):
                     self.devices = started
                 case StatusChanged():
@@ -98,6 +105,11 @@ class Rig:
     def at(self, now: int) -> list[str]:
         self.now = now
         return self.take(self.lrm.on_deadline(now, WALL_MS + now))
+
+    def lose(self, sign: Sign, resource: ResourceId = VIP) -> list[str]:
+        self.watched[resource] = None
+        event = SignGone(resource, sign, "it has ended")
+        return self.take(self.lrm.on_sign_gone(self.now, WALL_MS + self.now, event)) + self.at(self.now)
 
     def started(self, resource: ResourceId = VIP) -> None:
         self.order(act("start", resource))
