@@ -9,7 +9,7 @@ daemons store it and pass it on unchanged, and any node can write one, even with
 
 from __future__ import annotations
 
-from collections import defaultdict
+from bisect import bisect_left, insort
 from collections.abc import Iterable
 from hashlib import blake2b
 from typing import Final
@@ -39,8 +39,14 @@ class Incidents:
     """All incidents that this node knows of."""
 
     def __init__(self, stored: Iterable[Incident] = ()) -> None:
-        self._known = {one.id: one for one in stored}
+        self._known: dict[str, Incident] = {}
+        self._ages: dict[str, list[tuple[int, str]]] = {}
+        """For each kind, the beginnings and ids of its incidents, oldest first."""
+        self._lines: dict[str, str] = {}
+        """What each incident adds to the digest."""
         self._digest = ""
+        for one in stored:
+            self._put(one)
         self._dropped()
 
     def __contains__(self, name: str) -> bool:
@@ -53,6 +59,10 @@ class Incidents:
     def all(self) -> tuple[Incident, ...]:
         """Every incident, oldest first."""
         return tuple(sorted(self._known.values(), key=_age))
+
+    def of_kind(self, kind: str) -> tuple[Incident, ...]:
+        """The incidents of one kind, oldest first."""
+        return tuple(self._known[name] for _, name in self._ages.get(kind, ()))
 
     def shown(self) -> tuple[Incident, ...]:
         """Every incident as shells see it, with who has acknowledged it; oldest first."""
@@ -99,7 +109,7 @@ class Incidents:
     def digest(self) -> str:
         """Equal on two nodes if they know the same."""
         if not self._digest:
-            told = "\n".join(sorted(f"{one.id} {one.rank}" for one in self._known.values()))
+            told = "\n".join(sorted(self._lines.values()))
             self._digest = blake2b(told.encode(), digest_size=8).hexdigest()
         return self._digest
 
@@ -109,7 +119,8 @@ class Incidents:
         for one in others:
             known = self._known.get(one.id)
             if known is None or one.rank > known.rank:
-                self._known[one.id] = news[one.id] = one
+                self._put(one)
+                news[one.id] = one
         if not news:
             return None
         dropped = self._dropped()
@@ -122,21 +133,26 @@ class Incidents:
         theirs = {one.id: one for one in others}
         return tuple(one for name, one in self._known.items() if name not in theirs or theirs[name].rank < one.rank)
 
+    def _put(self, one: Incident) -> None:
+        known = self._known.get(one.id)
+        if known is not None:
+            ages = self._ages[known.kind]
+            del ages[bisect_left(ages, _age(known))]
+        insort(self._ages.setdefault(one.kind, []), _age(one))
+        self._known[one.id], self._lines[one.id], self._digest = one, f"{one.id} {one.rank}", ""
+
     def _dropped(self) -> list[str]:
         """Drop what is too old or too much; returns the ids."""
-        self._digest = ""
-        kinds = defaultdict(list)
-        for one in self._known.values():
-            kinds[one.kind].append(one)
-        newest_ms = sorted(one.at_ms for one in self._known.values())[_TENTH:]
+        newest_ms = sorted([at_ms for ages in self._ages.values() for at_ms, _ in ages[_TENTH:]])[_TENTH:]
         oldest_ms = newest_ms[0] - AGE_MAX_MS if newest_ms else 0
         dropped = []
-        for found in kinds.values():
-            newest = sorted(found, key=_age)[-OF_A_KIND_MAX:]
-            kept = {one.id for one in newest if one.at_ms >= oldest_ms}
-            dropped += [one.id for one in found if one.id not in kept]
+        for ages in self._ages.values():
+            count = max(len(ages) - OF_A_KIND_MAX, bisect_left(ages, (oldest_ms, "")))
+            dropped += [name for _, name in ages[:count]]
+            del ages[:count]
         for name in dropped:
-            del self._known[name]
+            del self._known[name], self._lines[name]
+        self._ages = {kind: ages for kind, ages in self._ages.items() if ages}
         return dropped
 
 

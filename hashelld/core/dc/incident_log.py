@@ -9,6 +9,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from typing import TypeAlias
 
 from msgspec.structs import replace
 
@@ -19,6 +20,7 @@ from hashelld.model.resource import Group
 
 
 REASON_SHOWN_MAX = 500
+_Group: TypeAlias = tuple[str, str | None]
 
 
 class IncidentLog:
@@ -28,7 +30,13 @@ class IncidentLog:
         self._state = state
         self._news: dict[str, Incident] = {}
         """The incidents that the members have not been sent yet, by id."""
-        self._lasting = {incident.id: incident for incident in state.incidents.lasting()}
+        self._lasting: dict[str, Incident] = {}
+        """The incidents of the record that are not over, by id."""
+        self._groups: dict[_Group, dict[str, Incident]] = {}
+        """The same by kind, and by kind and primitive."""
+        self._interrupted: set[str] = set()
+        for incident in state.incidents.lasting():
+            self._list(incident)
         self.is_replaying = False
         """The recorder is reading results that an earlier DC knew already.
 
@@ -36,13 +44,14 @@ class IncidentLog:
         it otherwise: each new DC could record or count the same failure again.
         """
 
-    def lasting(self, kind: str) -> tuple[Incident, ...]:
-        """The incidents of a kind that are not over."""
-        return tuple(incident for incident in self._lasting.values() if incident.kind == kind) if self._lasting else ()
+    def lasting(self, kind: str, primitive: str | None = None) -> tuple[Incident, ...]:
+        """The incidents of a kind that are not over: all, or those of the instances of one primitive."""
+        found = self._groups.get((kind, primitive))
+        return () if found is None else tuple(found.values())
 
     def about(self, kind: str) -> tuple[Incident, ...]:
         """All incidents of a kind, the oldest first."""
-        return tuple(incident for incident in self._state.incidents.all() if incident.kind == kind)
+        return self._state.incidents.of_kind(kind)
 
     def newest(self, kind: str, resource: str) -> Incident | None:
         """The newest incident of a kind that concerns a resource."""
@@ -81,10 +90,30 @@ class IncidentLog:
         self._state.emit(record)
         for incident in record.incidents:
             self._news[incident.id] = incident
-            if incident.is_over:
-                self._lasting.pop(incident.id, None)
-            else:
-                self._lasting[incident.id] = incident
+            self._unlist(incident.id)
+            if not incident.is_over:
+                self._list(incident)
+        for name in record.dropped:  # The record would refuse its end, so it would last for ever.
+            self._unlist(name)
+
+    def _list(self, incident: Incident) -> None:
+        self._lasting[incident.id] = incident
+        for group in _groups_of(incident):
+            self._groups.setdefault(group, {})[incident.id] = incident
+        if incident.kind == OUTAGE:
+            self._interrupted.add(incident.resource)
+
+    def _unlist(self, name: str) -> None:
+        incident = self._lasting.pop(name, None)
+        for group in () if incident is None else _groups_of(incident):
+            del self._groups[group][name]
+            if not self._groups[group]:
+                del self._groups[group]
+
+    def take_interrupted(self) -> set[str]:
+        """The services of which a lasting outage was written or heard of since this was last called."""
+        names, self._interrupted = self._interrupted, set()
+        return names
 
     @property
     def has_news(self) -> bool:
@@ -95,3 +124,7 @@ class IncidentLog:
         """The incidents to send to the members now; each change is returned once."""
         news, self._news = tuple(self._news.values()), {}
         return news
+
+
+def _groups_of(incident: Incident) -> tuple[_Group, _Group]:
+    return (incident.kind, None), (incident.kind, without_number(incident.resource))

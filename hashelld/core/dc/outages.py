@@ -33,6 +33,8 @@ class Outages:
         self.services: defaultdict[str, Service] = defaultdict(Service)
         self._suspects: set[str] = set()
         """Services that may work on two nodes at once."""
+        self._risen: set[str] = set()
+        """Services that have come up since `end_past` was last called."""
 
     def is_up(self, name: str, node: NodeId) -> bool:
         """Is the service known to work on this node?"""
@@ -58,6 +60,7 @@ class Outages:
         if not service.up:
             self._end(name, service, node, at_ms, is_found=is_found)
         service.up[node] = since_ms
+        self._risen.add(name)
         if is_found and since_ms == at_ms:
             service.found.add(node)
         else:
@@ -129,7 +132,8 @@ class Outages:
         for incident in self._incident_log.lasting(DOUBLE):
             if heard >= {*incident.nodes}:
                 self._end_double(incident.resource, self.services[incident.resource], at_ms)
-        for incident in self._incident_log.lasting(OUTAGE):
+        names, self._risen = self._risen | self._incident_log.take_interrupted(), set()
+        for incident in [one for name in sorted(names) for one in self._lasting(OUTAGE, name)]:
             up = self.services[incident.resource].up
             if up:
                 node = max(up, key=up.__getitem__)
@@ -161,8 +165,8 @@ class Outages:
 
     # -- records
 
-    def _lasting(self, kind: str, name: str) -> list[Incident]:
-        return [incident for incident in self._incident_log.lasting(kind) if incident.resource == name]
+    def _lasting(self, kind: str, name: str) -> tuple[Incident, ...]:
+        return self._incident_log.lasting(kind, name)
 
     def _begin(self, name: str, gap: Gap) -> None:
         if not self._lasting(OUTAGE, name):

@@ -235,7 +235,8 @@ class Recorder:
             outcome=IGNORED if is_ignored else "",
             ended_ms=at_ms if is_ignored and not result.interval_ms else 0,
         )
-        same = next((incident for incident in self.incident_log.lasting(FAILURE) if _is_again(noticed, incident)), None)
+        lasting = self.incident_log.lasting(FAILURE, without_number(result.resource))
+        same = next((incident for incident in lasting if _is_again(noticed, incident)), None)
         if same is None:
             self.incident_log.write(noticed)
         elif same.id != noticed.id:
@@ -255,10 +256,9 @@ class Recorder:
         self._outages.on_failed(name, nature, node, min(good_ms, at_ms), result.ended_ms, reason)
 
     def _settle_all(self, name: str, nature: Nature, node: NodeId, result: ActionResult, at_ms: int) -> None:
-        for incident in self.incident_log.lasting(FAILURE):
-            if without_number(incident.resource) == name:
-                is_up = change_by(result, is_promotable=nature.is_promotable) is Change.UP
-                self._settle(incident, nature, node, result, at_ms, is_up=is_up)
+        for incident in self.incident_log.lasting(FAILURE, name):
+            is_up = change_by(result, is_promotable=nature.is_promotable) is Change.UP
+            self._settle(incident, nature, node, result, at_ms, is_up=is_up)
 
     def _on_success(
         self, name: str, nature: Nature, node: NodeId, result: ActionResult, at_ms: int, *, is_past: bool
