@@ -6,7 +6,6 @@ Actions count for as long as they run, whichever plan has ordered them. Otherwis
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable
 from typing import Final, TypeAlias
 
 import msgspec
@@ -17,7 +16,10 @@ from hashelld.model.action import INTERVAL_ORIGIN, Action, ActionKind
 _WEIGHTLESS: Final = frozenset({ActionKind.FENCE, ActionKind.SHUTDOWN, ActionKind.PSEUDO})
 _MIGRATING: Final = frozenset({"migrate_to", "migrate_from"})
 
-_Key: TypeAlias = tuple[object, ...]
+Key: TypeAlias = tuple[object, ...]
+"""Equal for the actions of two plans that do the same."""
+Place: TypeAlias = tuple[str | None, ...]
+"""The node that an action loads; for a half of a migration, then also its source and its target."""
 
 
 class Limits(msgspec.Struct, frozen=True):
@@ -27,6 +29,8 @@ class Limits(msgspec.Struct, frozen=True):
     on_node: int = 0
     migrations: int = 0
     """From and to one node together."""
+    starts_early: bool = False
+    """When there is no room for all, may a start go before the probes that it does not need?"""
 
 
 def is_limited(action: Action) -> bool:
@@ -38,54 +42,42 @@ def is_limited(action: Action) -> bool:
 class Load:
     """The actions under way, counted in the cluster and on each node."""
 
-    __slots__ = ("_count", "_earlier", "_limits", "_migrations", "_on_node")
+    __slots__ = ("_count", "_limits", "_migrations", "_on_node")
 
-    def __init__(self, limits: Limits, own: Iterable[Action], earlier: Iterable[Action]) -> None:
-        """`own` are under way for the present plan, `earlier` for those before it."""
+    def __init__(self, limits: Limits) -> None:
         self._limits = limits
         self._count = 0
         self._on_node: Counter[str | None] = Counter()
         self._migrations: Counter[str | None] = Counter()
-        self._earlier: set[_Key] = set()
-        for action in filter(is_limited, own):
-            self.add(action)
-        for action in filter(is_limited, earlier):
-            self.add(action)
-            self._earlier.add(_key(action))
 
     @property
-    def is_closed(self) -> bool:
-        """Is it certain that no action fits?"""
-        return self._count >= self._limits.in_cluster and not self._earlier
+    def is_full(self) -> bool:
+        """Is there no room on any node?"""
+        return self._count >= self._limits.in_cluster
 
-    def fits(self, action: Action) -> bool:
-        """Is there room for the action? There is if an earlier plan has ordered it, too: it does not run twice."""
+    def fits(self, place: Place) -> bool:
+        """Is there room for one more action?"""
         limits = self._limits
-        is_full = (
-            self._count >= limits.in_cluster
-            or 0 < limits.on_node <= self._on_node[action.node]
-            or any(0 < limits.migrations <= self._migrations[node] for node in _ends(action))
-        )
-        return not is_full or self._is_earlier(action)
+        if self.is_full or 0 < limits.on_node <= self._on_node[place[0]]:
+            return False
+        return len(place) == 1 or not any(0 < limits.migrations <= self._migrations[node] for node in place[1:])
 
-    def add(self, action: Action) -> None:
-        """Count an action."""
-        if not self._is_earlier(action):
-            self._count += 1
-            self._on_node[action.node] += 1
-            self._migrations.update(_ends(action))
-
-    def _is_earlier(self, action: Action) -> bool:
-        return bool(self._earlier) and _key(action) in self._earlier
+    def add(self, place: Place, count: int = 1) -> None:
+        """Count an action; with -1, one that has ended."""
+        self._count += count
+        self._on_node[place[0]] += count
+        for node in place[1:]:
+            self._migrations[node] += count
 
 
-def _key(action: Action) -> _Key:
+def key_of(action: Action) -> Key:
+    """What an action does, apart from its parameters."""
     told = action.meta.get("notify_type"), action.meta.get("notify_operation")
     return action.kind, action.resource, action.node, action.operation, action.interval_ms, *told
 
 
-def _ends(action: Action) -> tuple[str | None, ...]:
-    """Each half of a migration loads both nodes."""
+def place_of(action: Action) -> Place:
+    """What an action loads. Each half of a migration loads both nodes."""
     if action.operation not in _MIGRATING:
-        return ()
-    return action.meta.get("migrate_source"), action.meta.get("migrate_target")
+        return (action.node,)
+    return action.node, action.meta.get("migrate_source"), action.meta.get("migrate_target")

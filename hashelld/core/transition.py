@@ -1,15 +1,18 @@
 """Carries out a transition: which actions may begin, which are under way, and when it is complete.
 
 Rule: an action begins when everything that it waits for is done. After a failure, nothing more begins.
+Only the making of a `TransitionRun` looks at all actions. After that, a call costs no more in a larger transition.
 """
 
 from __future__ import annotations
 
 import heapq
-from collections.abc import Iterable
-from typing import Final
+from collections import Counter
+from collections.abc import Sequence
+from collections.abc import Set as AbstractSet
+from typing import Final, NamedTuple
 
-from hashelld.core.load import Limits, Load, is_limited
+from hashelld.core.load import Key, Limits, Load, Place, is_limited, key_of, place_of
 from hashelld.model.action import LEFT_RUNNING, Action, ActionKind
 from hashelld.model.ids import NodeId
 from hashelld.policy.graph import Transition
@@ -23,27 +26,21 @@ _NEVER: Final = -1
 """In place of the number of actions that an action waits for: counting down does not bring it to zero."""
 
 
-class TransitionRun:
-    """One transition under way. Actions with lower indexes begin first."""
+class _Lane(NamedTuple):
+    """Actions that wait for room, and have this in common: if the first of them cannot begin, none can."""
 
-    __slots__ = (
-        "_blockers",
-        "_done",
-        "_free",
-        "_in_flight",
-        "_is_aborted",
-        "_limited",
-        "_limits",
-        "_restarts",
-        "_transition",
-        "_unlock",
-    )
+    place: Place
+    is_ending: bool
+    is_restart: bool
+
+
+class TransitionRun:
+    """One transition under way. Actions with lower indexes begin first, except for probes: see `_turns`."""
 
     def __init__(self, transition: Transition, limits: Limits) -> None:
         assert limits.in_cluster > 0
         actions = transition.actions
         self._transition = transition
-        self._limits = limits
         self._blockers = [len(set(action.after)) for action in actions]
         self._unlock: list[list[int]] = [[] for _ in actions]
         for index, action in enumerate(actions):
@@ -51,21 +48,30 @@ class TransitionRun:
                 assert 0 <= before < len(actions), f"{action.label} waits for action {before}, which does not exist"
                 self._unlock[before].append(index)
         self._free: list[int] = []
-        self._limited: list[int] = []
+        self._waiting: set[int] = set()
+        """The actions that wait for nothing but room, or for the end of probes."""
+        self._lanes: dict[_Lane, list[tuple[int, int]]] = {}
+        """Heaps of turns and indexes. An action that has left `_waiting` is dropped when it comes to the top."""
         self._in_flight: set[int] = set()
+        self._load = Load(limits)
+        self._probes: Counter[NodeId | None] = Counter()
+        """For each node that has any, how many probes wait for room or are under way."""
+        self._by_key: dict[Key, list[int]] = {}
         self._restarts = _prompt_restarts(actions, self._unlock)
         self._done = 0
         self._is_aborted = False
         roots = [index for index, blockers in enumerate(self._blockers) if blockers == 0]
-        assert self._reachable(roots) == len(actions), "a transition's actions wait for each other"
+        reached = self._reachable(roots)
+        assert len(reached) == len(actions), "a transition's actions wait for each other"
+        self._turns = _turns(actions, self._unlock, reached) if limits.starts_early else range(len(actions))
         for index in roots:
             self._queue(index)
 
     def ready(
         self,
-        unsettled: frozenset[NodeId] = frozenset(),
-        looked_at: frozenset[NodeId] = frozenset(),
-        earlier: Iterable[Action] = (),
+        unsettled: AbstractSet[NodeId | None] = frozenset(),
+        looked_at: AbstractSet[NodeId | None] = frozenset(),
+        earlier: Sequence[Action] = (),
     ) -> list[tuple[int, Action]]:
         """The actions to dispatch now; they are under way until `on_done`. Pseudo actions complete here.
 
@@ -77,29 +83,73 @@ class TransitionRun:
         The actions in `earlier` are under way for transitions before this one, and count against the limits.
         """
         begun: list[int] = []
+        actions = self._transition.actions
         while self._free:
             index = heapq.heappop(self._free)
-            if self._transition.actions[index].kind is ActionKind.PSEUDO:
+            if actions[index].kind is ActionKind.PSEUDO:
                 self._complete(index)
             else:
                 begun.append(index)
-        waiting: list[int] = []
-        actions = self._transition.actions
-        looked_at |= under_first_look(actions[index] for index in (*self._in_flight, *self._limited))
-        load = Load(self._limits, (actions[index] for index in self._in_flight), earlier)
-        while self._limited and not load.is_closed:
-            index = heapq.heappop(self._limited)
-            node = actions[index].node
-            is_open = node in unsettled or node in looked_at or (bool(looked_at) and index not in self._restarts)
-            if (is_open and actions[index].operation in ENDING) or not load.fits(actions[index]):
-                waiting.append(index)
-                continue
-            begun.append(index)
-            load.add(actions[index])
-        if waiting:
-            self._limited = sorted((*waiting, *self._limited))
+        if self._waiting and (earlier or not self._load.is_full):
+            lanes = {lane for lane in self._lanes if not lane.is_ending or self._may_end(lane, unsettled, looked_at)}
+            begun += self._admit(lanes, earlier)
         self._in_flight.update(begun)
-        return [(index, self._transition.actions[index]) for index in sorted(begun)]
+        return [(index, actions[index]) for index in sorted(begun)]
+
+    def _may_end(
+        self, lane: _Lane, unsettled: AbstractSet[NodeId | None], looked_at: AbstractSet[NodeId | None]
+    ) -> bool:
+        node = lane.place[0]
+        if node in unsettled or node in looked_at or node in self._probes:
+            return False
+        return lane.is_restart or not (looked_at or self._probes)
+
+    def _admit(self, lanes: set[_Lane], earlier: Sequence[Action]) -> list[int]:
+        """Take from these lanes what there is room for. What an earlier plan has ordered needs none: it runs once."""
+        begun: list[int] = []
+        foreign: list[Place] = []
+        for action in filter(is_limited, earlier):
+            same = [index for index in self._like(action) if index in self._waiting and self._lane_of(index) in lanes]
+            begun += map(self._take, same)
+            if not same:
+                foreign.append(place_of(action))
+        for place in foreign:
+            self._load.add(place)
+        while not self._load.is_full:
+            lanes = {lane for lane in lanes if self._has_waiting(lane) and self._load.fits(lane.place)}
+            if not lanes:
+                break
+            begun.append(self._take(min(self._lanes[lane][0] for lane in lanes)[1]))
+        for place in foreign:
+            self._load.add(place, -1)
+        return begun
+
+    def _has_waiting(self, lane: _Lane) -> bool:
+        heap = self._lanes[lane]
+        while heap and heap[0][1] not in self._waiting:
+            heapq.heappop(heap)
+        if not heap:
+            del self._lanes[lane]
+        return bool(heap)
+
+    def _take(self, index: int) -> int:
+        self._waiting.remove(index)
+        self._load.add(place_of(self._transition.actions[index]))
+        return index
+
+    def _lane_of(self, index: int) -> _Lane:
+        action = self._transition.actions[index]
+        return _Lane(place_of(action), action.operation in ENDING, index in self._restarts)
+
+    def like(self, action: Action) -> list[Action]:
+        """The actions of this transition that do what this one does, perhaps with other parameters."""
+        return [self._transition.actions[index] for index in self._like(action)]
+
+    def _like(self, action: Action) -> Sequence[int]:
+        if not self._by_key:  # Most transitions are never asked.
+            for index, own in enumerate(self._transition.actions):
+                self._by_key.setdefault(key_of(own), []).append(index)
+        return self._by_key.get(key_of(action), ())
 
     def on_done(self, index: int, ok: bool) -> None:  # noqa: FBT001 -- the result is the second half of the event
         """The result of an action; after a failure, nothing more is dispatched. A repeated result is ignored."""
@@ -109,7 +159,7 @@ class TransitionRun:
             self._complete(index)
         else:
             self._is_aborted = True
-            self._free, self._limited = [], []
+            self._free, self._waiting = [], set()
 
     def give_up(self, index: int) -> None:
         """An action has failed: leave out what waits for it, and go on with the rest."""
@@ -126,6 +176,11 @@ class TransitionRun:
         if index not in self._in_flight:
             return False
         self._in_flight.discard(index)
+        action = self._transition.actions[index]
+        if is_limited(action):
+            self._load.add(place_of(action), -1)
+        if is_probe(action):
+            count_down(self._probes, action.node)
         return True
 
     @property
@@ -156,7 +211,14 @@ class TransitionRun:
     def _queue(self, index: int) -> None:
         if self._is_aborted:
             return
-        heapq.heappush(self._limited if is_limited(self._transition.actions[index]) else self._free, index)
+        action = self._transition.actions[index]
+        if not is_limited(action):
+            heapq.heappush(self._free, index)
+            return
+        self._waiting.add(index)
+        heapq.heappush(self._lanes.setdefault(self._lane_of(index), []), (self._turns[index], index))
+        if is_probe(action):
+            self._probes[action.node] += 1
 
     def _complete(self, index: int) -> None:
         self._done += 1
@@ -165,15 +227,33 @@ class TransitionRun:
             if self._blockers[waiting] == 0:
                 self._queue(waiting)
 
-    def _reachable(self, roots: list[int]) -> int:
-        """How many actions can be reached by completing those before them."""
+    def _reachable(self, roots: list[int]) -> list[int]:
+        """The actions that can be reached, each after those that it waits for."""
         blockers, reached = self._blockers.copy(), roots.copy()
         for index in reached:
             for waiting in self._unlock[index]:
                 blockers[waiting] -= 1
                 if blockers[waiting] == 0:
                     reached.append(waiting)
-        return len(reached)
+        return reached
+
+
+def _turns(actions: tuple[Action, ...], unlock: list[list[int]], reached: list[int]) -> Sequence[int]:
+    """For each action, its turn when there is no room for all: a probe has that of the first action that needs it.
+
+    So a resource is probed on all nodes and started before the next one is probed. But if anything is to stop, probes
+    keep their places, because stops wait for all of them.
+    """
+    turns = list(range(len(actions)))
+    if any(action.operation in ENDING for action in actions):
+        return turns
+    needed_at: dict[int, int] = {}
+    for index in reversed(reached):
+        if actions[index].kind is not ActionKind.PSEUDO and not is_probe(actions[index]):
+            needed_at[index] = index
+        elif later := [needed_at[then] for then in unlock[index] if then in needed_at]:
+            turns[index] = needed_at[index] = min(later)
+    return turns
 
 
 def _prompt_restarts(actions: tuple[Action, ...], unlock: list[list[int]]) -> frozenset[int]:
@@ -187,7 +267,7 @@ def _prompt_restarts(actions: tuple[Action, ...], unlock: list[list[int]]) -> fr
     restarts = {index: again for index, again in endings.items() if again is not None}
     if not restarts:
         return frozenset()
-    pending = [i for i, action in enumerate(actions) if _is_probe(action) or (i in endings and i not in restarts)]
+    pending = [i for i, action in enumerate(actions) if is_probe(action) or (i in endings and i not in restarts)]
     late = set(pending)
     while pending:
         waiting = set(unlock[pending.pop()]) - late
@@ -196,10 +276,13 @@ def _prompt_restarts(actions: tuple[Action, ...], unlock: list[list[int]]) -> fr
     return frozenset(index for index, again in restarts.items() if again not in late)
 
 
-def under_first_look(orders: Iterable[Action]) -> frozenset[NodeId]:
-    """On which nodes do some of these actions probe?"""
-    return frozenset(action.node for action in orders if _is_probe(action) and action.node is not None)
+def is_probe(action: Action) -> bool:
+    """Is it a single look at a resource?"""
+    return action.operation == "monitor" and not action.interval_ms and action.kind is ActionKind.RESOURCE
 
 
-def _is_probe(action: Action) -> bool:
-    return action.kind is ActionKind.RESOURCE and action.operation == "monitor" and not action.interval_ms
+def count_down(counter: Counter[NodeId | None], node: NodeId | None) -> None:
+    """Count one less for a node, and remove it at zero."""
+    counter[node] -= 1
+    if not counter[node]:
+        del counter[node]

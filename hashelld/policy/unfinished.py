@@ -24,7 +24,7 @@ class Restarts:
 
     def __init__(self) -> None:
         self._owed: set[Place] = set()
-        self._expected: set[Expected] = set()
+        self._expected: dict[ResourceId, set[Expected]] = {}
         self._implied: Implied = {}
         self._homes: dict[ResourceId, list[NodeId]] = {}
         """Where the newest plan places each resource."""
@@ -33,7 +33,8 @@ class Restarts:
 
     def shown(self, view: ClusterView) -> ClusterView:
         """The view, with what is half done."""
-        return replace(view, restarting=tuple(sorted(self._owed)), expected=tuple(sorted(self._expected)))
+        expected = sorted(one for of_resource in self._expected.values() for one in of_resource)
+        return replace(view, restarting=tuple(sorted(self._owed)), expected=tuple(expected))
 
     def on_plan(self, transition: Transition, implied: Implied) -> None:
         """A new plan is carried out from now on."""
@@ -46,7 +47,7 @@ class Restarts:
 
         A resource that was expected, and has not started, may have taken the capacity that another one needs.
         """
-        had_expected = bool(self._expected)
+        had_expected = any(self._expected.values())
         self._owed.clear()
         self._expected.clear()
         return had_expected
@@ -61,8 +62,9 @@ class Restarts:
             return
         is_instance = "clone" in action.meta
         self._owed.discard((resource, node))
-        self._expected -= {e for e in self._expected if e.resource == resource and (e.node == node or not is_instance)}
+        expected = self._expected.setdefault(resource, set())
+        expected -= {one for one in expected if one.node == node or not is_instance}
         if action.operation == "stop":
             self._stopped.add((resource, node))
             homes = (home for home in self._homes.get(resource, ()) if home == node or not is_instance)
-            self._expected.update(Expected(resource, home, has_run_there=home == node) for home in homes)
+            expected.update(Expected(resource, home, has_run_there=home == node) for home in homes)

@@ -6,7 +6,7 @@ import msgspec
 import pytest
 
 from hashelld.core.load import Limits
-from hashelld.core.transition import TransitionRun, under_first_look
+from hashelld.core.transition import TransitionRun, is_probe
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.policy.graph import Transition
@@ -73,9 +73,9 @@ def test_only_restarts_on_other_nodes_stop_resources_during_a_probe():
     assert indexes(run) == [1, 3, 4]
     assert not run.is_finished
     run.on_done(1, True)
-    assert [index for index, _ in run.ready(looked_at=under_first_look([there, probe]))] == []
+    assert [index for index, _ in run.ready(looked_at={probe.node})] == []
     assert indexes(run) == [0, 2]
-    assert under_first_look([stop, msgspec.structs.replace(probe, interval_ms=10_000)]) == frozenset()
+    assert not any(map(is_probe, [stop, msgspec.structs.replace(probe, interval_ms=10_000)]))
 
 
 @pytest.mark.parametrize("operation", ["monitor", "stop"], ids=["probe", "move"])
@@ -191,3 +191,44 @@ def notify(kind: str, *after: int) -> Action:
 def test_a_transition_of_notifications_alone_has_no_effects():
     assert not execution(notify("pre"), step(0, kind=ActionKind.PSEUDO)).has_effects
     assert execution(notify("pre"), step(0)).has_effects
+
+
+def on(node: str, operation: str, *after: int, resource: str = "r") -> Action:
+    where, what = NodeId(node), ResourceId(resource)
+    return Action(kind=ActionKind.RESOURCE, node=where, resource=what, operation=operation, after=after)
+
+
+def one_by_one(actions: tuple[Action, ...], limits: Limits) -> list[int]:
+    run, order = TransitionRun(Transition(actions=actions), limits), []
+    while begun := indexes(run):
+        order += begun
+        run.on_done(begun[0], True)
+    return order
+
+
+PROBED_BY_NODE = (
+    *(on(node, "monitor", resource=name) for node in "mn" for name in "ab"),
+    step(0, 2, kind=ActionKind.PSEUDO),
+    on("m", "start", 4, resource="a"),
+    on("n", "start", 1, 3, resource="b"),
+)
+
+
+def test_a_resource_is_probed_everywhere_and_started_before_the_next_one_is_probed():
+    assert one_by_one(PROBED_BY_NODE, Limits(1, starts_early=True)) == [0, 2, 5, 1, 3, 6]
+    assert one_by_one(PROBED_BY_NODE, Limits(1)) == [0, 1, 2, 3, 5, 6]
+
+
+def test_probes_go_first_if_a_stop_waits_for_them():
+    actions = (*PROBED_BY_NODE, on("m", "stop", resource="c"))
+    assert one_by_one(actions, Limits(1, starts_early=True)) == [0, 1, 2, 3, 5, 6, 7]
+
+
+def test_orders_of_an_earlier_plan_take_room_but_not_from_themselves():
+    run = execution(on("n", "start", resource="a"), on("n", "start", resource="b"), at_once=1)
+    earlier = [on("n", "start", resource="b")]
+    assert run.ready(earlier=[on("n", "start", resource="other")]) == []
+    assert [index for index, _ in run.ready(earlier=earlier)] == [1]
+    assert indexes(run) == []
+    run.on_done(1, True)
+    assert indexes(run) == [0]

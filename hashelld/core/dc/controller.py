@@ -24,7 +24,7 @@ from hashelld.core.dc.fencing import DcFencing
 from hashelld.core.dc.moves import Moves
 from hashelld.core.dc.nodes import CANNOT_LEAVE, ClusterNodes
 from hashelld.core.dc.notifications import Notifications
-from hashelld.core.dc.orders import Ordered, unsettled
+from hashelld.core.dc.orders import Ordered
 from hashelld.core.dc.pace import Pace
 from hashelld.core.dc.replanning import ReplacedPlans
 from hashelld.core.dc.summary import Phase, Summary
@@ -180,7 +180,8 @@ class Controller:
 
     def deadline(self, now: Millis) -> Millis | None:
         """When something is due because time has passed."""
-        moments = [order.sent_ms + self._state.settings.again_ms for _, order in self.orders.sent(self._state.node)]
+        sent_ms = self.orders.oldest_sent_ms
+        moments = [] if sent_ms is None else [sent_ms + self._state.settings.again_ms]
         if self._has_to_plan:
             moments.append(max(self._earliest_plan_ms, now))
         if self._wake_wall_ms is not None:
@@ -428,7 +429,7 @@ class Controller:
     def _walk(self, now: Millis, wall_ms: int) -> None:
         """Begin the actions that are ready, and those that become ready because others end at once."""
         while (execution := self._execution) is not None:
-            ending = unsettled(self.orders, self.transition_number, self._transition)
+            ending = self.orders.unsettled(self.transition_number, execution)
             ready = execution.ready(ending, self.orders.looked_at, self._pace.left_over(self.transition_number))
             for index, action in ready:
                 if self._execution is not execution:
@@ -478,12 +479,12 @@ class Controller:
         """Have an action's node carry it out."""
         state = self._state
         assert action.node is not None
-        for order in self.orders:
-            if order.is_same(action):  # An earlier transition ordered it: take that order over, or it would run twice.
-                order.index, order.transition = index, transition
-                return
+        if self.orders.take_over(action, transition, index):
+            return  # An earlier transition ordered it, and it must not run twice.
         node, action = action.node, self._moves.marked(action)
-        call = self.orders.add(Ordered(index, transition, action, state.incarnation_of(node), now))
+        call = self.orders.add(
+            Ordered(index, transition, action, state.incarnation_of(node), now), is_sent=node != state.node
+        )
         self._replaced.on_ordered(now, action.label)
         state.note("action.ordered", action=action.label, reason=action.reason)
         if node == state.node:
@@ -528,14 +529,10 @@ class Controller:
 
     def _repeat(self, now: Millis) -> None:
         """Send unanswered orders again, because they may have been lost. A node carries out each order only once."""
-        for call, order in self.orders.sent(self._state.node):
-            node = order.action.node
-            assert node is not None
-            if now - order.sent_ms < self._state.settings.again_ms:
-                continue
-            order.sent_ms = now
-            if self.nodes.is_joined(node):
-                self._state.send(node, Order(call, order.action))
+        for call, action in self.orders.take_repeats(now, self._state.settings.again_ms):
+            assert action.node is not None
+            if self.nodes.is_joined(action.node):
+                self._state.send(action.node, Order(call, action))
 
     def clean_up(
         self, now: Millis, resource: ResourceId | None, nodes: tuple[NodeId, ...], *, is_refresh: bool = False
@@ -548,7 +545,7 @@ class Controller:
                 self.on_own(now, [*self._lrm.cleanup(resource, is_refresh=is_refresh)])
                 continue
             addressed = msgspec.structs.replace(action, node=node)
-            call = self.orders.add(Ordered(-1, 0, addressed, self._state.incarnation_of(node), now))
+            call = self.orders.add(Ordered(-1, 0, addressed, self._state.incarnation_of(node), now), is_sent=True)
             self._state.send(node, Order(call, addressed))
         self.nodes.replan("a cleanup was requested")
 

@@ -4,27 +4,33 @@
   single operation as pending, whatever the node's last status says (hashelld-safety(7), No answer means pending).
 - Only the node that got an order can answer it, and only the first answer counts.
 - The numbers of orders rise, and none is used twice in an epoch.
+- What is asked at every event does not go through all orders: monitors that wait for their first run can be many.
 """
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable, Iterator
-from typing import Final
+from collections import Counter, OrderedDict
+from collections.abc import Container, Iterator
+from collections.abc import Set as AbstractSet
+from itertools import takewhile
+from typing import Final, TypeVar
 
 import msgspec
 
 from hashelld.cib.view import NodeView
+from hashelld.core.load import is_limited
 from hashelld.core.lrm.first_run import first_delay_ms
+from hashelld.core.lrm.member import is_cleanup
 from hashelld.core.lrm.results import UNRECORDED, is_finding, local_result
-from hashelld.core.transition import ENDING, under_first_look
+from hashelld.core.transition import ENDING, TransitionRun, count_down, is_probe
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import ActionResult, OpStatus
 from hashelld.model.ids import Incarnation, Millis, NodeId, ResourceId
-from hashelld.policy.graph import Transition
 from hashelld.wire.work import UnderWay
 
 
 _STARTING: Final = frozenset({"start", "migrate_from"})
+_Group = TypeVar("_Group")
 
 
 class Ordered:
@@ -51,7 +57,7 @@ class Ordered:
         """Did the action end as planned, or is its failure ignored? A probe has to find what the plan assumed."""
         if is_finding(result):
             return result.rc == self.action.expected_rc
-        return not result.is_failed or (self.action.on_fail == "ignore" and not under_first_look([self.action]))
+        return not result.is_failed or (self.action.on_fail == "ignore" and not is_probe(self.action))
 
 
 class Orders:
@@ -71,6 +77,14 @@ class Orders:
         resource elsewhere while a late start is still on its way.
         """
         self._endings: list[Action] = []
+        self._about: dict[NodeId | None, dict[ResourceId | None, dict[int, Ordered]]] = {}
+        """The same orders by node and resource."""
+        self._limited: dict[int, dict[int, Ordered]] = {}
+        """Those that count against the limits, by the number of their transition."""
+        self._cleanups: dict[int, Ordered] = {}
+        self._sent: OrderedDict[int, Ordered] = OrderedDict()
+        """Those that can get lost, by the time at which they were last sent."""
+        self._probes: Counter[NodeId | None] = Counter()
 
     def __iter__(self) -> Iterator[Ordered]:
         return iter(self._orders.values())
@@ -78,17 +92,86 @@ class Orders:
     def __len__(self) -> int:
         return len(self._orders)
 
-    def sent(self, dc: NodeId) -> list[tuple[int, Ordered]]:
-        """The orders for other nodes than the DC, with their numbers. Only these can get lost."""
-        return [(call, order) for call, order in self._orders.items() if order.action.node != dc]
+    def add(self, order: Ordered, *, is_sent: bool = False) -> int:
+        """Add an order; returns its number. `is_sent`: it is for another node, so it can get lost."""
+        action = order.action
+        if action.operation in ENDING:
+            self._endings.append(action)
+        call = self.newest = self.newest + 1
+        self._orders[call] = order
+        self._about.setdefault(action.node, {}).setdefault(action.resource, {})[call] = order
+        self._list(call, order)
+        if is_sent:
+            self._sent[call] = order
+        if is_cleanup(action):
+            self._cleanups[call] = order
+        if is_probe(action):
+            self._probes[action.node] += 1
+        return call
 
-    def add(self, order: Ordered) -> int:
-        """Add an order; returns its number."""
-        if order.action.operation in ENDING:
-            self._endings.append(order.action)
-        self.newest += 1
-        self._orders[self.newest] = order
-        return self.newest
+    def _remove(self, call: int) -> Ordered:
+        order = self._orders.pop(call)
+        action = order.action
+        _discard(self._about[action.node], action.resource, call)
+        _discard(self._limited, order.transition, call)
+        self._sent.pop(call, None)
+        self._cleanups.pop(call, None)
+        if is_probe(action):
+            count_down(self._probes, action.node)
+        return order
+
+    def _list(self, call: int, order: Ordered) -> None:
+        if is_limited(order.action):
+            self._limited.setdefault(order.transition, {})[call] = order
+
+    def take_over(self, action: Action, transition: int, index: int) -> bool:
+        """If there is an open order for this action, let its answer go to this transition. Was there one?"""
+        for call, order in self._about.get(action.node, {}).get(action.resource, {}).items():
+            if order.is_same(action):
+                _discard(self._limited, order.transition, call)
+                order.index, order.transition = index, transition
+                self._list(call, order)
+                return True
+        return False
+
+    @property
+    def oldest_sent_ms(self) -> Millis | None:
+        """When the order was last sent that is the next to be repeated."""
+        return next(iter(self._sent.values())).sent_ms if self._sent else None
+
+    def take_repeats(self, now: Millis, again_ms: Millis) -> list[tuple[int, Action]]:
+        """The orders that were last sent so long ago, with their numbers. They count as sent now."""
+        due = list(takewhile(lambda item: now - item[1].sent_ms >= again_ms, self._sent.items()))
+        for call, order in due:
+            order.sent_ms = now
+            self._sent.move_to_end(call)
+        return [(call, order.action) for call, order in due]
+
+    @property
+    def newest_cleanup_ms(self) -> Millis | None:
+        """When the newest open cleanup was ordered."""
+        return next(reversed(self._cleanups.values())).ordered_ms if self._cleanups else None
+
+    def about(self, node: NodeId, resource: ResourceId | None) -> list[Action]:
+        """What is ordered for a resource on a node; None: for the node itself."""
+        return [order.action for order in self._about.get(node, {}).get(resource, {}).values()]
+
+    def has_any(self, node: NodeId) -> bool:
+        """Has the node an open order?"""
+        return bool(self._about.get(node))
+
+    def earlier(self, number: int) -> list[Ordered]:
+        """The orders that count against the limits, of other transitions than the one with this number."""
+        return [order for other, orders in self._limited.items() if other != number for order in orders.values()]
+
+    def unsettled(self, number: int, execution: TransitionRun) -> frozenset[NodeId | None]:
+        """The nodes on which the transition with this number must not begin a stop, a demote or a migration yet.
+
+        There, such an order of an earlier transition is still open, and is no action of this one. So this transition
+        cannot make its own actions wait for it, and resources could stop in the wrong order.
+        """
+        ending = (order for order in self.earlier(number) if order.action.operation in ENDING)
+        return frozenset(one.action.node for one in ending if not any(map(one.is_same, execution.like(one.action))))
 
     def take_endings(self) -> list[Action]:
         """The stops and demotions that were ordered since this was last called, for the record of incidents."""
@@ -102,19 +185,19 @@ class Orders:
 
     def answered(self, node: NodeId, call: int) -> Ordered | None:
         """A node answered: returns its order, which is done. None: this node has no such order."""
-        return self._orders.pop(call) if self.get(node, call) is not None else None
+        return self._remove(call) if self.get(node, call) is not None else None
 
     @property
-    def looked_at(self) -> frozenset[NodeId]:
+    def looked_at(self) -> AbstractSet[NodeId | None]:
         """The nodes on which probes are under way."""
-        return under_first_look(order.action for order in self)
+        return self._probes.keys()
 
     def is_news(self, answered: Ordered, number: int) -> bool:
         """Was this the last open probe, and did an earlier transition than the one with this number order it?
 
         The newest plan was made without the results of such probes. One new plan after the last of them is enough.
         """
-        return answered.transition != number and bool(under_first_look([answered.action])) and not self.looked_at
+        return answered.transition != number and is_probe(answered.action) and not self.looked_at
 
     def calls_on(self, node: NodeId) -> list[int]:
         """The numbers of a node's orders."""
@@ -122,7 +205,7 @@ class Orders:
 
     def drop(self, node: NodeId, begun: Container[int] = ()) -> list[Ordered]:
         """Forget a node's orders except those that it has begun; returns the forgotten ones."""
-        return [self._orders.pop(call) for call in self.calls_on(node) if call not in begun]
+        return [self._remove(call) for call in self.calls_on(node) if call not in begun]
 
     def expected_on(self, node: NodeId) -> set[tuple[ResourceId | None, str, int]]:
         """The operations that are ordered on a node: their results are expected, and no reason for a new plan."""
@@ -176,13 +259,7 @@ class Orders:
         return msgspec.structs.replace(view, status=status)
 
 
-def unsettled(orders: Iterable[Ordered], number: int, transition: Transition) -> frozenset[NodeId]:
-    """The nodes on which the transition with this number must not begin a stop, a demote or a migration yet.
-
-    There, such an order of an earlier transition is still open, and is no action of this one. So this transition cannot
-    make its own actions wait for it, and resources could stop in the wrong order.
-    """
-    orders = tuple(orders)
-    earlier = [order for order in orders if order.transition != number and order.action.operation in ENDING]
-    unknown = [order.action for order in earlier if not any(order.is_same(action) for action in transition.actions)]
-    return frozenset(action.node for action in unknown if action.node is not None)
+def _discard(groups: dict[_Group, dict[int, Ordered]], group: _Group, call: int) -> None:
+    """Take an order out of its group, if it is there. No empty group is left."""
+    if groups.get(group, {}).pop(call, None) is not None and not groups[group]:
+        del groups[group]

@@ -7,8 +7,8 @@ from typing import Final
 from hashelld.cib.properties import properties
 from hashelld.cib.view import ClusterView
 from hashelld.core.dc.nodes import ClusterNodes
+from hashelld.core.dc.services import keeps_apart
 from hashelld.core.load import Limits
-from hashelld.core.lrm.member import is_cleanup
 from hashelld.core.state import NodeState
 from hashelld.model.action import Action
 from hashelld.model.ids import Millis
@@ -51,21 +51,22 @@ class Pace:
         """No plan is made before this time. A commit that shortens the delay has its effect at once."""
         delay_ms = properties(self._state.log.cib).transition_delay_ms
         delayed_ms = self._changed_ms + delay_ms if delay_ms and self._changed_ms is not None else 0
-        cleanups = (order for order in self._nodes.orders if is_cleanup(order.action))
-        return max([delayed_ms, *(order.ordered_ms + CLEANUP_WAIT_MS for order in cleanups)])
+        cleanup_ms = self._nodes.orders.newest_cleanup_ms
+        return delayed_ms if cleanup_ms is None else max(delayed_ms, cleanup_ms + CLEANUP_WAIT_MS)
 
     def limits(self, view: ClusterView) -> Limits:
         """The limits for the plan that is made from this view."""
         given = settings_of(view)
         in_cluster = given.batch_limit or self._state.settings.plan_batch_max
-        return Limits(in_cluster, given.node_action_limit, given.migration_limit)
+        is_apart = given.placement != "default" or view.cib.derived(keeps_apart)
+        return Limits(in_cluster, given.node_action_limit, given.migration_limit, starts_early=not is_apart)
 
     def left_over(self, transition: int) -> list[Action]:
         """The open orders of other transitions than the one with this number.
 
         Those of a lost node do not count: they stay open until it is fenced, and must not hold up the other nodes.
         """
-        actions = (order.action for order in self._nodes.orders if order.transition != transition)
+        actions = (order.action for order in self._nodes.orders.earlier(transition))
         own, is_joined = self._state.node, self._nodes.is_joined
         return [
             action for action in actions if action.node is not None and (action.node == own or is_joined(action.node))

@@ -122,7 +122,7 @@ class Recorder:
         before = self._results.statuses.get(node)
         if status is before:
             return
-        if before is not None and before.attributes != status.attributes and not self._orders.calls_on(node):
+        if before is not None and before.attributes != status.attributes and not self._orders.has_any(node):
             self._causes.on_attributes(before, status)
         self._results.on_status(node, status)
 

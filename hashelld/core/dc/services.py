@@ -16,6 +16,7 @@ import msgspec
 
 from hashelld.cib.document import RSC_DEFAULTS, Cib, Properties
 from hashelld.cib.resources import effective_agent, is_device, is_promotable, parents_of, promoted_max_of
+from hashelld.model.constraint import Colocation
 from hashelld.model.history import OCF_ERR_INSTALLED, OCF_NOT_RUNNING, OCF_RUNNING_PROMOTED, ActionResult, OpStatus
 from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.model.option import parse_boolean
@@ -134,6 +135,13 @@ def migratable(cib: Cib) -> set[ResourceId]:
         if not allowing.isdisjoint((found.id, found.template, *(one.id for one in around))):
             names.add(found.id)
     return names
+
+
+def keeps_apart(cib: Cib) -> bool:
+    """Does a colocation keep resources apart? Then a start may be wrong because of one that is not probed yet."""
+    colocations = [found for found in cib.constraints if isinstance(found, Colocation)]
+    scores = (holder.score or "" for found in colocations for holder in (found, *found.sets))
+    return any(score.strip().startswith("-") for score in scores)
 
 
 def _may_allow_migration(sets: Sequence[AttributeSet]) -> bool:

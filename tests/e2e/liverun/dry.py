@@ -15,7 +15,7 @@ from typing import Final
 from hashelld.cib.document import Cib
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.core.dc.arrivals import Arrivals
-from hashelld.core.dc.orders import Ordered, Orders, unsettled
+from hashelld.core.dc.orders import Ordered, Orders
 from hashelld.core.effects import KillAgent, RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.core.load import Limits
@@ -155,7 +155,7 @@ class DryRun:
                 self._transition = plan(self.view())
                 self._execution = TransitionRun(self._transition, Limits(RESULTS_MAX))
                 self.log.append(f"- plan {self._plans}")
-            ending = unsettled(self._orders, self._plans, self._transition)
+            ending = self._orders.unsettled(self._plans, self._execution)
             ready = self._execution.ready(ending, self._orders.looked_at)
             for index, action in ready:
                 self._order(index, action)
@@ -165,9 +165,7 @@ class DryRun:
 
     def _order(self, index: int, action: Action) -> None:
         assert action.node is not None
-        earlier = next((order for order in self._orders if order.is_same(action)), None)
-        if earlier is not None:
-            earlier.index, earlier.transition = index, self._plans
+        if self._orders.take_over(action, self._plans, index):
             return
         key = OrderKey(NO_EPOCH, self._orders.add(Ordered(index, self._plans, action, NO_INCARNATION, self._now)))
         self._take(action.node, self._lrms[action.node].on_order(self._now, self._now, key, action))
