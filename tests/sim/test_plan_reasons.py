@@ -87,7 +87,7 @@ def test_a_dc_that_reads_many_failures_late_does_not_plan_for_each() -> None:
     before = controller.transition_number
     world.heal()
     world.run(100)
-    results = controller.nodes.statuses[world.host(member).name].operations
+    results = controller.nodes.status_of(world.host(member).name).operations
     assert {result.resource for result in results if result.is_failed} == set(names)
     assert controller.transition_number == before + 1
     world.until(lambda: controller.transition_number > before + 1, world.deadtime_ms, "a plan for the other failures")

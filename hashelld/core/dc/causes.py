@@ -11,6 +11,7 @@ On a node that is in standby or leaves, only the first of these counts. Nothing 
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Final
 
 import msgspec
@@ -82,10 +83,10 @@ class Causes(msgspec.Struct, omit_defaults=True):
         return self.ordered.pop(f"{node} {result.resource} {result.operation}", WITHOUT_DC)
 
 
-def is_in_standby(cib: Cib, status: NodeStatus) -> bool:
+def is_in_standby(cib: Cib, name: NodeId, transient: Mapping[str, str]) -> bool:
     """Has a user put the node into standby, for good or until its reboot?"""
-    node = cib.node(status.node)
-    given = status.attributes.get("standby") or (None if node is None else value_of(node.attributes, "standby"))
+    node = cib.node(name)
+    given = transient.get("standby") or (None if node is None else value_of(node.attributes, "standby"))
     return parse_boolean(given or "") is True
 
 

@@ -28,7 +28,7 @@ from hashelld.core.dc.orders import Ordered
 from hashelld.core.dc.pace import Pace
 from hashelld.core.dc.replanning import ReplacedPlans
 from hashelld.core.dc.summary import Phase, Summary
-from hashelld.core.dc.surprises import Surprises
+from hashelld.core.dc.surprises import Reports
 from hashelld.core.dc.takeovers import takeovers_of
 from hashelld.core.dc.voters import Voters
 from hashelld.core.effects import Effect
@@ -42,7 +42,7 @@ from hashelld.core.state import NodeState
 from hashelld.core.transition import TransitionRun
 from hashelld.model.action import LEFT_RUNNING, Action, ActionKind
 from hashelld.model.device import FENCING_DEVICE
-from hashelld.model.history import ActionResult, NodeStatus, OpStatus
+from hashelld.model.history import ActionResult
 from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.model.secrecy.known import Known
 from hashelld.model.secrecy.values import secrets_in
@@ -91,6 +91,7 @@ class Controller:
         """An order of an earlier transition ended since the newest plan was made: plan again when this one is done."""
         self.orders = cluster_nodes.orders
         self.notifications = Notifications(self.orders, self._is_there, state.off_nodes.is_off)
+        self.reports = Reports(state.node, cluster_nodes, lrm, lambda: self._execution is not None)
         self._restarts = Restarts()
         self._entries: dict[int, tuple[int, int]] = {}
         """Serial of an ordered entry -> (transition number, index) of the action that waits for it."""
@@ -200,11 +201,12 @@ class Controller:
         if self.orders.is_news(order, self.transition_number):
             self.nodes.replan("the last probe ended", is_routine=True)
         is_recorded = order.action.operation not in UNRECORDED
-        if order.action.kind is ActionKind.RESOURCE and is_recorded:
+        held = self.nodes.statuses.get(peer)
+        if held is not None and order.action.kind is ActionKind.RESOURCE and is_recorded:
             # The node's status may come later. Without the result, a plan would see neither the order nor its effect.
-            self.nodes.merge_result(peer, result)
-        elif order.action.kind is ActionKind.CANCEL:
-            self.nodes.drop_result(peer, result)
+            held.merge(result)
+        elif held is not None and order.action.kind is ActionKind.CANCEL:
+            held.drop(result)
         is_ok = order.is_expected(result)
         if is_ok and peer != self._state.node:  # This node's own resource manager logs its moves itself.
             self._state.emit(*move_notes(order.action, is_done=True))
@@ -220,34 +222,11 @@ class Controller:
             self.dc_fencing.drop(peer)
         self.finished(order.transition, order.index, is_ok=is_ok, is_news=is_recorded)
 
-    def on_status(self, peer: NodeId, status: NodeStatus) -> None:
-        """A node reported its status. Results of open orders are expected; other results lead to a new plan."""
-        before = self.nodes.statuses.get(peer)
-        if self.nodes.takes_status(peer, status):
-            self._judge_status(peer, before, status)
-
-    def _judge_status(self, node: NodeId, before: NodeStatus | None, status: NodeStatus) -> None:
-        """Plan again if a node's status has changed in a way that this DC has not ordered."""
-        replan = self.nodes.replan
-        if before is None:
-            replan(f"{node} reported its status")
-            return
-        surprises = Surprises(before, status, (order.action for order in self.orders if order.action.node == node))
-        if surprises.has_failures():
-            replan(f"fail counts changed on {node}")
-        if names := surprises.attributes():
-            replan(f"the attribute {names[0]} changed on {node}")
-        if surprises.has_lost_results():
-            replan(f"{node} removed operations from its history", is_routine=True)
-        is_watching = self._execution is not None or node == self._state.node
-        if any(is_watching or result.status is not OpStatus.PENDING for result in surprises.results()):
-            replan(f"{node} reported an unexpected result")
-
     def on_own(self, now: Millis, outcomes: list[Effect | OrderDone | StatusChanged]) -> None:
         """Take what the local resource manager of this DC's own node returned."""
         state = self._state
         if any(isinstance(outcome, StatusChanged) for outcome in outcomes):
-            self._own_status_changed()  # Before the results: once its order is closed, a result looks unexpected.
+            self.reports.take_own()  # Before the results: once its order is closed, a result looks unexpected.
         for outcome in outcomes:
             if isinstance(outcome, OrderDone):
                 # Every DC numbers its orders from 1: the result of an earlier epoch would answer the wrong one.
@@ -255,12 +234,6 @@ class Controller:
                     self.on_result(state.node, outcome.key.call, outcome.result)
             elif not isinstance(outcome, StatusChanged):
                 state.emit(outcome)
-
-    def _own_status_changed(self) -> None:
-        node = self._state.node
-        before, status = self.nodes.statuses.get(node), self._lrm.status()
-        self.nodes.statuses[node] = status
-        self._judge_status(node, before, status)
 
     def on_acknowledged(self, entry: Entry) -> None:
         """An entry is acknowledged: close the orders of a node that is off, and end the action that waited for it."""
@@ -551,8 +524,7 @@ class Controller:
 
     def _refresh_singly(self, now: Millis, node: NodeId) -> None:
         """An older daemon has taken a refresh for a cleanup of what failed. It knows cleanups by name."""
-        status = self.nodes.statuses.get(node) or NodeStatus(node=node)
-        for resource in dict.fromkeys(result.resource for result in status.operations):
+        for resource in dict.fromkeys(result.resource for result in self.nodes.status_of(node).operations):
             self.clean_up(now, resource, (node,))
 
 

@@ -31,10 +31,12 @@ from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.results import UNRECORDED
 from hashelld.core.membership.presence import Presence, PresenceChanged
 from hashelld.core.state import NodeState
+from hashelld.core.statuses.held import HeldStatus
 from hashelld.model.action import ActionKind
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import NO_VERSION, Millis, NodeId, Version
 from hashelld.wire.client import Answer
+from hashelld.wire.differences import StatusChange
 from hashelld.wire.log import ElectorateChange, Entry, Founding
 from hashelld.wire.peer import Absence, Join, LeaveGranted, Picture, Status
 
@@ -59,6 +61,7 @@ class Dc:
         self.quorum_changes = QuorumChanges(state, self.nodes, self.voters)
         self.controller = Controller(state, self.nodes, self.voters, lrm, fencer, moves)
         self.recorder = Recorder(state, fencer.history, self.controller.orders, self.controller.dc_fencing)
+        self.controller.reports.listeners.append(self.recorder.on_status)
         self.views: tuple[NodeView, ...] = ()
         """The state of the nodes, as `tell` last computed it."""
         self.summary = b""
@@ -80,7 +83,8 @@ class Dc:
         confirmed: tuple[Confirmed, ...],
     ) -> None:
         """Order the first entries of this epoch. `confirmed` names the nodes without which this one was elected."""
-        self.nodes.statuses[self._state.node] = self._lrm.status()
+        own = self.nodes.statuses[self._state.node] = HeldStatus(self._lrm.status())
+        self.recorder.on_status(self._state.node, own.table, None)
         self.nodes.replication.begin(wall_ms, founding=founding, alone=alone)
         for absent in confirmed:
             if absent.by not in (LEFT, MAINTENANCE, *LOST_STORES):  # The log has it as off, or it is not off.
@@ -102,15 +106,17 @@ class Dc:
         """A node joined this epoch."""
         if self.controller.takes_join(peer, message):
             self.nodes.on_join(peer, message)
-            self.recorder.on_join(peer, message.status)
+            self.recorder.on_join(peer, self.nodes.statuses[peer].table)
 
     def on_status(self, peer: NodeId, message: Status) -> None:
         """The status of a node, and perhaps its copy of the incidents."""
-        self.controller.on_status(peer, message.status)
-        if self.nodes.is_joined(peer):
-            self.recorder.on_status(peer, message.status)
+        self.controller.reports.take_status(peer, message.status)
         if message.incidents is not None:
             self.recorder.incident_log.on_copy(message.incidents)
+
+    def on_change(self, peer: NodeId, change: StatusChange) -> bool:
+        """A difference in the status of a node. False: it does not fit, so the whole status is needed."""
+        return self.controller.reports.take_change(peer, change)
 
     def on_result(self, peer: NodeId, call: int, result: ActionResult) -> None:
         """A node answered an order."""
@@ -165,7 +171,6 @@ class Dc:
         self.quorum_changes.follow_policy(wall_ms)
         self.controller.on_time(now, is_leaving=is_leaving)
         self._replicate(now)  # After the steps above, so that the entries that they ordered are sent in this round.
-        self.recorder.on_status(state.node, self._lrm.status())
         self.recorder.work(now, has_all=self.nodes.has_all(now), is_idle=self.controller.phase(now) is Phase.IDLE)
         return ()
 

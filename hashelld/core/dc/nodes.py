@@ -15,8 +15,6 @@ from __future__ import annotations
 
 from enum import Enum
 
-import msgspec
-
 from hashelld.cib.maintenance import is_in_maintenance, may_leave_running, why_kept
 from hashelld.cib.properties import properties
 from hashelld.cib.view import ClusterView, NodeView
@@ -33,7 +31,8 @@ from hashelld.core.fencing.watchdog import counts_on_watchdogs
 from hashelld.core.log import TAKEOVER_DELAY
 from hashelld.core.membership.presence import Presence
 from hashelld.core.state import NodeState
-from hashelld.model.history import ActionResult, NodeStatus
+from hashelld.core.statuses.held import HeldStatus
+from hashelld.model.history import NodeStatus
 from hashelld.model.ids import Incarnation, Millis, NodeId, Version
 from hashelld.takeover.votes import is_quorum
 from hashelld.wire.log import (
@@ -80,7 +79,7 @@ class ClusterNodes:
         self.orders = Orders()
         self.arrivals = Arrivals(self.orders)
         self.rejoins = Rejoins(state, self.replication, self.is_joined)
-        self.statuses: dict[NodeId, NodeStatus] = {}
+        self.statuses: dict[NodeId, HeldStatus] = {}
         """What each node has last reported to this DC, with the results of orders that came since.
 
         An older status must never replace a newer one: a plan would take a running resource for stopped, and start it
@@ -174,7 +173,7 @@ class ClusterNodes:
         """A node has promised this epoch, and reports what is active and under way there."""
         incarnation = self._state.membership.incarnation(node)
         self._joined[node] = incarnation.token
-        self.statuses[node] = message.status
+        self.statuses[node] = HeldStatus(message.status)
         self._state.absences.merge(message.absences)
         self.fence_requests.pop(node, None)
         self.survivors.pop(node, None)
@@ -195,30 +194,10 @@ class ClusterNodes:
         if self._joined.pop(node, None) is not None:
             self.replan(f"{node} has to join again")
 
-    def takes_status(self, node: NodeId, status: NodeStatus) -> bool:
-        """Take the status of a joined node, unless a newer one is known."""
-        before = self.statuses.get(node)
-        if not self.is_joined(node) or (before is not None and status.serial < before.serial):
-            return False
-        self.statuses[node] = status
-        return True
-
-    def merge_result(self, node: NodeId, result: ActionResult) -> None:
-        """Add the result of an order to the node's status, because the status that contains it may come later.
-
-        The result is ignored if the status has a later operation of the resource. It is a repeated answer then, and
-        would bring back what the node has removed from its history.
-        """
-        status = self.statuses.get(node)
-        if status is None or any(r.resource == result.resource and r.call > result.call for r in status.operations):
-            return
-        self.statuses[node] = msgspec.structs.replace(status, operations=(*_others(status, result), result))
-
-    def drop_result(self, node: NodeId, cancelled: ActionResult) -> None:
-        """Remove a monitor that the node has cancelled from its status, because its new status may come later."""
-        status = self.statuses.get(node)
-        if status is not None:
-            self.statuses[node] = msgspec.structs.replace(status, operations=_others(status, cancelled))
+    def status_of(self, node: NodeId) -> NodeStatus:
+        """The whole status of a node; an empty one if it has not reported."""
+        held = self.statuses.get(node)
+        return NodeStatus(node=node) if held is None else held.status
 
     def ask_joins(self, now: Millis, void: int) -> None:
         """Ask connected nodes that have not joined, and repeat this. They must not begin orders up to `void`."""
@@ -379,9 +358,11 @@ class ClusterNodes:
         change, needs_probes = entry.change, False
         if isinstance(change, Departure | Confirmation):
             self._confirming.discard(change.node)
-            status = self.statuses.pop(change.node, None)
+            held = self.statuses.pop(change.node, None)
             if isinstance(change, Confirmation):
-                needs_probes = self.arrivals.on_off(change.node, status, self._state.log.cib)
+                needs_probes = self.arrivals.on_off(
+                    change.node, None if held is None else held.status, self._state.log.cib
+                )
             self._joined.pop(change.node, None)
             self.fence_requests.pop(change.node, None)
             self._end_leave(change.node)
@@ -414,8 +395,7 @@ class ClusterNodes:
 
     def _why_stuck(self, node: NodeId) -> str:
         """Why a node cannot leave, if the stop of a resource failed there; otherwise empty."""
-        status = self.statuses.get(node)
-        operations = status.operations if status is not None else ()
+        operations = self.status_of(node).operations
         names = ", ".join(sorted({done.resource for done in operations if done.operation == "stop" and done.is_failed}))
         advice = "correct the cause, and run resource cleanup"
         return f"{CANNOT_LEAVE}: {names} could not be stopped there; {advice}" if names else ""
@@ -432,7 +412,7 @@ class ClusterNodes:
             self.kept[node] = f"{CANNOT_LEAVE}: {why_kept(state.log.cib, node, running)}"
             return
         if is_in_maintenance(state.log.cib, node) and not self.has_watchdog:
-            status, serial = self.statuses[node], state.log.acknowledged.serial
+            status, serial = self.statuses[node].status, state.log.acknowledged.serial
             left = LeftRunning(incarnation=state.membership.incarnation(node), serial=serial, status=status)
             state.absences.write(state.epoch.number, node, locks={}, left=left)
         self.kept.pop(node, None)
@@ -480,7 +460,7 @@ class ClusterNodes:
             return NodeView(
                 node=node, online=not due, pending=due, is_leaving=is_leaving, fence_requested=wanted_off, status=own
             )
-        status = self.statuses.get(node) or NodeStatus(node=node)
+        status = self.status_of(node)
         if state.off_nodes.is_off(node) or node not in state.members:
             return NodeView(node=node, status=NodeStatus(node=node))
         if self.is_joined(node) and not self.rejoins.is_due(node):
@@ -493,12 +473,6 @@ class ClusterNodes:
             return NodeView(node=node, unclean=True, fence_requested=wanted_off, status=status)
         # Not joined yet, back but still off by the log, or lost without fencing: nothing starts meanwhile.
         return NodeView(node=node, pending=True, fence_requested=wanted_off, status=status)
-
-
-def _others(status: NodeStatus, result: ActionResult) -> tuple[ActionResult, ...]:
-    """The results of all other operations than this one."""
-    operation = (result.resource, result.operation, result.interval_ms)
-    return tuple(r for r in status.operations if (r.resource, r.operation, r.interval_ms) != operation)
 
 
 def _replan_reason(change: Change) -> str:

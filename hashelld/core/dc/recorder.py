@@ -27,7 +27,9 @@ from hashelld.core.fencing.history import Ended, History
 from hashelld.core.log import BY_ADMIN, LEFT, TAKEOVER_DELAY
 from hashelld.core.membership.presence import Presence
 from hashelld.core.state import NodeState
-from hashelld.model.history import ActionResult, NodeStatus
+from hashelld.core.statuses.held import Changed
+from hashelld.core.statuses.table import StatusTable
+from hashelld.model.history import ActionResult
 from hashelld.model.ids import Millis, NodeId, without_number
 from hashelld.model.incident import (
     ASSUMED_OFF,
@@ -103,7 +105,7 @@ class Recorder:
         self.incident_log.is_replaying = True
         if memory is None:
             for view in picture:
-                self._results.on_status(view.node, view.status)
+                self._results.on_status(view.node, StatusTable(view.status), None)
             self._read()
         else:
             ahead_ms = state.own_wall_ms(memory.dc, 0)
@@ -117,23 +119,24 @@ class Recorder:
         bookmarks = self._results.bookmarks if memory is None else memory.bookmarks
         self._results.begin(bookmarks, told_ms + state.wall_offset_ms if picture else 0, wall_ms)
 
-    def on_status(self, node: NodeId, status: NodeStatus) -> None:
-        """The status of a node, which may contain new results."""
-        before = self._results.statuses.get(node)
-        if status is before:
-            return
-        if before is not None and before.attributes != status.attributes and not self._orders.has_any(node):
-            self._causes.on_attributes(before, status)
-        self._results.on_status(node, status)
+    def on_status(self, node: NodeId, table: StatusTable, changed: Changed | None) -> None:
+        """A node has reported, so that its table may contain new results. `changed` is None for a join."""
+        known = self._results.statuses.get(node)
+        if changed is None and known is not None:
+            changed = Changed(known.status(), table.status())
+        is_other = changed is not None and changed.before.attributes != changed.after.attributes
+        if changed is not None and is_other and not self._orders.has_any(node):
+            self._causes.on_attributes(changed.before, changed.after)
+        self._results.on_status(node, table, None if changed is None else changed.change)
 
     def on_result(self, node: NodeId, result: ActionResult) -> None:
         """A node has answered an order."""
         self._results.on_result(node, result)
 
-    def on_join(self, node: NodeId, status: NodeStatus) -> None:
+    def on_join(self, node: NodeId, table: StatusTable) -> None:
         """A node has joined, and reports its whole status."""
-        self.on_status(node, status)
-        self._joined[node] = frozenset(without_number(result.resource) for result in status.operations)
+        self.on_status(node, table, None)
+        self._joined[node] = frozenset(map(without_number, table.results.resources()))
 
     def on_acknowledged(self, now: Millis, entry: Entry) -> None:
         """An entry of the log may say that a node is off, or that a resource is not wanted any more."""
@@ -187,15 +190,16 @@ class Recorder:
             assert action.node is not None
             for double in self.incident_log.lasting(DOUBLE):
                 self._causes.on_failed(cib, double.resource)
-            status = self._results.statuses.get(action.node) or NodeStatus(node=action.node)
+            table = self._results.statuses.get(action.node)
+            is_standby = is_in_standby(cib, action.node, {} if table is None else table.attributes.items)
             is_leaving = state.is_leaving if action.node == state.node else action.node in state.membership.leaving
-            self._causes.on_ordered(cib, action, is_vacated=is_leaving or is_in_standby(cib, status))
+            self._causes.on_ordered(cib, action, is_vacated=is_leaving or is_standby)
 
     def _is_under_way(self) -> bool:
         """Does a connected node still carry out what an earlier DC has ordered?"""
         statuses = self._results.statuses
         nodes = statuses.keys() & {self._state.node, *self._state.membership.heard}
-        return any(result.is_under_way for node in nodes for result in statuses[node].operations)
+        return any(result.is_under_way for node in nodes for result in statuses[node].results.items.values())
 
     # -- operations
 

@@ -18,8 +18,10 @@ import msgspec
 
 from hashelld.core.dc.services import is_result, new_results
 from hashelld.core.state import NodeState
-from hashelld.model.history import ActionResult, NodeStatus
+from hashelld.core.statuses.table import StatusTable
+from hashelld.model.history import ActionResult
 from hashelld.model.ids import NodeId
+from hashelld.wire.differences import StatusChange
 
 
 class Bookmark(msgspec.Struct, frozen=True, array_like=True):
@@ -47,7 +49,7 @@ class Results:
 
     def __init__(self, state: NodeState) -> None:
         self._state = state
-        self.statuses: dict[NodeId, NodeStatus] = {}
+        self.statuses: dict[NodeId, StatusTable] = {}
         self.bookmarks: dict[NodeId, Bookmark] = {}
         self._waiting: list[Timed] = []
         self._known: list[Timed] = []
@@ -60,12 +62,16 @@ class Results:
         """Continue after an earlier DC, of which this node has heard nothing since that time."""
         self.bookmarks, self._unheard = bookmarks, (since_ms, now_ms)
 
-    def on_status(self, node: NodeId, status: NodeStatus) -> None:
-        """The status of a node, which may contain new results."""
-        before, self.statuses[node] = self.statuses.get(node), status
-        if before is not None:
-            fresh = new_results(before.operations, status.operations)
+    def on_status(self, node: NodeId, table: StatusTable, change: StatusChange | None) -> None:
+        """The status of a node, which may contain new results: the known table after a change, or a new table."""
+        before, self.statuses[node] = self.statuses.get(node), table
+        fresh: Sequence[ActionResult]
+        if before is table and change is not None:
+            fresh = change.results
+        elif before is not None:
+            fresh = new_results(before.status().operations, table.status().operations)
         else:
+            status = table.status()
             count = _count_read(status.operations, self.bookmarks.get(node))
             self._known += self._timed(node, status.operations[:count])
             fresh = status.operations[count:]
@@ -74,10 +80,10 @@ class Results:
 
     def on_result(self, node: NodeId, result: ActionResult) -> None:
         """A node has answered an order."""
-        status = self.statuses.get(node)
-        if status is None or result in self._early[node] or result in reversed(status.operations):
+        table = self.statuses.get(node)
+        if table is None or result in (known := table.of(result.resource)) or result in self._early[node]:
             return
-        if not any(one.resource == result.resource and one.call > result.call for one in status.operations):
+        if not any(one.call > result.call for one in known):
             self._early[node].add(result)
             self._waiting += self._timed(node, [result])
 
@@ -92,7 +98,7 @@ class Results:
             return []
         known, waiting, self._known, self._waiting = self._known, in_order(self._waiting), [], []
         for node in {node for _, node, _ in waiting} & self.statuses.keys():
-            newest = next((one for one in reversed(self.statuses[node].operations) if is_result(one)), None)
+            newest = next((one for one in reversed(self.statuses[node].results.items.values()) if is_result(one)), None)
             if newest is not None:
                 self.bookmarks[node] = Bookmark(newest.call, newest.ended_ms)
         until_ms = self._known_until_ms(waiting)

@@ -140,8 +140,8 @@ def migratable(cib: Cib) -> set[ResourceId]:
 def keeps_apart(cib: Cib) -> bool:
     """Does a colocation keep resources apart? Then a start may be wrong because of one that is not probed yet."""
     colocations = [found for found in cib.constraints if isinstance(found, Colocation)]
-    scores = (holder.score or "" for found in colocations for holder in (found, *found.sets))
-    return any(score.strip().startswith("-") for score in scores)
+    scores = [found.score for found in colocations] + [one.score for found in colocations for one in found.sets]
+    return any((score or "").strip().startswith("-") for score in scores)
 
 
 def _may_allow_migration(sets: Sequence[AttributeSet]) -> bool:

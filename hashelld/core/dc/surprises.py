@@ -1,4 +1,4 @@
-"""Which changes of a node's status the DC has not ordered. Only these are reasons for a new plan.
+"""Takes the nodes' reports, and finds the changes that the DC has not ordered. Only these are reasons for a new plan.
 
 Rule: a plan is not abandoned for the effects of the DC's own orders. Besides its result, an order may remove other
 results from the node's history, clear fail counts, or set the attributes of unfencing.
@@ -6,20 +6,95 @@ results from the node's history, clear fail counts, or set the attributes of unf
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Final
 
-from hashelld.core.lrm.lrm import CHANGING
+from hashelld.core.dc.nodes import ClusterNodes
+from hashelld.core.lrm.lrm import CHANGING, Lrm
 from hashelld.core.lrm.member import is_cleanup
 from hashelld.core.lrm.results import RELOADS
+from hashelld.core.statuses.held import Changed, HeldStatus
+from hashelld.core.statuses.table import StatusTable
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.device import DIGESTS_ALL, DIGESTS_SECURE, UNFENCED
 from hashelld.model.history import ActionResult, NodeStatus, OpStatus
-from hashelld.wire.differences import Operation
+from hashelld.model.ids import NodeId
+from hashelld.wire.differences import Operation, StatusChange
 
 
 _ACCESS: Final = frozenset({UNFENCED, DIGESTS_ALL, DIGESTS_SECURE})
 _CLEARING: Final = frozenset({ActionKind.CLEAR_FAILURES, ActionKind.FORGET})
+
+
+class Reports:
+    """The way in which the statuses of all joined nodes change on the DC, that of its own node included."""
+
+    def __init__(self, own: NodeId, nodes: ClusterNodes, lrm: Lrm, is_executing: Callable[[], bool]) -> None:
+        self._own = own
+        self._nodes = nodes
+        self._lrm = lrm
+        self._is_executing = is_executing
+        self.listeners: list[Callable[[NodeId, StatusTable, Changed | None], None]] = []
+        """Each is told of every report that is taken. None: it is the node's first one."""
+
+    def take_status(self, peer: NodeId, status: NodeStatus) -> None:
+        """Take the whole status of a joined node, unless a newer one is known."""
+        held = self._nodes.statuses.get(peer)
+        if self._nodes.is_joined(peer) and (held is None or status.serial >= held.serial):
+            self._take_whole(peer, status)
+
+    def take_change(self, peer: NodeId, change: StatusChange) -> bool:
+        """Take a difference, if the node has joined and the difference fits its last report."""
+        held = self._nodes.statuses.get(peer)
+        if held is None or not self._nodes.is_joined(peer) or not held.serial == change.base <= change.serial:
+            return False
+        self._judge(peer, held, held.apply(change))
+        return True
+
+    def take_own(self) -> None:
+        """Take what has changed on the DC's own node."""
+        held = self._nodes.statuses.get(self._own)
+        change = None if held is None else self._lrm.change_since(held.serial)
+        if held is None or change is None:
+            self._take_whole(self._own, self._lrm.status())
+        else:
+            self._judge(self._own, held, held.apply(change))
+
+    def _take_whole(self, node: NodeId, status: NodeStatus) -> None:
+        held = self._nodes.statuses.get(node)
+        if held is None:
+            held = self._nodes.statuses[node] = HeldStatus(status)
+            self._judge(node, held, None)
+        else:
+            self._judge(node, held, held.take(status))
+
+    def _judge(self, node: NodeId, held: HeldStatus, changed: Changed | None) -> None:
+        """Plan again if a node's status has changed in a way that this DC has not ordered."""
+        for listener in self.listeners:
+            listener(node, held.table, changed)
+        replan = self._nodes.replan
+        if changed is None:
+            replan(f"{node} reported its status")
+            return
+        surprises = Surprises(changed.before, changed.after, self._orders_for(node, changed))
+        if surprises.has_failures():
+            replan(f"fail counts changed on {node}")
+        if names := surprises.attributes():
+            replan(f"the attribute {names[0]} changed on {node}")
+        if surprises.has_lost_results():
+            replan(f"{node} removed operations from its history", is_routine=True)
+        is_watching = node == self._own or self._is_executing()
+        if any(is_watching or result.status is not OpStatus.PENDING for result in surprises.results()):
+            replan(f"{node} reported an unexpected result")
+
+    def _orders_for(self, node: NodeId, changed: Changed) -> list[Action]:
+        """The open orders that may explain a change."""
+        before, after, orders = changed.before, changed.after, self._nodes.orders
+        if changed.change is None or not _ACCESS.isdisjoint(changed.change.attributes):
+            return [order.action for order in orders if order.action.node == node]
+        resources = {result.resource for result in (*before.operations, *after.operations)}
+        resources.update(failure.resource for failure in before.failures)
+        return [action for resource in resources for action in orders.about(node, resource)]
 
 
 class Surprises:

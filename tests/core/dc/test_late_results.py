@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from hashelld.core.statuses.held import HeldStatus
 from hashelld.model.history import ActionResult, NodeStatus
-from tests.core.alone import N1, Alone
+from hashelld.wire.differences import StatusChange
+from tests.core.alone import N1
 
 
 STARTED = ActionResult(resource="web", operation="start", call=8)
@@ -23,8 +25,19 @@ STOPPED = ActionResult(resource="web", operation="stop", call=10)
     ],
 )
 def test_an_old_result_is_not_taken_again(result: ActionResult, expected: tuple[ActionResult | int, ...]) -> None:
-    dc = Alone().node.role.dc
-    assert dc is not None
-    dc.nodes.statuses[N1] = NodeStatus(node=N1, operations=(STARTED, STOPPED))
-    dc.nodes.merge_result(N1, result)
-    assert dc.nodes.statuses[N1].operations == tuple(result if isinstance(one, int) else one for one in expected)
+    held = HeldStatus(NodeStatus(node=N1, operations=(STARTED, STOPPED)))
+    held.merge(result)
+    assert held.status.operations == tuple(result if isinstance(one, int) else one for one in expected)
+
+
+def test_the_next_report_replaces_the_answers_and_tells_only_of_the_resources_that_changed() -> None:
+    other = ActionResult(resource="disk", operation="start", call=7)
+    held = HeldStatus(NodeStatus(node=N1, serial=3, operations=(other, STARTED, MONITORED), attributes={"a": "1"}))
+    held.drop(MONITORED)
+    held.merge(STOPPED)
+    assert held.status.operations == (other, STARTED, STOPPED)
+    assert held.table.status().operations == (other, STARTED, MONITORED)
+    changed = held.apply(StatusChange(base=3, serial=4, attributes={"b": "2"}))
+    assert changed.before == NodeStatus(node=N1, operations=(STARTED, STOPPED))
+    assert changed.after == NodeStatus(node=N1, operations=(STARTED, MONITORED), attributes={"b": "2"})
+    assert held.status is held.table.status()
