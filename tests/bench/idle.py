@@ -3,17 +3,16 @@
 from __future__ import annotations
 
 import argparse
-import os
 import sys
 import tempfile
 from pathlib import Path
 
+from tests.bench.usage import cpu_seconds, memory_mib
 from tests.e2e.harness import LoopbackCluster
 from tests.e2e.waiting import let_pass
 
 
 SETTLE_S = 5.0
-TICKS_PER_SECOND = os.sysconf("SC_CLK_TCK")
 
 
 def main(argv: list[str]) -> int:
@@ -33,19 +32,6 @@ def main(argv: list[str]) -> int:
             )
     print(f"over {options.seconds:g} s, of one processor; keepalive 100 ms")
     return 0
-
-
-def cpu_seconds(pid: int) -> float:
-    """The processor time of all threads and reaped children. For threads it is exact to the nanosecond."""
-    threads = sum(int(path.read_text().split()[0]) for path in Path(f"/proc/{pid}/task").glob("*/schedstat")) / 1e9
-    fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-    return threads + (int(fields[13]) + int(fields[14])) / TICKS_PER_SECOND
-
-
-def memory_mib(pid: int, kind: str) -> float:
-    """`Rss`, or `Pss`, which divides shared pages among their users."""
-    lines = Path(f"/proc/{pid}/smaps_rollup").read_text().splitlines()
-    return next(int(line.split()[1]) for line in lines if line.startswith(f"{kind}:")) / 1024
 
 
 if __name__ == "__main__":

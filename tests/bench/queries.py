@@ -12,7 +12,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from tests.bench.idle import cpu_seconds
+from tests.bench.usage import cpu_seconds
 from tests.e2e.hosts.pair import Pair
 from tests.e2e.waiting import let_pass
 from tests.stacks.hashelld import Hashelld
