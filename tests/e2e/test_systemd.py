@@ -95,6 +95,33 @@ def test_systemd_leaves_a_unit_alone_while_the_cluster_runs_it(host: SystemdHost
     await_web(host)
 
 
+def test_the_end_of_a_main_process_is_noticed_long_before_the_next_monitor(host: SystemdHost):
+    host.write("/etc/systemd/system/app.service", WEB)
+    host.shell("configure", "primitive", "app", "systemd:app", "op", "monitor", "interval=1h").ok()
+    try:
+        for failures, words in enumerate((("kill", "-s", "KILL"), ("stop",)), start=1):
+            wait_until(lambda: is_watched(host, "app"), LIMIT_S, "app runs and is watched", 0.2)
+            before = main_pid(host, "app")
+            host.run("systemctl", *words, "app")  # The cluster's start may replace the job of this stop.
+            wait_until(lambda old=before: main_pid(host, "app") not in (0, old), LIMIT_S, "app is recovered", 0.2)
+            wait_until(lambda count=failures: failures_of(host, "app") == count, LIMIT_S, "the failure is logged", 0.2)
+    finally:
+        host.shell("--wait", "resource", "stop", "app").ok()
+        host.shell("configure", "delete", "app").ok()
+
+
+def is_watched(host: SystemdHost, unit: str) -> bool:
+    """Does the daemon have a pidfd for the unit's main process?"""
+    return (
+        host.run("grep", "-rqsx", f"Pid:.{main_pid(host, unit)}", f"/proc/{main_pid(host, 'hashelld')}/fdinfo").code
+        == 0
+    )
+
+
+def failures_of(host: SystemdHost, resource: str) -> int:
+    return host.journal("HASHELL_EVENT=agent.failed").count(f"action={resource}_monitor")
+
+
 def test_resources_run_on_when_the_daemon_is_killed_and_restarted(host: SystemdHost):
     web, daemon = main_pid(host, "web"), main_pid(host, "hashelld")
     host.run("kill", f"-{signal.SIGKILL.value}", str(daemon)).ok()

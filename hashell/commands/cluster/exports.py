@@ -35,7 +35,7 @@ Target = Annotated[
     ),
 ]
 Out = Annotated[str, path("the folder for the files; it is created if it is missing")]
-_SHARED: Final = ("_daemons", "_watching")
+_SHARED: Final = ("_daemons", "_process", "_watching")
 """Files that some of hashell's agents need beside them."""
 
 

@@ -69,7 +69,16 @@ def test_installed_agents_are_listed(places):
     here = InstalledAgents(places)
     assert here.providers() == ("heartbeat", "pacemaker", "hashell", "acme")
     assert here.types("ocf", "heartbeat") == ("Broken", "Silent", "Thing")
-    assert here.types("ocf", "hashell") == ("Check", "Dummy", "Stateful", "Tick", "Track", "Vrrp", "WebServer")
+    assert here.types("ocf", "hashell") == (
+        "Check",
+        "Dummy",
+        "Process",
+        "Stateful",
+        "Tick",
+        "Track",
+        "Vrrp",
+        "WebServer",
+    )
     assert "Rocket" in here.types("ocf")
     assert here.types("lsb") == ("httpd",)
     assert here.types("heartbeat") == ("IPaddr",)

@@ -1,0 +1,64 @@
+"""A real daemon notices the death of a process long before its next monitor."""
+
+from __future__ import annotations
+
+import os
+import signal
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from tests.e2e.harness import Daemon, LoopbackCluster
+from tests.e2e.waiting import wait_until
+
+
+LIMIT_S = 120.0
+SLOW = {"warntime": "5s", "deadtime": "20s", "initdead": "20s", "restart_grace": "30s"}
+CONFIGURATION = """\
+configure
+property stonith-enabled=false
+primitive app ocf:hashell:Process params command="sleep 1000" start_wait=0 op monitor interval=1h timeout=60s
+commit
+"""
+
+
+def pid_of(daemon: Daemon) -> int:
+    """The pid of the program that has started, once the daemon has a pidfd for it."""
+    pid = int((daemon.folder / "state/run/Process-app").read_text().split()[0])
+    search = ["grep", "-rqsx", f"Pid:.{pid}", f"/proc/{daemon.pid}/fdinfo"]
+    wait_until(lambda: subprocess.run(search, check=False).returncode == 0, LIMIT_S, "app is watched")
+    return pid
+
+
+def kill_and_await_recovery(daemon: Daemon) -> None:
+    pid, starts = pid_of(daemon), count(daemon, "agent.done action=app_start_0")
+    os.kill(pid, signal.SIGKILL)
+    wait_until(lambda: count(daemon, "agent.done action=app_start_0") > starts, LIMIT_S, "app has started again")
+    assert pid_of(daemon) != pid
+
+
+def count(daemon: Daemon, event: str) -> int:
+    return daemon.log.read_text().count(f"event={event}")
+
+
+@pytest.mark.slow
+def test_a_killed_process_is_recovered_also_by_the_next_daemon_and_a_restart_is_no_failure(tmp_path: Path):
+    with LoopbackCluster(tmp_path, ("node1",), timers=SLOW) as cluster:
+        cluster.start()
+        daemon = cluster["node1"]
+        daemon.shell("-f", "-", text=CONFIGURATION).ok()
+        wait_until(lambda: count(daemon, "agent.done action=app_start_0"), LIMIT_S, "app has started")
+        pid_of(daemon)
+        daemon.shell("resource", "restart", "app").ok()
+        wait_until(lambda: count(daemon, "agent.done action=app_start_0") == 2, LIMIT_S, "app has restarted")
+        kill_and_await_recovery(daemon)
+        assert (count(daemon, "watch.noticed resource=app"), count(daemon, "agent.failed")) == (1, 1)
+        assert daemon.shell("resource", "failcount", "app", "show", "node1").ok().out.split()[-1].endswith("1")
+
+        pid = pid_of(daemon)
+        daemon.end(signal.SIGKILL)
+        daemon.start()
+        assert pid_of(daemon) == pid
+        kill_and_await_recovery(daemon)
+        assert (count(daemon, "watch.noticed resource=app"), count(daemon, "agent.failed")) == (2, 2)
