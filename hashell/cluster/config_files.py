@@ -70,6 +70,7 @@ def config_text(
     port: int,
     folder: Path,
     own: str,
+    timers: str | None = None,
     settings: Tables | None = None,
     imported_from: str = "",
 ) -> str:
@@ -84,7 +85,13 @@ def config_text(
     document = _new_document(
         {
             "node": {**_node_table(own, folder), **more.pop("node", {})},
-            "cluster": {"name": cluster, "key": str(folder / KEY_NAME), "port": port, **more.pop("cluster", {})},
+            "cluster": {
+                "name": cluster,
+                "key": str(folder / KEY_NAME),
+                "port": port,
+                "timers": timers,
+                **more.pop("cluster", {}),
+            },
             "nodes": [_member_table(member) for member in members],
             "quorum": {"two_node": is_pair or None, **more.pop("quorum", {})},
             **more,
@@ -221,6 +228,11 @@ def own_socket_in(toml: str) -> str:
 def cluster_name_in(toml: str) -> str:
     """The name of the cluster from hashelld.toml; empty if it is not set."""
     return _setting(toml, "cluster", "name")
+
+
+def timers_in(toml: str) -> str:
+    """The name of the set of timers from hashelld.toml; empty if it is not set."""
+    return _setting(toml, "cluster", "timers")
 
 
 def tables_in(toml: str) -> dict[str, Any]:

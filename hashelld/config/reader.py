@@ -33,6 +33,7 @@ from hashelld.config.tables import (
     QuorumTable,
     WatchdogTable,
 )
+from hashelld.config.timers import DEFAULT_TIMERS, TIMER_SETS
 from hashelld.config.values import DaemonConfig, NodeEntry
 from hashelld.core.settings import OFF, PingSettings, Watchdog
 from hashelld.model.address import is_address
@@ -59,6 +60,7 @@ def _plain(message: str) -> str:
     """An error message of msgspec with TOML's names for the types."""
     words = {
         "`str`": "text in quotes",
+        "`str | null`": "text in quotes",
         "`int`": "a whole number",
         "`bool`": "true or false",
         "`bool | null`": "true or false",
@@ -100,6 +102,7 @@ class Reader:
         assert log is not None
         entries = self._entries(members, cluster)
         founding = self._electorate(entries, quorum)
+        timers = self._timers(cluster)
         config = DaemonConfig(
             node=self._own_name(node, entries),
             state=self._absolute(node.state),
@@ -107,11 +110,11 @@ class Reader:
             realtime=node.realtime,
             cluster_name=cluster.name,
             keys=tuple(self._absolute(key) for key in ([cluster.key] if isinstance(cluster.key, str) else cluster.key)),
-            keepalive_ms=self._duration("cluster", "keepalive", cluster.keepalive),
-            warntime_ms=self._duration("cluster", "warntime", cluster.warntime),
-            deadtime_ms=self._duration("cluster", "deadtime", cluster.deadtime),
-            initdead_ms=self._duration("cluster", "initdead", cluster.initdead),
-            restart_grace_ms=self._restart_grace(cluster),
+            keepalive_ms=timers["keepalive"],
+            warntime_ms=timers["warntime"],
+            deadtime_ms=timers["deadtime"],
+            initdead_ms=timers["initdead"],
+            restart_grace_ms=self._restart_grace(cluster, timers["deadtime"]),
             nodes=entries,
             founding=founding,
             takeover_delay_ms=self._takeover_delay(quorum),
@@ -293,10 +296,26 @@ class Reader:
             self._report(table, 0, key, problem)
         return span_ms or 0
 
-    def _restart_grace(self, cluster: ClusterTable) -> Millis:
+    def _timers(self, cluster: ClusterTable) -> dict[str, Millis]:
+        """The timers of the named set, or those that the file gives in their place."""
+        if cluster.timers not in TIMER_SETS:
+            known = f"({', '.join(TIMER_SETS)}){_hint(cluster.timers, TIMER_SETS)}"
+            self._report("cluster", 0, "timers", f"'{cluster.timers}' is not a set of timers {known}")
+        chosen = TIMER_SETS.get(cluster.timers, TIMER_SETS[DEFAULT_TIMERS])
+        texts = {
+            "keepalive": (cluster.keepalive, chosen.keepalive),
+            "warntime": (cluster.warntime, chosen.warntime),
+            "deadtime": (cluster.deadtime, chosen.deadtime),
+            "initdead": (cluster.initdead, chosen.initdead),
+        }
+        return {
+            key: self._duration("cluster", key, usual if own is None else own) for key, (own, usual) in texts.items()
+        }
+
+    def _restart_grace(self, cluster: ClusterTable, deadtime_ms: Millis) -> Millis:
         if cluster.restart_grace:
             return self._duration("cluster", "restart_grace", cluster.restart_grace)
-        return max(3_000, parse_duration(cluster.deadtime) or 0)
+        return max(3_000, deadtime_ms)
 
     def _takeover_delay(self, quorum: QuorumTable) -> Millis | None:
         """By default a pair does not wait and larger clusters do (hashelld-arbitration(7), TAKEOVER DELAY)."""

@@ -7,6 +7,7 @@ from typing import Final
 import msgspec
 
 from hashelld.config.limits import DEFAULT_PORT
+from hashelld.config.timers import DEFAULT_TIMERS
 from hashelld.core.settings import DEVICE
 from hashelld.model.secret import SECRETS_DIR
 
@@ -24,15 +25,16 @@ class NodeTable(msgspec.Struct):
 
 
 class ClusterTable(msgspec.Struct):
-    """[cluster]: the name, the key, the port and the timings."""
+    """[cluster]: the name, the key, the port and the timings. A timer that is None comes from the set `timers`."""
 
     name: str = "hashell"
     key: str | list[str] = "/etc/hashell/cluster.key"
     port: int = DEFAULT_PORT
-    keepalive: str = "100ms"
-    warntime: str = "300ms"
-    deadtime: str = "600ms"
-    initdead: str = "10s"
+    timers: str = DEFAULT_TIMERS
+    keepalive: str | None = None
+    warntime: str | None = None
+    deadtime: str | None = None
+    initdead: str | None = None
     restart_grace: str = ""
 
 

@@ -305,3 +305,26 @@ def test_watchdog_timings_are_equal_on_all_nodes_and_lengthen_the_takeover() -> 
     assert (without.takeover_ms, slow.takeover_ms, fast.takeover_ms) == (6_000, 26_800, 11_800)
     given = to_settings(read('[quorum]\ntakeover_delay = "1s"\n[watchdog]\n' + NODES))
     assert (given.takeover_ms, given.ended_ms) == (1_000, 26_800)
+
+
+@pytest.mark.parametrize(
+    ("name", "written"),
+    [
+        ("default", ""),
+        ("default", 'keepalive = "100ms"\nwarntime = "300ms"\ndeadtime = "600ms"\ninitdead = "10s"'),
+        ("fast", 'keepalive = "20ms"\nwarntime = "60ms"\ndeadtime = "120ms"'),
+    ],
+)
+def test_a_set_of_timers_agrees_with_a_node_that_has_its_values_written_out(name: str, written: str) -> None:
+    named, explicit = (read(f"[cluster]\n{text}\n{NODES}") for text in (f'timers = "{name}"', written))
+    assert to_settings(named) == to_settings(explicit)
+
+
+def test_a_key_overrides_its_set_of_timers() -> None:
+    config = read(f'[cluster]\ntimers = "fast"\ndeadtime = "200ms"\n{NODES}')
+    assert (config.keepalive_ms, config.deadtime_ms, config.restart_grace_ms) == (20, 200, 3_000)
+
+
+def test_an_unknown_set_of_timers_is_refused() -> None:
+    ((line, text),) = problems(f'[cluster]\ntimers = "fats"\n{NODES}')
+    assert (line, text) == (2, "'fats' is not a set of timers (default, fast); did you mean 'fast'?")

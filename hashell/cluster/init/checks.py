@@ -7,9 +7,10 @@ from typing import Final
 
 import msgspec
 
-from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, addresses_in, cluster_name_in
+from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, addresses_in, cluster_name_in, timers_in
 from hashell.cluster.init.facts import Facts
 from hashell.errors import Refused
+from hashelld.config.timers import DEFAULT_TIMERS
 
 
 CLOCKS_APART_MS: Final = 1_000
@@ -54,6 +55,7 @@ def findings(node: str, facts: Facts, wanted: Wanted, span_ms: tuple[int, int]) 
     if not facts.has_systemd:
         yield Finding(node=node, text="systemd is missing", mend="apt-get install systemd", is_blocking=True)
     yield from _others(node, facts, wanted)
+    yield from _other_timers(node, facts, wanted)
     apart_ms = max(span_ms[0] - facts.time_ms, facts.time_ms - span_ms[1])
     if apart_ms >= CLOCKS_APART_MS:
         text = f"the clock differs by {apart_ms / 1000:.0f} s from the one here"
@@ -74,6 +76,18 @@ def _others(node: str, facts: Facts, wanted: Wanted) -> Iterator[Finding]:
             node=node,
             text=f"{DEFAULT_DIR}/{CONFIG_NAME} is that of another cluster, or names other nodes",
             mend="cluster init --force (here) replaces it",
+            is_blocking=True,
+        )
+
+
+def _other_timers(node: str, facts: Facts, wanted: Wanted) -> Iterator[Finding]:
+    """The files of this cluster are kept, so --timers would have no effect."""
+    timers = timers_in(wanted.toml)
+    if timers and is_same_cluster(facts.config, wanted.toml) and timers != (timers_in(facts.config) or DEFAULT_TIMERS):
+        yield Finding(
+            node=node,
+            text=f"{DEFAULT_DIR}/{CONFIG_NAME} exists, and has other timers",
+            mend=f'set timers = "{timers}" in its [cluster] on all nodes, while the cluster is stopped',
             is_blocking=True,
         )
 

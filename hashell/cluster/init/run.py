@@ -33,15 +33,16 @@ JOIN_S: Final = 1_800.0
 """How long to wait for nodes that the user sets up by hand."""
 
 
-def init_cluster(session: Session, *, name: str, members: tuple[Member, ...], own: str, port: int) -> Outcome:
+def init_cluster(
+    session: Session, *, name: str, members: tuple[Member, ...], own: str, port: int, timers: str | None = None
+) -> Outcome:
     """Create a cluster. Without members, the user is asked for them."""
     if os.geteuid() != 0:
         raise Refused("Only root can set up a cluster: it writes to /etc/hashell and starts a service.")
     ask = _ask_on_terminal if session.is_interactive else None
-    folder = Path(DEFAULT_DIR)
-    plan = Plan(name=name, members=members, own=own, port=port, folder=folder) if members else None
-    if plan is None:
-        plan = asked(session, _ask_on_terminal, Plan(name=name, members=(), own=own, port=port, folder=folder))
+    plan = Plan(name=name, members=members, own=own, port=port, folder=Path(DEFAULT_DIR), timers=timers)
+    if not members:
+        plan = asked(session, _ask_on_terminal, plan)
     return carry_out(session, plan, ask, is_agreed_to=bool(members))
 
 

@@ -41,6 +41,8 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     port: int
     folder: Path
     """Where hashelld.toml and the key are, on every node."""
+    timers: str | None = None
+    """The name of a set of timers."""
     text: str = ""
     """hashelld.toml, if it has more than the nodes."""
 
@@ -53,7 +55,12 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     def toml(self) -> str:
         """This node's hashelld.toml."""
         return self.text or config_files.config_text(
-            cluster=self.name, members=self.members, port=self.port, folder=self.folder, own=self.own
+            cluster=self.name,
+            members=self.members,
+            port=self.port,
+            folder=self.folder,
+            own=self.own,
+            timers=self.timers,
         )
 
 

@@ -10,11 +10,12 @@ from hashell.cluster import config_files
 from hashell.cluster.machines import machines_of
 from hashell.errors import Incomplete, Refused, Usage
 from hashell.files import read_file
-from hashell.grammar.kinds import flag, host_candidates, number, path, word
+from hashell.grammar.kinds import choice, flag, host_candidates, number, path, word
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session import Session
+from hashelld.config.timers import TIMER_SETS
 from hashelld.model.address import is_address
 from hashelld.model.ids import is_id
 from hashelld.model.text import LINES, TOML
@@ -35,6 +36,8 @@ OwnName = Annotated[
 Arbiter = Annotated[str, word("a node that votes, but runs no resources", "node", _named)]
 Folder = Annotated[str, path(f"folder of hashelld.toml and the key (default: {config_files.DEFAULT_DIR})")]
 Port = Annotated[int, number(f"port of the daemons (default: {config_files.DEFAULT_PORT})", config_files.DEFAULT_PORT)]
+_SETS = tuple(f"{name}:for {one.purpose}; a node is lost after {one.deadtime}" for name, one in TIMER_SETS.items())
+Timers = Annotated[str, choice(*_SETS, help="how soon a node counts as lost; see hashelld.toml(5)")]
 TokenText = Annotated[str, word("what cluster init or cluster token printed")]
 BySsh = Annotated[bool, flag("set up all nodes from here by ssh, and start the cluster")]
 PrintOnly = Annotated[bool, flag("print the files, or the steps, and change nothing")]
@@ -51,6 +54,7 @@ TokenFile = Annotated[str, path("read the token from a file; - is standard input
         "cluster init node1=10.0.0.1 node2=10.0.0.2 node3=10.0.0.3 --name web",
         "cluster init node1=10.0.0.1,10.1.0.1 node2=10.0.0.2,10.1.0.2 --dir /etc/hashell",
         "cluster init node1=10.0.0.1 node2=10.0.0.2 third=10.0.9.3 --arbiter third",
+        "cluster init node1=10.0.0.1 node2=10.0.0.2 --timers fast",
     ),
 )
 def cluster_init(
@@ -61,6 +65,7 @@ def cluster_init(
     arbiter: Arbiter | None = None,
     dir_: Folder | None = None,
     port: Port = config_files.DEFAULT_PORT,
+    timers: Timers | None = None,
     ssh: BySsh = False,
 ) -> Outcome:
     """Create a cluster, on all nodes at once by ssh, or on this node alone with a token for the others.
@@ -92,8 +97,8 @@ def cluster_init(
         from hashell.cluster.init.run import init_cluster
 
         machines.require_system("cluster init")
-        return init_cluster(session, name=name, members=members, own=here, port=port)
-    toml = config_files.config_text(cluster=name, members=members, port=port, folder=folder, own=here)
+        return init_cluster(session, name=name, members=members, own=here, port=port, timers=timers)
+    toml = config_files.config_text(cluster=name, members=members, port=port, folder=folder, own=here, timers=timers)
     key = config_files.new_key()
     config_files.write_files(folder, toml, key, replaces=session.options.force)
     token = config_files.make_token(toml, key)

@@ -10,7 +10,7 @@ from hashell.migration.export.origin import HASHELLD_ALONE, Origin
 from hashell.migration.export.words import COROSYNC_VALUE
 from hashell.migration.findings import Findings
 from hashelld.config.limits import DEFAULT_PORT
-from hashelld.config.tables import ClusterTable
+from hashelld.config.timers import DEFAULT_TIMERS, TIMER_SETS
 from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
@@ -19,12 +19,12 @@ from hashelld.wire.log import HIGHEST, LOWEST
 
 
 TOKEN_MS_MIN: Final = 1_000
-_DEADTIME_MS: Final = parse_duration(ClusterTable().deadtime)
+_DEADTIME_MS: Final = parse_duration(TIMER_SETS[DEFAULT_TIMERS].deadtime)
 _DERIVED: Final = "corosync derives it from token"
 _SBD: Final = "install sbd on the nodes instead (see sbd(8)), and set stonith-watchdog-timeout"
 _KNOWN: Final = {
     **HASHELLD_ALONE,
-    **dict.fromkeys(("cluster.name", "cluster.port", "cluster.deadtime"), ""),
+    **dict.fromkeys(("cluster.name", "cluster.port", "cluster.timers", "cluster.deadtime"), ""),
     **dict.fromkeys(("nodes.name", "nodes.addresses", "nodes.votes", "nodes.arbiter"), ""),
     **dict.fromkeys(("quorum.two_node", "quorum.wait_for_all", "quorum.auto_tie_breaker"), ""),
     **dict.fromkeys(("quorum.last_man_standing", "quorum.last_man_standing_window"), ""),

@@ -31,7 +31,7 @@ _LINE_BYTES_HIGHEST: Final = 510
 _KNOWN: Final = {
     **HASHELLD_ALONE,
     **dict.fromkeys(("cluster.name", "cluster.port", "nodes.name", "nodes.addresses", "quorum.two_node"), ""),
-    **dict.fromkeys((f"cluster.{timer}" for timer in ("keepalive", "warntime", "deadtime", "initdead")), ""),
+    **dict.fromkeys((f"cluster.{timer}" for timer in ("timers", "keepalive", "warntime", "deadtime", "initdead")), ""),
     "quorum.ping": "",
     "log.file": "",
     "cluster.key": "heartbeat has keys of its own: authkeys",

@@ -38,7 +38,7 @@ _KNOWN: Final = {
     **dict.fromkeys(("cluster.name", "nodes.name", "nodes.addresses"), ""),
     **dict.fromkeys(("cluster.keepalive", "cluster.warntime", "cluster.initdead", "cluster.port"), ""),
     "cluster.key": "keepalived does not encrypt its messages",
-    "cluster.deadtime": "keepalived notices a lost node after 3.6 s (advert_int)",
+    **dict.fromkeys(("cluster.timers", "cluster.deadtime"), "keepalived notices a lost node after 3.6 s (advert_int)"),
     "nodes.votes": "keepalived has no quorum",
     "nodes.arbiter": "keepalived has no quorum",
     "quorum": "keepalived has no quorum: when the nodes lose contact, each of them takes the addresses",

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import msgspec
 import pytest
 
 from hashell.client.port import Ended
@@ -74,6 +75,14 @@ def test_the_user_can_set_up_the_other_nodes_by_hand(tmp_path: Path) -> None:
     assert said.data["by_hand"] == ["node2"]
     assert questions == ["Set up node2 from here, by ssh? (yes or no)"]
     assert not [words for words in shell.programs.ran if words[0] == "ssh"]
+
+
+def test_timers_are_written_for_a_new_cluster_and_refused_for_one_that_has_others(tmp_path: Path) -> None:
+    fast = msgspec.structs.replace(plan_in(tmp_path), timers="fast")
+    assert config_files.timers_in(fast.toml) == "fast"
+    shell = shell_with(there=f"{FACTS}--- configuration\n{plan_in(tmp_path).toml}")
+    with pytest.raises(Refused, match=r"node2: .* has other timers"):
+        carry_out(shell.session, fast, None)
 
 
 def test_another_cluster_is_not_overwritten(tmp_path: Path) -> None:
