@@ -9,6 +9,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.resources import effective_agent
 from hashelld.cib.unsupported import obstacles
 from hashelld.model.administration import Alert
+from hashelld.model.floating import ADDRESS
 from hashelld.model.resource import Agent, Primitive
 
 
@@ -23,7 +24,8 @@ def stand_in_for(agent: Agent) -> str:
     """What the demo runs in place of an agent, as a sentence; empty if the agent itself runs."""
     if agent.standard == "stonith":
         return "" if agent.type == SWITCH else f"the demo does not call {agent}, but its own toy power switch"
-    if agent.standard == "ocf" and (agent.provider == "hashell" or f"{agent.provider}:{agent.type}" in HARMLESS):
+    is_own = agent.provider == "hashell" and agent != ADDRESS
+    if agent.standard == "ocf" and (is_own or f"{agent.provider}:{agent.type}" in HARMLESS):
         return ""
     return f"the demo leaves this machine alone: it runs a stand-in for {agent}, which does nothing"
 

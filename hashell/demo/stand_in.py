@@ -1,7 +1,7 @@
 """The script through which the demo runs every agent, so that no resource touches the machine.
 
-hashell's own agents, and a few that only keep a state file, really run. For all others the script notes that they are
-started. Every fencing device is wired to the demo's power switch, and alerts are written into a file.
+hashell's own agents except Address, and a few that only keep a state file, really run. For all others the script
+notes that they are started. Every fencing device is wired to the demo's power switch, and alerts go into a file.
 """
 
 from __future__ import annotations
@@ -29,6 +29,7 @@ export HA_VARRUN="$HA_RSCTMP" HA_VARLIB="$HA_RSCTMP" TMPDIR="$HA_RSCTMP"
 
 if [ -n "$OCF_RESOURCE_TYPE" ]; then
 	case $OCF_RESOURCE_PROVIDER:$OCF_RESOURCE_TYPE in
+	hashell:Address) shift ;;
 	hashell:* | {harmless}) exec "$@" ;;
 	esac
 	[ -e "$1" ] || exit 5

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from hashelld.agents import fence, heartbeat, lsb, ocf, systemd
 from hashelld.agents.kinds import AgentRefused, Exists, Invocation, Surroundings, agent_type, exists_nowhere
-from hashelld.agents.signs import Sign, process_sign
+from hashelld.agents.signs import Sign, address_sign, process_sign
 from hashelld.model.action import Action
+from hashelld.model.floating import ADDRESS
 from hashelld.model.history import OCF_ERR_INSTALLED, OCF_NOT_RUNNING, ActionResult
 from hashelld.model.ids import NodeId
 from hashelld.model.unsupported import never_run
@@ -57,6 +58,8 @@ def sign_of(action: Action, result: ActionResult, stdout: str, exists: Exists = 
     match _standard(action, exists):
         case "systemd":
             return process_sign(stdout, systemd.PID_PREFIX)
+        case "ocf" if action.agent == ADDRESS:
+            return address_sign(stdout)
         case "ocf":
             return process_sign(stdout, ocf.PID_PREFIX)
         case _:

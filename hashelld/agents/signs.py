@@ -6,6 +6,8 @@ from typing import Final, TypeAlias
 
 import msgspec
 
+from hashelld.model.address import is_address
+from hashelld.model.number import is_number
 from hashelld.model.pattern import pattern
 
 
@@ -18,7 +20,31 @@ class ProcessSign(msgspec.Struct, frozen=True):
     pid: int
 
 
-Sign: TypeAlias = ProcessSign
+class AddressSign(msgspec.Struct, frozen=True):
+    """The interface with this index has the address."""
+
+    ip: str
+    prefix: int
+    index: int
+    needs_link: bool
+    """And it is up, with a carrier."""
+
+    @property
+    def line(self) -> str:
+        """The sign in the output of the agent."""
+        return f"{self.ip} {self.prefix} {self.index} {int(self.needs_link)}\n"
+
+
+def address_sign(output: str) -> AddressSign | None:
+    """The sign in the output of ocf:hashell:Address."""
+    match output.split():
+        case [ip, prefix, index, link] if is_address(ip) and is_number(prefix) and is_number(index):
+            return AddressSign(ip, int(prefix), int(index), link == "1")
+        case _:
+            return None
+
+
+Sign: TypeAlias = AddressSign | ProcessSign
 
 
 def process_sign(output: str, prefix: str) -> ProcessSign | None:

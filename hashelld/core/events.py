@@ -100,6 +100,13 @@ class SignGone(msgspec.Struct, frozen=True):
     """What has happened, for the log."""
 
 
+class LinkBack(msgspec.Struct, frozen=True):
+    """The last start of an address has failed for lack of a link, and this node has the link again."""
+
+    resource: ResourceId
+    interface: str
+
+
 class PingAnswered(msgspec.Struct, frozen=True):
     """An address answered a ping."""
 
@@ -165,6 +172,7 @@ Event = (
     | DiskFailed
     | AgentEnded
     | SignGone
+    | LinkBack
     | PingAnswered
     | ClientAsked
     | ClientGone

@@ -101,6 +101,7 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     "agent.failed": (Level.WARNING, "an operation failed; exit code and reason"),
     "agent.refused": (Level.ERROR, "an agent cannot be run; the reason"),
     "watch.noticed": (Level.INFO, "something that a resource needs has gone: its monitor runs at once"),
+    "watch.link-back": (Level.INFO, "an address has its link again: its failures on this node are cleared"),
     "fence.requested": (Level.WARNING, "a node is to be fenced"),
     "fence.delayed": (Level.INFO, "fencing waits for the device's delay"),
     "fence.asked": (Level.INFO, "a fencing device is asked which nodes it can fence, or whether its target is off"),

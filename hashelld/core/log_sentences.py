@@ -52,6 +52,7 @@ SENTENCES: Final = {
     "agent.failed": "The {operation} of {resource} failed with exit code {rc}.",
     "agent.refused": "The {operation} of {resource} cannot be run: {reason}.",
     "watch.noticed": "{resource} is monitored at once: {reason}.",
+    "watch.link-back": "{interface} works again, so {resource} may run here again.",
     "fence.requested": "{target} will be fenced: {reason}.",
     "fence.delayed": "{device} waits for {delay_ms} ms before it fences {node}.",
     "fence.called": "{device} is called: {operation} {node}.",

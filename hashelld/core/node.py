@@ -25,6 +25,7 @@ from hashelld.core.events import (
     Event,
     HeardBeat,
     KeysDiffer,
+    LinkBack,
     LinksHeard,
     MessageHeard,
     Persisted,
@@ -171,7 +172,7 @@ class Node:
                 self.leaving.on_store_failed(now, reason)
             case DiskRead() | DiskFailed():
                 machines.election.on_disk(now, event)
-            case AgentEnded() | SignGone():
+            case AgentEnded() | SignGone() | LinkBack():
                 self._on_agent(now, event)
             case PingAnswered():
                 state.ping_nodes.on_answered(event.address, event.sent_ms)
@@ -231,10 +232,14 @@ class Node:
         if addresses:
             self.state.emit(Announce(addresses))
 
-    def _on_agent(self, now: Millis, event: AgentEnded | SignGone) -> None:
+    def _on_agent(self, now: Millis, event: AgentEnded | SignGone | LinkBack) -> None:
         machines, wall_ms = self.machines, now + self.state.wall_offset_ms
         if isinstance(event, SignGone):
             self._on_lrm(now, machines.lrm.on_sign_gone(now, wall_ms, event))
+        elif isinstance(event, LinkBack):
+            # Otherwise the restart of a switch would ban the address from one node after the other, for good.
+            self.state.note("watch.link-back", resource=event.resource, interface=event.interface)
+            self._on_lrm(now, machines.lrm.cleanup(event.resource))
         elif machines.lrm.owns(event.run):
             self._on_lrm(now, machines.lrm.on_agent_ended(now, wall_ms, event))
         elif machines.fencer.owns(event.run):

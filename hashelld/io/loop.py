@@ -99,6 +99,7 @@ class Loop:
             world.inbox.fileno(),
             self._agents,
             world.signs.fileno(),
+            world.addresses.fileno(),
             world.pings.fileno(),
             world.gatekeeper.socket,
             world.peers.socket,
@@ -137,7 +138,8 @@ class Loop:
         if self._backlog:
             return 0
         now = self._clock.now()
-        dues = (self._machine.deadline(), self._world.processes.deadline(), now + self._idle_ms)
+        world = self._world
+        dues = (self._machine.deadline(), world.processes.deadline(), world.addresses.deadline(), now + self._idle_ms)
         return max(0, min(due for due in dues if due is not None) - now)
 
     def _turn(self, ready: Ready) -> None:
@@ -172,6 +174,9 @@ class Loop:
             world.gatekeeper.on_ready()
         if world.signs.fileno() in ready:
             yield from world.signs.on_ready()
+        world.addresses.on_time(now)
+        if world.addresses.fileno() in ready:
+            self._backlog["agents"] = iter([*self._backlog.get("agents", ()), *world.addresses.on_ready(now)])
         world.processes.on_time(now)
         if self._agents in ready:
             # Read now, even behind a backlog: an agent that has ended in time must not run into its timeout.

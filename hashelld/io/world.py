@@ -40,6 +40,8 @@ from hashelld.core.effects import (
 )
 from hashelld.core.events import Event
 from hashelld.io import keys
+from hashelld.io.addresses.announce import announce
+from hashelld.io.addresses.runs import Addresses
 from hashelld.io.agents.open_files import OpenFiles
 from hashelld.io.agents.shims import write_shims
 from hashelld.io.agents.signs import Signs
@@ -51,7 +53,6 @@ from hashelld.io.agents.state_folder import (
     open_state_folder,
     started_devices,
 )
-from hashelld.io.announce import announce
 from hashelld.io.beats import BeatThread
 from hashelld.io.clients import ClientSocket, SocketTaken
 from hashelld.io.clock import Clock
@@ -116,16 +117,22 @@ class World:
             stored, folder = self.store.load(), self._state_folder
             attributes = inherit_attributes(folder, stored.previous_counter, stored.incarnation.counter)
             self.stored = msgspec.structs.replace(stored, devices=started_devices(folder), attributes=attributes)
-            secrets = Secrets(config.secrets, tuple(one.name for one in config.nodes))
-            self.processes = Processes(self.journal, secrets, self._files, self._room)
-            opened.callback(self.processes.close)
-            self.signs = opened.enter_context(closing(Signs(self._files)))
+            self._open_agents(opened)
             self.pings = opened.enter_context(closing(Pinger()))
             self.qdisk = QuorumDisk(config.disk.path) if config.disk is not None else None
             if self.qdisk is not None:
                 opened.callback(self.qdisk.close)
             self._open_sockets(opened, accepted)
             self._opened = opened.pop_all()
+
+    def _open_agents(self, opened: ExitStack) -> None:
+        config = self.config
+        secrets = Secrets(config.secrets, tuple(one.name for one in config.nodes))
+        self.processes = Processes(self.journal, secrets, self._files, self._room)
+        opened.callback(self.processes.close)
+        self.signs = opened.enter_context(closing(Signs(self._files)))
+        addresses = Addresses(to_settings(config).own_ocf_root, self.clock, secrets, is_realtime=config.realtime)
+        self.addresses = opened.enter_context(closing(addresses))
 
     def _prepare_for_agents(self) -> None:
         settings = to_settings(self.config)
@@ -233,6 +240,7 @@ class World:
                 self._run_agent(effect)
             case KillAgent():
                 self.processes.kill(effect.run)
+                self.addresses.kill(effect.run)
             case Watch():
                 self._watch_sign(effect)
             case DiskRound():
@@ -336,6 +344,8 @@ class World:
     def _run_agent(self, effect: RunAgent) -> None:
         if self.config.stand_in:
             effect = _stood_in(effect, self.config)
+        elif self.addresses.takes(self.clock.now(), effect):
+            return
         failed = self.processes.spawn(self.clock.now(), effect)
         if failed is not None:
             self._failed_at_once.append(failed)
@@ -343,6 +353,7 @@ class World:
     def _watch_sign(self, effect: Watch) -> None:
         try:
             gone = self.signs.watch(effect)
+            self.addresses.watch(effect)
         except OSError as failure:
             self.note("io.unwatched", resource=effect.resource, reason=failure.strerror)
             return

@@ -9,7 +9,7 @@ import sys
 
 import pytest
 
-from hashelld.io.announce import advertisement, announce, frame
+from hashelld.io.addresses.announce import advertisement, announce, frame
 from tests.io.build import until
 
 
@@ -71,7 +71,7 @@ def test_neighbours_learn_the_new_place_of_an_ipv6_address() -> None:
             run("ip", "-n", name, "link", "set", "eth0", "up")
         old = ("fd00::9", "lladdr", "02:00:00:00:00:99", "dev", "eth0", "nud", "stale")
         run("ip", "-n", far, "neighbour", "replace", *old)
-        program = "from hashelld.io.announce import announce; assert announce('fd00::9', '')"
+        program = "from hashelld.io.addresses.announce import announce; assert announce('fd00::9', '')"
         hardware = run("ip", "netns", "exec", near, "cat", "/sys/class/net/eth0/address").strip()
 
         def is_learned() -> bool:

@@ -12,6 +12,7 @@ from hashelld.cib.lang.diagnostic import Diagnostic, suggest
 from hashelld.cib.lang.mistakes import KNOWN, is_closed
 from hashelld.cib.properties import properties
 from hashelld.cib.references import children_of, references_in, sections_of
+from hashelld.cib.verify.addresses import check_address
 from hashelld.cib.verify.administration import (
     check_acl_target,
     check_alert,
@@ -99,6 +100,7 @@ class _Checks:
                 self._check_utilization(item)
             case Primitive() | Template():
                 self._check_primitive(item)
+                check_address(self.findings, item)
             case Group() | Clone() | Bundle():
                 self._check_container(item)
             case Location() | Colocation() | Order() | TicketConstraint():

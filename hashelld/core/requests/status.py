@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from collections.abc import Set as AbstractSet
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 import msgspec
 
@@ -25,6 +25,7 @@ from hashelld.core.requests.setup import setup_of
 from hashelld.core.requests.unknown import nodes_of, unknown_of
 from hashelld.core.requests.work import replanning_of, under_way_of, unplanned_of, waiting_takeovers
 from hashelld.model.duration import format_duration
+from hashelld.model.floating import address_parameter
 from hashelld.model.ids import NO_INCARNATION, Millis, NodeId, ResourceId
 from hashelld.model.resource import Primitive, value_of
 from hashelld.takeover.votes import NOBODY, Verdict, judge, quorum_status
@@ -36,17 +37,13 @@ if TYPE_CHECKING:
     from hashelld.core.machines import Machines
 
 
-_ADDRESS_AGENTS: Final = {"IPaddr": "ip", "IPaddr2": "ip", "IPv6addr": "ipv6addr"}
-"""The agents of floating addresses, with the parameter that has the address."""
-
-
 def addresses_of(cib: Cib, active: AbstractSet[ResourceId]) -> tuple[tuple[str, str], ...]:
     """Addresses (and interfaces) of active resources on this node."""
     found = []
     for resource in cib.resources:
         if not isinstance(resource, Primitive) or resource.id not in active or resource.agent is None:
             continue
-        parameter = _ADDRESS_AGENTS.get(resource.agent.type)
+        parameter = address_parameter(resource.agent)
         address = None if parameter is None else value_of(resource.params, parameter)
         if address:
             found.append((address.partition("/")[0], value_of(resource.params, "nic") or ""))

@@ -41,7 +41,7 @@ class Signs:
         match effect.sign:
             case ProcessSign():
                 return self._watch_process(effect, effect.sign)
-            case None:
+            case _:
                 return None
 
     def on_ready(self) -> list[SignGone]:

@@ -1,0 +1,278 @@
+"""Reads and changes the kernel's addresses, interfaces and routes: rtnetlink(7). Failures are `OSError`s.
+
+A request can wait for a lock in the kernel, which a driver holds while it resets its device.
+"""
+
+from __future__ import annotations
+
+import errno
+import os
+import socket
+import struct
+from collections.abc import Iterator
+from ipaddress import IPv4Address, IPv6Address, ip_address
+from typing import Final
+
+import msgspec
+
+from hashelld.model.floating import FOR_EVER_S
+
+
+Ip = IPv4Address | IPv6Address
+
+NO_DAD, DAD_FAILED, TENTATIVE, NO_PREFIX_ROUTE = 0x02, 0x08, 0x40, 0x200
+SECONDARY: Final = 0x01
+"""Flags of an address."""
+_ETHERNET, _INFINIBAND = 1, 32
+_UP, _LOOPBACK, _CARRIER, _DORMANT = 0x01, 0x08, 0x10000, 0x20000
+_ERROR, _DONE = 2, 3
+_NEW_LINK, _DELETE_LINK, _GET_LINK = 16, 17, 18
+_NEW_ADDRESS, _DELETE_ADDRESS, _GET_ADDRESS, _GET_ROUTE = 20, 21, 22, 26
+_REQUEST, _ACKNOWLEDGE, _INTERRUPTED, _DUMP, _CREATE_NEW = 0x01, 0x04, 0x10, 0x300, 0x600
+_IFA_ADDRESS, _IFA_LOCAL, _IFA_LABEL, _IFA_BROADCAST, _IFA_CACHEINFO, _IFA_FLAGS = 1, 2, 3, 4, 6, 8
+_IFLA_ADDRESS, _IFLA_NAME = 1, 3
+_RTA_DESTINATION, _RTA_INTERFACE, _RTA_GATEWAY, _RTA_PRIORITY = 1, 4, 5, 6
+_MAIN_TABLE, _UNICAST, _SCOPE_LINK, _SCOPE_HOST = 254, 1, 253, 254
+_LINKS_AND_ADDRESSES: Final = 0x01 | 0x10 | 0x100
+_HEADER: Final = struct.Struct("=LHHLL")
+_ADDRESS: Final = struct.Struct("=BBBBI")
+_LINK: Final = struct.Struct("=BxHiII")
+_ROUTE: Final = struct.Struct("=BBBBBBBBI")
+_BUFFER_BYTES: Final = 1 << 16
+_DUMP_TRIES_MAX: Final = 20
+_READS_PER_TURN_MAX: Final = 256
+
+
+class Link(msgspec.Struct, frozen=True):
+    """A network interface."""
+
+    index: int
+    name: str
+    kind: int
+    flags: int
+    hardware: bytes
+
+    @property
+    def is_up(self) -> bool:
+        """Is it switched on?"""
+        return bool(self.flags & _UP)
+
+    @property
+    def flaw(self) -> str:
+        """Why it carries no traffic; empty if it does."""
+        if not self.is_up:
+            return f"{self.name} is down"
+        return "" if self.flags & (_CARRIER | _DORMANT) == _CARRIER else f"{self.name} has no carrier"
+
+    @property
+    def is_loopback(self) -> bool:
+        """Is it `lo`?"""
+        return bool(self.flags & _LOOPBACK)
+
+    @property
+    def is_ethernet(self) -> bool:
+        """Can an address be announced on it?"""
+        return self.kind == _ETHERNET and len(self.hardware) == 6
+
+    @property
+    def is_infiniband(self) -> bool:
+        """Its neighbours need announcements, too, but in another form."""
+        return self.kind == _INFINIBAND
+
+
+class Assigned(msgspec.Struct, frozen=True):
+    """An address on an interface."""
+
+    ip: Ip
+    prefix: int
+    index: int
+    flags: int = 0
+    broadcast: bytes = b""
+
+
+class Changes(msgspec.Struct):
+    """What the kernel has reported."""
+
+    removed: set[Ip] = set()
+    broken: set[int] = set()
+    """Interfaces that have gone, or carry no traffic."""
+    has_gains: bool = False
+    """An address was added, or an interface works."""
+    is_incomplete: bool = False
+    """Reports were lost, so anything may have changed."""
+
+
+def addresses(version: int, only: Ip | None = None) -> list[Assigned]:
+    """The addresses of IP version 4 or 6; with `only`, the places of this one."""
+    bodies = _dump(_GET_ADDRESS, _ADDRESS.pack(_family(version), 0, 0, 0, 0))
+    found = (_assigned(body) for body in bodies if only is None or only.packed in body)
+    return [one for one in found if one is not None and one.ip.version == version and only in (None, one.ip)]
+
+
+def link(which: int | str) -> Link | None:
+    """The interface with this index or name; None if there is none."""
+    if isinstance(which, int):
+        request = _LINK.pack(0, 0, which, 0, 0)
+    else:
+        request = _LINK.pack(0, 0, 0, 0, 0) + _attribute(_IFLA_NAME, os.fsencode(which) + b"\0")
+    try:
+        return next((_link(body) for _, body in list(_ask(_GET_LINK, _ACKNOWLEDGE, request))), None)
+    except OSError as failure:
+        if failure.errno not in (errno.ENODEV, errno.ERANGE):
+            raise
+        return None
+
+
+def direct_routes(ip: Ip) -> list[tuple[int, int]]:
+    """Prefix and interface of the main table's routes that reach the address without a gateway, the best first."""
+    found = []
+    for _, body in _ask(_GET_ROUTE, _DUMP, _ROUTE.pack(_family(ip.version), 0, 0, 0, 0, 0, 0, 0, 0)):
+        family, prefix, _, _, table, _, scope, kind, _ = _ROUTE.unpack_from(body)
+        is_direct = (family, table, kind) == (_family(ip.version), _MAIN_TABLE, _UNICAST)
+        if not is_direct or not 0 < prefix < ip.max_prefixlen or (ip.version == 4 and scope != _SCOPE_LINK):
+            continue
+        parts = _attributes(body, _ROUTE.size)
+        is_around = is_in_network(ip, ip_address(parts[_RTA_DESTINATION]), prefix)
+        if is_around and _RTA_INTERFACE in parts and _RTA_GATEWAY not in parts:
+            found.append((-prefix, _number(parts.get(_RTA_PRIORITY, bytes(4))), _number(parts[_RTA_INTERFACE])))
+    return [(-shortness, index) for shortness, _, index in sorted(found)]
+
+
+def is_in_network(ip: Ip, other: Ip, prefix: int) -> bool:
+    """Do two addresses of one version begin with the same `prefix` bits?"""
+    return (int(ip) ^ int(other)) >> (ip.max_prefixlen - prefix) == 0
+
+
+def add(address: Assigned, label: str, preferred_s: int) -> None:
+    """Add an address that is valid for ever."""
+    request = _named(address) + _attribute(_IFA_FLAGS, struct.pack("=I", address.flags))
+    if address.broadcast:
+        request += _attribute(_IFA_BROADCAST, address.broadcast)
+    if label:
+        request += _attribute(_IFA_LABEL, os.fsencode(label) + b"\0")
+    if preferred_s != FOR_EVER_S:
+        request += _attribute(_IFA_CACHEINFO, struct.pack("=IIII", preferred_s, FOR_EVER_S, 0, 0))
+    list(_ask(_NEW_ADDRESS, _ACKNOWLEDGE | _CREATE_NEW, request))
+
+
+def delete(address: Assigned) -> None:
+    """Remove an address, if it is still there."""
+    try:
+        list(_ask(_DELETE_ADDRESS, _ACKNOWLEDGE, _named(address)))
+    except OSError as failure:
+        if failure.errno not in (errno.EADDRNOTAVAIL, errno.ENODEV):
+            raise
+
+
+def switch_on(index: int) -> None:
+    """Set an interface up."""
+    list(_ask(_NEW_LINK, _ACKNOWLEDGE, _LINK.pack(0, 0, index, _UP, _UP)))
+
+
+def subscribe() -> socket.socket:
+    """A socket for `changes`."""
+    reports = socket.socket(socket.AF_NETLINK, socket.SOCK_RAW | socket.SOCK_NONBLOCK, socket.NETLINK_ROUTE)
+    try:
+        reports.bind((0, _LINKS_AND_ADDRESSES))
+    except OSError:
+        reports.close()
+        raise
+    return reports
+
+
+def changes(reports: socket.socket) -> Changes:
+    """Read the reports that have arrived."""
+    found = Changes()
+    for _ in range(_READS_PER_TURN_MAX):
+        try:
+            data = reports.recv(_BUFFER_BYTES)
+        except BlockingIOError:
+            break
+        except OSError:  # ENOBUFS
+            found.is_incomplete = True
+            continue
+        for kind, _, body in _messages(data):
+            if kind == _DELETE_ADDRESS and (address := _assigned(body)) is not None:
+                found.removed.add(address.ip)
+            elif kind == _DELETE_LINK or (kind == _NEW_LINK and _link(body).flaw):
+                found.broken.add(_link(body).index)
+            else:
+                found.has_gains = True
+    return found
+
+
+def _dump(kind: int, request: bytes) -> list[bytes]:
+    """A whole list. If it changes while it is read, entries may be missing, and a stop would leave its address."""
+    for _ in range(_DUMP_TRIES_MAX):
+        answers = list(_ask(kind, _DUMP, request))
+        if not any(flags & _INTERRUPTED for flags, _ in answers):
+            return [body for _, body in answers]
+    raise OSError(errno.EBUSY, "the addresses of this node change too fast to be read")
+
+
+def _ask(kind: int, flags: int, request: bytes) -> Iterator[tuple[int, bytes]]:
+    """The flags and the body of each answer."""
+    with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, socket.NETLINK_ROUTE) as kernel:
+        kernel.send(_HEADER.pack(_HEADER.size + len(request), kind, _REQUEST | flags, 1, 0) + request)
+        while True:
+            for answer, marks, body in _messages(kernel.recv(_BUFFER_BYTES)):
+                if answer not in (_ERROR, _DONE):
+                    yield marks, body
+                    continue
+                if code := -struct.unpack_from("=i", body)[0]:
+                    raise OSError(code, os.strerror(code))
+                if marks & _INTERRUPTED and kind == _GET_ADDRESS:  # Only the end may have this mark.
+                    yield marks, b""
+                return
+
+
+def _messages(data: bytes) -> Iterator[tuple[int, int, bytes]]:
+    at = 0
+    while at + _HEADER.size <= len(data):
+        length, kind, flags, _, _ = _HEADER.unpack_from(data, at)
+        yield kind, flags, data[at + _HEADER.size : at + length]
+        at += max(_HEADER.size, (length + 3) & ~3)
+
+
+def _attributes(body: bytes, at: int) -> dict[int, bytes]:
+    found = {}
+    while at + 4 <= len(body):
+        length, kind = struct.unpack_from("=HH", body, at)
+        found[kind] = body[at + 4 : at + length]
+        at += max(4, (length + 3) & ~3)
+    return found
+
+
+def _attribute(kind: int, value: bytes) -> bytes:
+    return struct.pack("=HH", 4 + len(value), kind) + value + bytes(-len(value) % 4)
+
+
+def _named(address: Assigned) -> bytes:
+    ip = address.ip
+    head = _ADDRESS.pack(_family(ip.version), address.prefix, 0, _SCOPE_HOST if ip.is_loopback else 0, address.index)
+    return head + _attribute(_IFA_LOCAL, ip.packed) + _attribute(_IFA_ADDRESS, ip.packed)
+
+
+def _assigned(body: bytes) -> Assigned | None:
+    """None for addresses that are not of IP, and for those of one end of a point-to-point link."""
+    family, prefix, flags, _, index = _ADDRESS.unpack_from(body)
+    parts = _attributes(body, _ADDRESS.size)
+    packed = parts.get(_IFA_ADDRESS)
+    if family not in (socket.AF_INET, socket.AF_INET6) or not packed or parts.get(_IFA_LOCAL, packed) != packed:
+        return None
+    return Assigned(ip_address(packed), prefix, index, flags, parts.get(_IFA_BROADCAST, b""))
+
+
+def _link(body: bytes) -> Link:
+    _, kind, index, flags, _ = _LINK.unpack_from(body)
+    parts = _attributes(body, _LINK.size)
+    name = os.fsdecode(parts.get(_IFLA_NAME, b"").rstrip(b"\0"))
+    return Link(index, name, kind, flags, parts.get(_IFLA_ADDRESS, b""))
+
+
+def _number(value: bytes) -> int:
+    return int(struct.unpack("=I", value)[0])
+
+
+def _family(version: int) -> int:
+    return socket.AF_INET if version == 4 else socket.AF_INET6

@@ -1,0 +1,348 @@
+"""Start, stop and monitor of an address. The daemon's thread and the program run the same code.
+
+An operation is a generator, which yields the milliseconds that it wants to wait. So one thread serves many addresses,
+and an operation can be given up at each wait.
+"""
+
+from __future__ import annotations
+
+import socket
+from collections.abc import Generator, Iterator, Mapping
+from contextlib import ExitStack, suppress
+from ipaddress import IPv4Address, IPv4Network
+from pathlib import Path
+from typing import Final
+
+import msgspec
+
+from hashelld.agents.ocf import REASON_PREFIX
+from hashelld.agents.shims import LOG_PREFIX
+from hashelld.agents.signs import AddressSign
+from hashelld.config.reading import text_in
+from hashelld.io.addresses import netlink
+from hashelld.io.addresses.announce import ETHERTYPE_ARP, announce_on, probe
+from hashelld.io.addresses.netlink import Assigned, Link
+from hashelld.model.floating import IPADDR2, BadParameter, Floating, Identity, floating_of, identity_of, label_on
+from hashelld.model.history import (
+    OCF_ERR_CONFIGURED,
+    OCF_ERR_GENERIC,
+    OCF_ERR_INSTALLED,
+    OCF_ERR_UNIMPLEMENTED,
+    OCF_NOT_RUNNING,
+    OCF_OK,
+)
+from hashelld.model.ids import Millis
+from hashelld.model.option import parse_boolean
+
+
+Steps = Generator[Millis, None, None]
+
+_OCF_ERR_PERM: Final = 4
+_PARAMETER: Final = "OCF_RESKEY_"
+_DAD_LOOK_MS: Final = 20
+_PROBES, _PROBE_MS = 2, 500
+_ARP_BYTES: Final = 42
+_TRACES: Final = "/var/lib/heartbeat/trace_ra"
+
+
+class Failed(Exception):
+    """An operation ends with this code."""
+
+    def __init__(self, rc: int, reason: str) -> None:
+        super().__init__(reason)
+        self.rc = rc
+
+
+class NoLink(Failed):
+    """This node is not in the address's network at the moment."""
+
+
+class Held(msgspec.Struct, frozen=True):
+    """An address that is in place."""
+
+    wanted: Floating
+    address: Assigned
+
+
+class Operation:
+    """One call of the agent. When `steps` has ended, the attributes tell the result."""
+
+    def __init__(self, name: str, environment: Mapping[str, str]) -> None:
+        self.name = name
+        self.resource = environment.get("OCF_RESOURCE_INSTANCE", "")
+        self._values = {
+            key.removeprefix(_PARAMETER): value for key, value in environment.items() if key.startswith(_PARAMETER)
+        }
+        self.rc = OCF_OK
+        self._said: list[str] = []
+        self.stdout = ""
+        """The sign that the daemon watches, if the address is in place."""
+        self.stranded: Floating | None = None
+        """The address, if it could not be started for lack of a link."""
+        self.rest: Steps | None = None
+        """Announcements that follow after the end of the operation."""
+
+    def steps(self) -> Steps:
+        """Carry it out."""
+        try:
+            yield from self._steps()
+        except BadParameter as flaw:
+            self.fail(OCF_ERR_CONFIGURED, str(flaw))
+        except Failed as failure:
+            self.fail(failure.rc, str(failure))
+        except PermissionError:
+            self.fail(_OCF_ERR_PERM, "changing addresses needs root, or CAP_NET_ADMIN and CAP_NET_RAW")
+        except OSError as failure:
+            self.fail(OCF_ERR_GENERIC, f"{self.name} of {self._values.get('ip')}: {failure.strerror}")
+        self._trace()
+
+    def fail(self, rc: int, reason: str) -> None:
+        """End with this code. That a probe finds nothing needs no reason."""
+        self.rc = rc
+        if rc != OCF_NOT_RUNNING or self._values.get("CRM_meta_interval", "0") != "0":
+            self._said.append(REASON_PREFIX + reason)
+
+    @property
+    def stderr(self) -> str:
+        """What was done, and why it has failed."""
+        return "".join(f"{line}\n" for line in self._said)
+
+    def _steps(self) -> Steps:
+        match self.name:
+            case "start":
+                yield from self._start(floating_of(self._values))
+            case "stop":
+                self._stop()
+            case "monitor" | "status":
+                yield from self._monitor()
+            case "validate-all":
+                place(floating_of(self._values), needs_link=False)
+            case _:
+                raise Failed(OCF_ERR_UNIMPLEMENTED, f"there is no operation {self.name}")
+
+    def _start(self, wanted: Floating) -> Steps:
+        if self._values.get("CRM_meta_clone_max", "1") != "1" and wanted.identity.nic != "lo":
+            raise Failed(OCF_ERR_CONFIGURED, "a clone would give the same address to several nodes")
+        try:
+            address, link = place(wanted, needs_link=wanted.watches_link)
+        except NoLink:
+            if self._values.get("CRM_meta_on_fail", "restart") == "restart":  # Other reactions wait for a person.
+                self.stranded = wanted
+            raise
+        if not link.is_up:
+            netlink.switch_on(link.index)
+        if not _is_there(address):
+            if address.ip.version == 4 and wanted.has_dad and link.is_ethernet:
+                yield from _ask_neighbours(link, address.ip)
+            netlink.add(address, label_on(link.name, wanted.label) if wanted.label else "", wanted.preferred_s)
+            self._say(f"INFO: added {address.ip}/{address.prefix} to {link.name}")
+        if address.ip.version == 6 and not link.flaw:
+            yield from _await_dad(address)
+        yield from self._hold(Held(wanted, address), link, wanted.announcements)
+
+    def _stop(self) -> None:
+        for address, link in self._places():
+            with ExitStack() as undo:
+                if address.ip.version == 4 and not address.flags & netlink.SECONDARY:
+                    _keep_secondaries(link, undo)
+                netlink.delete(address)
+            self._say(f"INFO: removed {address.ip}/{address.prefix} from {link.name}")
+        if parse_boolean(self._values.get("flush_routes", "")):
+            with suppress(OSError):
+                Path("/proc/sys/net/ipv4/route/flush").write_text("1")
+
+    def _monitor(self) -> Steps:
+        places = self._places()
+        if not places:
+            raise Failed(OCF_NOT_RUNNING, f"{self._values.get('ip', 'the address')} is not on this node")
+        address, link = places[0]
+        try:
+            wanted = floating_of(self._values)
+        except BadParameter as flaw:
+            raise Failed(OCF_ERR_GENERIC, str(flaw)) from None
+        if address.ip.version == 6 and address.flags & netlink.DAD_FAILED:
+            raise Failed(OCF_ERR_GENERIC, f"another host has {address.ip}")
+        if wanted.watches_link and link.flaw:
+            raise Failed(OCF_ERR_GENERIC, link.flaw)
+        is_probe = self._values.get("CRM_meta_interval", "0") == "0"
+        yield from self._hold(Held(wanted, address), link, 0 if is_probe else wanted.refreshes)
+
+    def _places(self) -> list[tuple[Assigned, Link]]:
+        """Other parameters do not count: a mistake in them must not make a stop fail, for which a node is fenced."""
+        try:
+            return places_of(identity_of(self._values))
+        except BadParameter:
+            return []
+
+    def _hold(self, held: Held, link: Link, announcements: int) -> Steps:
+        if announcements and link.is_ethernet:
+            self._announce(link, held.address)
+            repeats = _repeat(held, announcements - 1)
+            if held.wanted.is_background:
+                self.rest = repeats
+            else:
+                yield from repeats
+        address = held.address
+        self.stdout = AddressSign(str(address.ip), address.prefix, address.index, held.wanted.watches_link).line
+
+    def _announce(self, link: Link, address: Assigned) -> None:
+        try:
+            announce_on(link, address.ip)
+        except OSError as failure:
+            self._say(f"WARNING: cannot announce {address.ip} on {link.name}: {failure.strerror}")
+
+    def _say(self, text: str) -> None:
+        self._said.append(LOG_PREFIX + text)
+
+    def _trace(self) -> None:
+        """Append the operation to the file for `resource trace`."""
+        values = self._values
+        if not parse_boolean(values.get("trace_ra", "")):
+            return
+        folder = Path(values.get("trace_dir") or _TRACES, "Address")
+        file = Path(values.get("trace_file") or folder / f"{self.resource}.{self.name}")
+        lines = (f"{self.name} {self.resource}", *self._said, f"exit {self.rc}", "")
+        try:
+            file.parent.mkdir(mode=0o750, parents=True, exist_ok=True)
+            with file.open("a", errors="replace") as opened:
+                opened.write("\n".join(line.removeprefix(LOG_PREFIX) for line in lines))
+        except OSError as failure:
+            self._say(f"WARNING: cannot write the trace {file}: {failure.strerror}")
+
+
+def places_of(identity: Identity) -> list[tuple[Assigned, Link]]:
+    """Where this node has the address.
+
+    Without `nic`, the address does not count on `lo`; without `cidr_netmask`, not as a network of its own. A start
+    never puts it there, and the servers behind a load balancer have it like that.
+    """
+    ip, found = identity.ip, []
+    for address in netlink.addresses(ip.version, ip):
+        is_meant = address.prefix == identity.prefix if identity.prefix else address.prefix < ip.max_prefixlen
+        link = netlink.link(address.index) if is_meant else None
+        if link is not None and _may_have(link, identity):
+            found.append((address, link))
+    return found
+
+
+def place(wanted: Floating, *, needs_link: bool) -> tuple[Assigned, Link]:
+    """Where the address belongs on this node. Raises `Failed`."""
+    identity = wanted.identity
+    there = places_of(identity)
+    prefix, link = (there[0][0].prefix, there[0][1]) if there else _network_of(identity, needs_link=needs_link)
+    if needs_link and link.flaw:
+        raise NoLink(OCF_ERR_GENERIC, link.flaw)
+    if link.is_infiniband:
+        raise Failed(OCF_ERR_INSTALLED, f"cannot announce an address on InfiniBand ({link.name}): use {IPADDR2}")
+    if wanted.label:
+        try:
+            label_on(link.name, wanted.label)
+        except BadParameter as flaw:  # The interfaces of other nodes may have shorter names.
+            raise Failed(OCF_ERR_INSTALLED, str(flaw)) from None
+    flags = 0 if wanted.has_prefix_route else netlink.NO_PREFIX_ROUTE
+    if isinstance(identity.ip, IPv4Address):
+        return Assigned(identity.ip, prefix, link.index, flags, _broadcast(wanted, identity.ip, prefix, link)), link
+    return Assigned(identity.ip, prefix, link.index, flags | (0 if wanted.has_dad else netlink.NO_DAD)), link
+
+
+def _may_have(link: Link, identity: Identity) -> bool:
+    if not identity.nic:
+        return link.is_loopback == identity.ip.is_loopback
+    if link.name == identity.nic:
+        return True
+    named = netlink.link(identity.nic)  # An interface can have further names.
+    return named is not None and named.index == link.index
+
+
+def _network_of(identity: Identity, *, needs_link: bool) -> tuple[int, Link]:
+    """The prefix and the interface. What is not given comes from the most specific route to the address."""
+    ip, nic = identity.ip, identity.nic or ("lo" if identity.ip.is_loopback else "")
+    named = netlink.link(nic) if nic else None
+    if nic and named is None:
+        raise NoLink(OCF_ERR_INSTALLED, f"this node has no interface {nic}")
+    if named is not None and (identity.prefix or (ip.is_loopback and ip.version == 4)):
+        return identity.prefix or 8, named
+    if named is not None and needs_link and named.flaw:
+        raise NoLink(OCF_ERR_GENERIC, named.flaw)
+    routes = [one for one in netlink.direct_routes(ip) if one[0] <= (identity.prefix or ip.max_prefixlen)]
+    links = ((prefix, netlink.link(index)) for prefix, index in routes)
+    found = [(prefix, link) for prefix, link in links if link is not None and _may_have(link, identity)]
+    if not found:
+        where = f"{nic} is not" if nic else "no interface of this node is up and"
+        raise NoLink(OCF_ERR_GENERIC, f"{where} in the network of {ip}: set it up, or give nic and cidr_netmask")
+    prefix, link = next((one for one in found if one[0] == found[0][0] and not one[1].flaw), found[0])
+    return identity.prefix or prefix, link
+
+
+def _broadcast(wanted: Floating, ip: IPv4Address, prefix: int, link: Link) -> bytes:
+    if not wanted.broadcast:
+        beside = (one for one in netlink.addresses(4) if one.index == link.index and one.prefix <= prefix)
+        return next((one.broadcast for one in beside if netlink.is_in_network(ip, one.ip, one.prefix)), b"")
+    if wanted.broadcast not in ("+", "-"):
+        return IPv4Address(wanted.broadcast).packed
+    network = IPv4Network((ip, prefix), strict=False)
+    chosen = network.broadcast_address if wanted.broadcast == "+" else network.network_address
+    return chosen.packed if network.num_addresses > 2 else b""
+
+
+def _state_of(address: Assigned) -> Assigned | None:
+    found = netlink.addresses(address.ip.version, address.ip)
+    return next((one for one in found if (one.index, one.prefix) == (address.index, address.prefix)), None)
+
+
+def _is_there(address: Assigned) -> bool:
+    return _state_of(address) is not None
+
+
+def _await_dad(address: Assigned) -> Steps:
+    """The kernel answers for an IPv6 address only when it has asked whether another host has it."""
+    while (found := _state_of(address)) is not None and not found.flags & netlink.DAD_FAILED:
+        if not found.flags & netlink.TENTATIVE:
+            return
+        yield _DAD_LOOK_MS
+    netlink.delete(address)
+    raise Failed(OCF_ERR_GENERIC, f"another host has {address.ip}" if found else f"{address.ip} was removed at once")
+
+
+def _ask_neighbours(link: Link, ip: netlink.Ip) -> Steps:
+    with socket.socket(socket.AF_PACKET, socket.SOCK_RAW | socket.SOCK_NONBLOCK) as raw:
+        raw.bind((link.name, ETHERTYPE_ARP))
+        for _ in range(_PROBES):
+            raw.send(probe(link.hardware, ip.packed))
+            for _ in range(_PROBE_MS // _DAD_LOOK_MS):
+                yield _DAD_LOOK_MS
+                for frame in _frames(raw):
+                    if frame[28:32] == ip.packed and frame[22:28] != link.hardware:
+                        raise Failed(OCF_ERR_GENERIC, f"another host has {ip}: {frame[22:28].hex(':')}")
+
+
+def _frames(raw: socket.socket) -> Iterator[bytes]:
+    """Those that have arrived. A flood of them does not keep the thread from its other work."""
+    with suppress(BlockingIOError):
+        for _ in range(1_000):
+            yield raw.recv(_ARP_BYTES)
+
+
+def _repeat(held: Held, times: int) -> Steps:
+    """Announce the address again, but only while it is here: its next node would lose the clients."""
+    for _ in range(times):
+        yield held.wanted.interval_ms
+        with suppress(OSError):
+            link = netlink.link(held.address.index)
+            if link is None or not _is_there(held.address):
+                return
+            announce_on(link, held.address.ip)
+
+
+def _keep_secondaries(link: Link, undo: ExitStack) -> None:
+    """With the first IPv4 address of a network, the kernel removes all others, unless it is told to promote one."""
+    setting = Path(f"/proc/sys/net/ipv4/conf/{link.name}/promote_secondaries")
+    with suppress(OSError):  # In a container, the setting may be read-only.
+        if text_in(setting).strip() == "0":
+            setting.write_text("1")
+            undo.callback(_restore, setting)
+
+
+def _restore(setting: Path) -> None:
+    with suppress(OSError):
+        setting.write_text("0")

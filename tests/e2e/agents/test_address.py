@@ -1,0 +1,115 @@
+"""ocf:hashell:Address in three daemons. The addresses are on a second network, which carries no heartbeats."""
+
+from __future__ import annotations
+
+import os
+import signal
+from collections.abc import Iterator
+
+import pytest
+
+from tests.e2e.harness import run_program
+from tests.e2e.hosts.netns import Network, file_of, ip
+from tests.e2e.hosts.pair import Pair
+from tests.e2e.waiting import wait_until
+
+
+pytestmark = [pytest.mark.slow, pytest.mark.needs("root", "ip")]
+
+NAMES = ("node1", "node2", "node3")
+TIMERS = {"keepalive": "500ms", "warntime": "15s", "deadtime": "30s", "initdead": "120s", "restart_grace": "120s"}
+LIMIT_S = 120.0
+V4, V6 = "10.211.56.24", "fd56::24"
+CONFIGURATION = f"""
+property stonith-enabled=false
+primitive v4 ocf:hashell:Address params ip={V4} iflabel=web op monitor interval=1h
+primitive v6 ocf:hashell:Address params ip={V6} nodad=true op monitor interval=1h
+group web v4 v6
+location first web 200: node1
+location second web 100: node2
+"""
+"""No monitor comes by itself while a test runs."""
+
+
+@pytest.fixture(scope="module")
+def network(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Network]:
+    folder = tmp_path_factory.mktemp("address")
+    run_program("hashelld", "keygen", str(folder / "key")).ok()
+    with Network(folder, NAMES) as made:
+        ip(made.switch, "link add br1 up type bridge forward_delay 0 mcast_snooping 0")
+        for number, host in enumerate(made.hosts.values(), start=1):
+            host.write("/etc/hashell/hashelld.toml", file_of(host, made.hosts, "", TIMERS))
+            host.write("/etc/hashell/cluster.key", (folder / "key").read_text(), 0o600)
+            host.boot()
+            ip(made.switch, f"link add to-{host.name} master br1 up type veth peer eth1 netns {host.namespace}")
+            ip(host.namespace, "link set eth1 up")
+            ip(host.namespace, f"address add 10.211.56.{number}/24 dev eth1")
+            ip(host.namespace, f"address add fd56::{number}/64 dev eth1 nodad")
+            host.start_daemon()
+        load = ("configure", "load", "update", "-")
+        wait_until(lambda: made["node1"].shell(*load, text=CONFIGURATION).code == 0, LIMIT_S, "the commit", 0.5)
+        yield made
+
+
+def log(network: Network, name: str) -> str:
+    return network[name].path("/var/lib/hashell/log").read_text()
+
+
+def await_only(network: Network, *names: str) -> None:
+    """Wait until these nodes have both addresses, and the others have none."""
+
+    def is_so() -> bool:
+        shown = {name: ip(network[name].namespace, "-o address show") for name in NAMES}
+        return all((f" {one}/" in shown[name]) == (name in names) for name in NAMES for one in (V4, V6))
+
+    wait_until(is_so, LIMIT_S, f"the addresses are on {names}", 0.1)
+
+
+def await_more(network: Network, name: str, text: str, before: str) -> None:
+    wait_until(lambda: log(network, name).count(text) > before.count(text), LIMIT_S, f"{name} logs {text}")
+
+
+def test_the_daemon_sets_the_addresses_and_moves_them(network: Network):
+    await_only(network, "node1")
+    assert "eth1:web" in ip(network["node1"].namespace, "address show")
+    network["node1"].shell("node", "standby", "node1").ok()
+    await_only(network, "node2")
+    network["node1"].shell("node", "online", "node1").ok()
+    await_only(network, "node1")
+
+
+@pytest.mark.parametrize(("resource", "address"), [("v4", f"{V4}/24"), ("v6", f"{V6}/64")])
+def test_a_removed_address_is_put_back_without_waiting_for_a_monitor(network: Network, resource: str, address: str):
+    await_only(network, "node1")
+    before = log(network, "node1")
+    ip(network["node1"].namespace, f"address delete {address} dev eth1")
+    await_more(network, "node1", f'resource={resource} node=node1 operation=start text="added', before)
+    await_only(network, "node1")
+
+
+def test_the_addresses_follow_the_links_and_outlive_a_restart_of_the_switch(network: Network):
+    await_only(network, "node1")
+    ip(network.switch, "link set to-node1 down")
+    await_only(network, "node2")
+    before = log(network, "node3")
+    for name in ("node3", "node2"):
+        ip(network.switch, f"link set to-{name} down")
+    await_more(network, "node3", "eth1 has no carrier", before)
+    await_only(network)
+    ip(network.switch, "link set to-node3 up")
+    await_only(network, "node3")
+    for name in ("node2", "node1"):
+        ip(network.switch, f"link set to-{name} up")
+        await_only(network, name)
+
+
+def test_a_new_daemon_finds_the_addresses_and_watches_them(network: Network):
+    await_only(network, "node1")
+    host, before = network["node1"], log(network, "node1")
+    os.kill(Pair(network).daemon_pid("node1"), signal.SIGKILL)
+    wait_until(lambda: host.shell("status").code != 0, LIMIT_S, "the daemon has ended")
+    host.start_daemon()
+    await_more(network, "node1", "resource=v4 operation=probe", before)
+    assert log(network, "node1").count('text="removed') == before.count('text="removed')
+    ip(host.namespace, f"address delete {V4}/24 dev eth1")
+    await_only(network, "node1")
