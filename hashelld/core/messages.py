@@ -4,9 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-import msgspec
-
-from hashelld.cib.view import NodeView
 from hashelld.core.events import MessageHeard
 from hashelld.core.lrm.member import NOT_JOINED
 from hashelld.model.ids import Epoch, Millis, NodeId
@@ -16,6 +13,7 @@ from hashelld.wire.peer import (
     Append,
     Appended,
     EndYourself,
+    Envelope,
     Forward,
     Forwarded,
     Handover,
@@ -27,10 +25,14 @@ from hashelld.wire.peer import (
     Order,
     OrderResult,
     Picture,
+    PictureChange,
+    PictureMissed,
     PreVote,
     PreVoteAnswer,
     Pulse,
     Refusal,
+    Report,
+    ReportMissed,
     ResultHeard,
     Status,
     Vote,
@@ -45,7 +47,10 @@ if TYPE_CHECKING:
     from hashelld.core.requests.shells import Requests
 
 
-_OF_DC: Final = (Append, Install, JoinRequest, Order, ResultHeard, Picture, LeaveGranted, Handover, EndYourself)
+_OF_DC: Final = (
+    Append, Install, JoinRequest, Order, ResultHeard, ReportMissed, Picture, PictureChange, LeaveGranted, Handover,
+    EndYourself,
+)  # fmt: skip
 """In an epoch, only its own node sends these."""
 
 
@@ -56,8 +61,6 @@ class Messages:
         self._machines = machines
         self._requests = requests
         self._role = machines.role
-        self._read: tuple[bytes, tuple[NodeView, ...]] = (b"", ())
-        """The last state of the nodes that a DC sent, encoded and decoded."""
 
     def on_message(self, now: Millis, event: MessageHeard) -> None:  # noqa: C901, PLR0912 - one case a message
         """Check a message, then handle it."""
@@ -107,16 +110,11 @@ class Messages:
         if event.envelope.epoch > dc.nodes.replication.epoch:
             self._role.on_higher_epoch(now, event.envelope.epoch)
             return
-        if isinstance(body, Join | Status) and body.status.node != peer:
-            return  # Every node reports for itself.
         match body:
             case Appended():
                 dc.nodes.replication.on_appended(now, peer, body)
-            case Join():
-                if event.envelope.epoch == dc.nodes.replication.epoch:
-                    dc.on_join(peer, body)
-            case Status():
-                dc.on_status(peer, body)
+            case Join() | Status() | Report() | PictureMissed():
+                self._on_news_of_member(dc, event.envelope)
             case OrderResult(call=call, result=result):
                 self._machines.state.send(peer, ResultHeard(call))
                 dc.on_result(peer, call, result)
@@ -124,6 +122,23 @@ class Messages:
                 dc.on_leave_request(now, peer)
             case Forward(ticket=ticket, author=author, request=request):
                 self._requests.on_forwarded_here(now, peer, ticket, author, request)
+            case _:
+                pass
+
+    def _on_news_of_member(self, dc: Dc, envelope: Envelope) -> None:
+        peer, body = envelope.sender, envelope.body
+        match body:
+            case Join() | Status() if body.status.node != peer:
+                pass  # Every node reports for itself.
+            case Join() if envelope.epoch == dc.nodes.replication.epoch:
+                dc.on_join(peer, body)
+            case Status():
+                dc.on_status(peer, body)
+            case Report(change=change) if dc.nodes.is_joined(peer):
+                if change.serial < change.base or not dc.on_change(peer, change):
+                    self._machines.state.send(peer, ReportMissed(change.base))
+            case PictureMissed(base=base):
+                dc.pictures.on_missed(peer, base)
             case _:
                 pass
 
@@ -148,8 +163,10 @@ class Messages:
                 self._machines.member.on_order(now, peer, epoch, call, action)
             case ResultHeard(call=call):
                 self._machines.member.on_result_heard(call)
-            case Picture():
-                self._on_picture(now, peer, body)
+            case ReportMissed(base=base):
+                self._machines.member.on_report_missed(now, peer, base)
+            case Picture() | PictureChange():
+                self._on_picture(now, peer, epoch, body)
             case LeaveGranted(is_running=is_running):
                 if self._machines.state.is_leaving and (is_running or not self._machines.stop_all.is_serving()):
                     self._machines.member.leave(is_running=is_running)
@@ -167,20 +184,20 @@ class Messages:
         if self._role.dc is not None and epoch > self._role.dc.nodes.replication.epoch:
             self._role.end(now, f"epoch {epoch} is higher")
 
-    def _on_picture(self, now: Millis, peer: NodeId, body: Picture) -> None:
-        if peer != self._machines.member.dc:
+    def _on_picture(self, now: Millis, peer: NodeId, epoch: Epoch, body: Picture | PictureChange) -> None:
+        state, member, told = self._machines.state, self._machines.member, self._role.told
+        if peer != member.dc:
             return
-        if body.nodes != self._read[0]:  # Often, only the summary has changed.
-            try:
-                self._read = (body.nodes, msgspec.msgpack.decode(body.nodes, type=tuple[NodeView, ...]))
-            except UNDECODABLE:
-                self._machines.state.note("peer.refused", peer=peer, reason="no picture")
-                return
-        self._role.picture = self._read[1]
-        self._role.summary, self._role.told_by = body.plan, peer
-        self._role.memory = body.memory
-        self._machines.state.absences.merge(body.absences)
-        own = next((view for view in self._role.picture if view.node == self._machines.state.node), None)
-        if own is not None:
-            self._machines.member.on_picture(own.status.serial)
-        self._machines.member.on_incidents(now, body.incidents, body.digest)
+        try:
+            news, is_current = told.take(epoch, body)
+        except UNDECODABLE:
+            state.note("peer.refused", peer=peer, reason="no picture")
+            return
+        if is_current:
+            self._role.told_by = peer
+            if (serial := told.serial_of(state.node)) is not None:
+                member.on_picture(serial)
+        elif isinstance(body, PictureChange):
+            state.send(peer, PictureMissed(body.base))
+        state.absences.merge(news.absences)
+        member.on_incidents(now, news.incidents, body.digest)

@@ -51,6 +51,7 @@ from hashelld.core.shutdown.no_quorum import NoQuorum
 from hashelld.core.shutdown.self_fence import SelfFencing
 from hashelld.core.state import Draw
 from hashelld.model.ids import NO_EPOCH, Epoch, Millis, NodeId
+from hashelld.wire.features import ATTRIBUTES, CHOSEN_FENCING, FLAGGED
 from hashelld.wire.peer import BeatContent
 
 
@@ -88,6 +89,7 @@ class Node:
         self.no_quorum = NoQuorum(machines)
         self.self_fencing = SelfFencing(machines, self.no_quorum)
         self._turn_ms = self._pulse_ms = self._due_ms = now
+        self._features = tuple(sorted(settings.features - FLAGGED))
         self._beat: BeatContent | None = None
 
     # -- interface for the world
@@ -324,7 +326,7 @@ class Node:
         machines = self.machines
         machines.alerts.on_results(now, machines.lrm.news)
         machines.lrm.news.clear()
-        machines.alerts.on_status(now, machines.lrm.status())
+        machines.alerts.on_attributes(now, machines.lrm.table.attributes.items)
         machines.alerts.on_summary(now, self.role.summary)
         machines.alerts.go_on()
 
@@ -412,8 +414,9 @@ class Node:
             is_leaving=state.is_leaving,
             ends_itself=self.self_fencing.ends_itself,
             timings=state.settings.timings_digest,
-            shares_attributes=True,
-            chooses_fencing=True,
+            shares_attributes=ATTRIBUTES in state.settings.features,
+            chooses_fencing=CHOSEN_FENCING in state.settings.features,
+            features=self._features,
         )
         if content != self._beat:
             self._beat = content

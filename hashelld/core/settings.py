@@ -10,6 +10,7 @@ import msgspec
 
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import Millis, NodeId
+from hashelld.wire.features import FEATURES
 from hashelld.wire.log import Electorate
 from hashelld.wire.sector import INTERVAL_MS, TKO
 
@@ -134,6 +135,8 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     watchdog: Watchdog | None = None
     plan_batch_max: int = 30
     """At most so many resource actions are under way at once."""
+    features: frozenset[str] = FEATURES
+    """What this daemon offers its peers. The simulator leaves some out, to stand in for an older one."""
 
     def __post_init__(self) -> None:
         assert 2 * self.keepalive_ms < self.warntime_ms < self.deadtime_ms <= self.initdead_ms, (

@@ -1,6 +1,6 @@
 """Transient attributes between nodes, and what one daemon keeps of them for the next.
 
-Send these messages only to a peer whose beats say `shares_attributes`: an older daemon cannot decode them.
+Send these messages only to a peer with the feature `attributes`: an older daemon cannot decode them.
 """
 
 from __future__ import annotations

@@ -10,6 +10,8 @@ from hashelld.model.ids import NO_INCARNATION, NO_VERSION, Epoch, Incarnation, N
 from hashelld.model.incident import Incident
 from hashelld.wire.attributes import AttributeAnswer, ReadAttribute, WriteAttribute
 from hashelld.wire.client import Answer, Request
+from hashelld.wire.differences import StatusChange
+from hashelld.wire.features import ATTRIBUTES, CHOSEN_FENCING
 from hashelld.wire.log import Author, Checkpoint, Entry
 
 
@@ -32,9 +34,14 @@ class BeatContent(msgspec.Struct, frozen=True, array_like=True):
     timings: str = ""
     """Digest of the timings alone."""
     shares_attributes: bool = False
-    """The daemon knows the messages of `wire.attributes`."""
     chooses_fencing: bool = False
-    """The daemon obeys `FenceNode.operation`."""
+    features: tuple[str, ...] = ()
+    """What the daemon understands (`wire.features`), apart from the two that have a field above."""
+
+    def has(self, feature: str) -> bool:
+        """Does the daemon have this feature?"""
+        flags = {ATTRIBUTES: self.shares_attributes, CHOSEN_FENCING: self.chooses_fencing}
+        return flags.get(feature, False) or feature in self.features
 
 
 class Beat(msgspec.Struct, frozen=True, array_like=True):
@@ -194,6 +201,18 @@ class Status(msgspec.Struct, frozen=True, array_like=True, tag="status"):
     """All incidents that the node knows, if they still differ from the DC's after a while."""
 
 
+class Report(msgspec.Struct, frozen=True, array_like=True, tag="report"):
+    """A node tells the DC what has changed in its status since its last `Join`, `Status` or `Report`."""
+
+    change: StatusChange
+
+
+class ReportMissed(msgspec.Struct, frozen=True, array_like=True, tag="status?"):
+    """The DC does not have the status with the serial `base`, which a `Report` has changed: it needs a `Status`."""
+
+    base: int
+
+
 class Picture(msgspec.Struct, frozen=True, array_like=True, tag="picture"):
     """The combined status of all nodes. The DC sends it to all nodes so that each can answer its shells."""
 
@@ -208,6 +227,25 @@ class Picture(msgspec.Struct, frozen=True, array_like=True, tag="picture"):
     memory: bytes = b""
     """What the next DC needs to continue the record of incidents (core.dc.recorder). Empty from an older DC."""
     absences: tuple[Absence, ...] = ()
+    number: Number = 0
+    """Counts the different pictures of an epoch, from 1. An older DC does not count."""
+
+
+class PictureChange(msgspec.Struct, frozen=True, array_like=True, tag="picture-change"):
+    """Turns the picture with the number `base` into the one with `number`. They are equal if nothing has changed."""
+
+    base: Number
+    number: Number
+    news: bytes
+    """Encoded `News` (core.dc.pictures.news)."""
+    digest: str
+    """Digest of all incidents that the DC knows."""
+
+
+class PictureMissed(msgspec.Struct, frozen=True, array_like=True, tag="picture?"):
+    """A member does not have the picture with the number `base`, which the DC has changed: it needs a `Picture`."""
+
+    base: Number
 
 
 class LeaveRequest(msgspec.Struct, frozen=True, array_like=True, tag="leave"):
@@ -270,7 +308,11 @@ Body = (
     | OrderResult
     | ResultHeard
     | Status
+    | Report
+    | ReportMissed
     | Picture
+    | PictureChange
+    | PictureMissed
     | LeaveRequest
     | LeaveGranted
     | Handover

@@ -16,9 +16,11 @@ from hashelld.core.planning import UNBOUNDED, Planning
 from hashelld.core.settings import DiskSettings, Settings, Watchdog
 from hashelld.model.ids import NO_VERSION, Millis, NodeId, Version
 from hashelld.wire.client import AgentAsk, Answer, CibIs, Committed, GetCib, MakeCommit, Request
+from hashelld.wire.features import DIFFERENCES, FEATURES
 from hashelld.wire.log import Electorate
 from hashelld.wire.peer import Envelope
 from tests.sim.checks.checkers import Checkers
+from tests.sim.checks.pictures import Pictures
 from tests.sim.checks.promises import Promises
 from tests.sim.checks.simulated import SequenceWatch
 from tests.sim.faults.hostile import Hostile
@@ -94,6 +96,7 @@ class SimWorld:
         self.ground = Ground(self.names, self._is_connected)
         self.checkers = Checkers(self)
         self.promises = Promises(self)
+        self.pictures = Pictures()
         self.sequence: SequenceWatch | None = None
         self.on_ended: list[Callable[[NodeId, Process, int | None], None]] = []
         """Each of these is told of every agent that ends."""
@@ -128,6 +131,11 @@ class SimWorld:
         host.settings = msgspec.structs.replace(
             host.settings, founding=file, timings_digest=timings, file_digest=digest((file, timings))
         )
+
+    def downgrade(self, *names: str) -> None:
+        """The next daemons of these nodes send and read only whole statuses and pictures, as older releases do."""
+        for host in map(self.host, names):
+            host.settings = msgspec.structs.replace(host.settings, features=FEATURES - {DIFFERENCES})
 
     @property
     def deadtime_ms(self) -> Millis:

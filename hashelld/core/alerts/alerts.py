@@ -20,7 +20,7 @@ from hashelld.core.effects import RunAgent
 from hashelld.core.events import AgentEnded
 from hashelld.core.membership.presence import Presence, PresenceChanged
 from hashelld.core.state import NodeState
-from hashelld.model.history import ActionResult, NodeStatus
+from hashelld.model.history import ActionResult
 from hashelld.model.ids import Millis, NodeId
 
 
@@ -41,7 +41,7 @@ class Alerts:
         self._running: dict[int, Recipient] = {}
         self._sequence = 0
         self._dropped = 0
-        self._status: NodeStatus | None = None
+        self._attributes: dict[str, str] | None = None
         self._summary = b""
         self._fenced: frozenset[tuple[NodeId, int]] | None = None
         """The fencings that the DC named last, by target and time."""
@@ -62,19 +62,14 @@ class Alerts:
             told = (messages.of_operation(self._state.node, result) for result in results)
             self._tell(*(message for message in told if message is not None))
 
-    def on_status(self, now: Millis, status: NodeStatus) -> None:
-        """This is the status of this node now. Its transient attributes may have changed."""
-        before, self._status = self._status, status
-        if (
-            before is None
-            or before is status
-            or before.attributes == status.attributes
-            or not self._has_recipients(now)
-        ):
+    def on_attributes(self, now: Millis, attributes: dict[str, str]) -> None:
+        """These are the transient attributes of this node now. They may have changed."""
+        before = self._attributes
+        if before == attributes:
             return
-        node = self._state.node
-        changes = (before.attributes, status.attributes)
-        self._tell(*messages.of_attributes(self._wall_ms(now), node, self._number(node), *changes))
+        self._attributes, node = dict(attributes), self._state.node
+        if before is not None and self._has_recipients(now):
+            self._tell(*messages.of_attributes(self._wall_ms(now), node, self._number(node), before, attributes))
 
     def on_summary(self, now: Millis, summary: bytes) -> None:
         """The DC says what it is doing, and which nodes were fenced. The first time, these are old."""

@@ -79,8 +79,8 @@ class OwnAttributes:
 
     def read(self, name: str) -> Reading:
         """An attribute, or a fail count by the name that Pacemaker gives it."""
-        if read_fail_count_name(name) is not None:
-            failures = self._lrm.status().failures
+        if (operation := read_fail_count_name(name)) is not None:
+            failures = self._lrm.table.failures.of(operation[0])
             counts = {fail_count_name(one.resource, one.operation, one.interval_ms): one.count for one in failures}
             count = format_score(counts[name]) if name in counts else None
             return Reading(count, count, is_known=count is not None)

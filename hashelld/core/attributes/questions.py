@@ -12,6 +12,7 @@ import msgspec
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.attributes import AttributeAnswer, ReadAttribute, WriteAttribute
+from hashelld.wire.features import ATTRIBUTES
 
 
 PATIENCE_MS: Final = 4_000
@@ -47,8 +48,7 @@ class Questions:
 
     def can_ask(self, peer: NodeId) -> bool:
         """Is the peer connected, and does its daemon know these messages?"""
-        content = self._state.membership.content(peer)
-        return self._state.membership.is_heard(peer) and content is not None and content.shares_attributes
+        return self._state.membership.is_heard(peer) and self._state.membership.shares(peer, ATTRIBUTES)
 
     def ask(self, now: Millis, peers: Iterable[NodeId], message: ReadAttribute | WriteAttribute, then: Then) -> None:
         """Send the message, with a ticket of its own, to those of the peers that can be asked."""

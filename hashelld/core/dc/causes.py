@@ -12,6 +12,7 @@ On a node that is in standby or leaves, only the first of these counts. Nothing 
 from __future__ import annotations
 
 from collections.abc import Mapping
+from copy import copy
 from typing import Final
 
 import msgspec
@@ -50,6 +51,10 @@ class Causes(msgspec.Struct, omit_defaults=True):
     changed: set[NodeId] = set()
     """The nodes whose attributes have changed by themselves."""
     is_repairing: bool = False
+
+    def copy(self) -> Causes:
+        """A copy that stays as it is when this one changes."""
+        return Causes(*map(copy, msgspec.structs.astuple(self)))
 
     def on_failed(self, cib: Cib, name: str) -> None:
         """A primitive has failed, or runs on too many nodes."""

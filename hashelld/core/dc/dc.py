@@ -9,11 +9,8 @@
 
 from __future__ import annotations
 
-from typing import Final
-
 import msgspec
 
-from hashelld.cib.view import NodeView
 from hashelld.core.clients.connections import Origin
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.consensus.two_node import Confirmed
@@ -21,6 +18,7 @@ from hashelld.core.dc.commits import Commits
 from hashelld.core.dc.controller import Controller
 from hashelld.core.dc.moves import Moves
 from hashelld.core.dc.nodes import ClusterNodes
+from hashelld.core.dc.pictures.sender import PictureSender
 from hashelld.core.dc.quorum_changes import QuorumChanges
 from hashelld.core.dc.recorder import Recorder
 from hashelld.core.dc.summary import Phase
@@ -32,19 +30,14 @@ from hashelld.core.lrm.results import UNRECORDED
 from hashelld.core.membership.presence import Presence, PresenceChanged
 from hashelld.core.state import NodeState
 from hashelld.core.statuses.held import HeldStatus
+from hashelld.core.statuses.table import StatusTable
 from hashelld.model.action import ActionKind
-from hashelld.model.history import ActionResult
+from hashelld.model.history import ActionResult, NodeStatus
 from hashelld.model.ids import NO_VERSION, Millis, NodeId, Version
 from hashelld.wire.client import Answer
 from hashelld.wire.differences import StatusChange
 from hashelld.wire.log import ElectorateChange, Entry, Founding
-from hashelld.wire.peer import Absence, Join, LeaveGranted, Picture, Status
-
-
-PICTURE_INTERVAL_MS: Final = 50
-"""Members get news at most this often."""
-PICTURE_REFRESH_MS: Final = 2_000
-"""Members get a message this often even without news."""
+from hashelld.wire.peer import Join, LeaveGranted, Status
 
 
 class Dc:
@@ -62,17 +55,10 @@ class Dc:
         self.controller = Controller(state, self.nodes, self.voters, lrm, fencer, moves)
         self.recorder = Recorder(state, fencer.history, self.controller.orders, self.controller.dc_fencing)
         self.controller.reports.listeners.append(self.recorder.on_status)
-        self.views: tuple[NodeView, ...] = ()
-        """The state of the nodes, as `tell` last computed it."""
-        self.summary = b""
+        self.pictures = PictureSender(state, self.recorder, self._table_of, now)
         self._answers: list[tuple[Origin, Answer]] = []
         self._told: tuple[Version, Version] = (NO_VERSION, NO_VERSION)
         """The newest stored and the newest acknowledged version at the last round of replication."""
-        self._told_ms: Millis = now - PICTURE_INTERVAL_MS
-        self._picture_ms: Millis = -PICTURE_REFRESH_MS
-        self._picture: tuple[bytes, bytes, bytes, tuple[Absence, ...]] | None = None
-        self._is_owed = False
-        """`tell` was called too soon after the last time: there may be news that the members have not been sent."""
 
     def begin(
         self,
@@ -106,6 +92,7 @@ class Dc:
         """A node joined this epoch."""
         if self.controller.takes_join(peer, message):
             self.nodes.on_join(peer, message)
+            self.pictures.on_join(peer)
             self.recorder.on_join(peer, self.nodes.statuses[peer].table)
 
     def on_status(self, peer: NodeId, message: Status) -> None:
@@ -186,7 +173,7 @@ class Dc:
     def deadline(self, now: Millis) -> Millis | None:
         """When there is work because time has passed."""
         moments = [self.nodes.deadline(now), self.voters.deadline(now), self.controller.deadline(now)]
-        moments.append(self._told_ms + PICTURE_INTERVAL_MS if self._is_owed else self._picture_ms + PICTURE_REFRESH_MS)
+        moments.append(self.pictures.deadline())
         return min((m for m in moments if m is not None), default=None)
 
     def _replicate(self, now: Millis) -> None:
@@ -201,27 +188,15 @@ class Dc:
                 self.nodes.replication.send(now, peer)
 
     def tell(self, now: Millis, *, is_last: bool = False) -> None:
-        """Send the members the state of the cluster, if it changed or was last sent `PICTURE_REFRESH_MS` ago.
-
-        `is_last`: this DC is about to hand over, so the news cannot wait.
-        """
-        self._is_owed = not is_last and now - self._told_ms < PICTURE_INTERVAL_MS
-        if self._is_owed:
+        """Send the members what has changed. `is_last`: this DC is about to hand over, so the news cannot wait."""
+        if not (self.pictures.is_due(now) or is_last):
             return
-        self._told_ms = now
         state = self._state
-        wall_ms = now + state.wall_offset_ms
-        view = self.nodes.view(now, wall_ms, self._lrm.status(), is_leaving=state.is_leaving)
-        self.views = view.nodes
-        self.summary = msgspec.msgpack.encode(self.controller.summary(now))
-        nodes, memory = msgspec.msgpack.encode(view.nodes), self.recorder.memory()
-        absences = state.absences.all()
-        picture = (nodes, self.summary, memory, absences)
-        incident_log = self.recorder.incident_log
-        if picture == self._picture and not incident_log.has_news and now - self._picture_ms < PICTURE_REFRESH_MS:
-            return
-        self._picture_ms, self._picture = now, picture
-        message = Picture(nodes, self.summary, incident_log.take_news(), state.incidents.digest, memory, absences)
-        for peer in self.nodes.configured:
-            if self.nodes.is_joined(peer):
-                state.send(peer, message)
+        view = self.nodes.view(now, now + state.wall_offset_ms, self._lrm.status(), is_leaving=state.is_leaving)
+        summary = msgspec.msgpack.encode(self.controller.summary(now))
+        self.pictures.send(now, view.nodes, summary, list(filter(self.nodes.is_joined, self.nodes.configured)))
+
+    def _table_of(self, status: NodeStatus) -> StatusTable | None:
+        held = self.nodes.statuses.get(status.node)
+        tables = (self._lrm.table,) if held is None else (self._lrm.table, held.table)
+        return next((table for table in tables if table.has_built(status)), None)

@@ -12,7 +12,6 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Set as AbstractSet
 
 from msgspec.structs import replace
@@ -20,7 +19,7 @@ from msgspec.structs import replace
 from hashelld.cib.document import Cib
 from hashelld.core.dc.causes import Cause
 from hashelld.core.dc.incident_log import IncidentLog
-from hashelld.core.dc.services import Gap, Nature, Service, nature_of
+from hashelld.core.dc.services import Gap, Nature, Service, Services, nature_of
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import ASSUMED_OFF, DOUBLE, LOST, MOVED, OUTAGE, RECOVERED, RESTARTED, STOPPED, Incident
 
@@ -30,7 +29,7 @@ class Outages:
 
     def __init__(self, incident_log: IncidentLog) -> None:
         self._incident_log = incident_log
-        self.services: defaultdict[str, Service] = defaultdict(Service)
+        self.services = Services()
         self._suspects: set[str] = set()
         """Services that may work on two nodes at once."""
         self._risen: set[str] = set()

@@ -10,6 +10,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import Final
 
 import msgspec
@@ -95,12 +96,19 @@ class Recorder:
 
     def memory(self) -> bytes:
         """What the next DC needs to continue, encoded."""
-        known = Memory(self._state.node, self._outages.services, self._causes, self._results.bookmarks)
-        return msgspec.msgpack.encode(known)
+        return msgspec.msgpack.encode(self.known())
+
+    def known(self) -> Memory:
+        """The same, not encoded and not copied."""
+        return Memory(self._state.node, self._outages.services.data, self._causes, self._results.bookmarks)
+
+    def take_touched(self) -> Iterable[str]:
+        """The services that may have changed since this was called last."""
+        return self._outages.services.take_touched()
 
     def remember(self, now: Millis, picture: tuple[NodeView, ...], encoded: bytes, told_ms: Millis) -> None:
         """Continue with what the last DC reported until `told_ms`, without beginning any incident."""
-        state, memory = self._state, _decoded(encoded)
+        state, memory = self._state, decoded_memory(encoded)
         wall_ms = now + state.wall_offset_ms
         self.incident_log.is_replaying = True
         if memory is None:
@@ -432,7 +440,7 @@ class Recorder:
         return wall_ms if heard_ms is None else heard_ms + state.wall_offset_ms
 
 
-def _decoded(encoded: bytes) -> Memory | None:
+def decoded_memory(encoded: bytes) -> Memory | None:
     """None if there is no memory, or none that this release can read."""
     try:
         return msgspec.msgpack.decode(encoded, type=Memory)

@@ -22,6 +22,7 @@ from hashelld.core.consensus.election import Election
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.dc.dc import Dc
 from hashelld.core.dc.handover import heir
+from hashelld.core.dc.pictures.told import Told
 from hashelld.core.message_checks import AHEAD_TOLERATED
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Epoch, Millis, NodeId
@@ -55,16 +56,8 @@ class DcRole:
         Plans, orders and the DC's entries all come from it, so dropping it ends them at once. It must never be kept for
         another epoch.
         """
-        self.picture: tuple[NodeView, ...] = ()
-        """The nodes, as the DC last reported them.
-
-        It may be outdated, so a new DC does not take it for the nodes' statuses. It uses it only for incidents, and to
-        find unfinished migrations.
-        """
-        self.summary = b""
-        """The encoded `Summary` that the DC last reported."""
-        self.memory = b""
-        """What the last DC, perhaps this node, knew of services and results. Only the record of incidents uses it."""
+        self.told = Told()
+        """What the last DC, perhaps this node, has reported."""
         self.missed_ms: Millis | None = now
         """Since when no DC with a quorum is heard; None while one is.
 
@@ -76,6 +69,25 @@ class DcRole:
         self.untold_ms: Millis = now
         """When `told_by` became None."""
         self._heard: NodeId | None = None
+
+    @property
+    def picture(self) -> tuple[NodeView, ...]:
+        """The nodes, as the DC last reported them.
+
+        It may be outdated, so a new DC does not take it for the nodes' statuses. It uses it only for incidents, and to
+        find unfinished migrations.
+        """
+        return self.told.nodes()
+
+    @property
+    def summary(self) -> bytes:
+        """The encoded `Summary` that the DC last reported."""
+        return self.told.summary
+
+    @property
+    def memory(self) -> bytes:
+        """What the last DC, perhaps this node, knew of services and results. Only the record of incidents uses it."""
+        return self.told.memory()
 
     @property
     def heard(self) -> NodeId | None:
@@ -135,7 +147,7 @@ class DcRole:
         if dc is None:
             return
         self._state.note("dc.ended", epoch=str(dc.nodes.replication.epoch), reason=reason)
-        self.picture, self.memory = dc.views, dc.recorder.memory()
+        self.told.show(dc.pictures.views, self.summary, dc.recorder.memory())
         self._forget_picture(now)
         self._heard = None
         self.missed_ms = now
@@ -218,7 +230,8 @@ class DcRole:
             if not (entries or dc.is_busy(now)):
                 break
         dc.tell(now)
-        self.picture, self.summary, self.told_by = dc.views, dc.summary, self._state.node
+        self.told.show(dc.pictures.views, dc.pictures.summary)
+        self.told_by = self._state.node
         if dc.nodes.hand_over_to is not None:
             self._state.note("fence.handed-over", to=dc.nodes.hand_over_to)
             self.hand_over(now, dc.nodes.hand_over_to)

@@ -8,7 +8,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections import UserDict
+from collections.abc import Iterable, Sequence
 from enum import Enum
 from typing import Final
 
@@ -69,6 +70,32 @@ class Service(msgspec.Struct, omit_defaults=True):
             assumed_off={node: since_ms + by_ms for node, since_ms in self.assumed_off.items()},
             gap=None if self.gap is None else msgspec.structs.replace(self.gap, at_ms=self.gap.at_ms + by_ms),
         )
+
+
+class Services(UserDict[str, Service]):
+    """All services by name; one that is not known yet is made. Whoever gets one may change it, so that is noted."""
+
+    def __init__(self) -> None:
+        self._touched: dict[str, None] = {}
+        super().__init__()
+
+    def __getitem__(self, name: str) -> Service:
+        if name not in self.data:
+            self.data[name] = Service()
+        self._touched[name] = None
+        return self.data[name]
+
+    def __setitem__(self, name: str, service: Service) -> None:
+        self.data[name], self._touched[name] = service, None
+
+    def __delitem__(self, name: str) -> None:
+        del self.data[name]
+        self._touched[name] = None
+
+    def take_touched(self) -> Iterable[str]:
+        """The names of those that were read, set or deleted since this was called last."""
+        touched, self._touched = self._touched, {}
+        return touched
 
 
 class Nature(msgspec.Struct, frozen=True):

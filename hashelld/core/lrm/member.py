@@ -9,13 +9,14 @@ from hashelld.core.effects import Effect, Exit
 from hashelld.core.incidents import Comparison
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.queues import OrderDone, OrderKey, StatusChanged
+from hashelld.core.lrm.reports import Reports
 from hashelld.core.lrm.stop_all import StopAll
 from hashelld.core.state import NodeState
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import NO_EPOCH, Epoch, Millis, NodeId, ResourceId
 from hashelld.model.incident import Incident
-from hashelld.wire.peer import Join, LeaveRequest, OrderResult, Refusal, Status
+from hashelld.wire.peer import Join, LeaveRequest, OrderResult, Refusal
 
 
 NOT_JOINED = "not joined"
@@ -54,8 +55,7 @@ class Member:
         self._void = 0
         """Orders of this epoch up to this number are not begun any more."""
         self._results: dict[int, tuple[OrderResult, Millis]] = {}
-        self._status_sent_ms: Millis = 0
-        self._shown_serial = 0
+        self._reports = Reports(state, lrm.table)
         self._left_ms: Millis = 0
         self._asked_ms: Millis = 0
         self.goodbye = Goodbye.NO
@@ -74,8 +74,8 @@ class Member:
             return None  # There is no DC to send it to.
         step_ms = self._state.settings.again_ms
         moments = [sent_ms + step_ms for _, sent_ms in self._results.values()]
-        if self._shown_serial < self._lrm.status().serial:
-            moments.append(self._status_sent_ms + step_ms)
+        if (report_ms := self._reports.deadline()) is not None:
+            moments.append(report_ms)
         if self.goodbye is Goodbye.ASKED:
             moments.append(self._left_ms + step_ms)
         return min(moments, default=None)
@@ -113,13 +113,8 @@ class Member:
         state.send(dc, Refusal(NOT_JOINED))
 
     def _report(self, now: Millis, peer: NodeId) -> None:
-        self._state.send(peer, self._join())
-        self._status_sent_ms = now
-        self._shown_serial = 0
-
-    def _join(self) -> Join:
-        lrm = self._lrm
-        return Join(lrm.status(), self._void, lrm.begun(self._state.epoch), self._state.absences.all())
+        state, status = self._state, self._reports.for_join(now)
+        state.send(peer, Join(status, self._void, self._lrm.begun(state.epoch), state.absences.all()))
 
     def on_own_office(self, epoch: Epoch) -> None:
         """This node is DC: it joins itself."""
@@ -167,8 +162,7 @@ class Member:
         """The lrm's answers: the status goes first, so that the DC has it when the result comes."""
         dc = self.dc
         if any(isinstance(outcome, StatusChanged) for outcome in outcomes) and dc is not None:
-            self._state.send(dc, Status(self._lrm.status()))
-            self._status_sent_ms = now
+            self._reports.send(now, dc)
         for outcome in outcomes:
             if isinstance(outcome, OrderDone):
                 self._answer(now, outcome)
@@ -189,7 +183,12 @@ class Member:
 
     def on_picture(self, serial: int) -> None:
         """The DC has this node's status with that serial."""
-        self._shown_serial = serial
+        self._reports.shown_serial = serial
+
+    def on_report_missed(self, now: Millis, peer: NodeId, base: int) -> None:
+        """The DC needs this node's whole status."""
+        if peer == self.dc:
+            self._reports.on_missed(now, peer, base)
 
     def on_incidents(self, now: Millis, news: tuple[Incident, ...], digest: str) -> None:
         """Incidents from the DC. If this node's copy stays different, the DC needs all of it to find out why."""
@@ -198,16 +197,16 @@ class Member:
         if record is not None:
             self._state.emit(record)
         if self._comparison.is_due(now, is_equal=digest in ("", incidents.digest)) and dc is not None:
-            self._state.send(dc, Status(self._lrm.status(), incidents.all()))
+            self._reports.send_whole(now, dc, incidents.all())
 
-    def on_acknowledgements(self, records: tuple[Incident, ...]) -> None:
+    def on_acknowledgements(self, now: Millis, records: tuple[Incident, ...]) -> None:
         """A user on this node has acknowledged incidents: the DC need not wait to hear of it."""
         record = self._state.incidents.merge(records)
         if record is None:
             return
         self._state.emit(record)
         if self.dc not in (None, self._state.node):
-            self._state.send(self.joined.node, Status(self._lrm.status(), self._state.incidents.all()))
+            self._reports.send_whole(now, self.joined.node, self._state.incidents.all())
 
     # -- time
 
@@ -224,9 +223,7 @@ class Member:
             if now - sent_ms >= step_ms:
                 self._results[call] = (result, now)
                 self._state.send(dc, result)
-        if self._shown_serial < self._lrm.status().serial and now - self._status_sent_ms >= step_ms:
-            self._status_sent_ms = now
-            self._state.send(dc, Status(self._lrm.status()))
+        self._reports.on_time(now, dc)
         if self.goodbye is Goodbye.ASKED and now - self._left_ms >= step_ms:
             self._left_ms = now
             self._state.send(dc, LeaveRequest())

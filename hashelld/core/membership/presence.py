@@ -195,6 +195,15 @@ class Membership:
         found = self._peers.get(peer)
         return found.content if found is not None else None
 
+    def shares(self, peer: NodeId, feature: str) -> bool:
+        """Do this daemon and the newest one heard of the peer both have the feature? Not if it was never heard."""
+        content = self.content(peer)
+        return content is not None and content.has(feature) and feature in self._settings.features
+
+    def lacking(self, feature: str) -> tuple[NodeId, ...]:
+        """The peers that are not known to have a feature. What needs all nodes is refused while there are any."""
+        return tuple(peer for peer in self._peers if not self.shares(peer, feature))
+
     def quorate_dc(self) -> NodeId | None:
         """The connected peer that says that it is DC and has a quorum; if there are several, the one with the highest
         epoch.

@@ -9,6 +9,7 @@ from hashelld.model.ids import NodeId
 from hashelld.model.wording import listed
 from hashelld.takeover.devices import levels_for
 from hashelld.wire.client import FENCE_OPERATIONS, FenceNode
+from hashelld.wire.features import CHOSEN_FENCING
 
 
 if TYPE_CHECKING:
@@ -40,5 +41,4 @@ def objection(machines: Machines, request: FenceNode) -> str:
 def older_peers(machines: Machines) -> tuple[NodeId, ...]:
     """The peers that are heard and cannot choose. Their release also lacks the agents Track and Vrrp."""
     state, peers = machines.state, machines.state.membership
-    heard = ((one, peers.content(one)) for one in peers.peers if peers.is_heard(one) and not state.is_arbiter(one))
-    return tuple(one for one, content in heard if content is None or not content.chooses_fencing)
+    return tuple(one for one in peers.lacking(CHOSEN_FENCING) if peers.is_heard(one) and not state.is_arbiter(one))

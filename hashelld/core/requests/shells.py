@@ -211,7 +211,7 @@ class Requests:
         if machines.role.dc is not None:
             machines.role.dc.recorder.incident_log.on_acknowledgements(records)
         else:
-            machines.member.on_acknowledgements(records)
+            machines.member.on_acknowledgements(now, records)
         state.await_disk()
         text = f"acknowledged {counted(len(fresh), 'incident')}"
         self._note(author, text)

@@ -66,5 +66,5 @@ class NoQuorum:
         if machines.stop_all.is_needed():
             return True
         patience_ms = settings.initdead_ms + settings.deadtime_ms + settings.restart_grace_ms
-        is_starting = not machines.lrm.status().operations and now < machines.state.started_ms + patience_ms
+        is_starting = not machines.lrm.table.results.items and now < machines.state.started_ms + patience_ms
         return not is_starting and machines.stop_all.is_unsure(now)

@@ -128,9 +128,9 @@ class StatusTable:
 
     def __init__(self, status: NodeStatus, edits_max: int = EDITS_MAX) -> None:
         self.serial = serial = status.serial
-        self.results = PartByResource(serial, _by_operation(status.operations).items(), edits_max)
-        self.failures = PartByResource(serial, _by_operation(status.failures).items(), edits_max)
-        self.past_failures = Part(serial, _by_resource(status.past_failures).items(), edits_max)
+        self.results = PartByResource(serial, by_operation(status.operations).items(), edits_max)
+        self.failures = PartByResource(serial, by_operation(status.failures).items(), edits_max)
+        self.past_failures = Part(serial, by_resource(status.past_failures).items(), edits_max)
         self.agents = Part(serial, status.agents.items(), edits_max)
         self.attributes = Part(serial, status.attributes.items(), edits_max)
         self._parts = (self.results, self.failures, self.past_failures, self.agents, self.attributes)
@@ -190,11 +190,11 @@ class StatusTable:
     def apply(self, change: StatusChange) -> None:
         """Carry out a change. The caller has checked that its base is this table's serial."""
         assert change.base == self.serial, "a change fits one status only"
-        _edit(self.results, _by_operation(change.results), change.gone)
+        _edit(self.results, by_operation(change.results), change.gone)
         for result in change.rewritten:
             self.results.rewrite(operation_of(result), result)
-        _edit(self.failures, _by_operation(change.failures), change.failures_gone)
-        _edit(self.past_failures, _by_resource(change.past_failures), change.past_failures_gone)
+        _edit(self.failures, by_operation(change.failures), change.failures_gone)
+        _edit(self.past_failures, by_resource(change.past_failures), change.past_failures_gone)
         _edit(self.agents, change.agents, ())
         _edit(self.attributes, change.attributes, ())
         self.advance(change.serial)
@@ -203,11 +203,13 @@ class StatusTable:
 _Counted = TypeVar("_Counted", ActionResult, FailureCount)
 
 
-def _by_operation(values: Iterable[_Counted]) -> dict[Operation, _Counted]:
+def by_operation(values: Iterable[_Counted]) -> dict[Operation, _Counted]:
+    """Results or fail counts by their operations, in order."""
     return {(one.resource, one.operation, one.interval_ms): one for one in values}
 
 
-def _by_resource(results: Iterable[ActionResult]) -> dict[ResourceId, ActionResult]:
+def by_resource(results: Iterable[ActionResult]) -> dict[ResourceId, ActionResult]:
+    """Past failures by their resources, in order."""
     return {result.resource: result for result in results}
 
 

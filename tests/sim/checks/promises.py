@@ -21,6 +21,7 @@
 | S16 | logs, history and reports contain no secrets | shell/commands/test_history, cib_heartbeat/test_import |
 | S17 | a new daemon probes resources before it starts any | `Promises.begins` |
 | S18 | a node that cannot write neither votes nor confirms entries | `Promises.on_send`; scenarios: disk |
+| S19 | a status or a picture that is put together from differences is the one that was sent | `pictures` |
 | L1 | after healing: one DC, equal documents, every resource active once, in time | `convergence.converge` |
 | L2 | after healing: no node is fenced again and again | `Promises.after_healing` |
 | L3 | packet loss and delays alone do not fence a node or move a resource | scenarios: packet_loss_and_delays_… |
@@ -38,12 +39,12 @@ from hashelld.cib.maintenance import is_in_maintenance
 from hashelld.cib.properties import properties
 from hashelld.core.effects import Persist
 from hashelld.core.fencing.watchdog import WATCHDOG
-from hashelld.model.history import OCF_ERR_INSTALLED, OCF_NOT_RUNNING, OCF_OK
+from hashelld.model.history import OCF_ERR_INSTALLED, OCF_NOT_RUNNING, OCF_OK, NodeStatus
 from hashelld.model.ids import NO_VERSION, Incarnation, Millis, NodeId, Version
 from hashelld.model.resource import Clone, Group, Primitive, value_of
 from hashelld.wire.client import CibIs
 from hashelld.wire.log import Commit, Confirmation, Founding, PathChange, PathState
-from hashelld.wire.peer import Append, Appended, Envelope, Join, JoinRequest, OrderResult, Status, VoteAnswer
+from hashelld.wire.peer import Append, Appended, Envelope, Join, JoinRequest, OrderResult, Report, Status, VoteAnswer
 from tests.sim.checks.violation import Violation
 from tests.sim.machines.agents import FABRIC
 
@@ -130,7 +131,9 @@ class Promises:
             if known != body:
                 raise Violation("S12", f"{host.name} told {known}, now {body}")
         elif isinstance(body, Join | Status):
-            self._on_status(host, body)
+            self._on_status(host, body.status)
+        elif isinstance(body, Report) and host.daemon is not None:
+            self._on_status(host, host.daemon.node.machines.lrm.status())
         is_promise = isinstance(body, _OFFICE) or (isinstance(body, Appended) and body.matches)
         if is_promise and host.daemon is not None and host.daemon.has_store_failed:
             raise Violation("S18", f"{host.name} cannot store anything and says {type(body).__name__}")
@@ -143,10 +146,10 @@ class Promises:
             raise Violation("S8", f"{host.name} votes for {candidate} with number {number}, it had voted for {known}")
 
     @staticmethod
-    def _on_status(host: Host, body: Join | Status) -> None:
-        calls = [result.call for result in body.status.operations if result.call]
+    def _on_status(host: Host, status: NodeStatus) -> None:
+        calls = [result.call for result in status.operations if result.call]
         if len(calls) != len(set(calls)):
-            raise Violation("S12", f"{host.name} reports a call twice: {body.status.operations}")
+            raise Violation("S12", f"{host.name} reports a call twice: {status.operations}")
 
     def on_stored(self, host: Host, write: Persist) -> None:
         """S5: a node that is off according to a log is off. Also follows the acknowledged document."""

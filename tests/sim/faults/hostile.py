@@ -16,6 +16,7 @@ from hashelld.model.history import ActionResult, NodeStatus
 from hashelld.model.ids import NO_VERSION, Epoch, NodeId, ResourceId, Version
 from hashelld.wire.client import Done
 from hashelld.wire.codec import ProtocolError, decode_beat, decode_envelope, encode_beat, encode_envelope
+from hashelld.wire.differences import StatusChange
 from hashelld.wire.peer import (
     Append,
     Appended,
@@ -29,8 +30,12 @@ from hashelld.wire.peer import (
     LeaveGranted,
     OrderResult,
     Picture,
+    PictureChange,
+    PictureMissed,
     PreVoteAnswer,
     Refusal,
+    Report,
+    ReportMissed,
     ResultHeard,
     Status,
     Vote,
@@ -78,6 +83,10 @@ class Hostile:
             lambda _: Handover(),
             lambda _: LeaveGranted(is_running=self._random.random() < 0.5),
             lambda _: Picture(b"\xc1\xff", b"\x00"),
+            lambda _: PictureChange(1, 2, b"\xc1\xff", ""),
+            lambda _: PictureMissed(self._number()),
+            lambda _: Report(StatusChange(base=2**40, serial=self._number())),
+            lambda _: ReportMissed(self._number()),
             lambda _: Forwarded(self._random.randint(0, 60), Done("never asked")),
             self._report_of_another,
         )

@@ -137,6 +137,7 @@ class Daemon:
             self._perform(self._outbox.on_store_failed())
         if not self.is_gone:
             effects = self._guarded_step(now, event)
+            self._world.pictures.after_step(self.node, item)
             if isinstance(item, Envelope) and isinstance(item.body, Order):
                 self._judge_order(item, item.body.action.label, effects)
             self._carry_out(effects)

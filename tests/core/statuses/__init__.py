@@ -1,0 +1,1 @@
+"""Statuses and pictures as differences."""
