@@ -154,6 +154,10 @@ class LinksHeard(msgspec.Struct, frozen=True):
     links: tuple[Link, ...]
 
 
+class WorkEnded(msgspec.Struct, frozen=True):
+    """A plan or a check that went on beside the loop has ended. Its `Job` has the outcome."""
+
+
 class Terminate(msgspec.Struct, frozen=True):
     """SIGTERM: stop resources, leave cleanly, end."""
 
@@ -180,6 +184,7 @@ Event = (
     | DropsCounted
     | KeysDiffer
     | LinksHeard
+    | WorkEnded
     | Terminate
     | Woken
 )

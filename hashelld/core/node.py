@@ -35,6 +35,7 @@ from hashelld.core.events import (
     StoreFailed,
     Terminate,
     Woken,
+    WorkEnded,
 )
 from hashelld.core.fencing.requests import LOST_QUORUM, FencingDone
 from hashelld.core.lrm.member import Goodbye
@@ -154,7 +155,7 @@ class Node:
 
     # -- events
 
-    def _take(self, now: Millis, event: Event) -> None:  # noqa: C901, PLR0912 - one line for each event
+    def _take(self, now: Millis, event: Event) -> None:  # noqa: C901, PLR0912, PLR0915 - a case for each event
         machines, state = self.machines, self.state
         match event:
             case BeatsHeard(beats=beats):
@@ -195,6 +196,8 @@ class Node:
                 state.wall_offset_ms = offset_ms
             case Terminate():
                 self.leaving.on_terminate(now)
+            case WorkEnded():
+                machines.stop_all.on_work_ended(now)
             case Woken():
                 pass
 

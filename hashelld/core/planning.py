@@ -1,7 +1,7 @@
 """The port through which a node runs the policy engine, and other work whose cost a configuration decides.
 
-Such work may raise anything, or never end (hashelld-safety(7), A plan that fails changes nothing). The core has no
-clock to notice that, so the world runs the work. The work is a pure function, and may be interrupted anywhere.
+Such work may raise anything, take long, or never end (hashelld-safety(7), A plan that fails changes nothing). The core
+has no clock to notice that, so the world runs the work. The work is a pure function, and may be interrupted anywhere.
 """
 
 from __future__ import annotations
@@ -18,10 +18,14 @@ Result_co = TypeVar("Result_co", covariant=True)
 
 
 class Job(Protocol[Result_co]):
-    """Work that may go on beside the loop."""
+    """Work that may go on beside the loop. If it does, the event `WorkEnded` tells of its end."""
 
-    def result(self) -> Result_co | None:
-        """None while it goes on. Raises `Unplannable` if it has failed, or has used up its time or memory."""
+    @property
+    def has_ended(self) -> bool:
+        """Is there a result, or a failure?"""
+
+    def result(self) -> Result_co:
+        """What the work has returned, once it has ended. Raises `Unplannable` if it has failed or exceeded a bound."""
 
     def cancel(self) -> None:
         """End it, because nobody needs the result."""
@@ -33,34 +37,41 @@ class Planning(Protocol):
     def run(self, work: Callable[[Given], Result], given: Given, cpu_ms: Millis) -> Result:
         """Do the work now. Raises `Unplannable` if it fails, or takes more processor time than this."""
 
-    def begin(self, work: Callable[[Given], Result], given: Given, patience_ms: Millis) -> Job[Result]:
-        """Do the work, but return after `patience_ms` at the latest."""
+    def begin(self, work: Callable[[Given], Result], given: Given, cpu_ms: Millis | None = None) -> Job[Result]:
+        """Do the work now if it is quick, else beside the loop. Without `cpu_ms`, it has as much time as a plan.
+
+        The work sees everything as it is now, and what it changes may be lost.
+        """
 
 
 class Finished(Generic[Result]):
     """A job that was done at once."""
 
-    def __init__(self, result: Result) -> None:
-        self._result = result
+    has_ended = True
+
+    def __init__(self, outcome: Result | Exception) -> None:
+        self._outcome = outcome
 
     def result(self) -> Result:
         """What the work has returned."""
-        return self._result
+        if isinstance(self._outcome, Exception):
+            raise self._outcome
+        return self._outcome
 
     def cancel(self) -> None:
         """Do nothing."""
 
 
 class Unbounded:
-    """Calls the work and catches nothing, so that the simulator is deterministic and shows each bug of the engine."""
+    """Calls the work and catches nothing, so that tests show each bug of the engine."""
 
     def run(self, work: Callable[[Given], Result], given: Given, cpu_ms: Millis) -> Result:
         """Do the work."""
         return work(given)
 
-    def begin(self, work: Callable[[Given], Result], given: Given, patience_ms: Millis) -> Job[Result]:
+    def begin(self, work: Callable[[Given], Result], given: Given, cpu_ms: Millis | None = None) -> Job[Result]:
         """Do the work."""
-        return Finished(self.run(work, given, patience_ms))
+        return Finished(work(given))
 
 
 UNBOUNDED: Final[Planning] = Unbounded()

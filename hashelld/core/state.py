@@ -33,8 +33,8 @@ Draw = Callable[[int, int], int]
 
 BEAT_UNREAD_MS: Final = 120
 """Beats are read in batches, so a peer's clock may seem behind by this much although it agrees with this node's."""
-BLOCKING_CPU_MS: Final = 2_000
-BLOCKING_CPU_MS_PER_OBJECT: Final = 5
+WORK_CPU_MS: Final = 2_000
+WORK_CPU_MS_PER_OBJECT: Final = 5
 
 
 class NodeState:
@@ -100,11 +100,11 @@ class NodeState:
         behind_ms = 0 if offset_ms is None else self.wall_offset_ms - offset_ms
         return at_ms if 0 <= behind_ms <= BEAT_UNREAD_MS else at_ms + behind_ms
 
-    def blocking_cpu_ms(self, objects: int) -> Millis:
-        """For how much processor time work on a configuration with so many objects may hold up the loop."""
+    def work_cpu_ms(self, objects: int) -> Millis:
+        """The processor time after which work on a configuration with so many objects counts as endless."""
         watchdog = self.settings.watchdog
-        least_ms = BLOCKING_CPU_MS if watchdog is None else min(BLOCKING_CPU_MS, watchdog.timeout_ms // 4)
-        return least_ms + objects * BLOCKING_CPU_MS_PER_OBJECT
+        least_ms = WORK_CPU_MS if watchdog is None else min(WORK_CPU_MS, watchdog.timeout_ms // 4)
+        return least_ms + objects * WORK_CPU_MS_PER_OBJECT
 
     # -- who votes
 

@@ -11,7 +11,6 @@ from msgspec.structs import replace
 from hashelld.config.values import DaemonConfig
 from hashelld.core.effects import Level
 from hashelld.core.node import Node
-from hashelld.core.planning import Planning
 from hashelld.core.settings import DEVICE
 from hashelld.io import preload  # noqa: F401 - see there
 from hashelld.io.agents.files import read_file
@@ -20,7 +19,7 @@ from hashelld.io.journald import Journald, leads_to_journal
 from hashelld.io.log_file import LogFile
 from hashelld.io.logs import Form, Log
 from hashelld.io.loop import run
-from hashelld.io.plans.child import BOUNDED
+from hashelld.io.plans.child import BoundedPlanning
 from hashelld.io.supervisor import supervised
 from hashelld.io.watchdog import NO_WATCHDOG, DeviceWatchdog, Watchdog, has_nowayout
 
@@ -30,9 +29,9 @@ FORMS: Final = tuple(form.value for form in Form)
 LEVELS: Final = tuple(level.value for level in Level)
 
 
-def run_node(config: DaemonConfig, *, form: str, level: str, planning: Planning = BOUNDED) -> int:
+def run_node(config: DaemonConfig, *, form: str, level: str, planning: BoundedPlanning | None = None) -> int:
     """Run until the node leaves, and return the exit code. For the exceptions see `loop.run`."""
-    clock, found = Clock(), config.watchdog
+    clock, found, planning = Clock(), config.watchdog, planning or BoundedPlanning()
     if found is not None and found.mode == DEVICE and has_nowayout(found.device):
         found = replace(found, has_nowayout=True)
         config = replace(config, watchdog=found)
@@ -42,7 +41,7 @@ def run_node(config: DaemonConfig, *, form: str, level: str, planning: Planning 
         file = LogFile(config.log_file) if config.log_file else None
         log = Log(clock.wall_ms, form=Form(form), least=Level(level), journald=journald, file=file, node=config.node)
         try:
-            return run(config, partial(Node, read=read_file, planning=planning), log, watchdog)
+            return run(config, partial(Node, read=read_file, planning=planning), log, watchdog, planning.report_to)
         finally:
             if file is not None:
                 file.close()

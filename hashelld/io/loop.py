@@ -286,16 +286,22 @@ class Loop:
 
 
 def run(
-    config: DaemonConfig, make_machine: MakeMachine, log: Log | None = None, watchdog: Watchdog = NO_WATCHDOG
+    config: DaemonConfig,
+    make_machine: MakeMachine,
+    log: Log | None = None,
+    watchdog: Watchdog = NO_WATCHDOG,
+    report_to: Callable[[Callable[[Event], None] | None], None] = lambda _: None,
 ) -> int:
     """Run the daemon until it exits, and return its exit code.
 
+    `report_to` is told where to put the events of work that goes on beside the loop, and None when the loop has ended.
     Raises `StartFailed`, `KeyFileError`, `StoreUnusable` or `SocketTaken` if it cannot start.
     """
     clock = Clock()
     settle_process()
     world = World(config, clock, log if log is not None else Log(clock.wall_ms), watchdog)
     try:
+        report_to(world.inbox.put)
         machine = make_machine(clock.now(), to_settings(config), world.stored, clock.draw)
         loop = Loop(world, machine)
         for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
@@ -310,4 +316,5 @@ def run(
         return code
     finally:
         notify("STOPPING=1")
+        report_to(None)
         world.close()

@@ -12,6 +12,7 @@ from typing import Any
 
 import pytest
 
+from hashelld.core.events import Event, WorkEnded
 from hashelld.io.plans.child import BoundedPlanning
 from hashelld.io.plans.effort import bounded
 from hashelld.model.unplannable import Unplannable
@@ -45,8 +46,21 @@ def in_thread(work: Callable[[], object]) -> object:
 
 
 def in_child(work: Callable[[], object], cpu_ms: int = 60_000) -> Any:
-    parent = os.getpid()
-    return BoundedPlanning(cpu_ms).begin(lambda _: spin() if os.getpid() == parent else work(), None, 0)
+    return BoundedPlanning(cpu_ms).begin(after_fork(work), os.getpid())
+
+
+def after_fork(work: Callable[[], object]) -> Callable[[int], object]:
+    def slow(parent: int) -> object:
+        while os.getpid() == parent:
+            sum(range(1_000))
+        return work()
+
+    return slow
+
+
+def result_of(job: Any) -> object:
+    wait_until(lambda: job.has_ended, 300, "the end of the work")
+    return job.result()
 
 
 @pytest.mark.parametrize("call", [lambda work: work(), in_thread], ids=["main", "thread"])
@@ -78,7 +92,7 @@ def test_a_plan_from_a_child_equals_one_made_here() -> None:
     lines = "".join(f"  primitive r{number} ocf:heartbeat:Dummy\n" for number in range(20))
     view = cluster(f"cluster nodes=n1,n2\n{lines}")
     job = in_child(lambda: (make_plan(view), bytes(3 << 20)))
-    assert wait_until(job.result, 300, "the plan") == (make_plan(view), bytes(3 << 20))
+    assert result_of(job) == (make_plan(view), bytes(3 << 20))
 
 
 @pytest.mark.parametrize(
@@ -88,13 +102,13 @@ def test_a_plan_from_a_child_equals_one_made_here() -> None:
 def test_the_failure_of_a_child_is_told(work: Callable, reason: str) -> None:
     job = in_child(work, 500)
     with pytest.raises(Unplannable, match=reason):
-        wait_until(job.result, 300, "the failure")
+        result_of(job)
 
 
 def test_a_child_keeps_no_file_of_the_daemon_open(tmp_path: Path) -> None:
     with (tmp_path / "lock").open("w") as held:
         job = in_child(lambda: [Path(f"/proc/self/fd/{held.fileno()}").exists()])
-        assert wait_until(job.result, 300, "the answer") == [False]
+        assert result_of(job) == [False]
 
 
 def test_a_cancelled_child_is_gone(tmp_path: Path) -> None:
@@ -102,4 +116,19 @@ def test_a_cancelled_child_is_gone(tmp_path: Path) -> None:
     job = in_child(lambda: spin(told.write_text(str(os.getpid()))))
     pid = wait_until(lambda: told.exists() and told.read_text(), 300, "the child runs")
     job.cancel()
-    assert not Path(f"/proc/{pid}").exists()
+    wait_until(lambda: not Path(f"/proc/{pid}").exists(), 300, "the child is gone")
+
+
+def test_a_child_continues_the_work_and_its_end_is_an_event() -> None:
+    begun: list[int] = []
+    events: list[Event] = []
+    planning = BoundedPlanning()
+    planning.report_to(events.append)
+    job = planning.begin(lambda pid: begun.append(os.getpid()) or after_fork(lambda: begun)(pid), os.getpid())
+    wait_until(lambda: events, 300, "the event")
+    assert (events, job.has_ended, job.result()) == ([WorkEnded()], True, [os.getpid()])
+
+
+def test_quick_work_is_done_in_the_loop() -> None:
+    """The timer counts all threads of the process in ticks, so it may come early once in a while."""
+    assert os.getpid() in [result_of(BoundedPlanning().begin(lambda _: os.getpid(), None)) for _ in range(5)]

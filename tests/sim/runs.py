@@ -97,7 +97,8 @@ def run_seed(
     began = process_time()
     world = make_world(seed, nodes, mode, diet=diet, verbose=verbose)
     if is_replanned:
-        world = SimWorld(nodes, seed, replans.FAULTS, mode=mode, stonith=True, verbose=verbose)
+        faults = msgspec.structs.replace(replans.FAULTS, work_max_ms=world.faults.work_max_ms)
+        world = SimWorld(nodes, seed, faults, mode=mode, stonith=True, verbose=verbose)
     failure = trace = ""
     deeds: list[tuple[int, Millis, str]] = []
     garbage_every = gc.get_threshold()

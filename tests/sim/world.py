@@ -12,7 +12,6 @@ from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit
 from hashelld.core.effects import Persist
 from hashelld.core.message_checks import MESSAGE_DEADLINE_FACTOR
-from hashelld.core.planning import UNBOUNDED, Planning
 from hashelld.core.settings import DiskSettings, Settings, Watchdog
 from hashelld.model.ids import NO_VERSION, Millis, NodeId, Version
 from hashelld.wire.client import AgentAsk, Answer, CibIs, Committed, GetCib, MakeCommit, Request
@@ -33,6 +32,7 @@ from tests.sim.machines.host import Host
 from tests.sim.machines.network import MESSAGES, PLANES, Network
 from tests.sim.machines.qdisk import INTERVAL_MS, TKO, QuorumDisk
 from tests.sim.machines.timeline import Timeline
+from tests.sim.machines.work import Effort
 from tests.sim.modes import Mode, founding, ping_settings
 
 
@@ -102,8 +102,8 @@ class SimWorld:
         """Each of these is told of every agent that ends."""
         self.on_daemon_start: list[Callable[[Host], None]] = []
         """Each of these is told of every new daemon, before its first step."""
-        self.planning: Planning = UNBOUNDED
-        """What the daemons that start from now on plan with."""
+        self.planning = Effort(seed, faults.work_max_ms)
+        """How long the plans and checks of all daemons take, and whether they fail."""
         self.hostile: Hostile | None = None
         self._asked: dict[tuple[NodeId, int], Asked] = {}
         self._ticket = self._commits = 0

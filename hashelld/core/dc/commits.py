@@ -8,12 +8,14 @@
   values at any time, so their commits are merged with others instead (`_up_to_date`).
 - The configuration that would result is checked, not only the edits (hashelld-safety(7), Check the result of a commit).
 - Checks use the tail of the log, not the applied state: the commit will follow all entries that are ordered already.
+- A long check goes on beside the loop. Commits are checked and ordered one at a time, in the order of their arrival.
 """
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Collection
-from typing import Final
+from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
@@ -28,11 +30,13 @@ from hashelld.cib.verify.configuration import verify
 from hashelld.core.clients.acl import judged, rights_for, told_objections
 from hashelld.core.clients.connections import Origin, too_many
 from hashelld.core.consensus.replication import DcReplication
+from hashelld.core.dc.attempts import Attempts
 from hashelld.core.fencing.watchdog_options import watchdog_flaw
 from hashelld.core.log import members_of
+from hashelld.core.planning import Job
 from hashelld.core.properties import unsafe_reasons
 from hashelld.core.state import NodeState
-from hashelld.model.ids import Version
+from hashelld.model.ids import Millis, Version
 from hashelld.model.unplannable import Unplannable
 from hashelld.wire.client import Answer, Committed, Conflict, MakeCommit, Refused
 from hashelld.wire.log import BY_TOOL, Author, Commit, Entry
@@ -40,15 +44,24 @@ from hashelld.wire.log import BY_TOOL, Author, Commit, Entry
 
 QUEUE_MAX: Final = 1000
 _CHECK_FACTOR: Final = 3
-"""The check of a commit may hold up the loop for longer than a plan: if it is ended, the commit is refused."""
+"""The check of a commit gets more time than a node's own plan: if it is ended, the commit is refused."""
+_NEXT_MS: Final = 2
+
+
+class _Asked(NamedTuple):
+    author: Author
+    request: MakeCommit
+    origins: list[Origin]
+    """A commit that is sent again while it waits gets the answer of its first copy."""
 
 
 class Commits:
     """Commits under way. The node sends the answers back to where they came from."""
 
-    def __init__(self, state: NodeState, dc_replication: DcReplication) -> None:
+    def __init__(self, state: NodeState, dc_replication: DcReplication, attempts: Attempts) -> None:
         self._state = state
         self._replication = dc_replication
+        self._attempts = attempts
         self._waiting: dict[int, list[Origin]] = {}
         """The shells that wait for an entry, by its serial."""
         self._authors: dict[int, Author] = {}
@@ -59,45 +72,88 @@ class Commits:
         The applied state knows an id only after the acknowledgement. Until then, only this keeps a repeated commit from
         being treated as a new one.
         """
-        self._early: list[tuple[int, Author, MakeCommit, Origin]] = []
-        """Commits that came before the barrier was acknowledged.
+        self._queue: deque[_Asked] = deque()
+        """Commits that are not ordered yet, the oldest first.
 
-        They have to wait: one may repeat a commit that the last DC ordered, and that id is applied only with the
-        barrier.
+        They wait for the check of the one before, for a plan (`Attempts.holds_commits`), and for the barrier: one may
+        repeat a commit that the last DC ordered, and that id is applied only with the barrier.
         """
+        self._check: Job[MakeCommit | Answer] | None = None
+        """That of the first of them. No other commit is ordered meanwhile, so the tail keeps its configuration."""
 
-    def on_commit(self, wall_ms: int, author: Author, request: MakeCommit, origin: Origin) -> Answer | None:
+    def on_commit(self, now: Millis, author: Author, request: MakeCommit, origin: Origin) -> Answer | None:
         """Check a commit, and order it.
 
         Returns the answer if it is known at once: a refusal, a conflict, or that the commit was made before. Otherwise
-        the answer comes from `on_acknowledged` or `end`.
+        the answer comes from `on_time`, `on_acknowledged` or `end`.
         """
-        state = self._state
-        tail, applied = state.log.tail, state.log.applied
-        if not self._replication.has_barrier or tail is None or applied is None:
-            if busy := _without_room(author, [commit[1] for commit in self._early]):
-                return busy
-            self._early.append((wall_ms, author, request, origin))
+        asked = _Asked(author, request, [origin])
+        if self._is_repeated(request):
+            return self._answer_again(asked)
+        if first := next((one for one in self._queue if one.request.id == request.id), None):
+            first.origins.append(origin)
             return None
-        # Before the check for conflicts: a repeated commit would conflict with its own first copy.
-        if request.id in applied.commits:
-            return self._committed(applied.commits[request.id])
-        if request.id in self._ids:
-            self._waiting[self._ids[request.id]].append(origin)
-            return None
-        if busy := _without_room(author, self._authors.values()):
+        if busy := _without_room(author, [*self._authors.values(), *(one.author for one in self._queue)]):
             return busy
-        cpu_ms = _CHECK_FACTOR * state.blocking_cpu_ms(len(tail.cib.objects) + len(request.edits))
+        self._queue.append(asked)
+        return self._go_on(now) if len(self._queue) == 1 and self._is_ready(now) else None
+
+    def on_time(self, now: Millis) -> list[tuple[Origin, Answer]]:
+        """Go on with the first commit that waits: only with one, so that many do not hold up the loop."""
+        if not self._is_ready(now):
+            return []
+        origins, answer = self._queue[0].origins, self._go_on(now)
+        return [] if answer is None else [(origin, answer) for origin in origins]
+
+    def deadline(self, now: Millis) -> Millis | None:
+        """When to go on with the next commit."""
+        return now + _NEXT_MS if self._is_ready(now) else None
+
+    def _is_ready(self, now: Millis) -> bool:
+        if not self._queue or not self._replication.has_barrier or self._attempts.holds_commits(now):
+            return False
+        return self._check is None or self._check.has_ended
+
+    def _is_repeated(self, request: MakeCommit) -> bool:
+        """Asked before the check for conflicts: a repeated commit would conflict with its own first copy."""
+        applied = self._state.log.applied
+        if applied is None or not self._replication.has_barrier:
+            return False
+        return request.id in applied.commits or request.id in self._ids
+
+    def _answer_again(self, asked: _Asked) -> Answer | None:
+        applied, name = self._state.log.applied, asked.request.id
+        if applied is not None and name in applied.commits:
+            return self._committed(applied.commits[name])
+        self._waiting[self._ids[name]].extend(asked.origins)
+        return None
+
+    def _go_on(self, now: Millis) -> Answer | None:
+        """Begin the check of the first commit, and order it if that has ended. Returns its answer, if there is one."""
+        state, tail = self._state, self._state.log.tail
+        assert tail is not None
+        author, request, _ = self._queue[0]
+        is_late = self._check is not None
+        if self._check is None:
+            if self._is_repeated(request):
+                return self._answer_again(self._queue.popleft())
+            cpu_ms = _CHECK_FACTOR * state.work_cpu_ms(len(tail.cib.objects) + len(request.edits))
+            self._check = state.planning.begin(lambda cib: self._checked(cib, author, request), tail.cib, cpu_ms)
+        if not self._check.has_ended:
+            return None
+        check, self._check, asked = self._check, None, self._queue.popleft()
         try:
-            meant = state.planning.run(lambda cib: self._checked(cib, author, request), tail.cib, cpu_ms)
+            meant = check.result()
         except Unplannable as failure:
             return Refused("invalid", f"the change could not be checked: {failure}; nothing was changed")
         if not isinstance(meant, MakeCommit):
             return meant
-        signed = author.signature(request.command)
-        change = Commit(id=request.id, author=signed, edits=meant.edits, base=meant.base)
-        version = self._replication.order(change, wall_ms)
-        self._waiting[version.serial] = [origin]
+        # A node that is to be deleted may have come back during the check.
+        if is_late and (misplaced := self._misplaced(tail.cib, apply(tail.cib, meant.edits))):
+            return misplaced
+        change = Commit(id=request.id, author=author.signature(request.command), edits=meant.edits, base=meant.base)
+        version = self._replication.order(change, now + state.wall_offset_ms)
+        self._waiting[version.serial] = asked.origins
         self._authors[version.serial] = author
         self._ids[request.id] = version.serial
         return None
@@ -120,7 +176,7 @@ class Commits:
             self._note(entry.version, entry.change)
         self._authors.pop(entry.version.serial, None)
         answer = self._committed(entry.version)
-        return self._admit_early() + [(origin, answer) for origin in self._waiting.pop(entry.version.serial, [])]
+        return [(origin, answer) for origin in self._waiting.pop(entry.version.serial, [])]
 
     def _note(self, version: Version, commit: Commit) -> None:
         """Log who has changed what. Values are left out: they may be secrets."""
@@ -134,12 +190,6 @@ class Commits:
             what=Summaries(before).of(commit.edits, with_values=False),
         )
 
-    def _admit_early(self) -> list[tuple[Origin, Answer]]:
-        """Once the barrier is acknowledged, handle the commits that came before it."""
-        early, self._early = (self._early, []) if self._replication.has_barrier else ([], self._early)
-        answers = ((commit[3], self.on_commit(*commit)) for commit in early)
-        return [(origin, answer) for origin, answer in answers if answer is not None]
-
     def end(self) -> list[tuple[Origin, Answer]]:
         """This node is no longer DC: the outcome of waiting commits is unknown."""
         lost = Refused(
@@ -148,11 +198,14 @@ class Commits:
         )
         answers: list[tuple[Origin, Answer]] = [(o, lost) for origins in self._waiting.values() for o in origins]
         unheard = Refused("no-dc", "the DC was replaced before it was ready; nothing was changed, try again")
-        answers += [(commit[3], unheard) for commit in self._early]
+        for one in self._queue:  # One that came before the barrier may repeat a commit of the last DC.
+            answers += [(origin, lost if self._is_repeated(one.request) else unheard) for origin in one.origins]
+        if self._check is not None:
+            self._check.cancel()
         self._waiting.clear()
         self._authors.clear()
         self._ids.clear()
-        self._early.clear()
+        self._queue.clear()
         return answers
 
     def _committed(self, version: Version) -> Committed:

@@ -75,7 +75,7 @@ class Controller:
         self._execution: TransitionRun | None = None
         """The transition under way; None between two transitions."""
         self._transition = Transition()
-        self.attempts = Attempts(state)
+        self.attempts = Attempts(state, cluster_nodes)
         self.transition_number = 0
         """The number of the newest plan.
 
@@ -177,7 +177,8 @@ class Controller:
         Before the barrier is acknowledged, the applied configuration may lack commits that an earlier DC has
         acknowledged.
         """
-        return self.nodes.needs_plan and self.nodes.replication.has_barrier and not self.nodes.is_confirming
+        is_possible = self.nodes.replication.has_barrier and not self.nodes.is_confirming
+        return self.nodes.needs_plan and is_possible and not self.attempts.is_waiting
 
     def deadline(self, now: Millis) -> Millis | None:
         """When something is due because time has passed."""
@@ -354,7 +355,7 @@ class Controller:
         if self.nodes.needs_plan and self._execution is not None:
             self._give_up("its input changed")
         self._pace.on_time(now)
-        if self.is_planning_due(now) and self.attempts.look(now):
+        if self.is_planning_due(now):
             self._plan(now, wall_ms, is_leaving=is_leaving)
         self._walk(now, wall_ms)
         self._notify_late(now, wall_ms)
@@ -374,6 +375,8 @@ class Controller:
             self._replaced.on_replaced(now, self.nodes.disturbances, (order.action.label for order in self.orders))
         self.plan_reasons = self.nodes.take_replan_reasons()
         self._pace.on_planned()
+        if self.attempts.overtaken_by is not None:  # What is ready at once is ordered; then the plan is abandoned.
+            self.nodes.replan("attributes or results of monitors changed while the plan was made")
         self._has_news, self._is_abandoned, self._planned_ms = False, False, now
         transition = self.notifications.adopt(made.transition, view.cib, notifying)
         self._restarts.on_plan(transition, made.implied)
@@ -432,6 +435,8 @@ class Controller:
     def _begin(self, now: Millis, wall_ms: int, index: int, action: Action) -> None:
         if not self._is_ours_to_do(action):
             self._state.note("action.refused", action=action.label)  # What depends on it waits for another plan.
+        elif self.attempts.overtaken_by is not None and self.attempts.overtaken_by.forbid(action):
+            pass  # The next plan knows more of this resource.
         elif action.kind in _LRM_KINDS:
             self.notifications.on_ordered(action)
             self._restarts.on_ordered(action)

@@ -49,10 +49,10 @@ class Dc:
         self._state = state
         self._lrm = lrm
         self.nodes = ClusterNodes(state, disk, fencer.agents, now)
-        self.commits = Commits(state, self.nodes.replication)
         self.voters = Voters(state, disk, self.nodes)
         self.quorum_changes = QuorumChanges(state, self.nodes, self.voters)
         self.controller = Controller(state, self.nodes, self.voters, lrm, fencer, moves)
+        self.commits = Commits(state, self.nodes.replication, self.controller.attempts)
         self.recorder = Recorder(state, fencer.history, self.controller.orders, self.controller.dc_fencing)
         self.controller.reports.listeners.append(self.recorder.on_status)
         self.pictures = PictureSender(state, self.recorder, self._table_of, now)
@@ -157,6 +157,7 @@ class Dc:
         self.voters.on_time(now, wall_ms)
         self.quorum_changes.follow_policy(wall_ms)
         self.controller.on_time(now, is_leaving=is_leaving)
+        self._answers += self.commits.on_time(now)
         self._replicate(now)  # After the steps above, so that the entries that they ordered are sent in this round.
         self.recorder.work(now, has_all=self.nodes.has_all(now), is_idle=self.controller.phase(now) is Phase.IDLE)
         return ()
@@ -174,6 +175,7 @@ class Dc:
         """When there is work because time has passed."""
         moments = [self.nodes.deadline(now), self.voters.deadline(now), self.controller.deadline(now)]
         moments.append(self.pictures.deadline())
+        moments.append(self.commits.deadline(now))
         return min((m for m in moments if m is not None), default=None)
 
     def _replicate(self, now: Millis) -> None:

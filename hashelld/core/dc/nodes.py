@@ -118,6 +118,8 @@ class ClusterNodes:
         """Other nodes hear a node that this DC has lost: the DC role is to go to one of them."""
         self._replan_reasons: dict[str, bool] = {"a new DC was elected": True}
         """What has changed since the last plan was made, in order, and whether that is routine."""
+        self.changes = 0
+        """How often `replan` was called."""
 
     # -- reasons for a new plan
 
@@ -129,6 +131,7 @@ class ClusterNodes:
         it in another way, so it is no sign that the cluster does not come to rest.
         """
         self._replan_reasons[reason] = is_routine
+        self.changes += 1
 
     @property
     def needs_plan(self) -> bool:

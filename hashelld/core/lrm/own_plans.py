@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from itertools import islice
-from typing import Final
+from typing import Any, Final, NamedTuple
 
 from hashelld.cib.document import Cib
-from hashelld.core.planning import Result
+from hashelld.core.planning import Finished, Job, Result
 from hashelld.core.state import NodeState
 from hashelld.model.unplannable import Unplannable
 from hashelld.wire.log import Commit
@@ -19,7 +19,17 @@ from hashelld.wire.log import Commit
 
 EARLIER_TRIES_MAX: Final = 4
 """So many earlier configurations are tried. Together they get as much time as the applied one."""
+OUTDATED_MAX: Final = 2
+"""After so many results in a row that were outdated at once, the loop waits for the next: stops must not be put off."""
 _EMPTY: Final = Cib(())
+
+
+class _Asked(NamedTuple):
+    cib: Cib
+    key: object
+    job: Job[Any]
+    outdated: int | None
+    """How many results before this one were not used; None if this one was."""
 
 
 class OwnPlans:
@@ -29,6 +39,7 @@ class OwnPlans:
         self._state = state
         self._failed: Cib | None = None
         self._earlier: list[Cib] = []
+        self._asked: dict[str, _Asked] = {}
 
     @property
     def has_failed(self) -> bool:
@@ -41,21 +52,56 @@ class OwnPlans:
         return self.has_failed and not self._earlier
 
     def make(self, work: Callable[[Cib], Result]) -> Result:
-        """The result of the work for the newest configuration for which it has one."""
-        state = self._state
-        cpu_ms = state.blocking_cpu_ms(len(state.log.cib.objects))
-        if not self.has_failed:
+        """The result of the work for the newest configuration for which it has one. The loop waits for it."""
+        result = self.ask("once", object(), work, at_once=True)
+        assert result is not None
+        return result
+
+    def ask(self, topic: str, key: object, work: Callable[[Cib], Result], *, at_once: bool = False) -> Result | None:
+        """The same, but None while long work goes on beside the loop: ask again then.
+
+        `key` stands for all that the work reads besides the configuration. The newest result of each topic is kept.
+        """
+        while not self.is_blind:
+            cib = self._earlier[0] if self.has_failed else self._state.log.cib
             try:
-                return state.planning.run(work, state.log.cib, cpu_ms)
+                job = self._job(topic, cib, key, work, at_once=at_once)
+                return job.result() if job.has_ended else None
             except Unplannable as failure:
-                state.note("plan.own-failed", reason=str(failure))
-                self._failed, self._earlier = state.log.cib, list(islice(self._before_commits(), EARLIER_TRIES_MAX))
-        while self._earlier:
-            try:
-                return state.planning.run(work, self._earlier[0], cpu_ms // EARLIER_TRIES_MAX)
-            except Unplannable:
-                del self._earlier[0]
+                self._asked.pop(topic, None)
+                self._on_failed(failure)
         return work(_EMPTY)
+
+    def end(self) -> None:
+        """Give up the work that goes on beside the loop."""
+        for topic in [topic for topic, asked in self._asked.items() if not asked.job.has_ended]:
+            self._asked.pop(topic).job.cancel()
+
+    def _job(self, topic: str, cib: Cib, key: object, work: Callable[[Cib], Result], *, at_once: bool) -> Job[Result]:
+        state, last, outdated = self._state, self._asked.get(topic), 0
+        if last is not None:
+            is_current = last.cib is cib and last.key == key
+            if is_current and last.job.has_ended:
+                self._asked[topic] = last._replace(outdated=None)
+                return last.job
+            if last.cib is cib and not (last.job.has_ended or at_once):
+                return last.job
+            last.job.cancel()
+            outdated = 0 if last.outdated is None else last.outdated + 1
+        cpu_ms = state.work_cpu_ms(len(state.log.cib.objects)) // (EARLIER_TRIES_MAX if self.has_failed else 1)
+        if at_once or outdated >= OUTDATED_MAX:
+            job: Job[Result] = Finished(state.planning.run(work, cib, cpu_ms))
+        else:
+            job = state.planning.begin(work, cib, cpu_ms)
+        self._asked[topic] = _Asked(cib, key, job, None if job.has_ended else outdated)
+        return job
+
+    def _on_failed(self, failure: Unplannable) -> None:
+        if self.has_failed:
+            del self._earlier[0]
+            return
+        self._state.note("plan.own-failed", reason=str(failure))
+        self._failed, self._earlier = self._state.log.cib, list(islice(self._before_commits(), EARLIER_TRIES_MAX))
 
     def _before_commits(self) -> Iterator[Cib]:
         """The configuration before the newest commit, then those before the commits of users, the newest first."""

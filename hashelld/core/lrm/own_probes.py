@@ -9,7 +9,6 @@ from hashelld.policy.no_quorum import all_probes
 
 
 if TYPE_CHECKING:
-    from hashelld.cib.document import Cib
     from hashelld.core.lrm.lrm import Lrm
     from hashelld.core.lrm.own_plans import OwnPlans
     from hashelld.core.state import NodeState
@@ -24,18 +23,23 @@ class OwnProbes:
         self._state = state
         self._lrm = lrm
         self._plans = plans
-        self._planned: tuple[Cib, tuple[Action, ...]] | None = None
 
-    def missing(self, wall_ms: int) -> list[Action]:
-        """The probes that have not begun. In maintenance there are none, because nothing would be stopped."""
+    def missing(self, wall_ms: int, *, at_once: bool = False) -> list[Action] | None:
+        """The probes that have not begun; None while they are being planned.
+
+        In maintenance there are none, because nothing would be stopped.
+        """
         state, lrm = self._state, self._lrm
         cib = state.log.cib
         if not cib.resources or state.is_arbiter(state.node) or properties(cib).is_in_maintenance:
             return []
-        if self._planned is None or self._planned[0] is not cib:
-            self._planned = (cib, self._plans.make(lambda usable: all_probes(usable, state.node, wall_ms)))
+        probes = self._plans.ask(
+            "probes", None, lambda usable: all_probes(usable, state.node, wall_ms), at_once=at_once
+        )
+        if probes is None:
+            return None
         known = {result.resource for result in lrm.status().operations} | lrm.active() | self.under_way()
-        return [probe for probe in self._planned[1] if probe.resource not in known]
+        return [probe for probe in probes if probe.resource not in known]
 
     def under_way(self) -> frozenset[ResourceId]:
         """What is being probed, and not known to be active."""

@@ -24,6 +24,7 @@ from hashelld.model.action import Action
 from hashelld.model.history import ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import Epoch, Millis, NodeId, ResourceId
 from hashelld.policy.graph import Transition
+from hashelld.policy.history.report import active
 from hashelld.policy.no_quorum import demote_everything, in_reverse, independent_of, left_alone, stop_everything
 
 
@@ -49,6 +50,8 @@ class StopAll:
         """When the probes of these resources are done, the remaining stops are planned."""
         self._retry_ms: Millis | None = None
         self._only_demotes = False
+        self._is_planning = False
+        """`begin` was called, and waits for a plan."""
         self._has_failed = False
         self.has_failed_stop = False
         self._undemotable: set[ResourceId] = set()
@@ -67,9 +70,12 @@ class StopAll:
         """Is anything active, or about to be?"""
         return bool(self._lrm.active() or self._lrm.in_flight())
 
-    def is_unsure(self, now: Millis) -> bool:
-        """Is there a resource that was not probed here, so that it may be running?"""
-        is_missing = bool(self._probes.missing(now + self._state.wall_offset_ms))
+    def is_unsure(self, now: Millis, *, at_once: bool = False) -> bool:
+        """Is there a resource that was not probed here, so that it may be running?
+
+        While the probes are being planned, there may be. With `at_once`, the loop waits for that plan.
+        """
+        is_missing = self._probes.missing(now + self._state.wall_offset_ms, at_once=at_once) != []
         return is_missing or (self.plans.is_blind and not self._lrm.status().operations)
 
     def left_running(self) -> frozenset[ResourceId]:
@@ -94,25 +100,44 @@ class StopAll:
             return
         self._only_demotes = only_demote
         self._lrm.drop_queued()
-        self._retry_ms = now + RETRY_MS
-        self._number += 1
         self._forget_orders()
-        self._to_probe.extend(self._probes.missing(now + self._state.wall_offset_ms))
-        unknown = self._probes.under_way().union(resource_of(probe) for probe in self._to_probe)
+        self._is_planning, self._retry_ms = True, None
+        probes = self._probes.missing(now + self._state.wall_offset_ms)
+        if probes is None:
+            return
+        unknown = self._probes.under_way().union(map(resource_of, probes))
+        down = self._down("stops", unknown, only_demote=only_demote, at_once=False)
+        if down is None:
+            return
+        self._is_planning, self._retry_ms = False, now + RETRY_MS
+        self._number += 1
+        self._to_probe.extend(probes)
         self._awaited.update(unknown)
-        transition = independent_of(self._down(unknown, only_demote=only_demote), unknown)
-        self._execution = TransitionRun(transition, Limits(self._state.settings.plan_batch_max))
+        self._execution = TransitionRun(independent_of(down, unknown), Limits(self._state.settings.plan_batch_max))
         self._walk(now)
         self._probe(now)
 
+    def on_work_ended(self, now: Millis) -> None:
+        """The plan may be ready for which `begin` waits."""
+        if self._is_planning:
+            self.begin(now, only_demote=self._only_demotes)
+
     def is_owing(self, *, only_demote: bool) -> bool:
         """Is there anything left to stop or demote?"""
-        return bool(self._lrm.in_flight() or self._down(frozenset(), only_demote=only_demote).actions)
+        if self._lrm.in_flight():
+            return True
+        down = self._down("owed", frozenset(), only_demote=only_demote, at_once=True)
+        return down is None or bool(down.actions)
 
-    def _down(self, unknown: frozenset[ResourceId], *, only_demote: bool) -> Transition:
+    def _down(
+        self, topic: str, unknown: frozenset[ResourceId], *, only_demote: bool, at_once: bool
+    ) -> Transition | None:
         down = demote_everything if only_demote and not self._has_failed else stop_everything
         state, status = self._state, self._status(unknown)
-        transition = self.plans.make(lambda cib: down(cib, status, state.node))
+        key = (down, tuple(active(status).items()))
+        transition = self.plans.ask(topic, key, lambda cib: down(cib, status, state.node), at_once=at_once)
+        if transition is None:
+            return None
         if self.plans.has_failed and may_leave_running(state.log.cib, state.node, has_watchdog=False):
             return Transition()  # An earlier configuration does not know of the maintenance.
         if self.plans.has_failed:
@@ -155,7 +180,8 @@ class StopAll:
     def end(self) -> None:
         """A DC is heard: it decides from here on."""
         self._execution, self._retry_ms = None, None
-        self._only_demotes = self._has_failed = self.has_failed_stop = False
+        self._only_demotes = self._has_failed = self.has_failed_stop = self._is_planning = False
+        self.plans.end()
         self._undemotable.clear()
         self._forget_orders()
 

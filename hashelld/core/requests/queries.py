@@ -42,6 +42,8 @@ REPORT_WAIT_MS: Final = 5_000
 """So long after an order, queries stop waiting for the report. The DC repeats a lost one well within this time."""
 QUEUE_MAX: Final = 256
 """More queries than these are answered at once."""
+CPU_MS: Final = 100
+"""An answer holds up the loop for this much processor time at most. A shell needs longer than that to start."""
 _CACHED_MAX: Final = 4
 """So many states are kept after `cibadmin -Q` has printed them."""
 _FOR_SHELL: Final = AgentTold(is_for_shell=True)
@@ -140,10 +142,10 @@ class Queries:
                 return None
 
     def _bounded(self, answer: Callable[[], AgentTold]) -> AgentTold:
-        """The answer. If the policy engine fails at it, a shell answers all queries about this configuration."""
+        """The answer. If the policy engine fails or is slow, a shell answers all queries about this configuration."""
         state = self._machines.state
         if self._failed is not state.log.cib:
-            cpu_ms = state.blocking_cpu_ms(len(state.log.cib.objects))
+            cpu_ms = min(CPU_MS, state.settings.deadtime_ms // 4)
             try:
                 return state.planning.run(lambda _: answer(), state.log.cib, cpu_ms)
             except Unplannable:

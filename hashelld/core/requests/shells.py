@@ -244,8 +244,7 @@ class Requests:
         answer: Answer | None
         match request:
             case MakeCommit():
-                wall_ms = now + self._machines.state.wall_offset_ms
-                answer = dc.commits.on_commit(wall_ms, author, request, origin)
+                answer = dc.commits.on_commit(now, author, request, origin)
             case Cleanup():
                 answer = self._clean_up(now, dc, author, request)
             case FenceNode():

@@ -23,7 +23,7 @@ from hashelld.core.requests.chosen_fencing import older_peers
 from hashelld.core.requests.lost_stores import notices_of_stores, without_vote
 from hashelld.core.requests.setup import setup_of
 from hashelld.core.requests.unknown import nodes_of, unknown_of
-from hashelld.core.requests.work import replanning_of, under_way_of, unplanned_of, waiting_takeovers
+from hashelld.core.requests.work import blocked_of, replanning_of, under_way_of, unplanned_of, waiting_takeovers
 from hashelld.model.duration import format_duration
 from hashelld.model.floating import address_parameter
 from hashelld.model.ids import NO_INCARNATION, Millis, NodeId, ResourceId
@@ -103,7 +103,7 @@ def status_of(machines: Machines, now: Millis) -> StatusIs:
         replanning=replanning_of(machines, summary),
         unplanned=unplanned_of(machines, summary),
         pending=summary.pending,
-        blocked=summary.blocked,
+        blocked=blocked_of(machines, summary),
         fencing=summary.fencing or machines.fencer.in_progress(),
         fenced=fenced,
         incidents=state.incidents.recent(now + state.wall_offset_ms),

@@ -14,7 +14,16 @@ from hashelld.core.membership.presence import Presence
 from hashelld.core.requests.unknown import is_told
 from hashelld.model.ids import Millis, NodeId
 from hashelld.policy.pending import pending_operations
-from hashelld.wire.work import ELECTION, QUORUM_DISK, RESTART_GRACE, Replanning, Takeover, UnderWay, Unplanned
+from hashelld.wire.work import (
+    ELECTION,
+    QUORUM_DISK,
+    RESTART_GRACE,
+    UNPLANNED,
+    Replanning,
+    Takeover,
+    UnderWay,
+    Unplanned,
+)
 
 
 if TYPE_CHECKING:
@@ -45,6 +54,12 @@ def unplanned_of(machines: Machines, summary: Summary) -> Unplanned | None:
     is_current = is_told(machines) and summary.version >= machines.state.log.acknowledged
     found = summary.unplanned if is_current else None
     return None if found is None else replace(found, since_ms=_from_dc(machines, found.since_ms))
+
+
+def blocked_of(machines: Machines, summary: Summary) -> tuple[str, ...]:
+    """What the DC cannot do. That it could not plan an earlier configuration does not count here either."""
+    is_current = summary.version >= machines.state.log.acknowledged
+    return tuple(text for text in summary.blocked if is_current or not text.startswith(UNPLANNED))
 
 
 def waiting_takeovers(machines: Machines, summary: Summary) -> tuple[Takeover, ...]:

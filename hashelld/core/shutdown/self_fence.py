@@ -101,4 +101,4 @@ class SelfFencing:
         """Is anything still active? Until all resources are probed, what an earlier incarnation started may be."""
         stop_all = self._machines.stop_all
         is_active = stop_all.is_owing(only_demote=True) if policy == "demote" else stop_all.is_needed()
-        return is_active or stop_all.is_unsure(now)
+        return is_active or stop_all.is_unsure(now, at_once=True)

@@ -12,7 +12,7 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from typing import Final, TypeVar
+from typing import Final, NamedTuple, TypeVar
 
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import Millis
@@ -32,7 +32,15 @@ Result = TypeVar("Result")
 
 
 class Impatient(Exception):
-    """The caller cannot wait any longer. Nothing is wrong with the work."""
+    """The work goes on in another process. Nothing is wrong with it."""
+
+
+class Patience(NamedTuple):
+    """After so much processor time, `fork` is called in the middle of the work. Only in the main thread."""
+
+    cpu_ms: Millis
+    fork: Callable[[], bool]
+    """Returns whether the work goes on in this process."""
 
 
 class _Interrupt(BaseException):
@@ -42,24 +50,38 @@ class _Interrupt(BaseException):
 class _Bounds:
     """What one piece of work may use. It is made in the thread that does the work."""
 
-    def __init__(self, cpu_ms: Millis, patience_ms: Millis | None, memory_bytes: int) -> None:
+    def __init__(self, cpu_ms: Millis, patience: Patience | None, memory_bytes: int) -> None:
         self._cpu_ms, self._memory_bytes = cpu_ms, memory_bytes
-        self._clock = time.pthread_getcpuclockid(threading.get_ident())
-        self._cpu_end_s = time.clock_gettime(self._clock) + cpu_ms / 1000
-        self._end_s = None if patience_ms is None else time.monotonic() + patience_ms / 1000
-        self._first_bytes: int | None = None
+        self.patience = patience
         self.failure: Exception | None = None
+        self._begin()
+
+    def _begin(self) -> None:
+        self._clock = time.pthread_getcpuclockid(threading.get_ident())
+        self._cpu_end_s = time.clock_gettime(self._clock) + self._cpu_ms / 1000
+        self._first_bytes: int | None = None
+
+    def lose_patience(self) -> None:
+        """Fork. A child has its own clock, and inherits no timer."""
+        patience, self.patience = self.patience, None
+        assert patience is not None
+        signal.setitimer(signal.ITIMER_VIRTUAL, 0)
+        if patience.fork():
+            self._begin()
+        else:
+            self.failure = Impatient()
+        signal.setitimer(signal.ITIMER_VIRTUAL, _LOOK_EVERY_S, _LOOK_EVERY_S)
 
     def is_exceeded(self) -> bool:
         """Does the work have to end? `failure` then says why."""
+        if isinstance(self.failure, Impatient):
+            return True
         used = _resident_bytes()
         self._first_bytes = self._first_bytes or used
         if time.clock_gettime(self._clock) > self._cpu_end_s:
             self.failure = Unplannable(f"it did not end within {format_duration(self._cpu_ms)} of processor time")
         elif used - self._first_bytes > self._memory_bytes:
             self.failure = Unplannable(f"it needs more than {self._memory_bytes >> 20} MiB of memory")
-        elif self._end_s is not None and time.monotonic() > self._end_s:
-            self.failure = Impatient()
         return self.failure is not None
 
 
@@ -98,22 +120,22 @@ def bounded(
     work: Callable[[], Result],
     cpu_ms: Millis = PLAN_CPU_MS,
     *,
-    patience_ms: Millis | None = None,
+    patience: Patience | None = None,
     memory_bytes: int = PLAN_BYTES,
     passed: tuple[type[Exception], ...] = (),
 ) -> Result:
     """The result of the work. Raises `Unplannable` if it exceeds a bound, or raises anything but what is `passed` on.
 
-    Raises `Impatient` after `patience_ms` by the clock. Inside other bounded work, only the outer bounds apply.
+    Raises `Impatient` if the work goes on elsewhere. Inside other bounded work, only the outer bounds apply.
     """
-    bounds = _Bounds(cpu_ms, patience_ms, memory_bytes)
+    bounds = _Bounds(cpu_ms, patience, memory_bytes)
     try:
         if _THREAD.bounds is not None:
             return work()
         is_main = threading.current_thread() is threading.main_thread()
         try:
             _THREAD.bounds = bounds
-            with _DEPTH.raised(), _timer() if is_main else _watcher(bounds):
+            with _DEPTH.raised(), _timer(patience) if is_main else _watcher(bounds):
                 return work()
         finally:
             _THREAD.bounds = None
@@ -151,11 +173,12 @@ def _resident_bytes() -> int:
 
 
 @contextmanager
-def _timer() -> Iterator[None]:
+def _timer(patience: Patience | None) -> Iterator[None]:
     """Look at the bounds of the main thread by a signal. The handler stays: without it, a late signal would kill."""
     signal.signal(signal.SIGVTALRM, _on_signal)
     try:
-        signal.setitimer(signal.ITIMER_VIRTUAL, _LOOK_EVERY_S, _LOOK_EVERY_S)
+        first_s = _LOOK_EVERY_S if patience is None else patience.cpu_ms / 1000
+        signal.setitimer(signal.ITIMER_VIRTUAL, first_s, _LOOK_EVERY_S)
         yield
     finally:
         signal.setitimer(signal.ITIMER_VIRTUAL, 0)
@@ -165,7 +188,10 @@ def _on_signal(*_: object) -> None:
     bounds = _THREAD.bounds
     if bounds is None:
         signal.setitimer(signal.ITIMER_VIRTUAL, 0)  # The work was interrupted just when it was to stop the timer.
-    elif bounds.is_exceeded():
+        return
+    if bounds.patience is not None:
+        bounds.lose_patience()
+    if bounds.is_exceeded():
         raise _Interrupt
 
 

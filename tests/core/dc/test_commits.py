@@ -107,7 +107,7 @@ def test_one_user_cannot_fill_the_queue_of_commits(alone: Alone) -> None:
         """The store does not answer in between, so the commit waits."""
         edits = put(f"primitive {author.user}{number} ocf:x:A")
         made = MakeCommit(id=f"{author.user}{number}", base=alone.node.state.log.version, edits=edits)
-        return dc.commits.on_commit(0, author, made, Origin(number, client=b"shell"))
+        return dc.commits.on_commit(alone.now, author, made, Origin(number, client=b"shell"))
 
     anna, ben = Author(user="anna", uid=1000), Author(user="ben", uid=1001)
     assert {ordered(anna, number) for number in range(USER_REQUESTS_MAX)} == {None}

@@ -28,8 +28,8 @@ def _troubled(work: Callable[[ClusterView], Any], view: ClusterView) -> Any:
 
 
 class _Planning(BoundedPlanning):
-    def begin(self, work: Callable[[Any], Any], given: Any, patience_ms: Millis) -> Job[Any]:
-        return super().begin(partial(_troubled, work), given, patience_ms)
+    def begin(self, work: Callable[[Any], Any], given: Any, cpu_ms: Millis | None = None) -> Job[Any]:
+        return super().begin(partial(_troubled, work) if isinstance(given, ClusterView) else work, given, cpu_ms)
 
 
 if __name__ == "__main__":

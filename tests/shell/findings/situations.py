@@ -220,7 +220,7 @@ def replanning() -> Scene:
 def unplanned() -> Scene:
     """The DC fails to plan a change."""
     scene = Scene()
-    scene.world.daemon(scene.viewer).node.state.planning = Troubled(scene.world.timeline)
+    scene.world.planning = Troubled()
     return scene.configure(f"rsc_template {RAISES} {DUMMY}")
 
 

@@ -21,6 +21,8 @@ class Faults(msgspec.Struct, frozen=True, kw_only=True):
     """For every datagram and message; 0: nine of ten take a millisecond."""
     latency_max_ms: Millis = 5
     disk_latency_max_ms: Millis = 4
+    work_max_ms: Millis = 0
+    """For a plan of the DC. Other work takes a tenth of it. 0: all work is done in the loop."""
     agent_fails: float = 0.0
     agent_hangs: float = 0.0
     stop_fails: float = 0.0
@@ -38,6 +40,8 @@ class Faults(msgspec.Struct, frozen=True, kw_only=True):
 
 
 NO_FAULTS = Faults()
+WORK_MAX_MS = (0, 0, 0, 50, 1_000)
+"""Each seed has one of these."""
 
 
 def random_faults(draw: float) -> Faults:
@@ -54,6 +58,7 @@ def random_faults(draw: float) -> Faults:
         late_for_next_incarnation=0.3,
         latency_max_ms=60 if rough else 10,
         disk_latency_max_ms=40 if rough else 8,
+        work_max_ms=WORK_MAX_MS[round(draw * 1_000) % len(WORK_MAX_MS)],
         agent_fails=0.02 if rough else 0.005,
         agent_hangs=0.004 if rough else 0.001,
         stop_fails=0.01 if rough else 0.002,

@@ -51,6 +51,7 @@ from hashelld.wire.client import Request
 from hashelld.wire.log import Author
 from hashelld.wire.peer import Beat, BeatContent, Envelope, Order
 from tests.sim.checks.violation import Violation
+from tests.sim.machines.work import Worker
 
 
 if TYPE_CHECKING:
@@ -95,7 +96,7 @@ class Daemon:
         self._woken_ms: Millis = 0
         self._spins = 0
         self.has_store_failed = False
-        self.node = Node(host.local_now, settings, stored, self._timeline.between, planning=world.planning)
+        self.node = Node(host.local_now, settings, stored, self._timeline.between, planning=Worker(world, self.take))
 
     def start(self) -> None:
         """Run the first turn of the loop."""

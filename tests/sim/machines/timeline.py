@@ -32,6 +32,7 @@ class Timeline:
         self.verbose = verbose
         self._heap: list[tuple[Millis, int, Happening]] = []
         self._counter = 0
+        self._watched: dict[str, list[tuple[str, str, object]]] = {}
 
     def at(self, moment: Millis, happening: Happening) -> None:
         """Plan an event for this time (not earlier than now)."""
@@ -67,8 +68,16 @@ class Timeline:
         """Add to the trace; `detail` is formatted only when it is printed."""
         self.trace_hash = crc32(f"{self.now}{who}{what}".encode(), self.trace_hash)
         self.trace.append((self.now, who, what, detail))
+        if what in self._watched:
+            self._watched[what].append((who, what, detail))
         if self.verbose:
             print(format_line(self.trace[-1]))
+
+    def watch(self, *kinds: str) -> list[tuple[str, str, object]]:
+        """A list that gets all lines of these kinds from now on. The trace itself keeps only the newest."""
+        lines: list[tuple[str, str, object]] = []
+        self._watched.update(dict.fromkeys(kinds, lines))
+        return lines
 
     def tail(self, lines: int) -> str:
         """The newest lines of the trace."""

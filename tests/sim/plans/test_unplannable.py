@@ -27,7 +27,7 @@ EITHER = pytest.mark.parametrize("trouble", [RAISES, ENDLESS])
 
 def troubled(nodes: int = 3, watchdog: Watchdog | None = None) -> tuple[SimWorld, Troubled]:
     world = SimWorld(nodes, watchdog=watchdog)
-    planning = world.planning = Troubled(world.timeline)
+    planning = world.planning = Troubled()
     world.boot()
     configure(world)
     converge(world, 30_000)
@@ -108,11 +108,11 @@ def test_monitors_go_on_and_their_failure_is_repaired_after_the_correction() -> 
 def test_a_failure_is_not_tried_again_for_each_change() -> None:
     world, planning = troubled()
     break_planning(world)
-    before = planning.attempts
+    before = len(planning.views)
     for number in range(100):
         world.answer("n1", AgentAsk(words=("attrd_updater", "-n", "load", "-U", str(number))))
         world.run(200)
-    assert 1 <= planning.attempts - before <= 5
+    assert 1 <= len(planning.views) - before <= 5
 
 
 @EITHER

@@ -1,0 +1,87 @@
+"""Plans and checks that go on beside the loop of a simulated daemon, in virtual time."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from random import Random
+from typing import TYPE_CHECKING, Any, Final
+
+from hashelld.cib.view import ClusterView
+from hashelld.core.events import Event, WorkEnded
+from hashelld.core.planning import Finished, Job
+from hashelld.model.ids import Millis
+from hashelld.model.unplannable import Unplannable
+
+
+if TYPE_CHECKING:
+    from tests.sim.world import SimWorld
+
+Work = Callable[[Any], Any]
+QUICK_SHARE: Final = 0.3
+"""So much of the work is done in the loop, however long the rest takes."""
+
+
+class Effort:
+    """How long the work of a world's daemons takes. It has its own random numbers, so it moves no other fault."""
+
+    def __init__(self, seed: int = 1, most_ms: Millis = 0) -> None:
+        self._random, self._most_ms = Random(seed), most_ms
+        self.views: list[ClusterView] = []
+        """What DCs have begun to plan."""
+        self.jobs: list[Later] = []
+
+    def span_ms(self, work: Work, given: Any) -> Millis:
+        """How long this work takes; 0 if it is done in the loop."""
+        if not self._most_ms or self._random.random() < QUICK_SHARE:
+            return 0
+        return int(self._random.random() ** 2 * self._most_ms) // (1 if isinstance(given, ClusterView) else 10)
+
+    def outcome(self, work: Work, given: Any) -> Any:
+        """Do the work. Nothing is caught, so that each bug of the engine shows."""
+        return work(given)
+
+
+class Later(Finished[Any]):
+    """A job whose outcome is not known before its time has come."""
+
+    def __init__(self, outcome: Any) -> None:
+        super().__init__(outcome)
+        self.has_ended, self.is_running = False, True
+
+    def result(self) -> Any:
+        assert self.has_ended
+        return super().result()
+
+    def cancel(self) -> None:
+        self.is_running = False
+
+    def end(self, report: Callable[[Event], None]) -> None:
+        if self.is_running:
+            self.has_ended, self.is_running = True, False
+            report(WorkEnded())
+
+
+class Worker:
+    """The `Planning` of one daemon."""
+
+    def __init__(self, world: SimWorld, report: Callable[[Event], None]) -> None:
+        self._world, self._report = world, report
+
+    def run(self, work: Work, given: Any, cpu_ms: Millis) -> Any:
+        return self._world.planning.outcome(work, given)
+
+    def begin(self, work: Work, given: Any, cpu_ms: Millis | None = None) -> Job[Any]:
+        effort = self._world.planning
+        if isinstance(given, ClusterView):
+            effort.views.append(given)
+        span_ms = effort.span_ms(work, given)
+        try:
+            outcome = effort.outcome(work, given)
+        except Unplannable as failure:
+            outcome = failure
+        if not span_ms:
+            return Finished(outcome)
+        job = Later(outcome)
+        effort.jobs = [*(one for one in effort.jobs if one.is_running), job]
+        self._world.timeline.after(min(span_ms, cpu_ms or span_ms), lambda: job.end(self._report))
+        return job
