@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import select
 import socket
@@ -20,7 +21,7 @@ from hashelld.config.values import DaemonConfig, NodeEntry
 from hashelld.core.events import BeatsHeard, Event, HeardBeat, PortRefused
 from hashelld.core.membership.heartbeats import Heartbeats
 from hashelld.io.clock import Clock
-from hashelld.io.datagrams import FORMAT, dropped, hear_marks, receiver
+from hashelld.io.datagrams import FORMAT, arrived, dropped, hear_marks, receiver, send
 from hashelld.io.keys import ClusterKey
 from hashelld.io.privileges import raise_priority
 from hashelld.model.ids import Incarnation, Millis, NodeId
@@ -41,6 +42,12 @@ BEATS_AT_ONCE_MAX: Final = 8
 """How many beats one peer may send during one rest. It sends extra ones if their content changes."""
 SOON_MS: Final = 10
 """A change is sent after at most this time, so that several changes make one beat."""
+APART_MS_PER_PEER: Final = 3
+"""A beat that tells of a change follows the last one after so long for each peer, or after `keepalive`.
+
+When many nodes meet or part, each beat changes what its receivers have to tell. Without a pause that grows with the
+cluster, these beats would keep all nodes so busy that they lose each other again.
+"""
 REST_MOST_MS: Final = 100
 """The longest time that beats wait in the socket. With default timings they are read when this node sends its own."""
 
@@ -56,13 +63,13 @@ def unpack(datagram: bytes, receiver: NodeId, keys: tuple[ClusterKey, ...]) -> t
     if datagram[: len(FORMAT)] != FORMAT or len(datagram) > DATAGRAM_ROOM_BYTES:
         return None
     mark, tag, payload = datagram[len(FORMAT) : _TAG], datagram[_TAG:_PAYLOAD], datagram[_PAYLOAD:]
-    used = next((at for at, key in enumerate(keys) if key.mark == mark and key.fits(receiver, payload, tag)), None)
-    if used is None:
-        return None
-    try:
-        return decode_beat(payload), used
-    except ProtocolError:
-        return None
+    for used, key in enumerate(keys):
+        if key.mark == mark and key.fits(receiver, payload, tag):
+            try:
+                return decode_beat(payload), used
+            except ProtocolError:
+                return None
+    return None
 
 
 class _Peer:
@@ -113,6 +120,7 @@ class BeatThread:
         self._content: BeatContent | None = None
         self._progress_ms = clock.now()
         self._send_ms = clock.now()
+        self._sent_ms: Millis = 0
         self._received_ms: Millis = 0
         self._is_news = False
         self._cut_off_until_ms: Millis = 0
@@ -139,7 +147,8 @@ class BeatThread:
         os.eventfd_write(self._wake, 1)
 
     def _hasten(self, now: Millis) -> None:
-        self._send_ms = min(self._send_ms, now + min(SOON_MS, self._config.keepalive_ms // 10))
+        soon_ms = now + min(SOON_MS, self._config.keepalive_ms // 10)
+        self._send_ms = min(self._send_ms, max(soon_ms, self._sent_ms + APART_MS_PER_PEER * len(self._peers)))
 
     def cut_off(self, until_ms: Millis) -> None:
         """Send and accept nothing until then."""
@@ -251,6 +260,7 @@ class BeatThread:
             is_stuck = now - self._progress_ms > self._config.deadtime_ms
             if self._content is None or is_stuck or now < self._cut_off_until_ms:
                 return
+            self._sent_ms = now
             beats = self._heartbeats.next_beats(now, self._clock.wall_ms(), self._content, tuple(self._peers))
         for name, beat in beats:
             self._send_to(now, self._peers[name], beat)
@@ -259,13 +269,12 @@ class BeatThread:
         datagram = pack(beat, peer.entry.name, self._keys[0])
         is_refused = False
         for sender, address in zip(peer.senders, peer.entry.addresses, strict=True):
-            try:
-                sender.send(datagram)
-            except ConnectionRefusedError:
+            error = send(sender, datagram)
+            if error == errno.ECONNREFUSED:
                 # The error belongs to the previous beat. The kernel has not sent the current one.
                 is_refused = True
-                _try_send(sender, datagram)
-            except OSError:
+                send(sender, datagram)
+            elif error:
                 # No route or no buffer: the peer will miss a beat. Connect again, in case there is a route now.
                 _try_connect(sender, address, peer.entry.port)
         if is_refused:
@@ -274,24 +283,16 @@ class BeatThread:
     def _receive_all(self, now: Millis) -> None:
         """Read all datagrams that have arrived. Reading them in batches saves wake-ups on an idle machine."""
         self._received_ms = now
-        taken = max(self._receive(link) for link in range(len(self._receivers)))
-        self._is_busy = taken > BEATS_AT_ONCE_MAX * len(self._peers)
+        self._is_busy = False
+        for link, opened in enumerate(self._receivers):
+            datagrams = arrived(opened, DATAGRAMS_PER_TURN_MAX)
+            self._is_busy = self._is_busy or len(datagrams) > BEATS_AT_ONCE_MAX * len(self._peers)
+            read_ms = self._clock.now()
+            for datagram in datagrams:
+                self._on_datagram(read_ms, link, datagram)
         with self._lock:
             if self._heartbeats.is_awaited:
                 self._hasten(now)
-
-    def _receive(self, link: int) -> int:
-        """Read the datagrams of one link, and return their number."""
-        opened = self._receivers[link]
-        for taken in range(DATAGRAMS_PER_TURN_MAX):
-            try:
-                datagram = opened.recv(DATAGRAM_ROOM_BYTES + 1)
-            except BlockingIOError:
-                return taken
-            except OSError:
-                continue
-            self._on_datagram(self._clock.now(), link, datagram)
-        return DATAGRAMS_PER_TURN_MAX
 
     def _on_datagram(self, now: Millis, link: int, datagram: bytes) -> None:
         if now < self._cut_off_until_ms:
@@ -306,15 +307,17 @@ class BeatThread:
         if link < len(peer.link_heard_ms):
             peer.link_heard_ms[link] = now
         with self._lock:
-            incarnation, newest = self._heartbeats.newest_from(beat.sender)
-            is_recent = newest - BEHIND_TOLERATED <= beat.sequence <= newest
-            # The same beat over another link: neither a replay nor news.
-            is_twin = len(peer.senders) > 1 and beat.incarnation == incarnation and is_recent
+            is_twin = len(peer.senders) > 1 and self._is_twin(beat)
             heard = None if is_twin else self._heartbeats.on_beat(now, beat)
             if heard is not None and keys is self._keys:
                 peer.key = key
         if heard is not None:
             self._note(now, peer, heard)
+
+    def _is_twin(self, beat: Beat) -> bool:
+        """Is it a beat that has just come over another link? That is neither a replay nor news."""
+        incarnation, newest = self._heartbeats.newest_from(beat.sender)
+        return beat.incarnation == incarnation and newest - BEHIND_TOLERATED <= beat.sequence <= newest
 
     def _note(self, now: Millis, peer: _Peer, heard: HeardBeat) -> None:
         self._is_news = self._is_news or (
@@ -350,10 +353,3 @@ def _try_connect(opened: socket.socket, address: str, port: int) -> None:
         opened.connect((address, port))
     except OSError:
         return  # No route yet; sending fails until there is one.
-
-
-def _try_send(sender: socket.socket, datagram: bytes) -> None:
-    try:
-        sender.send(datagram)
-    except OSError:
-        return

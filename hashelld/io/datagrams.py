@@ -1,11 +1,16 @@
 """The UDP sockets for beats. The kernel itself drops datagrams that do not start like a beat of this cluster.
 
 Otherwise a flood of junk could fill the socket's buffer and push out the beats of living nodes.
+
+Datagrams are sent and received without giving up the interpreter's lock, which is safe because the sockets never block.
+The methods of `socket` give it up. While the loop computes, a thread waits 5 ms to get it back: with one call for each
+peer and direction, the beats of a large cluster would come later than `deadtime`.
 """
 
 from __future__ import annotations
 
 import ctypes
+import errno
 import socket
 import struct
 from collections.abc import Collection
@@ -26,6 +31,30 @@ _DROPS: Final = 8
 # Instructions and return values of the kernel's packet filter (BPF).
 _LOAD_LENGTH, _LOAD_BYTE, _LOAD_WORD, _IF_GREATER, _IF_EQUAL, _RETURN = 0x80, 0x30, 0x20, 0x25, 0x15, 0x06
 _ALL, _NOTHING = 0xFFFFFFFF, 0
+_Room: Final = ctypes.c_char * (DATAGRAM_ROOM_BYTES + 1)
+_LIBC: Final = ctypes.PyDLL(None, use_errno=True)
+"""Unlike `CDLL`, it keeps the interpreter's lock during a call."""
+for _call in (_LIBC.send, _LIBC.recv):
+    _call.argtypes = (ctypes.c_int, ctypes.c_char_p, ctypes.c_size_t, ctypes.c_int)
+    _call.restype = ctypes.c_ssize_t
+
+
+def send(opened: socket.socket, datagram: bytes) -> int:
+    """Send a datagram on a connected socket. Returns the number of the error, or 0."""
+    return ctypes.get_errno() if _LIBC.send(opened.fileno(), datagram, len(datagram), 0) < 0 else 0
+
+
+def arrived(opened: socket.socket, most: int) -> list[bytes]:
+    """Take up to so many datagrams from a socket. One that is too long for a beat is cut, and still too long."""
+    handle, room = opened.fileno(), _Room()
+    taken = []
+    for _ in range(most):
+        size = _LIBC.recv(handle, room, len(room), 0)
+        if size >= 0:
+            taken.append(ctypes.string_at(room, size))
+        elif ctypes.get_errno() == errno.EAGAIN:
+            break
+    return taken
 
 
 def receiver(address: str, port: int, marks: Collection[bytes]) -> socket.socket:

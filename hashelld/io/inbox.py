@@ -2,12 +2,19 @@
 
 from __future__ import annotations
 
+import ctypes
 import os
 from collections import deque
 from collections.abc import Iterator
+from typing import Final
 
 from hashelld.config.limits import INBOX_QUEUE_MAX
 from hashelld.core.events import Event
+
+
+_RING: Final = ctypes.PyDLL(None).eventfd_write
+"""Unlike `os.eventfd_write`, it keeps the interpreter's lock: the caller would wait long to get it from a busy loop."""
+_RING.argtypes = (ctypes.c_int, ctypes.c_uint64)
 
 
 class Inbox:
@@ -25,11 +32,11 @@ class Inbox:
         """Add an event, from any thread or signal handler. Never blocks and takes no lock."""
         assert len(self._events) < INBOX_QUEUE_MAX, "the loop does not keep up with its own threads"
         self._events.append(event)
-        os.eventfd_write(self._wake, 1)
+        _RING(self._wake, 1)
 
     def wake(self) -> None:
         """Wake the loop without an event."""
-        os.eventfd_write(self._wake, 1)
+        _RING(self._wake, 1)
 
     def drain(self) -> Iterator[Event]:
         """Yield the events that are queued now, oldest first."""

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import gc
 import socket
+import sys
+import threading
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -14,7 +17,8 @@ from msgspec.structs import replace
 from hashelld.config.values import DaemonConfig
 from hashelld.core.events import BeatsHeard, Event, HeardBeat, PortRefused
 from hashelld.io.beats import BeatThread, pack, unpack
-from hashelld.io.datagrams import FORMAT
+from hashelld.io.datagrams import FORMAT, arrived, send
+from hashelld.io.inbox import Inbox
 from hashelld.io.keys import ClusterKey
 from hashelld.model.ids import NO_INCARNATION, Incarnation, NodeId
 from hashelld.wire.peer import Beat
@@ -90,6 +94,30 @@ def test_a_change_is_sent_at_once(tmp_path: Path) -> None:
     assert CLOCK.now() - begun < 500
     one.thread.close()
     two.thread.close()
+
+
+def test_datagrams_and_reports_do_not_let_another_thread_take_the_interpreter() -> None:
+    """Getting it back from a busy loop takes a switch interval, and a large cluster has many datagrams."""
+    go, ran, inbox = threading.Event(), [], Inbox()
+    rival = threading.Thread(target=lambda: ran.append(go.wait()))
+    one, two = socket.socketpair(type=socket.SOCK_DGRAM | socket.SOCK_NONBLOCK)
+    interval_s = sys.getswitchinterval()
+    sys.setswitchinterval(600)
+    gc.disable()  # Closing a forgotten file would let the rival run.
+    try:
+        rival.start()
+        go.set()
+        for _ in range(5_000):
+            assert send(one, b"beat") == 0
+            assert arrived(two, 2) == [b"beat"]
+            inbox.wake()
+        assert not ran
+    finally:
+        gc.enable()
+        sys.setswitchinterval(interval_s)
+        rival.join()
+        for opened in (one, two, inbox):
+            opened.close()
 
 
 def test_no_beats_are_sent_while_the_loop_is_stuck(pair: tuple[Node, Node]) -> None:
