@@ -35,6 +35,13 @@ RETRY_MIN_MS: Final = 50
 RETRY_MAX_MS: Final = 150
 BEHIND_DELAY_MS: Final = 60
 """A node that knows of a newer log waits so much longer: the node that has it is the better candidate."""
+FEW_VOTERS: Final = 5
+CROWD_SHARE: Final = 6
+"""Each voter beyond the few lengthens the random wait before a candidacy by this fraction of `again_ms`.
+
+So candidacies are equally far apart in a cluster of any size, and the first one comes as soon. Each of them is a message
+to every voter: if all nodes of a large cluster asked at once, they would split the votes, and be too busy to answer.
+"""
 
 
 FOUNDING_WAIT_MS: Final = 1_000
@@ -150,6 +157,7 @@ class Election:
             return
         if self._retry_ms is None:
             delay_ms = self._state.draw(0, FIRST_DELAY_MS) + (BEHIND_DELAY_MS if self._is_behind() else 0)
+            delay_ms += self._crowd_ms()
             is_last = self._state.is_arbiter(self._state.node)  # By then, every node that can be DC has had its chance.
             self._retry_ms = now + delay_ms + (self._state.settings.deadtime_ms if is_last else 0)
             if self._heir_until_ms is not None:
@@ -159,6 +167,12 @@ class Election:
                 self._stand(now)  # The others would not agree yet: they still hear the DC.
             else:
                 self._ask(now)
+
+    def _crowd_ms(self) -> Millis:
+        """A random wait that keeps the candidates of a large cluster apart; none in a small one."""
+        state = self._state
+        crowd = len(state.electorate.votes) - FEW_VOTERS
+        return state.draw(0, crowd * state.settings.again_ms // CROWD_SHARE) if crowd > 0 else 0
 
     def may_stand(self, now: Millis) -> bool:
         """Could this node win an election now, and may it try?"""
@@ -246,7 +260,7 @@ class Election:
         self.stage = Stage.PRE_CANDIDATE
         self._number = state.highest + 1
         self._voters = {state.node}
-        self._retry_ms = now + state.draw(RETRY_MIN_MS, RETRY_MAX_MS)
+        self._retry_ms = now + state.draw(RETRY_MIN_MS, RETRY_MAX_MS) + self._crowd_ms()
         for peer in self._heard_voters():
             state.send(peer, PreVote(self._number, state.log.version))
         self._stand_if_wanted(now)
@@ -266,6 +280,7 @@ class Election:
         self._number = state.highest + step
         self._voters = set()
         self._retry_ms = now + state.settings.again_ms + state.draw(0, RETRY_MAX_MS)
+        self._retry_ms += 0 if self._is_handover else self._crowd_ms()  # A successor has no rivals for a short time.
         # The promise comes first: messages that follow a write wait until it is on disk.
         state.promise(self._number, state.node)
         state.note("election.standing", number=self._number, version=str(state.log.version))
@@ -353,6 +368,8 @@ class Election:
         """Would this node vote for the candidate? Nothing is stored."""
         state = self._state
         granted = self._would_vote(now, peer, ballot, is_dc=is_dc)
+        if granted and self._retry_ms is not None and (crowd_ms := self._crowd_ms()):
+            self._retry_ms = max(self._retry_ms, now + RETRY_MAX_MS + crowd_ms)  # Let that candidate finish.
         state.send(peer, PreVoteAnswer(ballot.number, granted, state.promised, state.log.acknowledged))
 
     def on_vote(self, now: Millis, peer: NodeId, ballot: Vote, *, is_dc: bool) -> None:
@@ -364,7 +381,7 @@ class Election:
                 self.rest()
             state.promise(ballot.number, peer)
             state.note("election.voted", number=ballot.number, candidate=peer)
-            self._retry_ms = now + state.settings.again_ms
+            self._retry_ms = now + state.settings.again_ms + self._crowd_ms()
             if ballot.is_handover:
                 self._yield_to_heir(now)
         state.send(peer, VoteAnswer(ballot.number, granted, state.promised, state.log.acknowledged))

@@ -1,0 +1,28 @@
+"""A cluster of the largest size elects its DCs with few messages."""
+
+from __future__ import annotations
+
+import cProfile
+
+import pytest
+
+from hashelld.config.limits import NODES_MAX
+from hashelld.core.consensus.election import Election
+from tests.sim.world import SimWorld
+
+
+CANDIDACIES = 8
+"""If all nodes ask at once, there are more than thirty."""
+
+
+@pytest.mark.parametrize("seed", [1, 2])
+def test_few_of_many_nodes_stand_for_dc(seed: int) -> None:
+    world = SimWorld(NODES_MAX, seed, stonith=False)
+    world.boot()
+    with cProfile.Profile() as profile:
+        world.until(lambda: len(world.dcs()) == 1, 3_000, "a DC")
+        world.run(500)
+        world.host(world.dc()).power_cut()
+        world.until(lambda: len(world.dcs()) == 1, 2_000, "the next DC")
+    asked = sum(entry.callcount for entry in profile.getstats() if entry.code is Election.on_prevote.__code__)
+    assert NODES_MAX < asked < CANDIDACIES * NODES_MAX
