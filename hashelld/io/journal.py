@@ -160,7 +160,7 @@ class Journal:
 def read_stat(pid: int) -> ProcessStat | None:
     """Read the data of a process; None if it does not exist."""
     try:
-        text = text_in(_PROC / str(pid) / "stat")
+        text = text_in(f"/proc/{pid}/stat")
     except OSError:
         return None
     # The command's name is in parentheses and may contain anything.

@@ -10,7 +10,6 @@ import signal
 import stat
 from contextlib import suppress
 from heapq import heappop, heappush
-from pathlib import Path
 from typing import Final
 
 from hashelld.agents.kinds import SYSTEM_PATH
@@ -174,13 +173,16 @@ class Processes:
 
     def deadline(self) -> Millis | None:
         """When `on_time` has to be called next."""
-        return min((one[0] for one in (*self._deadlines[:1], *self._waiting.deadlines())), default=None)
+        first = self._deadlines[:1]
+        moments = [*first, *self._waiting.deadlines()] if self._waiting else first
+        return min(moments)[0] if moments else None
 
     def on_time(self, now: Millis) -> None:
         """End process groups that have timed out, first with SIGTERM, later with SIGKILL."""
-        for late in [number for due, number in self._waiting.deadlines() if due <= now]:
+        for late in [number for due, number in self._waiting.deadlines() if due <= now] if self._waiting else ():
             self._give_up(late, "it was not started, because too many agents were running")
-        while self._deadlines and self._deadlines[0][0] <= now:
+        # The timeout of an agent that has ended is dropped early, or it would wake the loop.
+        while self._deadlines and (self._deadlines[0][0] <= now or self._deadlines[0][1] not in self._runs):
             _, number, what = heappop(self._deadlines)
             run = self._runs.get(number)
             if run is None:
@@ -326,7 +328,7 @@ def _path_objection(path: str, uid: int) -> str:
     if not path.startswith("/") or ".." in path.split("/"):
         return f"{path or 'no program'}: an agent needs an absolute path without '..'"
     try:
-        status = Path(path).stat()
+        status = os.stat(path)  # noqa: PTH116 - a Path costs more than the call, for each agent
     except OSError as failure:
         return f"{path}: {failure.strerror}"
     if status.st_mode & stat.S_IWOTH or status.st_uid not in (0, uid):

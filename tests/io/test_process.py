@@ -184,6 +184,13 @@ def test_the_run_ends_even_if_a_background_process_keeps_the_pipes(processes: Pr
     os.kill(daemon, signal.SIGKILL)
 
 
+def test_the_timeout_of_an_agent_that_has_ended_wakes_nobody(processes: Processes, tmp_path: Path) -> None:
+    run(processes, script(tmp_path, "exit 0"))
+    ended(processes, 1)
+    processes.on_time(CLOCK.now())
+    assert processes.deadline() is None
+
+
 def test_many_runs_at_once(processes: Processes, tmp_path: Path) -> None:
     path = script(tmp_path, "exit $1")
     for number in range(20):

@@ -82,7 +82,7 @@ class Attributes:
 
     def deadline(self) -> Millis | None:
         """When the next change becomes effective."""
-        return min((at for at, _ in self._delayed.values()), default=None)
+        return min(at for at, _ in self._delayed.values()) if self._delayed else None
 
     def told(self) -> dict[str, str]:
         """All attributes, with the private ones and the changes that are not effective yet."""

@@ -23,6 +23,7 @@ from hashelld.core.lrm.history import OperationHistory
 from hashelld.core.lrm.queues import (
     Job,
     LrmOutput,
+    Monitors,
     OrderDone,
     OrderKey,
     Orders,
@@ -84,7 +85,7 @@ class Lrm:
         self.transient = Attributes(self._history)
         self._queues: dict[ResourceId, Queue] = {}
         self._runs: dict[int, Run] = {}
-        self._recurring: dict[Operation, Recurring] = {}
+        self._recurring = Monitors()
         self._orders = Orders()
         self._calls = 0
         self._wakes = Wakes()
@@ -164,9 +165,9 @@ class Lrm:
     def on_deadline(self, now: Millis, wall_ms: int) -> list[LrmOutput]:
         """Begin the monitors that are due, and set the attributes whose delay is over."""
         self.transient.on_time(now)
-        while (wake := self._wakes.take(now)) is not None:
+        for wake in self._wakes.take(now):
             recurring = wake.recurring
-            if recurring is not None and wake.is_wanted:
+            if recurring is not None:
                 recurring.due = None
                 self._queue(wake.resource).jobs.append(Job(recurring.action, recurring.key, now, recurring))
             self._pump(now, wall_ms, wake.resource)
@@ -174,8 +175,8 @@ class Lrm:
 
     def deadline(self) -> Millis | None:
         """When `on_deadline` is due."""
-        moments = (self.transient.deadline(), self._wakes.deadline())
-        return min((moment for moment in moments if moment is not None), default=None)
+        one, other = self.transient.deadline(), self._wakes.deadline()
+        return other if one is None else one if other is None else min(one, other)
 
     def drop_queued(self) -> None:
         """Forget the orders that were not begun, because a new epoch was joined; recurring monitors continue."""
@@ -183,7 +184,7 @@ class Lrm:
             for job in queue.take(lambda job: job.key is not None):
                 assert job.key is not None
                 self._drop(job.key, job.recurring)
-        for recurring in list(self._recurring.values()):
+        for recurring in list(self._recurring):
             if recurring.key is not None and recurring.due is not None:
                 self._drop(recurring.key, recurring)
 
@@ -263,10 +264,10 @@ class Lrm:
         resource = resource_of(action)
         if action.interval_ms > 0:
             operation = (resource, action.operation, action.interval_ms)
-            replaced = self._recurring.get(operation)
+            replaced = self._recurring.of(resource).get(operation)
             self._end_recurring(now, wall_ms, operation)
             recurring = Recurring(action, None, key, last=None if replaced is None else replaced.last)
-            self._recurring[operation] = recurring
+            self._recurring.put(operation, recurring)
             if delay_ms := first_delay_ms(action, wall_ms):
                 self._postpone(now, wall_ms, recurring, delay_ms)
                 return
@@ -292,8 +293,8 @@ class Lrm:
         if job.action.operation in CHANGING:
             self._end_all_recurring(now, wall_ms, resource_of(job.action))
         elif job.action.operation == "monitor" and job.recurring is None:  # A probe ends what a cleanup has hidden.
-            for operation in [op for op in self._recurring if op[0] == job.action.resource]:
-                if self._recurring[operation].key is None and self._history.newest(operation) is None:
+            for operation, recurring in self._recurring.of(resource_of(job.action)).items():
+                if recurring.key is None and self._history.newest(operation) is None:
                     self._end_recurring(now, wall_ms, operation)
         action = job.action = self._history.as_started(job.action) if job.action.operation in ENDING else job.action
         self._calls += 1
@@ -380,11 +381,11 @@ class Lrm:
             return
         recurring.key = None
         at = max(now, run.started + recurring.action.interval_ms)
-        self._wake_at(at, resource_of(recurring.action), recurring)
+        self._wake_at(at, resource_of(recurring.action), recurring, recurring.early_ms)
 
-    def _wake_at(self, at: Millis, resource: ResourceId, recurring: Recurring) -> None:
+    def _wake_at(self, at: Millis, resource: ResourceId, recurring: Recurring, early_ms: Millis = 0) -> None:
         recurring.due = at
-        self._wakes.add(at, resource, recurring)
+        self._wakes.add(at, resource, recurring, early_ms)
 
     def _interrupt(self, now: Millis, wall_ms: int, resource: ResourceId) -> None:
         """Make way for a change: end the monitor that is running, and take waiting ones out of the queue."""
@@ -407,7 +408,7 @@ class Lrm:
 
     def _end_recurring(self, now: Millis, wall_ms: int, operation: Operation) -> None:
         """End a recurring monitor."""
-        recurring = self._recurring.pop(operation, None)
+        recurring = self._recurring.pop(operation)
         if recurring is None:
             return
         recurring.is_ended = True
@@ -424,7 +425,7 @@ class Lrm:
 
     def _end_all_recurring(self, now: Millis, wall_ms: int, resource: ResourceId) -> None:
         """Before a change of the role: no monitor is left; failed results remain visible."""
-        for operation in [op for op in self._recurring if op[0] == resource]:
+        for operation in self._recurring.of(resource):
             self._end_recurring(now, wall_ms, operation)
             last = self._history.newest(operation)
             if last is not None and not last.is_failed:
@@ -442,7 +443,7 @@ class Lrm:
         if recurring is not None:
             recurring.is_ended = True
             action = recurring.action
-            self._recurring.pop((resource_of(action), action.operation, action.interval_ms), None)
+            self._recurring.pop((resource_of(action), action.operation, action.interval_ms))
 
     def _forget(self, now: Millis, wall_ms: int, resource: ResourceId) -> None:
         self._end_all_recurring(now, wall_ms, resource)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import heapq
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from itertools import count
 from typing import Final, TypeAlias
@@ -13,13 +13,22 @@ import msgspec
 
 from hashelld.core.effects import Effect
 from hashelld.core.lrm.results import Began
-from hashelld.model.action import Action
+from hashelld.model.action import INTERVAL_ORIGIN, Action
 from hashelld.model.history import OCF_ERR_UNIMPLEMENTED, ActionResult
 from hashelld.model.ids import Epoch, Millis, ResourceId
+from hashelld.wire.differences import Operation
 
 
 REMEMBERED_MAX: Final = 4_096
 """So many answers are kept for repeated orders; older orders are refused by the sequence of messages."""
+WOKEN_PER_TURN_MAX: Final = 16
+"""So many monitors begin in one step, because the loop waits while a process is made. Others follow a moment later."""
+EARLY_SHARE: Final = 20
+EARLY_MS_HIGHEST: Final = 1_000
+"""A monitor may run early, together with one that is due: by a twentieth of its interval, and by this much at most.
+
+From then on both are due at the same time. Most of what a monitor costs the daemon is the waking up.
+"""
 
 
 class OrderKey(msgspec.Struct, frozen=True, array_like=True):
@@ -57,6 +66,38 @@ class Recurring:
     """What its agent logged in the last run."""
     last: ActionResult | None = None
     """Its newest result that was recorded, or that of the monitor that it has replaced."""
+
+    @property
+    def early_ms(self) -> Millis:
+        """How much sooner than after its interval it may run again. One with an origin keeps to the clock."""
+        action = self.action
+        return 0 if INTERVAL_ORIGIN in action.meta else min(action.interval_ms // EARLY_SHARE, EARLY_MS_HIGHEST)
+
+
+class Monitors:
+    """The recurring monitors of a node, found by their resources."""
+
+    def __init__(self) -> None:
+        self._of: dict[ResourceId, dict[Operation, Recurring]] = {}
+
+    def __iter__(self) -> Iterator[Recurring]:
+        return (recurring for own in self._of.values() for recurring in own.values())
+
+    def of(self, resource: ResourceId) -> dict[Operation, Recurring]:
+        """A copy of those of one resource."""
+        return dict(self._of.get(resource, {}))
+
+    def put(self, operation: Operation, recurring: Recurring) -> None:
+        """Add one."""
+        self._of.setdefault(operation[0], {})[operation] = recurring
+
+    def pop(self, operation: Operation) -> Recurring | None:
+        """Take one out, if it is there."""
+        own = self._of.get(operation[0], {})
+        found = own.pop(operation, None)
+        if not own:
+            self._of.pop(operation[0], None)
+        return found
 
 
 @dataclass(slots=True, eq=False)
@@ -151,6 +192,8 @@ class Wake(msgspec.Struct, frozen=True):
     at: Millis
     resource: ResourceId
     recurring: Recurring | None
+    early_ms: Millis = 0
+    """So much earlier will do, too."""
 
     @property
     def is_wanted(self) -> bool:
@@ -165,13 +208,17 @@ class Wakes:
         self._heap: list[tuple[Millis, int, Wake]] = []
         self._numbers = count()
 
-    def add(self, at: Millis, resource: ResourceId, recurring: Recurring | None = None) -> None:
+    def add(self, at: Millis, resource: ResourceId, recurring: Recurring | None = None, early_ms: Millis = 0) -> None:
         """Look at a resource's queue at that time."""
-        heapq.heappush(self._heap, (at, next(self._numbers), Wake(at, resource, recurring)))
+        heapq.heappush(self._heap, (at, next(self._numbers), Wake(at, resource, recurring, early_ms)))
 
-    def take(self, now: Millis) -> Wake | None:
-        """The next queue whose time has come."""
-        return heapq.heappop(self._heap)[2] if self._heap and self._heap[0][0] <= now else None
+    def take(self, now: Millis) -> Iterator[Wake]:
+        """The queues whose time has come and, if there are any, those that may go with them."""
+        for taken in range(WOKEN_PER_TURN_MAX):
+            at = self.deadline()
+            if at is None or at - (self._heap[0][2].early_ms if taken else 0) > now:
+                return
+            yield heapq.heappop(self._heap)[2]
 
     def deadline(self) -> Millis | None:
         """The earliest time that is still valid."""

@@ -81,10 +81,11 @@ def result_of_agent(began: Began, ended_wall_ms: int, event: AgentEnded, exists:
 def with_reloadable(result: ActionResult, action: Action, around: Surroundings, read: Read) -> ActionResult:
     """Add which parameters the agent can reload, to a result that tells with which parameters the resource runs."""
     is_ocf = action.agent is not None and action.agent.standard == "ocf"
-    if not is_ocf or action.operation not in _BEGINS or result.is_failed or result.rc not in _ALIVE:
+    is_beginning = action.operation in _BEGINS and not action.interval_ms
+    if not is_ocf or not is_beginning or result.is_failed or result.rc not in _ALIVE:
         return result
     names = reloadable(read(agent_path(action, around)) or "")
-    if action.interval_ms or not names:
+    if not names:
         return result
     kept = restart_digest(action.agent, action.parameters, names)
     return msgspec.structs.replace(result, restart_digest=kept, restart_params=names)

@@ -26,6 +26,10 @@ class Waiting:
         self._most = {urgency: max(1, room * share // 8) for urgency, share in _EIGHTHS.items()}
         self._lines: dict[Urgency, dict[int, tuple[Millis, RunAgent]]] = {urgency: {} for urgency in _EIGHTHS}
 
+    def __bool__(self) -> bool:
+        """Does any agent wait?"""
+        return any(self._lines.values())
+
     def holds(self, now: Millis, effect: RunAgent, running: int) -> bool:
         """Let the agent wait if there is no room for it."""
         if running < self._most[effect.urgency]:

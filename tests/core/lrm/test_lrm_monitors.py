@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from hashelld.model.action import ActionKind
+from hashelld.core.lrm.queues import WOKEN_PER_TURN_MAX
+from hashelld.model.action import INTERVAL_ORIGIN, ActionKind
 from hashelld.model.history import OpStatus
+from hashelld.model.ids import ResourceId
 from hashelld.policy.history.report import active
 from tests.core.lrm.lrm_rig import VIP, Rig, act, probe, watch
 
@@ -31,6 +33,48 @@ def test_a_monitor_runs_at_once_and_then_at_its_interval(rig):
     rig.end("vip_monitor")
     assert rig.changes == before, "an unchanged result is not a change of the status"
     assert rig.lrm.deadline() == 20_000
+
+
+def monitored(rig: Rig, now: int, name: str, **more: object) -> None:
+    rig.now = now
+    rig.order(watch(ResourceId(name), **more))
+    rig.end(f"{name}_monitor")
+
+
+def test_monitors_that_are_almost_due_run_with_one_that_is_due_and_then_stay_with_it(rig):
+    for now, name in ((0, "a"), (500, "b"), (501, "c")):
+        monitored(rig, now, name)
+    assert rig.at(9_999) == []
+    for round_ms in (10_000, 20_000):
+        assert rig.at(round_ms) == ["a_monitor_10000@node1", "b_monitor_10000@node1"]
+        rig.end("a_monitor")
+        rig.end("b_monitor")
+        assert rig.lrm.deadline() == round_ms + 501
+        assert rig.at(round_ms + 501) == ["c_monitor_10000@node1"]
+        rig.end("c_monitor")
+
+
+def test_a_start_delay_is_not_cut_short_for_another_monitor(rig):
+    monitored(rig, 0, "a")
+    rig.order(watch(start_delay_ms=10_001))
+    assert rig.at(10_000) == ["a_monitor_10000@node1"]
+
+
+def test_a_monitor_with_an_origin_keeps_to_the_clock(rig):
+    rig.order(watch(meta={INTERVAL_ORIGIN: "2020-01-01T00:00:01Z"}))
+    first_ms = rig.lrm.deadline()
+    monitored(rig, first_ms - 1, "a")
+    assert rig.at(first_ms) == ["vip_monitor_10000@node1"]
+    rig.end("vip_monitor")
+    assert rig.at(first_ms + 9_999) == ["a_monitor_10000@node1"]
+
+
+def test_many_monitors_that_are_due_begin_in_several_steps(rig):
+    for number in range(WOKEN_PER_TURN_MAX + 3):
+        monitored(rig, 0, f"r{number}")
+    assert len(rig.at(10_000)) == WOKEN_PER_TURN_MAX
+    assert rig.lrm.deadline() == 10_000
+    assert len(rig.at(10_001)) == 3
 
 
 def test_a_monitor_that_takes_longer_than_its_interval_runs_again_at_once(rig):
