@@ -97,6 +97,17 @@ class Messages:
                     self._on_message_to_dc(now, self._role.dc, event)
                 self._on_message_to_member(now, event)
 
+    def is_routine(self, envelope: Envelope) -> bool:
+        """Is it one of the messages by which a DC and a member show each other that nothing has happened?"""
+        state, dc, body = self._machines.state, self._role.dc, envelope.body
+        if envelope.epoch != state.epoch or not state.membership.is_heard(envelope.sender):
+            return False
+        if isinstance(body, Appended):
+            return dc is not None and dc.nodes.replication.is_known(envelope.sender, body)
+        if not isinstance(body, Append) or body.entries or envelope.sender != self._machines.member.dc:
+            return False
+        return body.previous == body.acknowledged == state.log.acknowledged == state.log.version
+
     def _notice_delay(self, now: Millis, event: MessageHeard) -> None:
         """A DC is behind if it reads the message of a connected peer later than `deadtime`, even a stale one."""
         dc, state = self._role.dc, self._machines.state

@@ -1,7 +1,9 @@
 """One node: `step(now, event)` takes an event, asks each part in turn, and returns what the world has to do.
 
 An event changes what the node knows; then `_settle` draws all conclusions, in a fixed order: presence, the DC role,
-joining, elections, the work of the DC, leaving, and the content of the beats.
+joining, elections, the work of the DC, leaving, and the content of the beats. That is left out for the events
+of a cluster at rest, such as a beat or a monitor that says the same as the last one. It is still done once in a
+deadtime, and twice if anything has happened or is awaited.
 """
 
 from __future__ import annotations
@@ -91,6 +93,11 @@ class Node:
         self.self_fencing = SelfFencing(machines, self.no_quorum)
         self._turn_ms = self._pulse_ms = self._due_ms = now
         self._features = tuple(sorted(settings.features - FLAGGED))
+        self._settle_ms = now
+        """When all conclusions are drawn again at the latest."""
+        self._presence_ms = now
+        """The same, or sooner if a peer may fall silent before."""
+        self._has_lrm_news = False
         self._beat: BeatContent | None = None
 
     # -- interface for the world
@@ -100,8 +107,7 @@ class Node:
         state = self.state
         state.note("node.started", incarnation=str(state.incarnation), version=str(state.log.version))
         self.machines.arbiter.check()
-        self._settle(now)
-        self._due_ms = self._next_due_ms(now)
+        self._conclude(now)
         return state.take()
 
     def step(self, now: Millis, event: Event) -> list[Effect]:
@@ -112,33 +118,73 @@ class Node:
             self._on_gap(now)
         self._turn_ms = now
         self.state.ping_nodes.set_time(now)
+        is_routine = now < self._settle_ms and self._is_routine(now, event)
         self._take(now, event)
-        if now < self._due_ms and self._changed_nothing(now, event):
-            return self.state.take()
-        self._settle(now)
-        self._due_ms = self._next_due_ms(now)
+        if not (is_routine and self._go_on_quietly(now, event)):
+            self._conclude(now, is_calm=isinstance(event, Woken) and self._is_at_rest())
         return self.state.take()
 
     def deadline(self) -> Millis | None:
         """When `Woken` is due at the latest. The loop turns at least twice in a deadtime, or it counts as blocked."""
         return None if self.machines.member.goodbye is Goodbye.GRANTED else self._due_ms
 
-    def _changed_nothing(self, now: Millis, event: Event) -> bool:
-        """Was it an ordinary beat, or a message that is dropped as stale?
+    def _is_routine(self, now: Millis, event: Event) -> bool:
+        """Is it an event of a cluster at rest, from which nothing follows unless it brings news?
 
-        A DC that has fallen behind must drop stale messages faster than its members repeat them. Otherwise it never
-        reaches a fresh one, and takes the members for lost.
+        Stale messages count, too. A DC that has fallen behind must drop them faster than its members repeat them.
+        Otherwise it never reaches a fresh one, and takes the members for lost.
         """
-        if isinstance(event, MessageHeard):
-            return self.machines.message_checks.is_stale(now, event)
-        return isinstance(event, BeatsHeard) and not self.state.membership.has_news
+        machines = self.machines
+        match event:
+            case BeatsHeard():
+                return True
+            case MessageHeard(envelope=envelope):
+                return machines.message_checks.is_stale(now, event) or self.messages.is_routine(envelope)
+            case AgentEnded(run=run):
+                return machines.lrm.owns(run)
+            case PortRefused(peer=peer):
+                return not self.state.membership.is_heard(peer)
+            case Woken():
+                return now >= self._due_ms
+            case _:
+                return False
 
-    def _next_due_ms(self, now: Millis) -> Millis:
+    def _go_on_quietly(self, now: Millis, event: Event) -> bool:
+        """After a routine event, begin the monitors that are due. False if there are conclusions to draw after all."""
+        lrm, membership = self.machines.lrm, self.state.membership
+        if membership.has_news or self._has_lrm_news:
+            return False
+        if isinstance(event, BeatsHeard) or now >= self._presence_ms:
+            self._presence_ms = _earliest(self._settle_ms, membership.deadline())
+        if now >= self._presence_ms:
+            return False
+        if now >= _earliest(self._settle_ms, lrm.deadline()):
+            self._on_lrm(now, lrm.on_deadline(now, now + self.state.wall_offset_ms))
+        self._set_alarm(now)
+        return not self._has_lrm_news
+
+    def _is_at_rest(self) -> bool:
+        """Is there a DC, and nothing for which this node waits: no write, no peer in doubt, no departure?"""
+        state, membership = self.state, self.state.membership
+        is_waiting = state.is_writing or state.is_leaving or membership.still or membership.near != membership.heard
+        return self.role.heard is not None and self.machines.member.dc is not None and not is_waiting
+
+    def _conclude(self, now: Millis, *, is_calm: bool = False) -> None:
+        self._settle(now)
+        self._has_lrm_news = False
+        self._settle_ms = self._next_due_ms(now, self.state.settings.deadtime_ms // (1 if is_calm else 2))
+        self._presence_ms = max(now + 1, _earliest(self._settle_ms, self.state.membership.deadline()))
+        self._set_alarm(now)
+
+    def _set_alarm(self, now: Millis) -> None:
+        turn_ms = min(self._presence_ms, now + self.state.settings.deadtime_ms // 2)
+        self._due_ms = max(now + 1, _earliest(turn_ms, self.machines.lrm.deadline()))
+
+    def _next_due_ms(self, now: Millis, latest_ms: Millis) -> Millis:
         machines, state = self.machines, self.state
         moments = [
-            now + state.settings.deadtime_ms // 2,
-            state.membership.deadline(),
-            machines.lrm.deadline(),
+            now + latest_ms,
+            machines.lrm.transient.deadline(),
             machines.fencer.deadline(),
             machines.attributes.questions.deadline(),
             machines.member.deadline(),
@@ -253,6 +299,8 @@ class Node:
             machines.alerts.on_agent_ended(event)
 
     def _on_lrm(self, now: Millis, outcomes: list[Effect | OrderDone | StatusChanged]) -> None:
+        if self.machines.lrm.news or any(isinstance(outcome, (OrderDone, StatusChanged)) for outcome in outcomes):
+            self._has_lrm_news = True
         if self.role.dc is None:
             self.machines.member.on_outcomes(now, outcomes)
             return
@@ -426,3 +474,7 @@ class Node:
             state.emit(SetBeat(content))
         seen = (self.role.summary, self.machines.tokens.revoked, state.incidents.digest)
         self.machines.clients.tell(now, seen, state.log.acknowledged)
+
+
+def _earliest(moment: Millis, other: Millis | None) -> Millis:
+    return moment if other is None or moment < other else other

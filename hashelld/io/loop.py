@@ -147,26 +147,22 @@ class Loop:
         gap_ms, self._turned_ms = now - self._turned_ms, now
         if gap_ms > self._world.config.deadtime_ms:
             self._step(Woken())  # Before the events that arrived in the meantime.
-        is_idle = not self._hear(now)
+        self._hear(now)
         for event in self._events(now, ready):
-            is_idle = False
             self._on_event(event)
             self._hear(self._clock.now())
             if self._world.exit is not None:
                 return
         due = self._machine.deadline()
-        if is_idle or (due is not None and due <= self._clock.now()):
+        if not ready or (due is not None and due <= self._clock.now()):
             self._step(Woken())
         self._look_after(now)
 
-    def _hear(self, now: Millis) -> bool:
-        """Handle the events from other threads, so that beats count before any timeout. Returns False if none came."""
+    def _hear(self, now: Millis) -> None:
+        """Handle the events from other threads, so that beats count before any timeout."""
         self._world.beats.progress(now)
-        is_any = False
         for event in self._world.inbox.drain():
-            is_any = True
             self._on_event(event)
-        return is_any
 
     def _events(self, now: Millis, ready: Ready) -> Iterator[Event]:
         world = self._world

@@ -225,6 +225,11 @@ class DcReplication:
         """When the peer needs the next message."""
         return self._fresh(peer).sent_ms + self._state.settings.again_ms
 
+    def is_known(self, peer: NodeId, answer: Appended) -> bool:
+        """Does the peer only say once more that it has the whole log?"""
+        version = self._state.log.version
+        return answer.matches and answer.stored == version and self._fresh(peer).matched == version.serial
+
     def on_appended(self, now: Millis, peer: NodeId, answer: Appended) -> None:
         """A peer has stored something, or its log differs."""
         state = self._state
