@@ -39,7 +39,7 @@ FEW_VOTERS: Final = 5
 CROWD_SHARE: Final = 6
 """Each voter beyond the few lengthens the random wait before a candidacy by this fraction of `again_ms`.
 
-So candidacies are equally far apart in a cluster of any size, and the first one comes as soon. Each of them is a message
+So candidacies are equally far apart in a cluster of any size, and the first one comes as soon. Each is a message
 to every voter: if all nodes of a large cluster asked at once, they would split the votes, and be too busy to answer.
 """
 
