@@ -2,8 +2,8 @@
 
 An event changes what the node knows; then `_settle` draws all conclusions, in a fixed order: presence, the DC role,
 joining, elections, the work of the DC, leaving, and the content of the beats. That is left out for the events
-of a cluster at rest, such as a beat or a monitor that says the same as the last one. It is still done once in a
-deadtime, and twice if anything has happened or is awaited.
+of a cluster at rest, such as a beat or a monitor that says the same as the last one. It is still done every
+`again_ms`, and twice in a deadtime if anything has happened or is awaited.
 """
 
 from __future__ import annotations
@@ -172,7 +172,9 @@ class Node:
     def _conclude(self, now: Millis, *, is_calm: bool = False) -> None:
         self._settle(now)
         self._has_lrm_news = False
-        self._settle_ms = self._next_due_ms(now, self.state.settings.deadtime_ms // (1 if is_calm else 2))
+        settings = self.state.settings
+        latest_ms = settings.again_ms if is_calm else min(settings.again_ms, settings.deadtime_ms // 2)
+        self._settle_ms = self._next_due_ms(now, latest_ms)
         self._presence_ms = max(now + 1, _earliest(self._settle_ms, self.state.membership.deadline()))
         self._set_alarm(now)
 
