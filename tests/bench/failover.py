@@ -1,8 +1,9 @@
 """Measures how long a client gets no answers: `python -m tests.bench.failover [--runs N]`, as root.
 
-First, daemons on loopback are restarted, started and lost; `--loopback` does only that, and needs no root. Then a
-client sends a request to two hosts in namespaces every 5 ms. Each scenario starts when only node1 runs the service.
-Prints medians beside those of other clusters.
+A client sends a request to two hosts in namespaces every millisecond. They run hashelld, and in the same run Pacemaker
+and keepalived where these are installed. Each scenario starts when only node1 runs the service.
+
+With `--loopback`, daemons on loopback are restarted, started and lost instead. That needs no root.
 """
 
 from __future__ import annotations
@@ -11,144 +12,207 @@ import argparse
 import os
 import random
 import signal
-import statistics
 import sys
-import tempfile
 import time
-from pathlib import Path
+from collections import defaultdict
+from collections.abc import Collection, Mapping
+from contextlib import suppress
 
-from tests.bench.peers import NEVER, PEERS, SCENARIOS, SOURCE, UNSEEN
+import msgspec
+
+from tests.bench.pairs import ADDRESS, IPADDR2, NAMES, HashelldPair, KeepalivedPair, PacemakerPair, Pair, Settings
+from tests.bench.running import FAILED, can_run, count_in, median_of, print_table, say, some_of, workplace
 from tests.bench.starts import TIMERS, measure, print_times
-from tests.e2e.hosts.client import Probe, Watch
-from tests.e2e.hosts.netns import Network
-from tests.e2e.hosts.pair import FAST, Pair
+from tests.e2e.hosts.client import Gap, Probe, Watch
 from tests.e2e.waiting import TookTooLong, let_pass, wait_until
 
 
 QUIET_S = 1.0
 """A scenario is over after this time without another gap."""
-HTTPD_LIMIT_S = 15.0
-HEAL_LIMIT_S = 60.0
+LIMIT_S = 60.0
 GAP_S = 0.03
+"""While the same node answers, the client does not tell shorter gaps from delays of the machine."""
+FAST = {"timers": "fast"}
+SCENARIOS = {
+    "crash": ("power cut", "failback"),
+    "move": ("standby", "back"),
+    "kill": ("nginx killed",),
+    "heal": ("heal",),
+}
+"""The columns that each scenario fills."""
+Times = dict[str, list[float]]
+
+
+class Contender(msgspec.Struct, frozen=True):
+    """A row of the table."""
+
+    label: str
+    kind: type[Pair]
+    settings: Settings
+
+    @property
+    def needs(self) -> tuple[str, ...]:
+        uses_ipaddr2 = self.kind is not KeepalivedPair and self.settings.agent == IPADDR2
+        return (*self.kind.needs, *["heartbeat:IPaddr2"] * uses_ipaddr2)
+
+
+CONTENDERS = {
+    "hashell": Contender("hashell, Address", HashelldPair, Settings(agent=ADDRESS)),
+    "fast": Contender("hashell, Address, fast timers", HashelldPair, Settings(agent=ADDRESS, timers=FAST)),
+    "ipaddr2": Contender("hashell, IPaddr2", HashelldPair, Settings()),
+    "pacemaker": Contender("Pacemaker, defaults", PacemakerPair, Settings(monitor_s=10)),
+    "pacemaker-fast": Contender("Pacemaker, token 200 ms", PacemakerPair, Settings(has_quick_token=True)),
+    "alone": Contender("hashell, Address alone", HashelldPair, Settings(agent=ADDRESS, moves_nginx=False)),
+    "alone-fast": Contender(
+        "hashell, Address alone, fast timers", HashelldPair, Settings(agent=ADDRESS, moves_nginx=False, timers=FAST)
+    ),
+    "keepalived": Contender("keepalived, advert_int 1", KeepalivedPair, Settings(moves_nginx=False)),
+    "keepalived-fast": Contender(
+        "keepalived, advert_int 0.1", KeepalivedPair, Settings(moves_nginx=False, advert_s=0.1)
+    ),
+}
 
 
 class Bench:
-    """The two hosts, and the seconds that each scenario took in each run."""
+    """Two hosts, their client, and the seconds that each scenario took in each run."""
 
-    __slots__ = ("_chance", "_pair", "times")
-
-    def __init__(self, pair: Pair) -> None:
+    def __init__(self, pair: Pair, probe: Probe, label: str) -> None:
         self._pair = pair
+        self._probe = probe
+        self._label = label
         self._chance = random.Random(os.getpid())
-        self.times: dict[str, list[float]] = {scenario: [] for scenario in SCENARIOS}
+        self.times: Times = defaultdict(list)
 
-    def run(self) -> None:
-        """Run all scenarios once, each starting with the state that the previous one left."""
-        with Probe(self._pair.network) as probe:
-            self._crash_and_failback(probe)
-            self._handover_and_take_back(probe)
-            self._kill_httpd(probe)
-            self._split_and_heal(probe)
+    def take(self, scenarios: Collection[str], runs: int) -> None:
+        """Each scenario starts with the state that the previous one left, so the first failure is the end."""
+        ways = {"crash": self._crash, "move": self._move, "kill": self._kill_nginx, "heal": self._split_and_heal}
+        for scenario in [*scenarios] * runs:
+            try:
+                ways[scenario]()
+            except AssertionError as failure:
+                say(f"{self._label}: {scenario} failed: {failure}\n{self._pair.logs(30)}")
+                for column in SCENARIOS[scenario]:
+                    self.times[column].append(FAILED)
+                return
 
-    def _steady(self, probe: Probe) -> None:
-        self._pair.await_steady()
-        self._pair.await_answer(probe, "node1")
-        let_pass(1.0 + self._chance.random())  # Avoid a fixed phase to any timer.
-
-    def _outage(self, probe: Probe, node: str, since: float) -> float:
-        self._pair.await_answer(probe, node, since=since)
-        wait_until(
-            lambda: time.monotonic() > max((gap.ended for gap in probe.gaps), default=since) + QUIET_S,
-            HEAL_LIMIT_S,
-            "no further gap",
-        )
-        return probe.outage(since)
-
-    def _crash_and_failback(self, probe: Probe) -> None:
-        self._steady(probe)
-        self.times["crash"].append(self._outage(probe, "node2", self._pair.network["node1"].cut_power()))
+    def _crash(self) -> None:
+        at = self._steady(1.0)
+        self._pair.cut_power("node1")
+        self._note_outage("power cut", "node2", at)
         at = time.monotonic()
-        self._pair.return_of("node1")
-        self.times["failback"].append(self._outage(probe, "node1", at))
+        self._pair.boot("node1")
+        self._note_outage("failback", "node1", at)
 
-    def _handover_and_take_back(self, probe: Probe) -> None:
-        self._steady(probe)
-        seer = self._pair.network["node2"]
+    def _move(self) -> None:
+        at = self._steady(0.1)
+        self._pair.set_standby(is_standby=True)
+        self._note_outage("standby", "node2", at)
         at = time.monotonic()
-        seer.shell("node", "standby", "node1").ok()
-        self.times["handover"].append(self._outage(probe, "node2", at))
-        at = time.monotonic()
-        seer.shell("node", "online", "node1").ok()
-        self.times["take-back"].append(self._outage(probe, "node1", at))
+        self._pair.set_standby(is_standby=False)
+        self._note_outage("back", "node1", at)
 
-    def _kill_httpd(self, probe: Probe) -> None:
-        self._steady(probe)
-        at = time.monotonic()
-        for pid in self._pair.network["node1"].pids_of("nginx"):
-            os.kill(pid, signal.SIGKILL)
-        try:
-            wait_until(lambda: probe.outage(at) > 0, HTTPD_LIMIT_S, "the client gets answers again")
-            self.times["httpd killed"].append(probe.outage(at))
-        except TookTooLong:
-            self.times["httpd killed"].append(NEVER)
+    def _kill_nginx(self) -> None:
+        if not self._pair.watches_nginx:
+            return
+        at = self._steady(self._pair.settings.monitor_s)
+        for pid in self._pair["node1"].pids_of("nginx"):
+            with suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGKILL)
+        killed = time.monotonic()
+        wait_until(lambda: any(gap.ended > killed for gap in self._gaps()), LIMIT_S, "the client gets answers again")
+        self._note("nginx killed", self._longest_gap(at))
+        self._pair.repair()
 
-    def _split_and_heal(self, probe: Probe) -> None:
-        self._steady(probe)
-        network = self._pair.network
-        with Watch(network) as watch:
-            network.cut()
-            wait_until(lambda: len(watch.held) == 2, HEAL_LIMIT_S, "both have the address")
+    def _split_and_heal(self) -> None:
+        self._steady(0.1)
+        with Watch(self._pair.network) as watch:
+            self._pair.cut("node2")
+            wait_until(lambda: len(watch.held) == len(NAMES), LIMIT_S, "both have the address")
             let_pass(QUIET_S)
-            at = network.heal()
-            self._pair.await_steady()
-            changed = max((when for when, _ in watch.changes if when > at), default=at)
-            self.times["heal: one holder"].append(changed - at)
-            self.times["heal: outage"].append(probe.outage(at))
+            at = time.monotonic()
+            self._pair.mend()
+            wait_until(lambda: watch.held == {"node1"}, LIMIT_S, "only node1 has the address")
+        self._steady(0)
+        self._note_outage("heal", "node1", at)
+
+    def _steady(self, period_s: float) -> float:
+        """Wait until node1 alone serves, and for a random part of a period, to avoid a fixed phase to any timer."""
+        wait_until(self._is_steady, LIMIT_S, "node1 alone serves, and both are online", 0.25)
+        let_pass(period_s * self._chance.random())
+        return time.monotonic()
+
+    def _is_steady(self) -> bool:
+        return self._probe.node == "node1" and self._pair.network.holders() == ["node1"] and self._pair.is_idle(*NAMES)
+
+    def _note_outage(self, column: str, node: str, since: float) -> None:
+        def is_over() -> bool:
+            latest = max(gap.ended for gap in self._gaps())
+            return self._probe.node == node and time.monotonic() > max(latest, since) + QUIET_S
+
+        try:
+            wait_until(is_over, LIMIT_S, f"the client hears from {node}, without further gaps")
+        except TookTooLong:
+            if self._probe.node != node:
+                raise
+            say(f"{self._label}: the gaps do not end; is the machine busy?")
+        self._note(column, self._longest_gap(since))
+
+    def _gaps(self) -> list[Gap]:
+        return [*self._probe.gaps, *self._probe.switches]
+
+    def _longest_gap(self, since: float) -> float:
+        return max((gap.length for gap in self._gaps() if gap.ended > since), default=0.0)
+
+    def _note(self, column: str, seconds: float) -> None:
+        self.times[column].append(seconds)
+        say(f"{self._label}, run {len(self.times[column])}: {column}: {words(seconds)}")
+
+
+def words(seconds: float) -> str:
+    """`1.520`; `failed`; or `<0.03` if the client saw neither a gap nor another node."""
+    if seconds == FAILED:
+        return "failed"
+    return f"{seconds:.3f}" if seconds else f"<{GAP_S}"
+
+
+def print_outages(rows: Mapping[str, Times], scenarios: Collection[str]) -> None:
+    """The median of each cluster, and below it the range."""
+    columns = [column for scenario in scenarios for column in SCENARIOS[scenario]]
+    lines = [["seconds without an answer", *columns]]
+    for label, times in rows.items():
+        for head, summary in ((label, median_of), ("  from", min), ("  to", max)):
+            lines.append([head, *(words(summary(times[column])) if times[column] else "" for column in columns)])
+    print_table(lines)
 
 
 def main(argv: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="python -m tests.bench.failover", description=__doc__)
-    parser.add_argument("--runs", type=int, default=5)
-    parser.add_argument("--monitor", default="1s", help="interval of the resources' monitors")
-    parser.add_argument("--loopback", action="store_true", help="only what needs no root")
-    parser.add_argument("--timers", choices=(*TIMERS, "both"), default="both", help="of the daemons on loopback")
+    add = parser.add_argument
+    add("--runs", type=count_in, default=5)
+    add("--clusters", type=some_of(CONTENDERS), default=tuple(CONTENDERS), help=f"some of {','.join(CONTENDERS)}")
+    add("--scenarios", type=some_of(SCENARIOS), default=tuple(SCENARIOS), help=f"some of {','.join(SCENARIOS)}")
+    add("--probe", type=count_in, default=1, metavar="MS", help="the time between two requests of the client")
+    add("--loopback", action="store_true", help="restart, start and lose daemons on loopback")
+    add("--timers", choices=(*TIMERS, "both"), default="both", help="of the daemons on loopback")
     options = parser.parse_args(argv)
-    for timers in TIMERS if options.timers == "both" else (options.timers,):
-        print_times(measure(options.runs, timers), timers)
     if options.loopback:
+        for timers in TIMERS if options.timers == "both" else (options.timers,):
+            print_times(measure(options.runs, timers), timers)
         return 0
-    if os.geteuid():
-        print("needs root to create network namespaces", file=sys.stderr)
-        return 1
-    with tempfile.TemporaryDirectory(prefix="hashell-bench-") as folder, Network(Path(folder)) as network:
-        pair = Pair(network)
-        pair.start(pair.install(timers=FAST, monitor=options.monitor))
-        bench = Bench(pair)
-        for number in range(1, options.runs + 1):
-            bench.run()
-            print(f"run {number} of {options.runs}", file=sys.stderr)
-    print_table(bench.times, options.runs)
-    return 0
-
-
-def print_table(times: dict[str, list[float]], runs: int) -> None:
-    """Print the other clusters first, then ours with the range."""
-    width = max(map(len, SCENARIOS)) + 2
-    print(" " * 20 + "".join(scenario.rjust(width) for scenario in SCENARIOS))
-    for peer, medians in PEERS.items():
-        print(peer.ljust(20) + "".join(words(seconds).rjust(width) for seconds in medians))
-    ours = [times[scenario] for scenario in SCENARIOS]
-    print("hashell".ljust(20) + "".join(words(statistics.median(row)).rjust(width) for row in ours))
-    print("  from".ljust(20) + "".join(words(min(row)).rjust(width) for row in ours))
-    print("  to".ljust(20) + "".join(words(max(row)).rjust(width) for row in ours))
-    print(f"seconds; hashell: median of {runs} runs, keepalive 100ms, deadtime 600ms; others: {SOURCE}")
-
-
-def words(seconds: float) -> str:
-    """`1.52`, `never`, or `<0.03` if it is too short to distinguish from scheduling delays."""
-    if seconds == NEVER:
-        return "never"
-    return f"<{GAP_S}" if seconds <= max(GAP_S, UNSEEN) else f"{seconds:.2f}"
+    rows = {}
+    for one in (CONTENDERS[name] for name in options.clusters):
+        if can_run(one.label, *one.needs):
+            with (
+                workplace() as folder,
+                one.kind(folder, one.settings) as pair,
+                Probe(pair.network, options.probe / 1000) as probe,
+            ):
+                bench = Bench(pair, probe, one.label)
+                bench.take(options.scenarios, options.runs)
+            rows[one.label] = bench.times
+    print_outages(rows, options.scenarios)
+    print(f"Medians of {options.runs} runs, with a request every {options.probe} ms.")
+    return 0 if rows and not any(FAILED in row for times in rows.values() for row in times.values()) else 1
 
 
 if __name__ == "__main__":

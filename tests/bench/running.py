@@ -53,6 +53,13 @@ def workplace() -> Iterator[Path]:
         signal.signal(signal.SIGTERM, before)
 
 
+def count_in(text: str) -> int:
+    """The type of an option that counts something."""
+    if not text.isdecimal() or int(text) < 1:
+        raise argparse.ArgumentTypeError(f"'{text}' is no number from 1 upwards")
+    return int(text)
+
+
 def some_of(choices: Collection[str]) -> Callable[[str], tuple[str, ...]]:
     """The type of an option that takes several choices, divided by commas."""
 

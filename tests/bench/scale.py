@@ -23,7 +23,7 @@ from pathlib import Path
 
 import msgspec
 
-from tests.bench.running import FAILED, can_run, median_of, print_table, say, some_of, timers_in, workplace
+from tests.bench.running import FAILED, can_run, count_in, median_of, print_table, say, some_of, timers_in, workplace
 from tests.bench.sized import MONITOR_S, Size, Sized, on_loopback, on_pacemaker
 from tests.bench.usage import usage_over
 from tests.e2e.harness import COMPILED, ROOT, environment
@@ -285,19 +285,16 @@ def options_in(argv: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python -m tests.bench.scale", description=__doc__)
     add = parser.add_argument
     add("sizes", nargs="*", type=size_in, default=SIZES, metavar="SIZE", help=" ".join(map(str, SIZES)))
-    add("--runs", type=int, default=5)
+    add("--runs", type=count_in, default=5)
     add("--steps", type=some_of(("load", *STEPS)), default=STEPS, help=f"after the load; some of {','.join(STEPS)}")
     add("--against", action="append", default=[], metavar="COMMIT", help="also run daemons and shell of this commit")
     add("--timers", type=timers_in, default={}, metavar="NAME=SPAN,…", help="of hashelld, in place of its defaults")
     add("--realtime", action="store_true", help="let hashelld use real-time priority")
     add("--pacemaker-up-to", type=int, default=400, metavar="RESOURCES", help="on three nodes; 0 leaves it out")
-    add("--pacemaker-runs", type=int, default=1, metavar="RUNS")
-    add("--idle", type=int, default=1, metavar="ROUNDS", help=f"watch so many rounds of monitors, {MONITOR_S} s each")
+    add("--pacemaker-runs", type=count_in, default=1, metavar="RUNS")
+    add("--idle", type=count_in, default=1, metavar="ROUNDS", help=f"so many rounds of monitors, {MONITOR_S} s each")
     add("--limit", type=float, default=300.0, metavar="SECONDS", help="a step that takes longer has failed")
-    options = parser.parse_args(argv)
-    if min(options.runs, options.pacemaker_runs, options.idle) < 1:
-        parser.error("--runs, --pacemaker-runs and --idle must be at least 1")
-    return options
+    return parser.parse_args(argv)
 
 
 def main(argv: list[str]) -> int:
@@ -305,7 +302,7 @@ def main(argv: list[str]) -> int:
     entered = list(contenders(options))
     columns: dict[tuple[str, Size], Figures] = {(name, size): defaultdict(list) for name, size, _, _ in entered}
     for number in range(1, max(runs for *_, runs in entered) + 1):  # In turns, so that a busy minute affects all.
-        for name, size, opener, runs in entered:
+        for name, size, opener, runs in sorted(entered, key=lambda one: options.sizes.index(one[1])):
             if number <= runs:
                 began = time.monotonic()
                 with workplace() as folder, opener(folder, size, options.limit) as cluster:

@@ -65,17 +65,21 @@ class ClientProgram(ABC):
 class Probe(ClientProgram):
     """The client: notes which node answers, and the gaps."""
 
-    def __init__(self, network: Network) -> None:
+    def __init__(self, network: Network, period_s: float = 0.005) -> None:
         self.gaps: list[Gap] = []
+        self.switches: list[Gap] = []
+        """The time without answers at every change of the answering node, however short."""
         self.answers: list[tuple[float, str]] = []
         """The time and the new node for every change of the answering node."""
-        super().__init__(network, "probe.py", FLOATING)
+        super().__init__(network, "probe.py", FLOATING, str(period_s))
 
     def on_line(self, kind: str, words: list) -> None:
         if kind == "gap":
             self.gaps.append(Gap(*words))
         elif kind == "node":
-            self.answers.append((words[0], words[1]))
+            at, node, last_at = words
+            self.switches.append(Gap(last_at, at, self.node, node))
+            self.answers.append((at, node))
 
     @property
     def node(self) -> str:

@@ -1,8 +1,8 @@
 """A client that requests a page from the floating address every few milliseconds, and reports who answered and gaps.
 
 Every attempt uses a new connection and does not wait for others. Prints one JSON list per line, with times in seconds
-of CLOCK_MONOTONIC: ["node", at, name] when the answering node changes, ["gap", from, to, before, after] for a time
-without an answer, ["end", answered, failed] on SIGTERM.
+of CLOCK_MONOTONIC: ["node", at, name, last answer before] when the answering node changes, ["gap", from, to, before,
+after] for a time without an answer, ["end", answered, failed] on SIGTERM. Run as `probe.py ADDRESS PERIOD`.
 """
 
 from __future__ import annotations
@@ -16,7 +16,6 @@ import sys
 import time
 
 
-PERIOD_S = 0.005
 PATIENCE_S = 0.3
 GAP_S = 0.03
 BURST_S = 0.1
@@ -38,8 +37,9 @@ class Attempt:
 class Prober:
     """All attempts that are under way, and the results until now."""
 
-    def __init__(self, address: str) -> None:
+    def __init__(self, address: str, period_s: float) -> None:
         self._target = (address, 80)
+        self._period_s = period_s
         self._selector = selectors.DefaultSelector()
         self._attempts: dict[Attempt, None] = {}
         self._answered = self._failed = 0
@@ -53,7 +53,7 @@ class Prober:
             now = time.monotonic()
             if now >= due:
                 self._begin(now)
-                due = due + PERIOD_S if due > now - BURST_S else now + PERIOD_S
+                due = (due if due > now - BURST_S else now) + self._period_s
             self._give_up(now)
             for key, events in self._selector.select(max(0.0, due - time.monotonic())):
                 self._advance(key.data, events)
@@ -106,7 +106,7 @@ class Prober:
         if self._last_at is not None and now - self._last_at > GAP_S:
             print_list("gap", self._last_at, now, self._last_node, node)
         if node != self._last_node:
-            print_list("node", now, node)
+            print_list("node", now, node, self._last_at or now)
         self._last_at, self._last_node = now, node
 
     def stop(self, *_: object) -> None:
@@ -118,6 +118,6 @@ def print_list(*words: str | float) -> None:
 
 
 if __name__ == "__main__":
-    prober = Prober(sys.argv[1])
+    prober = Prober(sys.argv[1], float(sys.argv[2]))
     signal.signal(signal.SIGTERM, prober.stop)
     prober.run()
