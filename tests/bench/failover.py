@@ -35,6 +35,7 @@ GAP_S = 0.03
 FAST = {"timers": "fast"}
 SCENARIOS = {
     "crash": ("power cut", "failback"),
+    "crash-dc": ("of the DC",),
     "move": ("standby", "back"),
     "kill": ("nginx killed",),
     "heal": ("heal",),
@@ -86,6 +87,7 @@ class Bench:
     def take(self, scenarios: Collection[str], runs: int) -> None:
         """Each scenario starts with the state that the previous one left, so the first failure is the end."""
         ways = {"crash": self._crash, "move": self._move, "kill": self._kill_nginx, "heal": self._split_and_heal}
+        ways["crash-dc"] = self._crash_dc
         for scenario in [*scenarios] * runs:
             try:
                 ways[scenario]()
@@ -102,6 +104,21 @@ class Bench:
         at = time.monotonic()
         self._pair.boot("node1")
         self._note_outage("failback", "node1", at)
+
+    def _crash_dc(self) -> None:
+        """A node that returns does not become the DC, so after its first crash node1 is none unless node2 is lost."""
+        self._steady(0)
+        if not self._pair.dc():
+            return
+        self._pair.cut_power("node2")
+        self._pair.await_idle("node1", limit_s=LIMIT_S)
+        self._pair.boot("node2")
+        self._steady(0)
+        assert self._pair.dc() == "node1", "node1 has not stayed the DC"
+        at = self._steady(1.0)
+        self._pair.cut_power("node1")
+        self._note_outage("of the DC", "node2", at)
+        self._pair.boot("node1")
 
     def _move(self) -> None:
         at = self._steady(0.1)

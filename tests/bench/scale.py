@@ -288,7 +288,7 @@ def options_in(argv: list[str]) -> argparse.Namespace:
     add("--runs", type=count_in, default=5)
     add("--steps", type=some_of(("load", *STEPS)), default=STEPS, help=f"after the load; some of {','.join(STEPS)}")
     add("--against", action="append", default=[], metavar="COMMIT", help="also run daemons and shell of this commit")
-    add("--timers", type=timers_in, default={}, metavar="NAME=SPAN,…", help="of hashelld, in place of its defaults")
+    add("--timers", type=timers_in, default={}, metavar="NAME=SPAN,…", help="of hashelld.toml; also timers=fast")
     add("--realtime", action="store_true", help="let hashelld use real-time priority")
     add("--pacemaker-up-to", type=int, default=400, metavar="RESOURCES", help="on three nodes; 0 leaves it out")
     add("--pacemaker-runs", type=count_in, default=1, metavar="RUNS")

@@ -21,7 +21,7 @@ from hashell.client.zmq import ZmqClient
 from hashell.errors import TimedOut, Unreachable
 from hashelld.wire.client import GetStatus, StatusIs
 from tests.bench.usage import family_of
-from tests.e2e.harness import ROOT, LoopbackCluster, Ran, environment
+from tests.e2e.harness import ROOT, TIMERS, LoopbackCluster, Ran, environment
 from tests.e2e.hosts.netns import Host
 from tests.pacemaker.cluster import TOKEN_MS
 from tests.stacks.pacemaker import DAEMONS, Pacemaker
@@ -33,8 +33,6 @@ GROUP = 4
 MONITOR_S = 10
 PREFERENCE = 100
 ANSWER_LIMIT_MS = 10_000
-DEFAULT_INITDEAD = {"initdead": "10s"}
-"""The one timer in which the clusters of tests differ from the defaults."""
 
 
 class Size(msgspec.Struct, frozen=True):
@@ -165,7 +163,11 @@ class OnLoopback(Sized):
         return [self._cluster[node].pid]
 
     def elections(self) -> int:
-        return self._logs().count(" event=dc.elected")
+        return self.count("dc.elected")
+
+    def count(self, event: str) -> int:
+        """How often the logs have this event."""
+        return self._logs().split().count(f"event={event}")
 
     def losses(self) -> list[str]:
         return re.findall(r" event=peer\.lost peer=(\S+)", self._logs())
@@ -248,15 +250,16 @@ class OnPacemaker(Sized):
 @contextmanager
 def on_loopback(
     folder: Path, size: Size, limit_s: float, *, root: Path, timers: Mapping[str, str], is_realtime: bool
-) -> Iterator[Sized]:
+) -> Iterator[OnLoopback]:
     """Daemons that have just been started. In the end they are killed, because an orderly end takes long."""
-    with LoopbackCluster(folder, size.names, timers={**DEFAULT_INITDEAD, **timers}) as cluster:
+    defaulted = (TIMERS.keys() - timers) | ({"realtime"} if is_realtime else set())
+    with LoopbackCluster(folder, size.names, timers=timers) as cluster:
         daemons = cluster.daemons.values()
         try:
             for daemon in daemons:
                 daemon.root = root
-                if is_realtime:
-                    daemon.config.write_text(daemon.config.read_text().replace("realtime = false", "realtime = true"))
+                lines = daemon.config.read_text().splitlines(keepends=True)
+                daemon.config.write_text("".join(line for line in lines if line.partition(" ")[0] not in defaulted))
                 daemon.start()
             yield OnLoopback(size, limit_s, cluster, root)
         finally:

@@ -1,0 +1,188 @@
+"""Measures how soon a failure is noticed: `python -m tests.bench.noticing [--runs N]`, as root.
+
+A cluster of one node in namespaces runs a resource that is monitored once an hour. Its process is killed, or its
+address or link is taken away. The times run from then until the lines in the daemon's log: the daemon has noticed, and
+the monitor that it then runs has failed.
+"""
+
+from __future__ import annotations
+
+import argparse
+import os
+import re
+import signal
+import subprocess
+import sys
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
+from datetime import datetime
+from functools import partial
+from pathlib import Path
+
+import msgspec
+
+from tests.bench.running import FAILED, can_run, count_in, median_of, print_table, say, some_of, workplace
+from tests.bench.usage import family_of
+from tests.e2e.hosts.netns import Host, Network
+from tests.e2e.hosts.systemd import SystemdHost, cgroups
+from tests.e2e.waiting import TookTooLong, let_pass, wait_until
+
+
+LIMIT_S = 30.0
+REST_S = 0.3
+CABLE_REST_S = 1.2
+"""The kernel reports a lost carrier at most once a second."""
+LOG = "/run/hashelld.log"
+PROGRAM = ("/bin/sleep", "86400")
+UNIT = f"[Service]\nExecStart={' '.join(PROGRAM)}\n"
+LINKS = "ip link add lan0 up type veth peer lan1 && ip link set lan1 up && ip address add 192.0.2.1/24 dev lan0"
+ADDRESS = "ocf:hashell:Address params ip=192.0.2.24 cidr_netmask=24 nic=lan0"
+EVENTS = ("watch.noticed", "agent.failed")
+Machine = Host | SystemdHost
+
+
+class Case(msgspec.Struct, frozen=True):
+    """A resource, and what happens to it."""
+
+    label: str
+    resource: str
+    harm: str = ""
+    """A command of `ip`; without one, the process is killed."""
+    repair: str = ""
+    rest_s: float = REST_S
+
+
+CASES = {
+    "process": Case("Process is killed", f"ocf:hashell:Process params command='{' '.join(PROGRAM)}'"),
+    "systemd": Case("systemd unit is killed", "systemd:sleeper"),
+    "address": Case("Address is removed", ADDRESS, "address delete 192.0.2.24/24 dev lan0"),
+    "link": Case("link is set down", ADDRESS, "link set lan0 down", "link set lan0 up"),
+    "cable": Case("link loses its carrier", ADDRESS, "link set lan1 down", "link set lan1 up", CABLE_REST_S),
+}
+
+
+class Bench:
+    """A host with a running daemon."""
+
+    def __init__(self, host: Machine) -> None:
+        self._host = host
+        self._log = Path(f"/proc/{host.pid}/root{LOG}")
+        host.run("sh", "-c", LINKS).ok()
+        host.shell("cluster", "init", "--name", "bench", "node1=127.0.0.1").ok()
+        host.run("sh", "-c", f'setsid "{sys.executable}" -m hashelld run </dev/null >{LOG} 2>&1 &').ok()
+        host.shell("cluster", "wait_for_startup").ok()
+        host.shell("configure", "property", "stonith-enabled=false").ok()
+
+    def measure(self, name: str, runs: int) -> list[tuple[float, ...]]:
+        """The milliseconds until each of the `EVENTS`, in each run. The first run that fails is the last."""
+        case, found = CASES[name], []
+        line = f"primitive {name} {case.resource} op monitor interval=1h\n"
+        mark = self._log.stat().st_size
+        self._host.shell("configure", "load", "update", "-", text=line).ok()
+        for number in range(1, runs + 1):
+            wait_until(partial(self._is_watched, name, mark), LIMIT_S, f"{name} runs, and is monitored", 0.1)
+            let_pass(case.rest_s)
+            mark = self._log.stat().st_size
+            with self._harming(case) as harm:
+                began = time.time()
+                harm()
+                let_pass(REST_S)  # Looking would take a core from the daemon.
+            found.append(tuple(self._ms_until(event, name, mark, began) for event in EVENTS))
+            say(f"{case.label}, run {number} of {runs}: {' and '.join(map(words, found[-1]))} ms")
+            if case.repair:
+                self._host.run("ip", *case.repair.split()).ok()
+            if FAILED in found[-1]:
+                break
+        self._host.shell("--wait", "resource", "stop", name).ok()
+        self._host.shell("configure", "delete", name).ok()
+        return found
+
+    @contextmanager
+    def _harming(self, case: Case) -> Iterator[Callable[[], object]]:
+        """Prepare the harm, so that no search and no start of a program counts."""
+        if not case.harm:
+            yield partial(os.kill, self._process(), signal.SIGKILL)
+            return
+        line = ["nsenter", f"--target={self._host.pid}", "--net", "ip", "-batch", "-"]
+        with subprocess.Popen(line, stdin=subprocess.PIPE, bufsize=0) as ip:
+            assert ip.stdin is not None
+            let_pass(REST_S)
+            yield partial(ip.stdin.write, f"{case.harm}\n".encode())
+
+    def _process(self) -> int:
+        for pid in family_of(self._host.pid):
+            with suppress(OSError):
+                if tuple(Path(f"/proc/{pid}/cmdline").read_text().split("\0")[:-1]) == PROGRAM:
+                    return pid
+        raise AssertionError("the resource's process does not run")
+
+    def _told(self, mark: int) -> str:
+        return self._log.read_bytes()[mark:].decode(errors="replace")
+
+    def _is_watched(self, resource: str, mark: int) -> bool:
+        """Has the resource been started, and has that transition ended with its first monitor?"""
+        pattern = rf"(?s)event=agent\.done action={resource}_start_0@.*event=plan\.done"
+        return bool(re.search(pattern, self._told(mark)))
+
+    def _ms_until(self, event: str, resource: str, mark: int, began: float) -> float:
+        def told() -> str:
+            wanted = {f"event={event}", f"resource={resource}"}
+            return next((line for line in self._told(mark).splitlines() if wanted <= {*line.split()}), "")
+
+        try:
+            moment = wait_until(told, LIMIT_S, event, 0.1).split()[0].removeprefix("time=")
+        except TookTooLong:
+            return FAILED
+        return (datetime.fromisoformat(moment).timestamp() - began) * 1000 + 0.5  # The log rounds down.
+
+
+@contextmanager
+def machine(folder: Path, *, has_systemd: bool) -> Iterator[Machine]:
+    """A host that is on."""
+    if has_systemd:
+        with SystemdHost(folder) as host:
+            host.boot()
+            host.write("/etc/systemd/system/sleeper.service", UNIT)
+            yield host
+    else:
+        with Network(folder, ("node1",)) as network:
+            network["node1"].boot()
+            yield network["node1"]
+
+
+def words(milliseconds: float) -> str:
+    return "never" if milliseconds == FAILED else f"{milliseconds:.0f}"
+
+
+def can_have_systemd() -> bool:
+    if cgroups() is None:
+        say("systemd is left out: it needs a cgroup2 file system that can be changed")
+    return cgroups() is not None and can_run("systemd", "systemctl")
+
+
+def main(argv: list[str]) -> int:
+    parser = argparse.ArgumentParser(prog="python -m tests.bench.noticing", description=__doc__)
+    parser.add_argument("--runs", type=count_in, default=5)
+    parser.add_argument("--cases", type=some_of(CASES), default=tuple(CASES), help=f"some of {','.join(CASES)}")
+    options = parser.parse_args(argv)
+    if not can_run("everything", "root", "ip"):
+        return 1
+    names = [name for name in options.cases if name != "systemd" or can_have_systemd()]
+    with workplace() as folder, machine(folder, has_systemd="systemd" in names) as host:
+        bench = Bench(host)
+        try:
+            found = {name: bench.measure(name, options.runs) for name in names}
+        finally:
+            print(host.run("tail", "-n", "40", LOG).out)  # It is shown after an error.
+    rows = [["milliseconds", "noticed", "at most", "monitor failed", "at most"]]
+    for name, runs in found.items():
+        cells = [words(summary(times)) for times in zip(*runs, strict=True) for summary in (median_of, max)]
+        rows.append([CASES[name].label, *cells])
+    print_table(rows)
+    print(f"Medians and the longest of {options.runs} runs.")
+    return 1 if any(FAILED in run for runs in found.values() for run in runs) else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))
