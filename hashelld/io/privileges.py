@@ -7,11 +7,16 @@ import gc
 import os
 import resource
 import signal
+import sys
+import threading
 from typing import Final
+
+from hashelld.model.ids import Millis
 
 
 PRIORITY: Final = 1
 """Lower than the beat thread's. Both are lower than the kernel's own urgent threads."""
+_SWITCHES_PER_BEAT: Final = 20
 _PR_SET_PDEATHSIG, _PR_SET_CHILD_SUBREAPER = 1, 36
 _MCL_CURRENT, _MCL_FUTURE, _MCL_ONFAULT = 1, 2, 4
 
@@ -53,10 +58,24 @@ def return_memory() -> None:
         trim(0)
 
 
-def raise_priority(priority: int = PRIORITY) -> bool:
-    """Use SCHED_RR for the calling thread, but not for programs that it starts. Returns False if the system refuses."""
+def share_interpreter(keepalive_ms: Millis) -> None:
+    """Have a busy thread give up the interpreter's lock so soon that frequent beats are not late."""
+    sys.setswitchinterval(min(sys.getswitchinterval(), keepalive_ms / _SWITCHES_PER_BEAT / 1000))
+
+
+def raise_threads() -> bool:
+    """Raise the priority of all threads that run Python. Returns False if the system refuses.
+
+    They share the interpreter's lock. An ordinary thread could lose the processor while it has the lock, and hold up
+    the beats until it runs again. The threads of libzmq stay ordinary: strangers can keep them busy.
+    """
+    return all(raise_priority(thread=one.native_id or 0) for one in threading.enumerate())
+
+
+def raise_priority(priority: int = PRIORITY, thread: int = 0) -> bool:
+    """Use SCHED_RR for a thread (0: the caller), but not for what it starts. Returns False if the system refuses."""
     try:
-        os.sched_setscheduler(0, os.SCHED_RR | os.SCHED_RESET_ON_FORK, os.sched_param(priority))
+        os.sched_setscheduler(thread, os.SCHED_RR | os.SCHED_RESET_ON_FORK, os.sched_param(priority))
     except OSError:
         return False
     return True

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import errno
 import fcntl
+import math
 import os
 import select
 import signal
 import stat
+import time
 from contextlib import suppress
 from heapq import heappop, heappush
 from typing import Final
@@ -94,9 +96,19 @@ class Processes:
     """The running agents. They inherit working directory and umask from the daemon: `/` and 022."""
 
     def __init__(
-        self, journal: Journal, secrets: Secrets | None = None, files: OpenFiles | None = None, room: int = AGENTS_MAX
+        self,
+        journal: Journal,
+        secrets: Secrets | None = None,
+        files: OpenFiles | None = None,
+        room: int = AGENTS_MAX,
+        share_ms: float = math.inf,
     ) -> None:
-        """`room` is the number of agents that may run at once."""
+        """`room` is the number of agents that may run at once.
+
+        When starts have taken `share_ms`, further agents wait for the next `on_time` and `on_ready`. Each start blocks
+        until the new process has had a processor: on a busy machine, thirty in a row can take longer than deadtime.
+        """
+        self._share_s = self._left_s = share_ms / 1000
         self._files = OpenFiles() if files is None else files
         self._waiting = Waiting(room)
         self._journal = journal
@@ -107,7 +119,7 @@ class Processes:
         self._by_handle: dict[int, int] = {}
         self._deadlines: list[tuple[Millis, int, int]] = []
         self._given_up: list[AgentEnded] = []
-        """The ends of agents that only waited. `_bell` is readable while there are any."""
+        """The ends of agents that only waited. `_bell` is readable while there are any, or agents may wait for time."""
         self._bell = os.eventfd(0)
         self._epoll.register(self._bell, select.EPOLLIN)
 
@@ -121,7 +133,16 @@ class Processes:
     def spawn(self, now: Millis, effect: RunAgent) -> AgentEnded | None:
         """Start an agent, as soon as there is room. If that fails at once, returns its `AgentEnded` event."""
         assert effect.run not in self._runs, "each run needs a new number"
-        return None if self._waiting.holds(now, effect, len(self._runs)) else self._start(now, effect)
+        is_held = self._waiting.holds(now, effect, len(self._runs), has_time=self._left_s >= 0)
+        return None if is_held else self._start_timed(now, effect)
+
+    def _start_timed(self, now: Millis, effect: RunAgent) -> AgentEnded | None:
+        began_s = time.monotonic()
+        failed = self._start(now, effect)
+        self._left_s -= time.monotonic() - began_s
+        if self._left_s < 0:
+            os.eventfd_write(self._bell, 1)
+        return failed
 
     def _start(self, now: Millis, effect: RunAgent) -> AgentEnded | None:
         try:
@@ -178,7 +199,8 @@ class Processes:
         return min(moments)[0] if moments else None
 
     def on_time(self, now: Millis) -> None:
-        """End process groups that have timed out, first with SIGTERM, later with SIGKILL."""
+        """End process groups that have timed out, first with SIGTERM, later with SIGKILL. A new turn begins."""
+        self._left_s = self._share_s
         for late in [number for due, number in self._waiting.deadlines() if due <= now] if self._waiting else ():
             self._give_up(late, "it was not started, because too many agents were running")
         # The timeout of an agent that has ended is dropped early, or it would wake the loop.
@@ -196,10 +218,11 @@ class Processes:
     def on_ready(self, now: Millis) -> list[AgentEnded]:
         """Read the output of agents. Returns those that have ended."""
         ended, self._given_up = self._given_up, []
-        if ended:
-            os.eventfd_read(self._bell)
         over = []
         for handle, _ in self._epoll.poll(0):
+            if handle == self._bell:
+                os.eventfd_read(handle)
+                continue
             run = self._runs[self._by_handle[handle]]
             if handle == run.awaited:
                 over.append(run)
@@ -208,8 +231,8 @@ class Processes:
             if not output.read():
                 self._epoll.unregister(handle)
         ended += [self._end(now, run) for run in over if not (run.is_killed and self._awaits_child(now, run))]
-        while (effect := self._waiting.next(now, len(self._runs))) is not None:
-            if (failed := self._start(now, effect)) is not None:
+        while self._left_s >= 0 and (effect := self._waiting.next(now, len(self._runs))) is not None:
+            if (failed := self._start_timed(now, effect)) is not None:
                 ended.append(failed)
         return ended
 

@@ -12,7 +12,7 @@ import msgspec
 import zmq
 
 from hashelld.config.file import to_settings
-from hashelld.config.limits import AGENTS_MAX, FLUSH_MS
+from hashelld.config.limits import AGENTS_MAX, FLUSH_MS, TURN_SHARE_MS
 from hashelld.config.values import DaemonConfig
 from hashelld.core.effects import (
     Announce,
@@ -60,7 +60,7 @@ from hashelld.io.inbox import Inbox
 from hashelld.io.journal import Journal
 from hashelld.io.logs import MESSAGES, Log
 from hashelld.io.pinging import Pinger
-from hashelld.io.privileges import lock_memory, raise_priority
+from hashelld.io.privileges import lock_memory, raise_threads, share_interpreter
 from hashelld.io.process import Processes
 from hashelld.io.qdisk import QuorumDisk
 from hashelld.io.secrets import Secrets
@@ -128,7 +128,7 @@ class World:
     def _open_agents(self, opened: ExitStack) -> None:
         config = self.config
         secrets = Secrets(config.secrets, tuple(one.name for one in config.nodes))
-        self.processes = Processes(self.journal, secrets, self._files, self._room)
+        self.processes = Processes(self.journal, secrets, self._files, self._room, TURN_SHARE_MS)
         opened.callback(self.processes.close)
         self.signs = opened.enter_context(closing(Signs(self._files)))
         addresses = Addresses(to_settings(config).own_ocf_root, self.clock, secrets, is_realtime=config.realtime)
@@ -185,16 +185,17 @@ class World:
             self._cut_off(_FOR_EVER_MS)
         else:
             self.store.start(self.inbox.put)
-        self.beats.start()
         if self.qdisk is not None and not self.failure:
             self.qdisk.start(self.inbox.put)
+        share_interpreter(self.config.keepalive_ms)
+        if self.config.realtime and not raise_threads():
+            self.note("io.no-realtime")
+        self.beats.start()  # It takes a higher priority than the others.
         if self._room < AGENTS_MAX:
             self.note("io.few-files", limit=self._files.limit, agents=self._room)
         if self.stored.damaged_file and not self.store.failure:
             reason = self.store.damage or "found at an earlier start"
             self.note("io.store-set-aside", file=self.stored.damaged_file, reason=reason)
-        if self.config.realtime and not raise_priority():
-            self.note("io.no-realtime")
         if self.config.realtime and not lock_memory():
             self.note("io.no-memory-lock")
         if self.config.watchdog is not None and self.config.watchdog.has_nowayout:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import select
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
@@ -77,3 +78,20 @@ def test_an_agent_that_waits_can_be_killed(processes: Processes):
     begin(processes, 10, Urgency.MONITOR)
     processes.kill(10)
     assert next_ended(processes) == [AgentEnded(run=10, rc=None)]
+
+
+def test_agents_start_one_turn_after_another_when_starts_take_long_and_fencing_does_not_wait(tmp_path: Path):
+    with closing(Journal(str(tmp_path), Clock())) as journal, closing(Processes(journal, share_ms=0)) as processes:
+        try:
+            for run, urgency in enumerate((Urgency.USUAL, Urgency.MONITOR, Urgency.STOP, Urgency.FENCING)):
+                begin(processes, run, urgency)
+            running = [len(processes)]
+            while select.select([processes], [], [], 0)[0]:
+                processes.on_time(0)
+                processes.on_ready(0)
+                running.append(len(processes))
+            assert running == [2, 3, 4, 4]
+        finally:
+            for run in range(4):
+                processes.kill(run)
+            wait_until(lambda: not processes.on_ready(0) and not len(processes), 60, "all have ended")

@@ -1,4 +1,4 @@
-"""The agents that wait because too many run. Room is kept for the more urgent ones, and they go first.
+"""The agents that wait because too many run or start at once. The more urgent ones have room kept, and go first.
 
 To the rest of the daemon, an agent that waits is a slow agent: it can be killed, and it ends by its timeout. Only the
 time of a monitor begins when it starts, because the resource is not to blame for the wait.
@@ -30,9 +30,9 @@ class Waiting:
         """Does any agent wait?"""
         return any(self._lines.values())
 
-    def holds(self, now: Millis, effect: RunAgent, running: int) -> bool:
-        """Let the agent wait if there is no room for it."""
-        if running < self._most[effect.urgency]:
+    def holds(self, now: Millis, effect: RunAgent, running: int, *, has_time: bool = True) -> bool:
+        """Let the agent wait if there is no room for it, or no time in this turn of the loop. Fencing has time."""
+        if running < self._most[effect.urgency] and (has_time or effect.urgency is Urgency.FENCING):
             return False
         self._lines[effect.urgency][effect.run] = (now, effect)
         return True

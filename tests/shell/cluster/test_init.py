@@ -39,6 +39,12 @@ def test_init_writes_a_configuration_that_the_daemon_reads(tmp_path: Path) -> No
     assert (tmp_path / "cluster.key").stat().st_mode & 0o777 == 0o600
 
 
+def test_init_gives_its_timers_to_the_nodes_that_join(tmp_path: Path) -> None:
+    made = said(Shell(), f"cluster init {THREE} --own node1 --dir {tmp_path}/1 --timers fast")
+    said(Shell(), f"cluster join {made.data['token']} --own node2 --dir {tmp_path}/2")
+    assert [load(f"{tmp_path}/{node}/hashelld.toml").deadtime_ms for node in (1, 2)] == [120, 120]
+
+
 def test_init_with_two_nodes_sets_two_node(tmp_path: Path) -> None:
     said(Shell(), f"cluster init node1=127.0.0.1 node2=127.0.0.2 --own node1 --dir {tmp_path}")
     assert load(str(tmp_path / "hashelld.toml")).founding.two_node
