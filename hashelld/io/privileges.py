@@ -72,6 +72,12 @@ def raise_threads() -> bool:
     return all(raise_priority(thread=one.native_id or 0) for one in threading.enumerate())
 
 
+def follow_loop() -> None:
+    """Raise the priority of a thread that has started after `raise_threads`, if that of the loop is raised."""
+    if os.sched_getscheduler(os.getpid()) & ~os.SCHED_RESET_ON_FORK == os.SCHED_RR:
+        raise_priority()
+
+
 def raise_priority(priority: int = PRIORITY, thread: int = 0) -> bool:
     """Use SCHED_RR for a thread (0: the caller), but not for what it starts. Returns False if the system refuses."""
     try:

@@ -17,6 +17,8 @@ from hashelld.wire.setup import Link
 
 MESSAGES_STILL_FACTOR: Final = 4
 """A peer counts as lost if its beats arrive but no message has come for so many deadtimes."""
+MESSAGES_STILL_MS_MIN: Final = 1_000
+"""But no sooner than this, however short deadtime is: TCP takes 200 ms to repeat a lost packet."""
 LOSSY_STILL_FACTOR: Final = 50
 """The same if many of its beats are lost: TCP is slow there, which is not the peer's fault."""
 REFUSALS_APART_MS: Final = 1_000
@@ -313,9 +315,10 @@ class Membership:
         if peer.deaf_ms is not None:
             return max(peer.deaf_ms, peer.expected_ms or 0) + deadtime_ms
         since_ms = max(peer.message_ms, peer.expected_ms or 0)
+        patience_ms = message_patience_ms(deadtime_ms)
         if peer.lossy_ms is None or peer.lossy_ms < since_ms:
-            return since_ms + MESSAGES_STILL_FACTOR * deadtime_ms
-        return min(peer.lossy_ms + MESSAGES_STILL_FACTOR * deadtime_ms, since_ms + LOSSY_STILL_FACTOR * deadtime_ms)
+            return since_ms + patience_ms
+        return min(peer.lossy_ms + patience_ms, since_ms + LOSSY_STILL_FACTOR * deadtime_ms)
 
     def _lost_ms(self, peer: _Peer) -> Millis:
         """When silence makes it lost; if the host answers for its daemon, it gets restart_grace."""
@@ -353,6 +356,11 @@ class Membership:
         if before is not after or is_new:
             peer.since_ms = now
         return [PresenceChanged(name, before, after, is_new)]
+
+
+def message_patience_ms(deadtime_ms: Millis) -> Millis:
+    """How long a peer whose beats arrive may be without messages."""
+    return max(MESSAGES_STILL_FACTOR * deadtime_ms, MESSAGES_STILL_MS_MIN)
 
 
 def _is_leaving(peer: _Peer) -> bool:

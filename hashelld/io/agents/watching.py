@@ -15,6 +15,7 @@ from contextlib import suppress
 from typing import Final
 
 from hashelld.config.reading import content_of
+from hashelld.io.privileges import follow_loop
 from hashelld.model.ids import Millis
 
 
@@ -66,6 +67,7 @@ def started_ms(pid: int) -> Millis | None:
 
 
 def _wait(pid: int, start: bytes, end: int) -> None:
+    follow_loop()
     try:
         os.waitid(os.P_PID, pid, os.WEXITED | os.WNOWAIT)
     except ChildProcessError:

@@ -21,7 +21,7 @@ from typing import Final, Generic, NoReturn, cast
 from hashelld.core.events import Event, WorkEnded
 from hashelld.core.planning import Finished, Given, Job, Result
 from hashelld.io.plans.effort import PLAN_CPU_MS, Impatient, Patience, bounded
-from hashelld.io.privileges import end_with_parent
+from hashelld.io.privileges import end_with_parent, follow_loop
 from hashelld.model.ids import Millis
 from hashelld.model.unplannable import Unplannable
 
@@ -144,6 +144,7 @@ class _Child(Generic[Result]):
 
     def _await(self, read: int, pid: int) -> None:
         """The thread. A pickle is read in frames, and the loop can run between any two of them."""
+        follow_loop()
         try:
             with os.fdopen(read, "rb") as opened:
                 outcome = pickle.load(opened)  # noqa: S301 - from our own child

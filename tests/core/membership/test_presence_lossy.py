@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import msgspec
+
 from hashelld.core.events import HeardBeat
 from hashelld.core.membership.heartbeats import MISSED_TOLERATED
 from hashelld.core.membership.presence import LOSSY_STILL_FACTOR, MESSAGES_STILL_FACTOR, Membership, Presence
@@ -20,9 +22,9 @@ STEP_MS = 100
 LOSSY = MISSED_TOLERATED + 1
 
 
-def lost_after_ms(missed: list[int]) -> int:
+def lost_after_ms(missed: list[int], settings: Settings = SETTINGS) -> int:
     """When a peer that sends beats but no messages is lost; of its newest beats so many are `missed`, beat by beat."""
-    membership = Membership(SETTINGS, (PEER,), 0)
+    membership = Membership(settings, (PEER,), 0)
     now = 0
     for number in range(1, 10_000):
         at = missed[min(number - 1, len(missed) - 1)]
@@ -32,6 +34,11 @@ def lost_after_ms(missed: list[int]) -> int:
             return now
         now += STEP_MS
     raise AssertionError("never lost")
+
+
+def test_short_timers_leave_tcp_the_time_to_repeat_a_packet_several_times():
+    fast = msgspec.structs.replace(SETTINGS, keepalive_ms=20, warntime_ms=60, deadtime_ms=120)
+    assert lost_after_ms([0], fast) == 1_000
 
 
 def test_a_peer_without_messages_is_lost():

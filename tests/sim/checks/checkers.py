@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 from hashelld.cib.digest import digest
 from hashelld.core.effects import Persist
 from hashelld.core.membership.heartbeats import RECENT
-from hashelld.core.membership.presence import LOSSY_STILL_FACTOR, MESSAGES_STILL_FACTOR
+from hashelld.core.membership.presence import LOSSY_STILL_FACTOR, message_patience_ms
 from hashelld.model.ids import NO_VERSION, Epoch, Millis, NodeId, Version
 from hashelld.wire.client import CibIs
 from hashelld.wire.log import Entry
@@ -230,7 +230,7 @@ class Checkers:
         """
         world, deadtime_ms = self._world, self._world.deadtime_ms
         window = DEADTIMES_OF_GRACE * deadtime_ms
-        messages_ms = window + (MESSAGES_STILL_FACTOR - 1) * deadtime_ms
+        messages_ms = window + message_patience_ms(deadtime_ms) - deadtime_ms
         counted_ms = RECENT * world.hosts[one].settings.keepalive_ms
         if world.network.is_lossy(one, other, messages_ms + counted_ms):
             messages_ms = window + (LOSSY_STILL_FACTOR - 1) * deadtime_ms

@@ -380,6 +380,19 @@ def test_leave_late_for_next_incarnation() -> None:
     assert set(world.running()) == set(world.names)
 
 
+def test_the_fast_timers_outlast_some_loss_and_replace_a_dead_dc_in_time() -> None:
+    fast = {"keepalive_ms": 20, "warntime_ms": 60, "deadtime_ms": 120}
+    world = settled(
+        2, faults=Faults(loss=0.03, latency_max_ms=1), stonith=False, timers=fast | {"takeover_delay_ms": 0}
+    )
+    dc = world.dc()
+    world.run(15_000)
+    assert world.dc() == dc
+    began = world.timeline.now
+    world.host(dc).power_cut()
+    world.until(lambda: any(start[0] > began for start in world.checkers.starts), 200, "the survivor starts a resource")
+
+
 @pytest.mark.parametrize("nodes", [2, 3])
 def test_packet_loss_and_delays_alone_do_not_fence(nodes: int) -> None:
     """The network loses 30 % and takes about 50 ms for ten minutes: no node is lost and nothing moves (L3)."""
