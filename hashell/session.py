@@ -34,6 +34,7 @@ if TYPE_CHECKING:
     from hashell.client.port import Client, DraftStore, Programs, Shadows
     from hashell.grammar.scope import AgentSource
     from hashell.views.progress import Progress
+    from hashelld.policy.plan import Planner
 
 
 COMMIT_TIMEOUT_MS: Final = 30_000
@@ -51,6 +52,7 @@ class Session:
         "_ask_user",
         "_live",
         "_make_progress",
+        "_planner",
         "_programs",
         "_progress",
         "_seen",
@@ -103,6 +105,7 @@ class Session:
         """May a command draw on standard error while it waits? Not where something else owns the screen."""
         self._make_progress = make_progress
         self._progress: Progress | None = None
+        self._planner: Planner | None = None
         self.level = ""
         self.command_line = ""
         self.committed: Version | None = None
@@ -138,7 +141,7 @@ class Session:
     def begin(self, command_line: str, status: wire.StatusIs | None = None) -> None:
         """Start a new command, and drop the data that the last one cached. With a `status`, that one counts."""
         self.command_line = command_line
-        self._progress = None
+        self._progress = self._planner = None
         self.committed, self.before, self.touched = None, None, frozenset()
         self.meant_to_stop, self.has_waited = frozenset(), False
         self.forget()
@@ -182,8 +185,9 @@ class Session:
 
     def _fresh_cib(self) -> wire.CibIs:
         answer = self.expect(wire.GetCib(), wire.CibIs)
-        self._seen = answer.cib
-        return answer
+        if answer.cib != self._seen:  # An equal one keeps the values that were derived from it.
+            self._seen = answer.cib
+        return msgspec.structs.replace(answer, cib=self._seen)
 
     def known_secrets(self) -> Known:
         """The secrets that the current command has seen: in the configuration, the draft, the status and its line."""
@@ -276,6 +280,20 @@ class Session:
 
             self._programs = programs_for(self._live)
         return self._programs
+
+    @property
+    def planner(self) -> Planner:
+        """Makes the plans of the current command; its module is imported at first use."""
+        if self._planner is None:
+            from hashelld.policy.plan import Planner
+
+            self._planner = Planner()
+        return self._planner
+
+    @property
+    def has_planned(self) -> bool:
+        """Has the current command made a plan?"""
+        return self._planner is not None and self._planner.last is not None
 
     @property
     def progress(self) -> Progress:

@@ -16,10 +16,18 @@ EXIT_INTERRUPTED: Final = 130
 EXIT_PIPE: Final = 141
 COLLECTED_AFTER: Final = 50_000
 """New objects before the next search for garbage. Imports and parsers create many objects and no garbage."""
+COLLECTED_FIRST_AFTER: Final = 500_000
+"""The same before the first search. Most commands end earlier, even with a thousand resources."""
 
 
 def collect_less_often() -> None:
     """Search for garbage less often than Python would. Call it before the imports."""
+    gc.set_threshold(COLLECTED_FIRST_AFTER)
+    if _collected not in gc.callbacks:
+        gc.callbacks.append(_collected)
+
+
+def _collected(_phase: str, _details: dict[str, int]) -> None:
     gc.set_threshold(COLLECTED_AFTER)
 
 

@@ -27,13 +27,19 @@ def cautions(session: Session, found: Forecast) -> tuple[str, ...]:
     if any(change.verb == "fence" for change in found.planned.changes):
         return ()  # The forecast ends with the node off, but a fenced node usually boots and joins again.
     from hashell.readiness.worse import worse
+    from hashelld.policy.active import observed
 
     try:
         status = session.status()
     except HashellError:  # The change is made, and may have stopped the daemon that answered.
         return ()
-    end_s = time.thread_time() + BUDGET_S
+
+    def compared() -> tuple[str, ...]:
+        idle = observed(found.after)
+        end_s = time.thread_time() + BUDGET_S
+        return worse(found.before, idle, status, lambda: time.thread_time() < end_s)
+
     try:
-        return briefly(found.after, lambda: worse(found.before, found.idle, status, lambda: time.thread_time() < end_s))
+        return briefly(found.after, compared)
     except Unplannable:  # It concerns a loss that may never happen, or the configuration before the change.
         return ()

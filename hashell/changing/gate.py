@@ -63,7 +63,7 @@ class Gate:
         if session.status().unplanned is not None:
             self._unforeseen = WITHOUT_PLAN
         elif session.is_interactive and not (session.options.yes or session.options.is_script):
-            found = self._foresee(*seen)
+            found = self._foresee(session, *seen)
             if self._unforeseen:
                 intent = replace(intent, question=f"{self._unforeseen} {intent.question or 'Do it anyway?'}")
         if self._seen is None:
@@ -79,7 +79,7 @@ class Gate:
         """The outcome of the command, with what the cluster does because of it."""
         if self._seen is None or not isinstance(outcome, Message):
             return outcome
-        found = self._forecast or self._foresee(*self._seen)
+        found = self._forecast or self._foresee(session, *self._seen)
         if found is None:
             return replace(outcome, warnings=(*outcome.warnings, self._unforeseen)) if self._unforeseen else outcome
         from hashell.changing.cautions import cautions
@@ -92,12 +92,14 @@ class Gate:
             warnings=(*outcome.warnings, *cautions(session, found)),
         )
 
-    def _foresee(self, view: ClusterView, intent: Intent, meant_to_stop: frozenset[str]) -> Forecast | None:
+    def _foresee(
+        self, session: Session, view: ClusterView, intent: Intent, meant_to_stop: frozenset[str]
+    ) -> Forecast | None:
         """None if planning fails, or the edits do not fit the configuration any more; the cluster then says why."""
         from hashell.planning.consequences import forecast, unforeseen
 
         try:
-            return None if self._unforeseen else forecast(view, intent, meant_to_stop)
+            return None if self._unforeseen else forecast(view, intent, meant_to_stop, session.planner)
         except HashellError:
             return None
         except Unplannable as failure:

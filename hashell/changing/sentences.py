@@ -10,7 +10,7 @@ from hashell.intent import Intent
 from hashell.outcomes import Change, Planned
 from hashell.planning.changes import Placement
 from hashell.planning.consequences import Forecast
-from hashell.planning.preview import active
+from hashell.planning.preview import active_of
 from hashell.session import Session
 from hashelld.cib.edit import Put
 from hashelld.model.administration import AclRole, AclTarget, Alert, Topology
@@ -115,7 +115,7 @@ def _action(change: Change, resources: str) -> str:
 def _surprise(session: Session, found: Forecast) -> str:
     """Where the resources of the plan are, if the cluster did something else than was planned; else empty."""
     try:
-        now = active(session.applied_view())
+        now = active_of(session.planner.observed(session.applied_view()))
     except HashellError:
         return "What the cluster did is not known: see status."
     names = dict.fromkeys(without_number(change.resource) for change in found.planned.changes if change.resource)

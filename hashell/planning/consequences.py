@@ -12,7 +12,7 @@ from hashell.intent import Intent
 from hashell.outcomes import Planned
 from hashell.planning.changes import Placement
 from hashell.planning.engine import briefly
-from hashell.planning.preview import active, active_of, planned, until_idle
+from hashell.planning.preview import active_of, planned, until_idle
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import is_device, is_promotable, members_of
 from hashelld.cib.view import ClusterView, NodeView
@@ -22,8 +22,7 @@ from hashelld.model.resource import Primitive
 from hashelld.model.score import parse_score
 from hashelld.model.unplannable import Unplannable
 from hashelld.policy import whatif
-from hashelld.policy.active import observed
-from hashelld.policy.state.situation import Situation
+from hashelld.policy.plan import Planner
 from hashelld.wire import client as wire
 
 
@@ -34,25 +33,24 @@ class Forecast(msgspec.Struct, frozen=True, kw_only=True):
     before: ClusterView
     after: ClusterView
     """The cluster when it is idle again."""
-    idle: Situation
-    """The same with its histories read, which takes long in a large cluster."""
     placement: Placement
     """What is active then."""
 
 
-def forecast(before: ClusterView, intent: Intent, meant_to_stop: Collection[str] = ()) -> Forecast:
+def forecast(
+    before: ClusterView, intent: Intent, meant_to_stop: Collection[str] = (), planner: Planner | None = None
+) -> Forecast:
     """What the cluster does after a change. Resources that the user stops or demotes by name do not count as lost.
 
     Raises `Unplannable`.
     """
-    return briefly(before, lambda: _forecast(before, intent, meant_to_stop))
+    return briefly(before, lambda: _forecast(before, intent, meant_to_stop, planner or Planner()))
 
 
-def _forecast(before: ClusterView, intent: Intent, meant_to_stop: Collection[str]) -> Forecast:
+def _forecast(before: ClusterView, intent: Intent, meant_to_stop: Collection[str], planner: Planner) -> Forecast:
     view = changed(before, intent)
-    transition, after = until_idle(intent.events[0](view) if intent.events else view, intent.events[1:])
-    idle = observed(after)
-    was, placement = active(before), active_of(idle)
+    transition, after = until_idle(intent.events[0](view) if intent.events else view, intent.events[1:], planner)
+    was, placement = active_of(planner.observed(before)), active_of(planner.observed(after))
     nowhere, unpromoted = _lost(was, placement)
     spared = {part for name in meant_to_stop for part in (name, *members_of(before.cib, name))}
     nowhere = tuple(
@@ -60,11 +58,12 @@ def _forecast(before: ClusterView, intent: Intent, meant_to_stop: Collection[str
     )
     unpromoted = tuple(name for name in unpromoted if name not in spared and is_promotable(after.cib, name))
     if nowhere or unpromoted:  # What the cluster gives up anyway is not lost by this change.
-        stopping, demoting = _lost(was, active(until_idle(before)[1]))
+        anyway = until_idle(before, (), planner)[1]
+        stopping, demoting = _lost(was, active_of(planner.observed(anyway)))
         nowhere = tuple(name for name in nowhere if name not in stopping)
         unpromoted = tuple(name for name in unpromoted if name not in demoting)
     whole = replace(planned(transition, was), nowhere=nowhere, unpromoted=unpromoted)
-    return Forecast(planned=whole, before=before, after=after, idle=idle, placement=placement)
+    return Forecast(planned=whole, before=before, after=after, placement=placement)
 
 
 def unforeseen(failure: Unplannable) -> str:

@@ -9,7 +9,7 @@ from hashell.errors import HashellError
 from hashelld.cib.view import ClusterView
 from hashelld.io.plans.effort import Result, bounded
 from hashelld.policy.graph import Transition
-from hashelld.policy.plan import Plan
+from hashelld.policy.plan import Plan, Planner
 
 
 FORECAST_CPU_MS: Final = 10_000
@@ -22,9 +22,9 @@ def whole_plan(view: ClusterView) -> Plan:
     return bounded(lambda: Plan(view))
 
 
-def plan(view: ClusterView) -> Transition:
-    """The transition of a plan."""
-    return whole_plan(view).transition
+def plan(view: ClusterView, planner: Planner | None = None) -> Transition:
+    """The transition of a plan. A planner that has made earlier plans finds the same one with less work."""
+    return (whole_plan(view) if planner is None else bounded(lambda: planner.plan(view))).transition
 
 
 def briefly(view: ClusterView, work: Callable[[], Result]) -> Result:

@@ -20,6 +20,7 @@ from hashelld.policy.explain import explain
 from hashelld.policy.explanation import Explanation
 from hashelld.policy.graph import Transition
 from hashelld.policy.no_quorum import as_without_dc
+from hashelld.policy.plan import Planner
 from hashelld.policy.simulate import carry_out
 from hashelld.policy.state.situation import Situation
 
@@ -33,20 +34,23 @@ def foresee(view: ClusterView, diff: str) -> Planned:
     return briefly(view, lambda: planned(until_idle(view)[0], active(view), diff))
 
 
-def until_idle(view: ClusterView, events: Sequence[Event] = ()) -> tuple[Transition, ClusterView]:
+def until_idle(
+    view: ClusterView, events: Sequence[Event] = (), planner: Planner | None = None
+) -> tuple[Transition, ClusterView]:
     """All plans until the cluster is idle as one, and the view after them. Each event comes when it is idle."""
     actions: list[Action] = []
-    first = transition = plan(view)
+    planner = planner or Planner()
+    first = transition = plan(view, planner)
     for event in (None, *events):
         if event is not None:
             view = event(view)
-            transition = plan(view)
+            transition = plan(view, planner)
         for _round in range(ROUNDS_MAX):
             if not transition.actions:
                 break
             _append(actions, transition)
             view = carry_out(view, transition)
-            transition = plan(view)
+            transition = plan(view, planner)
     return Transition(tuple(actions), transition.placement, transition.blocked, first.wake_ms), view
 
 

@@ -167,4 +167,4 @@ def _left(session: Session) -> bool:
     view = replace(session.view(), cib=session.applied().cib)
     if any(result.is_under_way for node in view.nodes if node.online for result in node.status.operations):
         return True
-    return any(action.kind is not ActionKind.PSEUDO for action in plan(view).actions)
+    return any(action.kind is not ActionKind.PSEUDO for action in plan(view, session.planner).actions)

@@ -38,15 +38,16 @@ def troubles(session: Session) -> tuple[str, ...]:
     """What is not as the current command wanted it, a sentence each."""
     if session.before is None:
         return ()
-    status, cib, shown = session.status(), session.applied().cib, instances(session)
+    status, cib = session.status(), session.applied().cib
     before, now = failures_of(session.before), failures_of(status)
     meant = {name for one in session.touched for name in (one, *members_of(cib, one))}
-    emptied = {line.node for line in node_lines(session, shown) if line.state == "standby"} & session.touched
+    emptied = {line.node for line in node_lines(session, ()) if line.state == "standby"} & session.touched
     left = set(_to_leave(session)) if session.options.wait else set()
     unclean = {view.node for view in status.nodes if view.unclean}  # Without fencing, a lost node counts as off.
     found: list[str] = []
     blocked = obstacles(cib) if session.client.software == HASHELLD else {}
-    for one in shown:
+    named = meant | {without_number(result.resource) for _node, result in now} | {name for name, _node in left}
+    for one in instances(session, None if emptied else named):
         if one.resource in blocked and not one.nodes:
             is_wanted = one.resource in meant and not one.is_to_stop
             found += [f"{one.resource} is not running: {blocked[one.resource]}"] if is_wanted else []

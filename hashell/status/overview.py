@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
@@ -17,7 +17,7 @@ from hashelld.cib.lang.quoting import format_agent
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import effective_agent, is_promotable, members_of, parents_of, stopped_by
 from hashelld.cib.unsupported import unsupported
-from hashelld.cib.view import NodeView
+from hashelld.cib.view import ClusterView, NodeView
 from hashelld.io.plans.effort import bounded
 from hashelld.model.history import ACTIVITIES, Role
 from hashelld.model.ids import NodeId, ResourceId, without_number
@@ -171,14 +171,17 @@ def _state(view: NodeView | None, given: Mapping[str, str], presence: str) -> st
     return "online"
 
 
-def instances(session: Session) -> tuple[Instance, ...]:
-    """Every primitive, in the order of the configuration: once for each role that it has somewhere, or once stopped."""
+def instances(session: Session, among: Collection[str] | None = None) -> tuple[Instance, ...]:
+    """Every primitive, in the order of the configuration: once for each role that it has somewhere, or once stopped.
+
+    With `among`, only the primitives with these names.
+    """
     status, cib = session.status(), session.applied().cib
     try:
-        states = bounded(lambda: _states(status, cib, has_cluster=session.client.has_cluster))
+        states = bounded(lambda: _states(session, view_of(status, cib), among))
     except Unplannable:
         states = _reported(status, cib)
-    return _instances(status, cib, states)
+    return _instances(status, cib, states, among)
 
 
 def _reported(status: StatusIs, cib: Cib) -> tuple[InstanceState, ...]:
@@ -192,14 +195,17 @@ def _reported(status: StatusIs, cib: Cib) -> tuple[InstanceState, ...]:
     return (*found, *(InstanceState(name, node, Role.STARTED, is_sure=False) for name in primitives for node in unseen))
 
 
-def _instances(status: StatusIs, cib: Cib, known: Iterable[InstanceState]) -> tuple[Instance, ...]:
+def _instances(
+    status: StatusIs, cib: Cib, known: Iterable[InstanceState], among: Collection[str] | None = None
+) -> tuple[Instance, ...]:
     found: dict[str, list[InstanceState]] = {}
-    for state in known:
+    for state in known if among is None else (one for one in known if without_number(one.resource) in among):
         found.setdefault(without_number(state.resource), []).append(state)
     shown: list[Instance] = []
     fail_counts, earlier = _fail_counts(status), _earlier_failures(status)
     rows = unsupported(cib) if view_of(status, cib).is_of_hashelld else {}
-    for name in _displayed(cib, has_bundles=bool(rows)):
+    displayed = _displayed(cib, has_bundles=bool(rows))
+    for name in displayed if among is None else filter(among.__contains__, displayed):
         own = _of_primitive(status, cib, name, found.pop(name, []), fail_counts.get(name, {}), earlier.get(name, ()))
         shown += [_blocked(one, rows[name]) for one in own] if name in rows else own
     for name in rows:  # The primitive of a bundle stands for it.
@@ -230,16 +236,16 @@ def _with_activity(found: list[Instance], status: StatusIs) -> Iterator[Instance
             yield one
 
 
-def _states(status: StatusIs, cib: Cib, *, has_cluster: bool) -> tuple[InstanceState, ...]:
+def _states(session: Session, view: ClusterView, among: Collection[str] | None) -> tuple[InstanceState, ...]:
     """Where resources are running. A file counts as it is; of a cluster, only what is certain counts."""
-    view = view_of(status, cib)
-    if not has_cluster:  # Commands that only complete a name need not load these modules.
+    if not session.client.has_cluster:  # Commands that only complete a name need not load these modules.
         from hashelld.policy.history.report import instances
 
         return instances(view)
     from hashelld.policy.certainty import certain_instances
 
-    return certain_instances(view, _unseen(status))
+    observed = session.planner.observed(view, among) if among is not None and session.has_planned else None
+    return certain_instances(view, _unseen(session.status()), observed)
 
 
 def _unseen(status: StatusIs) -> dict[NodeId, tuple[ResourceId, ...] | None]:
@@ -361,13 +367,13 @@ def whereabouts(session: Session, name: str, role: Role | None = None) -> str:
     if nodes:
         return f"on {listed(nodes)}"
     within = {name, *members_of(session.applied().cib, name)}
-    hidden = tuple(dict.fromkeys(node for i in instances(session) if i.resource in within for node in i.may_run_on))
+    hidden = tuple(dict.fromkeys(node for i in instances(session, within) for node in i.may_run_on))
     return f"perhaps on {listed(hidden)}" if hidden else "nowhere"
 
 
 def active_nodes(session: Session, name: str, role: Role | None = None) -> tuple[NodeId, ...]:
     """The nodes on which a resource, or anything inside it, is active; with a role, those on which it has that."""
     within = {name, *members_of(session.applied().cib, name)}
-    found = (i for i in instances(session) if i.resource in within and (role is None or i.role == role.value))
+    found = (i for i in instances(session, within) if role is None or i.role == role.value)
     nodes = (node for i in found for node in i.nodes)
     return tuple(dict.fromkeys(nodes))

@@ -39,10 +39,13 @@ class AttributeSets:
 
     def __init__(self, cib: Cib) -> None:
         self._cib = cib
+        self.has_followed = False
+        """Was any reference followed?"""
 
     @cached_property
     def index(self) -> Index:
         """Everything that a reference can name."""
+        self.has_followed = True
         return _index_of(self._cib)
 
     def referred(self, written: AttributeSet, kind: str) -> AttributeSet | None:

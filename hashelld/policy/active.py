@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
 import msgspec
 
@@ -13,6 +13,7 @@ from hashelld.model.ids import NodeId, ResourceId, without_number
 from hashelld.policy.history.read_all import observe
 from hashelld.policy.state.expand import expand
 from hashelld.policy.state.items import Item, Replica
+from hashelld.policy.state.resting import Resting
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind, Stage
 
@@ -34,9 +35,9 @@ def whereabouts(view: ClusterView) -> tuple[Active, ...]:
     return active_in(observed(view))
 
 
-def observed(view: ClusterView) -> Situation:
+def observed(view: ClusterView, resting: Mapping[str, Resting] | None = None) -> Situation:
     """The resources and nodes of a view, with their histories."""
-    situation = expand(view)
+    situation = expand(view, resting=resting)
     observe(situation)
     return situation
 
@@ -54,6 +55,8 @@ def plain_name(cib: Cib, resource: ResourceId) -> ResourceId:
 
 
 def _found(situation: Situation) -> Iterator[Active]:
+    for resting in situation.resting.values():
+        yield from (Active(one.resource, one.node, one.role.value) for one in resting.placed)
     for item in situation.items:
         if item.kind is Kind.BUNDLE:
             for replica in item.replicas:

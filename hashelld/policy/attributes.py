@@ -18,7 +18,7 @@ from hashelld.cib.references import (
     UTILIZATION_SUFFIX,
 )
 from hashelld.model.resource import AttributeSet, Operation, Primitive, Template
-from hashelld.model.rule import Rule
+from hashelld.model.rule import DateTest, Rule
 from hashelld.policy.rules import Facts, holds, next_change_ms
 
 
@@ -51,6 +51,11 @@ class Attributes:
     def rules(self) -> Mapping[str, Rule]:
         """Every rule of the configuration that has an id."""
         return self._sets.index.rules
+
+    @property
+    def has_dates_or_references(self) -> bool:
+        """Has any value that was read so far depended on the time, or on a part of another object?"""
+        return self._sets.has_followed or any(map(_has_date, self._judged.values()))
 
     def holds(self, rule: Rule, facts: Facts) -> bool:
         """Is a rule of this configuration true? Its dates are taken into account in `wake_ms`."""
@@ -135,6 +140,10 @@ class Attributes:
 def _operation_key(operation: Operation) -> tuple[str, str]:
     role = (operation.option("role") or "").lower()
     return operation.name, "" if role in _PLAIN_ROLES else role
+
+
+def _has_date(rule: Rule) -> bool:
+    return any(isinstance(c, DateTest) or (isinstance(c, Rule) and _has_date(c)) for c in rule.conditions)
 
 
 def _has_reference(rule: Rule) -> bool:

@@ -40,11 +40,19 @@ _LEAVING: Final = frozenset({"stop", "migrate_to"})
 _TELLING: Final = frozenset({"start", "stop", "promote", "demote", "monitor", "migrate_to", "migrate_from"})
 
 
-def certain_instances(view: ClusterView, unseen: Unseen) -> tuple[InstanceState, ...]:
-    """Like `report.instances`, but with `is_sure` False where a resource may be running, but this is not certain."""
-    situation = expand(view)
-    observe(situation)
-    if any(isinstance(found, Location) and "resource-discovery" in dict(found.options) for found in view.cib.objects):
+def certain_instances(
+    view: ClusterView, unseen: Unseen, observed: Situation | None = None
+) -> tuple[InstanceState, ...]:
+    """Like `report.instances`, but with `is_sure` False where a resource may be running, but this is not certain.
+
+    `observed`: the situation of the view, if its histories were read already.
+    """
+    situation = observed or expand(view)
+    if observed is None:
+        observe(situation)
+    if any(
+        isinstance(found, Location) and "resource-discovery" in dict(found.options) for found in view.cib.constraints
+    ):
         # Few configurations have this option, so the module is only loaded for them.
         from hashelld.policy.placing.location_scores import apply_locations
 

@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection, Mapping
+from contextlib import suppress
+
 import msgspec
 from msgspec.structs import replace
 
 from hashelld.cib.view import ClusterView
+from hashelld.model.unplannable import Unplannable
 from hashelld.policy.actions.fencing import add_fencing
 from hashelld.policy.actions.migration import broken_migrations
 from hashelld.policy.actions.notifications import add_notifications, complete_notifications
 from hashelld.policy.actions.start_stop import add_actions
+from hashelld.policy.active import observed
 from hashelld.policy.graph import Blocked, Transition
 from hashelld.policy.history.read_all import observe
 from hashelld.policy.ordering.between_items import add_orderings
@@ -19,7 +24,10 @@ from hashelld.policy.placing.colocation_scores import Colocations
 from hashelld.policy.placing.location_scores import apply_criteria, apply_locations
 from hashelld.policy.placing.read_colocations import read_colocations
 from hashelld.policy.placing.tickets import apply_tickets
+from hashelld.policy.resting.find import Rest, is_coupled, rest_after
+from hashelld.policy.resting.reach import unreached
 from hashelld.policy.state.expand import expand
+from hashelld.policy.state.resting import Resting
 from hashelld.policy.state.situation import Ledger, Situation
 from hashelld.policy.transition.choose_steps import emit
 from hashelld.policy.transition.promotion_loops import drawn_clones, ignore_dependents
@@ -31,13 +39,17 @@ from hashelld.policy.transition.stuck import held_by_stuck, hold
 class Plan:
     """A transition, with the data that explains it."""
 
-    __slots__ = ("_drawn", "colocations", "graph", "situation", "transition")
+    __slots__ = ("_drawn", "_resting", "_rounds", "colocations", "graph", "situation", "transition")
     colocations: Colocations
     graph: Graph
     situation: Situation
     transition: Transition
 
-    def __init__(self, view: ClusterView, ledger: Ledger | None = None) -> None:
+    def __init__(
+        self, view: ClusterView, ledger: Ledger | None = None, resting: Mapping[str, Resting] | None = None
+    ) -> None:
+        """With `resting`, the plan may be wrong: `Planner` finds that out."""
+        self._resting, self._rounds = resting, 0
         held: dict[str, str] = {}
         broken: frozenset[str] = frozenset()
         self._drawn: frozenset[str] = frozenset()
@@ -53,6 +65,10 @@ class Plan:
                 names = {self.situation.by_id[name].history_id for name in held}
                 self.transition = replace(self.transition, blocked=_explained(notices, self.transition.blocked, names))
 
+    def rest(self) -> Rest | None:
+        """What the next plan may leave out. None if resources depend on each other in ways that are not followed."""
+        return rest_after(self.situation, self.colocations, self.graph, self.transition) if self._rounds == 1 else None
+
     def _make(
         self, view: ClusterView, ledger: Ledger | None, broken: frozenset[str], held: dict[str, str]
     ) -> dict[str, str]:
@@ -61,7 +77,8 @@ class Plan:
         Returns what else cannot stop, because something stuck needs it, with the reason. If this is given back as
         `held`, nothing restarts for the sake of a stop that does not happen; otherwise, it would in each plan.
         """
-        situation = expand(view, ledger)  # Resources and nodes, with their options parsed.
+        self._rounds += 1
+        situation = expand(view, ledger, self._resting)  # Resources and nodes, with their options parsed.
         observe(situation)  # The histories: what runs where, what failed, what is unknown.
         resume_restarts(situation)
         for name in broken:
@@ -105,12 +122,50 @@ class Made(msgspec.Struct, frozen=True):
     transition: Transition
     implied: Implied
     """The restarts that the starts of the transition imply."""
+    rest: Rest | None = None
 
 
-def make_plan(view: ClusterView) -> Made:
-    """Plan for the DC."""
-    made = Plan(view)
-    return Made(made.transition, implied_restarts(made.situation, made.graph))
+class Planner:
+    """Plans for one view after the other. A plan leaves out the resting resources that no change has reached.
+
+    Each transition equals that of a whole plan. The situation and the graph of a plan lack what was left out.
+    """
+
+    __slots__ = ("last",)
+
+    def __init__(self, last: tuple[ClusterView, Rest | None] | None = None) -> None:
+        self.last = last
+        """The view of the newest plan, and what rests in it."""
+
+    def plan(self, view: ClusterView) -> Plan:
+        """The plan for a view."""
+        planned, known = self.last or (view, None)
+        if known is not None and (resting := unreached(planned, known.tops, view)):
+            with suppress(Unplannable):  # The whole plan tells why.
+                made = Plan(view, resting=resting)
+                if (rest := made.rest()) is not None and rest.premises == known.premises:
+                    self.last = view, rest
+                    return made
+        made = Plan(view)
+        self.last = view, made.rest()
+        return made
+
+    def observed(self, view: ClusterView, wanted: Collection[str] = ()) -> Situation:
+        """The resources of a view with their histories. Resting ones are left out, unless they are `wanted`."""
+        planned, known = self.last or (view, None)
+        if known is not None and (resting := unreached(planned, known.tops, view, wanted)):
+            situation = observed(view, resting)
+            if situation.premises == known.premises and not is_coupled(situation):
+                return situation
+        return observed(view)
+
+
+def make_plan(view: ClusterView, after: tuple[ClusterView, Made] | None = None) -> Made:
+    """Plan for the DC. An earlier view with its plan changes nothing in the result, but may save most of the work."""
+    planner = Planner(None if after is None else (after[0], after[1].rest))
+    made = planner.plan(view)
+    assert planner.last is not None
+    return Made(made.transition, implied_restarts(made.situation, made.graph), planner.last[1])
 
 
 def holds_for(planned: ClusterView, made: Made, view: ClusterView) -> bool:

@@ -136,7 +136,7 @@ def _state(session: Session, name: str, role: str) -> str:
         return "is stopped" if role == "Stopped" else "is not running"
     if role in ("Started", "Stopped"):
         return f"is {'still ' if role == 'Stopped' else ''}running {where}"
-    promoted = (one for one in instances(session) if one.resource in parts and one.role == "Promoted")
+    promoted = (one for one in instances(session, parts) if one.role == "Promoted")
     if nodes := tuple(dict.fromkeys(node for one in promoted for node in one.nodes)):
         return f"is {'' if role == 'Promoted' else 'still '}promoted on {listed(nodes)}"
     return f"is running {where}, but not promoted" if role == "Promoted" else "is demoted"

@@ -21,7 +21,8 @@ class Observation:
 
     def __init__(self, situation: Situation) -> None:
         self.situation = situation
-        self.histories: list[dict[str, list[ActionResult]]] = [_by_resource(node) for node in situation.nodes]
+        left_out = frozenset[str]().union(*(one.names for one in situation.resting.values()))
+        self.histories = [_by_resource(node, left_out) for node in situation.nodes]
         """Oldest first, pending last."""
         self.counts: list[dict[str, list[FailureCount]]] = [_counts(node) for node in situation.nodes]
         """Failure counts by node index and resource name, with and without the instance number."""
@@ -142,11 +143,14 @@ def call_order(result: ActionResult) -> tuple[bool, int, int, bool]:
     return (result.status is OpStatus.PENDING, result.call, result.ended_ms, not is_probe)
 
 
-def _by_resource(node: Node) -> dict[str, list[ActionResult]]:
+def _by_resource(node: Node, left_out: frozenset[str]) -> dict[str, list[ActionResult]]:
     found: dict[str, list[ActionResult]] = {}
     if node.view is None:
         return found
-    for result in node.view.status.operations:
+    operations = node.view.status.operations
+    for result in (
+        [one for one in operations if without_number(one.resource) not in left_out] if left_out else operations
+    ):
         known = found.get(result.resource)
         if known is None:
             found[result.resource] = [result]

@@ -6,6 +6,10 @@ name.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from math import inf
+from operator import itemgetter
+
 from hashelld.cib.properties import NoQuorum
 from hashelld.model.score import INFINITY, Score
 from hashelld.policy.history.stop_only import was_stopped_for_good
@@ -18,6 +22,7 @@ from hashelld.policy.placing.placement import Placement
 from hashelld.policy.placing.utilization import ban_where_too_small, emptiest, sort_by_scores
 from hashelld.policy.state.items import ColocationPair, Item
 from hashelld.policy.state.node import Node
+from hashelld.policy.state.resting import Turn
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind, Needs, Stage
 
@@ -31,14 +36,33 @@ def place(situation: Situation, colocations: Colocations, placer: Placer | None 
         _limit(situation, item)
     placer = placer or Placer(situation, colocations)
     items = sort_by_scores(situation, colocations)
+    priorities = {item: item.priority for item in items}  # Placing changes them.
     for item in items:
         if item.is_remote_connection:
             placer.assign(item, item.migrating_to)
-    for item in items:
-        placer.assign(item)
+    for turn in _with_resting(situation, items):
+        if isinstance(turn, Turn):
+            for node, load in zip(situation.nodes, turn.loads, strict=True):
+                node.load += load
+        else:
+            before = [node.load for node in situation.nodes]
+            placer.assign(turn)
+            loads = [node.load - load for node, load in zip(situation.nodes, before, strict=True)]
+            situation.turns[turn] = Turn(priorities[turn], tuple(loads))
     for item in situation.items:
         if item.kind is Kind.PRIMITIVE and item.next is Stage.UNKNOWN:
             item.next = Stage.STOPPED if item.home is None else Stage.STARTED
+
+
+def _with_resting(situation: Situation, items: list[Item]) -> Sequence[Item | Turn]:
+    """The items, and the resources that were left out where they would have come: they are a load for later ones."""
+    if not situation.resting or any(node.is_remote for node in situation.nodes):
+        return items
+    ranked: list[tuple[int, float, Item | Turn]] = [
+        (-one.turn.priority, situation.position(name), one.turn) for name, one in situation.resting.items()
+    ]
+    ranked += [(-item.priority, inf if item.is_removed else situation.position(item.id), item) for item in items]
+    return [turn for _priority, _position, turn in sorted(ranked, key=itemgetter(0, 1))]
 
 
 def _limit(situation: Situation, item: Item) -> None:
@@ -207,7 +231,7 @@ class Placer(Placement):
         most_free = ban_where_too_small(self.situation, item) if self._weighs else None
         if prefer is None:
             prefer = most_free
-        best = self._best(item)
+        best = self._best(item, prefer)
         chosen = best
         if prefer is not None and item.table.allows(prefer):
             score = item.table.score(prefer)
@@ -232,12 +256,11 @@ class Placer(Placement):
         present = self._seat(item)
         table = item.table
         score = table.score(best)
-        is_numbered = item.parent is not None and item.parent.kind is Kind.CLONE and item.parent.is_unique
-        if present is None or score <= 0 or is_numbered or best not in self._usable:
+        if present is None or score <= 0 or _is_numbered(item) or best not in self._usable:
             return best
         return present if present in self._usable and table.score(present) == score else best
 
-    def _best(self, item: Item) -> int | None:
+    def _best(self, item: Item, prefer: int | None = None) -> int | None:
         """The best usable node by score, capacity, load, present node and name; None if none is allowed."""
         table = item.table
         scores, default = table.scores, table.default
@@ -254,7 +277,10 @@ class Placer(Placement):
             return self._awaited(item) if self._has_guests else None
         if len(best) == 1:
             return best[0]
-        return self._first(best, self._seat(item))
+        seat = self._seat(item)
+        stays = prefer == seat if prefer is not None else best_score > 0 and not _is_numbered(item)
+        item.heeds_load |= not (stays and seat in best)  # Otherwise `_choose` takes the seat, whichever node is first.
+        return self._first(best, seat)
 
     def _awaited(self, item: Item) -> int | None:
         """Without a usable node, take an allowed guest node as if it were up; the actions will wait for it."""
@@ -269,6 +295,10 @@ class Placer(Placement):
         if strategy == "balanced":
             nodes = emptiest(states, nodes)
         return min(nodes, key=lambda node: (states[node].load, node != present, states[node].id))
+
+
+def _is_numbered(item: Item) -> bool:
+    return item.parent is not None and item.parent.kind is Kind.CLONE and item.parent.is_unique
 
 
 def is_held(situation: Situation, item: Item) -> bool:

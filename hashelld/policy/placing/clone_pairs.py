@@ -29,6 +29,7 @@ def partner_of(situation: Situation, dependent: Item, primary: Item, stage: Stag
     if home is not None:
         return _on(primary, home, stage)
     bearer = next(dependent.primitives())
+    bearer.heeds_load = True
     nodes = situation.nodes
     order = sorted(
         bearer.table.allowed(len(nodes)),

@@ -40,6 +40,8 @@ class Colocations:
         self._share = max(_REPEATS_LEAST, _REPEATS_IN_PLAN // max(1, ties))
         self._depth = self._repeats = 0
         self._reached: set[int] = set()
+        self.may_have_cut = False
+        """Did a search follow so many paths that its share, which depends on all colocations, may have ended it?"""
 
     def refresh(self) -> None:
         """Look again at which nodes are usable: placing a connection changes that of its remote node."""
@@ -269,6 +271,7 @@ class Colocations:
             self._reached, self._repeats = set(), 0
         if source.index in self._reached:
             self._repeats += 1
+            self.may_have_cut |= self._repeats > _REPEATS_LEAST
             return self._repeats <= self._share
         self._reached.add(source.index)
         return True

@@ -60,7 +60,7 @@ class Shared:
 class Builder:
     """Adds items to a situation."""
 
-    __slots__ = ("_has_unfencing", "_shared", "_templates", "counted", "resources", "situation")
+    __slots__ = ("_shared", "_templates", "counted", "has_unfencing", "resources", "situation")
 
     def __init__(self, situation: Situation) -> None:
         self.situation = situation
@@ -71,7 +71,7 @@ class Builder:
                 self._templates[resource.id] = resource
             else:
                 self.resources[resource.id] = resource
-        self._has_unfencing = any(self._unfences(found) for found in self.resources.values())
+        self.has_unfencing = any(self._unfences(found) for found in self.resources.values())
         self._shared: dict[str, Shared] = {}
         self.counted = self._counted()
         """The nodes that count for the default of clone-max. The nodes of a bundle are added together with it."""
@@ -225,7 +225,7 @@ class Builder:
 
     def settle(self, item: Item) -> None:
         """Parse the item's meta attributes."""
-        settle(item, self.situation.settings, has_unfencing=self._has_unfencing, is_promotable=item.is_promotable)
+        settle(item, self.situation.settings, has_unfencing=self.has_unfencing, is_promotable=item.is_promotable)
         item.fencing_device = self._fencing_device(item)
         if item.fencing_device:
             item.needs = Needs.UNFENCING

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+
 from hashelld.cib.view import ClusterView
 from hashelld.model.resource import Bundle, Clone, Group, Primitive, Tag
 from hashelld.policy.attributes import Attributes
@@ -10,19 +12,21 @@ from hashelld.policy.state.build_items import Builder
 from hashelld.policy.state.bundles import add_bundle
 from hashelld.policy.state.connections import add_guests, link_connections, link_containers
 from hashelld.policy.state.nodes import add_nodes
-from hashelld.policy.state.situation import Ledger, Situation
+from hashelld.policy.state.resting import Resting
+from hashelld.policy.state.situation import Ledger, Premises, Situation
 
 
-def expand(view: ClusterView, ledger: Ledger | None = None) -> Situation:
-    """The nodes and items of a view. Later phases report all contributions to scores to the ledger."""
+def expand(view: ClusterView, ledger: Ledger | None = None, resting: Mapping[str, Resting] | None = None) -> Situation:
+    """The nodes and items of a view, without `resting`. Later phases report all scores to the ledger."""
     attributes = Attributes(view.cib, view.now_ms)
     situation = Situation(view, attributes, read_settings(attributes, has_watchdog=view.has_watchdog), ledger)
+    situation.resting = resting or {}
     add_nodes(situation)
     _read_names(situation)
     builder = Builder(situation)
     inside = _inside(situation)
     for resource in builder.resources.values():
-        if resource.id in inside:
+        if resource.id in inside or resource.id in situation.resting:
             continue
         if isinstance(resource, Bundle):
             if view.can_reach:
@@ -37,6 +41,8 @@ def expand(view: ClusterView, ledger: Ledger | None = None) -> Situation:
     link_containers(situation)
     situation.top.sort(key=lambda item: -item.priority)
     situation.wake_at(attributes.wake_ms)
+    situation.configured = len(situation.items)
+    situation.premises = Premises(situation.has_device, builder.has_unfencing, len(builder.counted))
     return situation
 
 

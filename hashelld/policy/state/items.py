@@ -141,6 +141,8 @@ class Item:
     is_merging: bool = False
     is_unplaceable: bool = False
     is_restarting: bool = False
+    heeds_load: bool = False
+    """With another load of the nodes, it might have got another node."""
 
     # Containers
     history_id: str

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 
+import msgspec
+
+from hashelld.cib.document import Cib
 from hashelld.cib.properties import ClusterProperties
 from hashelld.cib.unsupported import obstacles
 from hashelld.cib.view import ClusterView
@@ -17,11 +20,21 @@ from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
 from hashelld.policy.state.operation import Op
 from hashelld.policy.state.operations import implicit_operation
+from hashelld.policy.state.resting import Resting, Turn
 from hashelld.policy.state.stages import Kind, Needs
 
 
 Ledger = Callable[[Item, str, int | None, Score], None]
 """Receives every contribution to a score: item, source, node (None: all nodes), score."""
+
+
+class Premises(msgspec.Struct, frozen=True):
+    """What the resources of a configuration decide together, and counts for each of them."""
+
+    has_device: bool = False
+    has_unfencing: bool = False
+    node_count: int = 0
+    """The default of clone-max."""
 
 
 class Situation:
@@ -33,16 +46,20 @@ class Situation:
         "by_base",
         "by_id",
         "cib",
+        "configured",
         "has_device",
         "items",
         "ledger",
         "node_by_id",
         "nodes",
         "obstacles",
+        "premises",
+        "resting",
         "settings",
         "tags",
         "templates",
         "top",
+        "turns",
         "view",
         "wake_ms",
     )
@@ -75,6 +92,13 @@ class Situation:
         """Is any fencing device configured?"""
         self.wake_ms: int | None = None
         """When to plan again even if nothing changes; None means never."""
+        self.configured = 0
+        """How many of the items come from the configuration; the later ones were only found in histories."""
+        self.premises = Premises()
+        self.resting: Mapping[str, Resting] = {}
+        """The outermost resources that have no items, because an earlier plan holds for them; by id."""
+        self.turns: dict[Item, Turn] = {}
+        """How each item without a parent was placed."""
         self._implicit: dict[tuple[Agent | None, str, int], Op] = {}
 
     @property
@@ -101,6 +125,10 @@ class Situation:
     def primitives(self) -> Iterator[Item]:
         """All primitives, including the instances of clones, in the order of their parents."""
         return (item for item in self.items if item.kind is Kind.PRIMITIVE)
+
+    def position(self, name: str) -> int:
+        """The place of a configured resource in the order of the configuration."""
+        return self.cib.derived(_positions)[name]
 
     def named(self, name: str) -> Item | None:
         """The item that a constraint means by a resource's id: for a resource inside a clone, the clone."""
@@ -153,6 +181,10 @@ class Situation:
         """Report a contribution to the ledger only, because it depends on where another resource runs."""
         if self.ledger is not None:
             self.ledger(item, source, node, score)
+
+
+def _positions(cib: Cib) -> dict[str, int]:
+    return {name: at for at, name in enumerate(dict.fromkeys(one.id for one in cib.resources))}
 
 
 def stands_for(situation: Situation, name: str) -> tuple[str, ...] | None:

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from heapq import heapify, heappop, heappush
-from itertools import pairwise
+from itertools import chain, groupby, pairwise
+from operator import attrgetter, itemgetter
 from typing import Final
 
 from hashelld.model.action import ActionKind
@@ -15,7 +17,9 @@ from hashelld.policy.ordering.steps import BUSY, MIGRATABLE, OPTIONAL, PSEUDO, R
 from hashelld.policy.ordering.under_way import hold_back
 from hashelld.policy.reasons.actions import Reasons
 from hashelld.policy.reasons.blocked import ON_HOLD
+from hashelld.policy.state.items import Item
 from hashelld.policy.state.situation import Situation
+from hashelld.policy.state.stages import Kind
 from hashelld.policy.transition.places import same_node
 from hashelld.policy.transition.write_actions import Writer
 
@@ -51,7 +55,7 @@ def emit(situation: Situation, graph: Graph, reasons: Reasons | None = None) -> 
     )
     blocked = reasons.obstacles.notices()
     blocked += [reasons.obstacles.notice(step, ON_HOLD) for step in held if not _goes_on(graph, step, kept)]
-    return Transition(actions, _placed(situation), tuple(blocked), situation.wake_ms)
+    return Transition(actions, _placement(situation), tuple(blocked), situation.wake_ms)
 
 
 def _is_kept(situation: Situation, step: Step) -> bool:
@@ -315,9 +319,22 @@ def _sorted(kept: dict[int, Step], before: Before) -> list[int]:
     return sequence
 
 
-def _placed(situation: Situation) -> tuple[Placed, ...]:
+def _placement(situation: Situation) -> tuple[Placed, ...]:
+    """In the order of the items; resources that were left out stand where their items would."""
+    if not situation.resting:
+        return placed(situation, situation.items)
+    parts = [(situation.position(name), one.placed) for name, one in situation.resting.items()]
+    configured, later = situation.items[: situation.configured], situation.items[situation.configured :]
+    for top, items in groupby(configured, key=attrgetter("top")):
+        parts.append((situation.position(top.id), placed(situation, items)))
+    parts.sort(key=itemgetter(0))
+    return (*chain.from_iterable(part for _position, part in parts), *placed(situation, later))
+
+
+def placed(situation: Situation, items: Iterable[Item]) -> tuple[Placed, ...]:
+    """The planned nodes and roles of the primitives among these items."""
     return tuple(
         Placed(ResourceId(item.history_id), situation.nodes[item.home].id, item.next.role)
-        for item in situation.primitives()
-        if item.home is not None and (item.active or not item.is_frozen)
+        for item in items
+        if item.kind is Kind.PRIMITIVE and item.home is not None and (item.active or not item.is_frozen)
     )

@@ -1,0 +1,160 @@
+"""Which resting resources the difference between two views reaches."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+
+from msgspec.structs import replace
+
+from hashelld.cib.document import Cib, Object, key_of
+from hashelld.cib.references import children_of, names_in
+from hashelld.cib.unsupported import unsupported
+from hashelld.cib.view import ClusterView, NodeView
+from hashelld.model.constraint import Colocation, Location, Order, TicketConstraint
+from hashelld.model.history import ActionResult, NodeStatus
+from hashelld.model.ids import without_number
+from hashelld.model.resource import Clone, Group, Primitive, Tag, Template
+from hashelld.policy.state.resting import Resting
+
+
+def unreached(
+    planned: ClusterView, tops: Mapping[str, Resting], view: ClusterView, wanted: Iterable[str] = ()
+) -> dict[str, Resting]:
+    """Those of the resources that rest in `planned` that have to rest in `view`, too, and are not `wanted`."""
+    objects = _changed_objects(planned.cib, view.cib) if tops and _is_alike(planned, view) else None
+    if objects is None:
+        return {}
+    links = view.cib.derived(_Links)
+    histories = [
+        (before.status, after.status)
+        for before, after in zip(planned.nodes, view.nodes, strict=True)
+        if before.status is not after.status
+    ]
+    told = (*_singled_out(planned), *_singled_out(view), *(name for pair in histories for name in _news(*pair)))
+    reached = links.reached(
+        {
+            *map(without_number, (*told, *wanted)),
+            *(name for one in objects for name in links.concerned_by(one)),
+            *links.resources.difference(*(one.names for one in tops.values())),
+        }
+    )
+    kept = {name: one for name, one in tops.items() if reached.isdisjoint(one.names)}
+    is_in_order = all(_without(before, reached) == _without(after, reached) for before, after in histories)
+    return kept if is_in_order else {}
+
+
+def _is_alike(planned: ClusterView, view: ClusterView) -> bool:
+    """Do the views differ only in the time, the configuration, and what they say about single resources?"""
+    same = replace(
+        planned,
+        cib=view.cib,
+        nodes=view.nodes,
+        now_ms=view.now_ms,
+        notifying=view.notifying,
+        restarting=view.restarting,
+        expected=view.expected,
+    )
+    return same == view and list(map(_bare, planned.nodes)) == list(map(_bare, view.nodes))
+
+
+def _bare(node: NodeView) -> NodeView:
+    """Without the histories. Fail counts stay: they are node attributes, which the rules of any resource may read."""
+    return replace(node, status=replace(node.status, serial=0, operations=(), agents={}, past_failures=()))
+
+
+def _singled_out(view: ClusterView) -> Iterator[str]:
+    """The resources of which a view says more than their configuration and their results."""
+    yield from unsupported(view.cib)
+    yield from (name for name, _task in view.notifying)
+    yield from (name for name, _node in view.restarting)
+    yield from (one.resource for one in view.expected)
+    for node in view.nodes:
+        yield from (one.resource for one in node.status.failures)
+        yield from (one.resource for one in node.status.past_failures)
+
+
+def _news(before: NodeStatus, after: NodeStatus) -> Iterator[str]:
+    """The resources whose history on a node is different."""
+    if before.operations != after.operations:
+        yield from _differing(_by_resource(before), _by_resource(after))
+    if before.agents != after.agents:
+        yield from _differing({**before.agents}, {**after.agents})
+
+
+def _by_resource(status: NodeStatus) -> dict[str, list[ActionResult]]:
+    found: dict[str, list[ActionResult]] = {}
+    for result in status.operations:
+        found.setdefault(result.resource, []).append(result)
+    return found
+
+
+def _differing(before: Mapping[str, object], after: Mapping[str, object]) -> list[str]:
+    return [*(before.keys() - after.keys()), *[name for name, value in after.items() if before.get(name) != value]]
+
+
+def _without(status: NodeStatus, names: set[str]) -> list[ActionResult]:
+    """The results of the other resources. Their order counts: it decides which instance a history belongs to."""
+    return [one for one in status.operations if without_number(one.resource) not in names]
+
+
+def _changed_objects(before: Cib, after: Cib) -> list[Object] | None:
+    """Each object that differs, as it was and as it is. None if a change may concern any resource."""
+    if before is after:
+        return []
+    old, new = ({key_of(one): one for one in cib.objects} for cib in (before, after))
+    is_unique = len(old) == len(before.objects) and len(new) == len(after.objects)
+    if not is_unique or [key for key in old if key in new] != [key for key in new if key in old]:
+        return None
+    changed = [objects[key] for key in _differing(old, new) for objects in (old, new) if key in objects]
+    return changed if all(map(_is_local, changed)) else None
+
+
+def _is_local(item: Object) -> bool:
+    """Does it concern only the resources that it names?"""
+    if isinstance(item, Location):
+        return item.pattern is None
+    return isinstance(item, Primitive | Group | Clone | Colocation | Order | TicketConstraint)
+
+
+class _Links:
+    """Which resources of a configuration are planned together: those in one container, colocation or order."""
+
+    def __init__(self, cib: Cib) -> None:
+        self._stands_for: dict[str, list[str]] = {}
+        """The resources behind each tag and template."""
+        for one in cib.objects:
+            if isinstance(one, Primitive):
+                if one.template:
+                    self._stands_for.setdefault(one.template, []).append(one.id)
+            elif isinstance(one, Tag | Template):
+                self._stands_for.setdefault(one.id, []).extend(one.members if isinstance(one, Tag) else ())
+        self._links = [(one.id, *children) for one in cib.resources if (children := children_of(one))]
+        self._links += [self.concerned_by(one) for one in cib.constraints if isinstance(one, Colocation | Order)]
+        self._of: dict[str, list[int]] = {}
+        for number, link in enumerate(self._links):
+            for name in link:
+                self._of.setdefault(name, []).append(number)
+        self.resources = frozenset(self._of.keys() - self._stands_for.keys())
+        """The names of all linked resources, whether they are configured or not."""
+
+    def concerned_by(self, item: Object) -> tuple[str, ...]:
+        """The names of an object and of all that it names. A primitive does not concern other users of its template."""
+        names = names_in(item)
+        behind = () if isinstance(item, Primitive) else (self._stands_for.get(name, ()) for name in names)
+        return (*names, *(name for each in behind for name in each), *([item.id] if _is_resource(item) else ()))
+
+    def reached(self, names: Iterable[str]) -> set[str]:
+        """These names, and all that are linked with them, directly or not."""
+        found = set(names)
+        pending, followed = list(found), set[int]()
+        while pending:
+            for number in self._of.get(pending.pop(), ()):
+                if number not in followed:
+                    followed.add(number)
+                    pending += (name for name in self._links[number] if name not in found)
+                    found.update(self._links[number])
+        return found
+
+
+def _is_resource(item: Object) -> bool:
+    return isinstance(item, Primitive | Group | Clone)

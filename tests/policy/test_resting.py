@@ -1,0 +1,104 @@
+"""A plan that leaves out resting resources equals the whole plan, and its work follows the change."""
+
+from __future__ import annotations
+
+import pytest
+from msgspec.structs import replace
+
+from hashelld.cib.view import ClusterView
+from hashelld.policy.active import active_in, whereabouts
+from hashelld.policy.graph import Transition
+from hashelld.policy.plan import Plan, Planner, make_plan, plan
+from hashelld.policy.simulate import carry_out
+from hashelld.policy.transition.restarts import implied_restarts
+from tests.build import cluster
+from tests.policy.walks import Walk
+from tests.properties.effort import FRESH
+
+
+STEPS = 40
+
+
+def partial_plans(seed: int) -> int:
+    """Compare each plan of a walk with the whole one. Returns how many of them have left something out."""
+    planner, partial = Planner(), []
+
+    def compared(view: ClusterView) -> Transition:
+        assert active_in(planner.observed(view)) == whereabouts(view)
+        made, whole = planner.plan(view), Plan(view)
+        assert made.transition == whole.transition
+        assert implied_restarts(made.situation, made.graph) == implied_restarts(whole.situation, whole.graph)
+        assert made.rest() == whole.rest()
+        partial.append(bool(made.situation.resting))
+        return whole.transition
+
+    assert len(list(Walk(seed).views(STEPS, compared))) == STEPS
+    return sum(partial)
+
+
+@pytest.mark.seeds
+def test_each_plan_of_a_random_walk_equals_the_whole_plan() -> None:
+    """With EXAMPLES=500, so many walks are made."""
+    assert sum(map(partial_plans, range(FRESH or 8))) >= STEPS
+
+
+def services(more: str = "", count: int = 12, meta: str = "") -> ClusterView:
+    """Groups of two that run on the node that they prefer. `meta` is that of the last member of the first one."""
+    lines = ["cluster nodes=n1,n2,n3"]
+    for at in range(count):
+        lines += [f"  primitive a{at} ocf:hashell:Dummy", f"  primitive b{at} ocf:hashell:Dummy {'' if at else meta}"]
+        lines += [f"  group g{at} a{at} b{at}", f"  location l{at} g{at} 100: n{at % 3 + 1}"]
+    lines += [f"  {line}" for line in more.splitlines()]
+    return cluster("\n".join(lines))
+
+
+def idle(view: ClusterView) -> ClusterView:
+    return carry_out(view, plan(view))
+
+
+def planned_after(before: ClusterView, view: ClusterView) -> set[str]:
+    """The outermost resources that the second plan has looked at."""
+    planner = Planner()
+    planner.plan(before)
+    made = planner.plan(view)
+    assert made.transition == plan(view)
+    return {top.id for top in made.situation.top}
+
+
+def stopped(more: str = "") -> tuple[ClusterView, ClusterView]:
+    """An idle cluster, and the same when b0 is to stop."""
+    before = idle(services(more))
+    return before, replace(before, cib=services(more, meta="meta target-role=Stopped").cib)
+
+
+def test_a_stop_is_planned_with_its_group_alone() -> None:
+    before, view = stopped()
+    assert planned_after(before, view) == {"g0"}
+    assert planned_after(view, idle(view)) == {"g0"}
+
+
+def test_what_constraints_link_is_planned_together() -> None:
+    assert planned_after(*stopped("order o Mandatory: b0 g1\ncolocation c -5: a2 g1")) == {"g0", "g1", "g2"}
+
+
+def test_what_balances_the_load_is_planned_each_time_and_counts_those_that_are_left_out() -> None:
+    before, view = stopped("primitive free ocf:hashell:Dummy\nprimitive other ocf:hashell:Dummy")
+    assert planned_after(before, view) == {"g0", "free", "other"}
+    assert "other_start_0@n1" in [action.label for action in plan(view).actions]
+
+
+@pytest.mark.parametrize(
+    "more",
+    [
+        "property placement-strategy=balanced",
+        "location dated g5 rule 5: date gt 2000-01-01",
+        "primitive inside ocf:hashell:Dummy meta container=a5",
+    ],
+)
+def test_all_is_planned_where_resources_depend_on_each_other_in_other_ways(more: str) -> None:
+    assert planned_after(*stopped(more)) >= {f"g{at}" for at in range(12)}
+
+
+def test_the_earlier_plan_of_the_dc_changes_nothing_in_the_next() -> None:
+    before, view = stopped()
+    assert make_plan(view, (before, make_plan(before))) == make_plan(view)
