@@ -26,7 +26,7 @@ def away(facts: Facts) -> Iterator[Finding]:
     if facts.is_file or status.in_flight or status.pending:
         return
     together: dict[tuple[str, str, str], list[Away]] = {}
-    ready = [one for one in away_from_home(facts.view, facts.past) if one.is_ready]
+    ready = [one for one in away_from_home(facts.view, facts.past, facts.at_home) if one.is_ready]
     ready = _able(facts, ready)
     found = {one.resource: one for one in ready}
     for one in ready:

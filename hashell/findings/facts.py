@@ -7,6 +7,7 @@ from functools import cached_property
 from typing import Final
 
 from hashell.outcomes import Instance, Readiness, StatusReport
+from hashell.planning.at_home import surely_at_home
 from hashell.planning.failovers import Past
 from hashelld.model.ids import without_number
 from hashelld.model.unplannable import Unplannable
@@ -42,6 +43,8 @@ class Facts:
         self.cib = situation.cib
         self.obstacles = situation.obstacles
         """Why hashelld never runs these primitives and bundles."""
+        self.at_home = surely_at_home(situation)
+        """It is read now, because `prospects` changes the scores."""
         self.past = past
         """What the cluster remembers of fail-overs."""
         self.secret_flaw = secret_flaw

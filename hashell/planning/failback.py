@@ -6,7 +6,7 @@ resource ran before a fail-over or a standby. The promoted role of a clone has a
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import Final
 
 import msgspec
@@ -22,6 +22,7 @@ from hashelld.model.wording import listed
 from hashelld.policy.placing.location_scores import is_threshold_reached, threshold_text
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
+from hashelld.policy.state.resting import Resting
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind, Stage
 
@@ -68,15 +69,16 @@ class Away(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
         return f"{self.resource} {'is promoted' if self.is_role else 'runs'} on {self.node}"
 
 
-def away_from_home(view: ClusterView, past: Past) -> tuple[Away, ...]:
+def away_from_home(view: ClusterView, past: Past, at_home: Mapping[str, Resting] | None = None) -> tuple[Away, ...]:
     """Everything that works, but not at home, in the order of the configuration.
 
     It costs one placement, a second one if something is away and not all is ready, and none if nothing can be away.
+    What `surely_at_home` has found need not be placed.
     """
     if not view.has_quorum or len(view.nodes) < 2 or not any(node.status.operations for node in view.nodes):
         return ()
     failovers = Failovers(view, past)
-    wanted = Homes(view, failovers)
+    wanted = Homes(view, failovers, at_home)
     if not (wanted.origins or wanted.role_origins or _has_preferences(wanted.situation)):
         return ()
     resting = [top for top in wanted.situation.top if _is_at_rest(wanted.situation, top)]
@@ -84,13 +86,15 @@ def away_from_home(view: ClusterView, past: Past) -> tuple[Away, ...]:
     moves = [(top, role, *move) for top in resting for role in (False, True) for move in _moves(top, is_role=role)]
     possible = wanted
     if moves and wanted.has_assumed:
-        possible = Homes(view, failovers)
+        possible = Homes(view, failovers, at_home)
         possible.place(is_all_ready=False)
     found = []
+    along: dict[tuple[int, int], set[Item]] = {}
+    for top, _is_role, at, home in moves:
+        along.setdefault((at, home), set()).add(top)
     for top, is_role, at, home in moves:
         origins = wanted.role_origins if is_role else wanted.origins
         obstacle, advice = _obstacle(possible, possible.situation.by_id[top.id], at, home, is_role=is_role)
-        along = {other for other, _is_role, *move in moves if move == [at, home]}
         found.append(
             Away(
                 resource=ResourceId(top.id),
@@ -98,7 +102,7 @@ def away_from_home(view: ClusterView, past: Past) -> tuple[Away, ...]:
                 home=wanted.situation.node_id(home),
                 is_role=is_role,
                 is_preferred=origins.get((top, at)) != home or _is_located(top, home, is_role=is_role),
-                follows=tuple(ResourceId(primary.id) for primary in primaries_of(top) if primary in along),
+                follows=tuple(ResourceId(primary.id) for primary in primaries_of(top) if primary in along[at, home]),
                 obstacle=obstacle,
                 advice=advice,
             )

@@ -27,5 +27,5 @@ def failures_of(status: StatusIs) -> list[Failure]:
         (view.node, one)
         for view in status.nodes
         for one in view.status.operations
-        if one.is_failed and not (one.operation == "monitor" and not one.interval_ms)
+        if (one.interval_ms or one.operation != "monitor") and one.is_failed
     ]

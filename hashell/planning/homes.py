@@ -5,7 +5,7 @@ Among nodes with equal scores, a resource takes the one from which a fail-over t
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import Final
 
 from msgspec.structs import replace
@@ -23,6 +23,7 @@ from hashelld.policy.placing.tickets import apply_tickets
 from hashelld.policy.state.expand import expand
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
+from hashelld.policy.state.resting import Resting
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Kind, Stage
 
@@ -36,9 +37,9 @@ _RATES_DATA: Final = frozenset({"drbd"})
 class Homes:
     """One placement without stickiness. After `place`, the items of `situation` have their `home` and `next`."""
 
-    def __init__(self, view: ClusterView, failovers: Failovers) -> None:
+    def __init__(self, view: ClusterView, failovers: Failovers, at_home: Mapping[str, Resting] | None = None) -> None:
         self._preferred: dict[tuple[Item, int], Score] = {}
-        self.situation = expand(replace(view, may_start=True), self._note)
+        self.situation = expand(replace(view, may_start=True), self._note, at_home)
         observe(self.situation)
         read_colocations(self.situation)
         self.origins: dict[tuple[Item, int], int] = dict(self._origins(failovers, is_role=False))

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from hashell.configuration.objects import CLI_BAN, leftovers_of, node_of
 from hashell.errors import Failed
 from hashell.outcomes import UNKNOWN, Instance
-from hashell.planning.failures import failures_of
+from hashell.planning.failures import Failure, failures_of
 from hashell.session import Session
 from hashell.settings import HASHELLD
 from hashell.status.overview import active_nodes, instances, node_lines
@@ -39,20 +39,19 @@ def troubles(session: Session) -> tuple[str, ...]:
     if session.before is None:
         return ()
     status, cib = session.status(), session.applied().cib
-    before, now = failures_of(session.before), failures_of(status)
+    before, by_resource = set(failures_of(session.before)), _failures_by_resource(status)
     meant = {name for one in session.touched for name in (one, *members_of(cib, one))}
     emptied = {line.node for line in node_lines(session, ()) if line.state == "standby"} & session.touched
     left = set(_to_leave(session)) if session.options.wait else set()
     unclean = {view.node for view in status.nodes if view.unclean}  # Without fencing, a lost node counts as off.
     found: list[str] = []
     blocked = obstacles(cib) if session.client.software == HASHELLD else {}
-    named = meant | {without_number(result.resource) for _node, result in now} | {name for name, _node in left}
-    for one in instances(session, None if emptied else named):
+    for one in instances(session, None if emptied else {*meant, *by_resource, *(name for name, _node in left)}):
         if one.resource in blocked and not one.nodes:
             is_wanted = one.resource in meant and not one.is_to_stop
             found += [f"{one.resource} is not running: {blocked[one.resource]}"] if is_wanted else []
             continue
-        failed = [failure for failure in now if without_number(failure[1].resource) == one.resource]
+        failed = by_resource.get(one.resource, [])
         fresh = [failure for failure in failed if failure not in before]
         is_stuck = any(result.operation == "stop" for _, result in failed)  # Without fencing, it is then not managed.
         if not one.is_managed and not is_stuck:
@@ -66,6 +65,13 @@ def troubles(session: Session) -> tuple[str, ...]:
     if session.has_waited:
         found += unmet_roles(session)
     return tuple(dict.fromkeys(found))
+
+
+def _failures_by_resource(status: StatusIs) -> dict[str, list[Failure]]:
+    found: dict[str, list[Failure]] = {}
+    for node, result in failures_of(status):
+        found.setdefault(without_number(result.resource), []).append((node, result))
+    return found
 
 
 def _as_asked(cib: Cib, one: Instance) -> Instance:

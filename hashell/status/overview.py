@@ -257,10 +257,9 @@ def _displayed(cib: Cib, *, has_bundles: bool) -> list[str]:
 
     `has_bundles`: also bundles without a primitive, because no containers are shown for them.
     """
-    inside = {m for r in cib.resources for m in members_of(cib, r.id)}
     names: list[str] = []
     for found in cib.resources:
-        if found.id in inside or isinstance(found, Template):
+        if cib.parent_of(found.id) is not None or isinstance(found, Template):
             continue
         within = (found.id, *members_of(cib, found.id))
         is_bare = has_bundles and isinstance(found, Bundle) and found.child is None
@@ -313,7 +312,8 @@ def _fail_counts(status: StatusIs) -> dict[str, dict[NodeId, int]]:
 def _instance(cib: Cib, name: str, states: list[InstanceState], role: Role) -> Instance:
     primitive = cib.find(name)
     is_configured = isinstance(primitive, Primitive | Bundle)
-    note = _note(cib, name) if is_configured else _REMOVED
+    stopped = stopped_by(cib, name) if is_configured else None
+    note = _note(name, stopped) if is_configured else _REMOVED
     parents = parents_of(cib, name)
     busy = next((state.busy for state in states if state.busy), "")
     activity = ACTIVITIES.get(busy, "")
@@ -334,7 +334,7 @@ def _instance(cib: Cib, name: str, states: list[InstanceState], role: Role) -> I
         note=f"{busy} is under way" if busy else note,
         activity=activity,
         busy_on=tuple(s.node for s in states if activity and s.busy == busy and s.node is not None),
-        is_to_stop=is_configured and stopped_by(cib, name) is not None,
+        is_to_stop=stopped is not None,
         is_removed=not is_configured,
         ignored_failures=tuple(dict.fromkeys(text for state in states for text in state.ignored)),
         is_failure_ignored=any(state.is_failure_ignored for state in states),
@@ -353,9 +353,8 @@ def _container(cib: Cib, parents: tuple[Group | Clone | Bundle, ...]) -> str:
             return "bundle"
 
 
-def _note(cib: Cib, name: str) -> str:
-    """Why it is not running, if the configuration says so."""
-    stopped = stopped_by(cib, name)
+def _note(name: str, stopped: str | None) -> str:
+    """Why it is not running, if the configuration says so. `stopped` is what has target-role=Stopped."""
     if stopped is None:
         return ""
     return "to be stopped" if stopped == name else f"{stopped} is to be stopped"

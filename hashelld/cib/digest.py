@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from _blake2 import blake2b  # The same as in `hashlib`, which would also load OpenSSL.
+
 import msgspec
 
 from hashelld.model.resource import Agent
@@ -12,8 +14,6 @@ _ENCODER = msgspec.msgpack.Encoder(order="deterministic")
 
 def digest(value: object) -> str:
     """The digest of any model value: 16 bytes of BLAKE2b over its canonical encoding, in hexadecimal."""
-    from _blake2 import blake2b  # The same as in `hashlib`, which would also load OpenSSL.
-
     return blake2b(_ENCODER.encode(value), digest_size=16).hexdigest()
 
 

@@ -98,7 +98,7 @@ def stopped_by(cib: Cib, name: str) -> str | None:
 def is_promotable(cib: Cib, name: str) -> bool:
     """Is this a clone or bundle whose instances can be promoted, or a resource inside one?"""
     promoted_max = cib.derived(_promoted_max)
-    return any(each in promoted_max for each in (name, *containers_of(cib, name)))
+    return bool(promoted_max) and any(each in promoted_max for each in (name, *containers_of(cib, name)))
 
 
 def promoted_max_of(cib: Cib, name: str) -> int:
@@ -140,7 +140,7 @@ def copies_of(cib: Cib) -> dict[str, tuple[int, bool]]:
 
 
 def _is_to_stop(resource: Resource) -> bool:
-    return (value_of(resource.meta, "target-role") or "").lower() == "stopped"
+    return bool(resource.meta) and (value_of(resource.meta, "target-role") or "").lower() == "stopped"
 
 
 def _promoted_max(cib: Cib) -> dict[str, int]:

@@ -119,12 +119,15 @@ class Prober:
     def _add_primitive(self, top: Item, item: Item, nodes: list[Node]) -> None:
         if item.is_removed or item.obstacle or (item.container is not None and not item.is_remote_connection):
             return
-        known, is_free = item.known, not (item.discovery or item.is_exclusive or top.is_exclusive)
+        nodes = [node for node in nodes if node.index not in item.known]
+        if not nodes:
+            return
+        is_free = not (item.discovery or item.is_exclusive or top.is_exclusive)
         op = _probe_op(self._maker.situation, item)
         add, probes = self._graph.add, []
         for node in nodes:
             at = node.index
-            if at in known or not (is_free or is_discovered(top, item, at)):
+            if not (is_free or is_discovered(top, item, at)):
                 continue
             if node.is_remote and not self._is_asked_remotely(top, item, node):
                 continue

@@ -18,7 +18,7 @@ from hashelld.policy.actions.monitors import Recurring
 from hashelld.policy.actions.probes import Prober
 from hashelld.policy.actions.restart_reload import NOT_CHANGED, Changes
 from hashelld.policy.actions.unfencing import Unfencing
-from hashelld.policy.ordering.make_steps import Maker, under_way
+from hashelld.policy.ordering.make_steps import Maker
 from hashelld.policy.ordering.steps import OPTIONAL, PSEUDO, RUNNABLE, SHOWN, Edge, Graph, Step
 from hashelld.policy.ordering.under_way import keep_busy, require_under_way
 from hashelld.policy.state.findings import Tally
@@ -50,7 +50,7 @@ class _Course:
     __slots__ = ("given_up", "is_moving", "migrates", "needs_promote", "needs_stop", "present")
 
     def __init__(self, present: int | None) -> None:
-        self.given_up: tuple[int | None, int | None] = (None, None)
+        self.given_up: tuple[int | None, int | None] | None = None
         """Source and target of a migration that has begun and does not go on."""
         self.present = present
         """The node that it is to leave, if there is one."""
@@ -71,7 +71,8 @@ class _Planner:
     def add(self, item: Item) -> None:
         """All steps of one item except its probes."""
         self._settle(item)
-        busy = {at: what for at, what in under_way(self._situation, item).items() if what != "monitor"}
+        begun = self._maker.under_way.get(item)
+        busy = {at: what for at, what in begun.items() if what != "monitor"} if begun else {}
         changed = NOT_CHANGED if busy else self._changes.add(item)
         self._force(item)
         if item.active or item.home is not None:
@@ -89,7 +90,7 @@ class _Planner:
         if course is not None and course.migrates and course.present is not None:
             add_migration(self._maker, item, course.present)
         self._link(item)
-        if course is not None and self._maker.is_own:
+        if course is not None and course.given_up is not None and self._maker.is_own:
             self._clear_target_first(item, *course.given_up)
         if busy:
             keep_busy(self._maker, item)

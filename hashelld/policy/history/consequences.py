@@ -33,9 +33,9 @@ def conclude(reading: Reading) -> None:
 def note_known(item: Item, at: int) -> None:
     """The state on a node is known; for an anonymous instance, this holds for its whole clone."""
     item.known.add(at)
-    around = item.parent
-    if around is None or not item.is_anonymous:
+    if item.clone is None or item.clone.is_unique:
         return
+    around = item.parent
     while around is not None and at not in around.known:
         around.known.add(at)
         around = around.parent

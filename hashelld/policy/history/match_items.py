@@ -23,6 +23,8 @@ def item_of(
     known = notes.situation.by_id.get(name)
     if known is not None and known.kind is not Kind.PRIMITIVE:
         return notes.replaced(name, _agent(name, node)) if has_results else None
+    if known is not None and known.clone is None and not known.is_removed:
+        return known
     found = known
     removed = known if known is not None and known.is_removed else None
     if known is None or removed is not None:

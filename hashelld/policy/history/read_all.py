@@ -66,12 +66,13 @@ def _read_node(notes: Observation, node: Node) -> None:
     outdated = () if node.view is None else node.view.outdated
     histories = notes.histories[node.index]
     histories.update(forgotten(notes.situation, node, histories))
+    is_cut = node.view is not None and bool(node.view.cut)
     for name, results in histories.items():
         is_idle = len(results) == 1 and _is_plain_probe(results[0])
         item = item_of(notes, name, node, is_idle=is_idle)
-        if item is not None and is_void(item, node, results):
+        if item is not None and item.obstacle and is_void(item, node, results):
             item.void_on += (node.index,)
-        elif item is not None and not _is_harmless(node, item):
+        elif item is not None and not (is_cut and _is_harmless(node, item)):
             _read_item(notes, item, node, results, is_idle=is_idle)
             if name in outdated and node.index not in item.active:
                 item.known.discard(node.index)

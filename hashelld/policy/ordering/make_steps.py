@@ -23,7 +23,7 @@ _ROLES: Final = frozenset({Stage.PROMOTED, Stage.UNPROMOTED})
 class Maker:
     """Adds steps of resources to a graph, each operation of an item on a node once."""
 
-    __slots__ = ("_busy", "_cleared", "graph", "is_own", "nodes", "situation")
+    __slots__ = ("_busy", "_cleared", "graph", "is_own", "nodes", "situation", "under_way")
 
     def __init__(self, situation: Situation, graph: Graph) -> None:
         self.situation = situation
@@ -32,7 +32,9 @@ class Maker:
         self._cleared: dict[tuple[str, int], Step] = {}
         self.is_own = not situation.view.feature_set
         """The histories come from hashelld, not from Pacemaker."""
-        self._busy = _busy(situation) if self.is_own else frozenset()
+        self.under_way = {item: found for item in situation.primitives() if (found := under_way(situation, item))}
+        """For the items that have any: what `under_way` finds."""
+        self._busy = {(item.history_id, at) for item, nodes in self.under_way.items() for at in nodes}
 
     def step(self, item: Item, task: str, node: int | None, *, is_required: bool) -> Step:
         """The step of an item on a node, found or made. Only steps of managed resources can be required."""
@@ -108,14 +110,11 @@ def under_way(situation: Situation, item: Item) -> dict[int, str]:
     """By node: the operation of the item that a hashelld daemon is carrying out."""
     if situation.view.feature_set:
         return {}
+    pending = OpStatus.PENDING
     return {
         at: result.operation
         for at, results in item.results.items()
-        if situation.nodes[at].is_online and not situation.nodes[at].is_unclean
         for result in results
-        if result.status is OpStatus.PENDING and not result.interval_ms
+        if result.status is pending and not result.interval_ms
+        if situation.nodes[at].is_online and not situation.nodes[at].is_unclean
     }
-
-
-def _busy(situation: Situation) -> frozenset[tuple[str, int]]:
-    return frozenset((item.history_id, at) for item in situation.primitives() for at in under_way(situation, item))

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
+import msgspec
+
 from hashelld.model.action import ActionKind
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.operation import Op
@@ -69,37 +71,31 @@ class Edge:
     """It does not count while `first` is part of a live migration."""
 
 
-class Step:
+class Step(msgspec.Struct, eq=False):
     """One possible action."""
 
-    __slots__ = ("after", "before", "blocker", "cause", "expected_rc", "flags", "index", "interval_ms", "item",
-                 "kind", "meta", "node", "op", "reason", "required_before", "task")  # fmt: skip
-
-    def __init__(
-        self, index: int, kind: ActionKind, item: Item | None, node: int | None, task: str, flags: int
-    ) -> None:
-        self.index = index
-        self.kind = kind
-        self.item = item
-        self.node = node
-        self.task = task
-        """start, stop, promote, demote, monitor, notify, migrate_to, migrate_from, reload-agent, delete,
-        clear_failcount, stonith's off/reboot/on, do_shutdown; of collectives also running, stopped, promoted, demoted;
-        names of other pseudo events are free."""
-        self.flags = flags
-        self.interval_ms = 0
-        self.op: Op | None = None
-        self.expected_rc = 0
-        self.reason = ""
-        self.cause: Step | None = None
-        """The step that made this one necessary or impossible."""
-        self.blocker: Step | None = None
-        """The step that made this one impossible."""
-        self.meta: dict[str, str] = {}
-        """More meta attributes for the agent (CRM_meta_…): notifications, source and target of a migration."""
-        self.required_before = 0
-        self.before: list[tuple[Step, int]] = []
-        self.after: list[tuple[Step, int]] = []
+    index: int
+    kind: ActionKind
+    item: Item | None
+    node: int | None
+    task: str
+    """start, stop, promote, demote, monitor, notify, migrate_to, migrate_from, reload-agent, delete, clear_failcount,
+    stonith's off/reboot/on, do_shutdown; of collectives also running, stopped, promoted, demoted; names of other pseudo
+    events are free."""
+    flags: int
+    interval_ms: int = 0
+    op: Op | None = None
+    expected_rc: int = 0
+    reason: str = ""
+    cause: Step | None = None
+    """The step that made this one necessary or impossible."""
+    blocker: Step | None = None
+    """The step that made this one impossible."""
+    meta: dict[str, str] = {}
+    """More meta attributes for the agent (CRM_meta_…): notifications, source and target of a migration."""
+    required_before: int = 0
+    before: list[tuple[Step, int]] = []
+    after: list[tuple[Step, int]] = []
 
     def __repr__(self) -> str:
         words = [w for w, f in (("optional", OPTIONAL), ("runnable", RUNNABLE), ("pseudo", PSEUDO)) if self.flags & f]

@@ -28,7 +28,7 @@ def unreached(
     histories = [
         (before.status, after.status)
         for before, after in zip(planned.nodes, view.nodes, strict=True)
-        if before.status is not after.status
+        if before.status != after.status
     ]
     told = (*_singled_out(planned), *_singled_out(view), *(name for pair in histories for name in _news(*pair)))
     reached = links.reached(
@@ -101,12 +101,16 @@ def _changed_objects(before: Cib, after: Cib) -> list[Object] | None:
     """Each object that differs, as it was and as it is. None if a change may concern any resource."""
     if before is after:
         return []
-    old, new = ({key_of(one): one for one in cib.objects} for cib in (before, after))
+    old, new = before.derived(_by_key), after.derived(_by_key)
     is_unique = len(old) == len(before.objects) and len(new) == len(after.objects)
     if not is_unique or [key for key in old if key in new] != [key for key in new if key in old]:
         return None
     changed = [objects[key] for key in _differing(old, new) for objects in (old, new) if key in objects]
     return changed if all(map(_is_local, changed)) else None
+
+
+def _by_key(cib: Cib) -> dict[str, Object]:
+    return {key_of(one): one for one in cib.objects}
 
 
 def _is_local(item: Object) -> bool:

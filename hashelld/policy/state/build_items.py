@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from hashelld.cib.document import RSC_DEFAULTS
+from hashelld.cib.document import RSC_DEFAULTS, Cib
 from hashelld.cib.unsupported import unsupported
 from hashelld.model.device import FENCING_DEVICE, PROVIDES, is_unfencing
 from hashelld.model.ids import ResourceId
@@ -57,23 +57,42 @@ class Shared:
         self.utilization: dict[str, int] = {}
 
 
+class _Configured:
+    """What all plans for a configuration look up in it."""
+
+    def __init__(self, cib: Cib) -> None:
+        self.templates = {one.id: one for one in cib.resources if isinstance(one, Template)}
+        self.resources: dict[str, Resource] = {one.id: one for one in cib.resources if not isinstance(one, Template)}
+        self.devices: list[tuple[Primitive, Agent]] = []
+        self.nodes = {str(node.id) for node in cib.nodes}
+        """The configured nodes, with the remote and guest nodes that resources stand for."""
+        for one in self.resources.values():
+            if not isinstance(one, Primitive):
+                continue
+            template = self.templates.get(one.template) if one.template else None
+            agent = one.agent or (None if template is None else template.agent)
+            if one.meta and (guest := value_of(one.meta, "remote-node")):
+                self.nodes.add(guest)
+            if agent == REMOTE_AGENT:
+                self.nodes.add(one.id)
+            elif agent is not None and agent.standard == DEVICE:
+                self.devices.append((one, agent))
+
+
 class Builder:
     """Adds items to a situation."""
 
-    __slots__ = ("_shared", "_templates", "counted", "has_unfencing", "resources", "situation")
+    __slots__ = ("_ops", "_shared", "_templates", "counted", "has_unfencing", "resources", "situation")
 
     def __init__(self, situation: Situation) -> None:
         self.situation = situation
-        self.resources: dict[str, Resource] = {}
-        self._templates: dict[str, Template] = {}
-        for resource in situation.cib.resources:
-            if isinstance(resource, Template):
-                self._templates[resource.id] = resource
-            else:
-                self.resources[resource.id] = resource
-        self.has_unfencing = any(self._unfences(found) for found in self.resources.values())
+        configured = situation.cib.derived(_Configured)
+        self.resources = configured.resources
+        self._templates = configured.templates
+        self.has_unfencing = any(self._unfences(*device) for device in configured.devices)
         self._shared: dict[str, Shared] = {}
-        self.counted = self._counted()
+        self._ops: dict[object, dict[tuple[str, int], Op]] = {}
+        self.counted = configured.nodes | {node.id for node in situation.nodes if not node.is_remote}
         """The nodes that count for the default of clone-max. The nodes of a bundle are added together with it."""
 
     def add_top(self, resource: Resource) -> Item | None:
@@ -106,8 +125,7 @@ class Builder:
         if parent is not None and item.clone is not None:
             item.allows_migration = False  # Instances of clones cannot migrate.
         if shared.ops is None:
-            device = parameters(self.situation, item) if item.is_device else None
-            shared.ops = read_operations(self.situation.attributes, source, shared.agent, device)
+            shared.ops = self._operations(item, source)
         item.ops = shared.ops
         if item.is_device:
             self.situation.has_device = True
@@ -116,6 +134,17 @@ class Builder:
         if source.id in self.situation.obstacles:
             _block(item, unsupported(self.situation.cib)[source.id])
         return item
+
+    def _operations(self, item: Item, source: Primitive) -> dict[tuple[str, int], Op]:
+        """The operations of a primitive. Primitives that have the same ones share them."""
+        attributes = self.situation.attributes
+        if item.is_device:
+            return read_operations(attributes, source, item.agent, parameters(self.situation, item))
+        written = item.agent, source.operations, source.operations_ref, source.template
+        found = self._ops.get(written)
+        if found is None:
+            found = self._ops[written] = read_operations(attributes, source, item.agent, None)
+        return found
 
     def add_blocked_bundle(self, source: Bundle) -> None:
         """Add a bundle that never runs as one stopped primitive, so that what depends on it stays stopped, too."""
@@ -138,7 +167,8 @@ class Builder:
             member = self.resources.get(name)
             if isinstance(member, Primitive):
                 self.add_primitive(member, item, number)
-                self._note_base(name, item)
+                if parent is not None:
+                    self._note_base(name, item)
         item.is_device = any(member.is_device for member in item.children)
         return item
 
@@ -213,8 +243,7 @@ class Builder:
         item.base_id = name
         if parent is not None:
             parent.children.append(item)
-            clone = parent if parent.kind is Kind.CLONE else parent.clone
-            if clone is not None:
+            if (clone := item.clone) is not None:
                 item.is_unique = clone.is_unique
                 item.is_promotable = clone.is_promotable
                 item.is_isolated = clone.is_isolated
@@ -226,7 +255,7 @@ class Builder:
     def settle(self, item: Item) -> None:
         """Parse the item's meta attributes."""
         settle(item, self.situation.settings, has_unfencing=self.has_unfencing, is_promotable=item.is_promotable)
-        item.fencing_device = self._fencing_device(item)
+        item.fencing_device = self._fencing_device(item) if FENCING_DEVICE in item.meta else ""
         if item.fencing_device:
             item.needs = Needs.UNFENCING
 
@@ -257,18 +286,6 @@ class Builder:
             meta.update(attributes.resolve(own, facts, kind=META_SUFFIX))
         return meta
 
-    def _counted(self) -> set[str]:
-        found = {str(node.id) for node in self.situation.nodes if not node.is_remote}
-        found.update(node.id for node in self.situation.cib.nodes)
-        for resource in self.resources.values():
-            if isinstance(resource, Primitive):
-                guest = value_of(resource.meta, "remote-node")
-                if guest:
-                    found.add(guest)
-                if self._agents(resource)[0] == REMOTE_AGENT:
-                    found.add(resource.id)
-        return found
-
     def _share(self, source: Primitive, parent: Item | None) -> Shared:
         template = self._templates.get(source.template) if source.template else None
         agent = source.agent or (None if template is None else template.agent)
@@ -280,7 +297,7 @@ class Builder:
         shared = Shared(agent, self.meta_of(own_meta, agent, parent))
         shared.sets = self._sets_around(own_params, parent)
         attributes = self.situation.attributes
-        shared.has_node_params = any(attributes.is_conditional(sets) for sets in shared.sets)
+        shared.has_node_params = any(map(attributes.is_conditional, shared.sets))
         if capacity:
             facts = Facts(self.situation.now_ms, agent=agent)
             shared.utilization = whole_numbers(attributes.resolve(capacity, facts, kind=UTILIZATION_SUFFIX))
@@ -304,11 +321,8 @@ class Builder:
         template = self._templates.get(child.template) if child.template else None
         return [child.agent or (None if template is None else template.agent)]
 
-    def _unfences(self, resource: Resource) -> bool:
-        if not isinstance(resource, Primitive) or not self.situation.view.can_unfence:
-            return False
-        agent = self._agents(resource)[0]
-        if agent is None or agent.standard != DEVICE:
+    def _unfences(self, resource: Primitive, agent: Agent) -> bool:
+        if not self.situation.view.can_unfence:
             return False
         is_fabric = agent.type in self.situation.view.fabric and not self.situation.view.feature_set
         return is_fabric or is_unfencing(value_of(resource.meta, PROVIDES))

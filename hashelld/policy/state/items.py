@@ -8,7 +8,10 @@ the fields say which phase writes them. Nodes are given by index.
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import partial
 from typing import TYPE_CHECKING, Final
+
+import msgspec
 
 from hashelld.model.history import ActionResult
 from hashelld.model.resource import Agent, AttributeSet, Bundle, Clone, Group, Primitive
@@ -25,12 +28,19 @@ if TYPE_CHECKING:
 UNAME: Final = "#uname"
 
 
-class Item:
+class Item(msgspec.Struct, eq=False):
     """A resource, or an instance of one.
 
     `expand` writes the settings, `observe` the state from the histories, and the placing phase the rest.
     """
 
+    index: int
+    id: str
+    kind: Kind
+    parent: Item | None
+    meta: dict[str, str]
+    clone: Item | None = None
+    """The clone that it belongs to, as an instance or part of one; else None."""
     source: Primitive | Group | Clone | Bundle | None = None
     """None for removed resources."""
     agent: Agent | None = None
@@ -145,113 +155,81 @@ class Item:
     """With another load of the nodes, it might have got another node."""
 
     # Containers
-    history_id: str
+    history_id: str = ""
     """The name in histories: for instances of anonymous clones the configured id ("web"), else the id."""
-    base_id: str
+    base_id: str = ""
     """The configured id, without an instance number."""
-    children: list[Item]
-    ranked: list[Item]
+    children: list[Item] = []
+    ranked: list[Item] = []
     """The instances of a clone in the order in which they were placed or, if it is promotable, promoted."""
-    ops: dict[tuple[str, int], Op]
+    ops: dict[tuple[str, int], Op] = {}
     """All configured operations by (name, interval_ms)."""
-    params_by_node: dict[int | None, dict[str, str]]
+    params_by_node: dict[int | None, dict[str, str]] = {}
     """A cache for `parameters.parameters`, shared by the instances of a clone."""
-    utilization: dict[str, int]
-    fillers: list[Item]
+    digests: dict[int | None, str] = {}
+    """A cache for `parameters.own_digest`."""
+    utilization: dict[str, int] = {}
+    fillers: list[Item] = []
     """The items that run inside this container."""
-    replicas: list[Replica]
+    replicas: list[Replica] = []
     """For a bundle: its containers, each with its address, connection and resource inside."""
-    active: list[int]
+    active: list[int] = []
     """Nodes on which it is active, in the order found. For groups, clones and bundles, see `active_nodes`."""
-    stages: dict[int, Stage]
+    stages: dict[int, Stage] = {}
     """Stage by node, for the nodes in `active`."""
-    known: set[int]
+    known: set[int] = set()
     """Nodes on which its state is known, by a probe or any operation."""
-    present: dict[int, None]
+    present: dict[int, None] = {}
     """Nodes that have a history of it."""
-    failures: dict[int, Failure]
+    failures: dict[int, Failure] = {}
     """The most severe failure, by node."""
-    past_failures: dict[int, ActionResult]
+    past_failures: dict[int, ActionResult] = {}
     """With hashelld: its last failure, by node, if a newer result has replaced it in `results`."""
-    tallies: dict[int, Tally]
-    recurring: dict[int, dict[tuple[str, int], ActionResult]]
+    tallies: dict[int, Tally] = {}
+    recurring: dict[int, dict[tuple[str, int], ActionResult]] = {}
     """Recurring operations under way, by node."""
-    results: dict[int, list[ActionResult]]
+    results: dict[int, list[ActionResult]] = {}
     """Its history by node, oldest first, pending last."""
-    held_on: list[int]
+    held_on: list[int] = []
     """Nodes on which it was active while it was unmanaged."""
-    dangling: list[int]
+    dangling: list[int] = []
     """Nodes with a copy that a migration left behind, and that has to stop."""
-    last_agents: dict[int, Agent]
+    last_agents: dict[int, Agent] = {}
     """The agent that it last ran with, by node."""
-    bans: dict[int, str]
+    bans: dict[int, str] = {}
     """Nodes from which a failure bans it, with the reason."""
-    forced_stops: dict[int, str]
+    forced_stops: dict[int, str] = {}
     """Nodes where it must stop in any case, with the reason."""
-    forced_demotes: dict[int, str]
+    forced_demotes: dict[int, str] = {}
     """Nodes where it must be demoted (on-fail=demote), with the reason."""
-    reschedules: dict[int, set[tuple[str, int]]]
+    reschedules: dict[int, set[tuple[str, int]]] = {}
     """Recurring operations that must be scheduled again because their failure has expired, by node."""
-    expired_locks: list[int]
+    expired_locks: list[int] = []
     """Nodes whose shutdown lock has expired; their history of the item will be deleted."""
     void_on: tuple[int, ...] = ()
     """Nodes with a history of it that says nothing, because its agent cannot work. It will be deleted."""
-    ties_with: list[ColocationPair]
+    ties_with: list[ColocationPair] = []
     """Colocations with this item as dependent."""
-    ties_of: list[ColocationPair]
+    ties_of: list[ColocationPair] = []
     """Colocations with this item as primary."""
-    discovery: dict[int, str]
+    discovery: dict[int, str] = {}
     """resource-discovery by node, if a location sets it: always, never or exclusive."""
-    role_scores: list[tuple[str, Score]]
+    role_scores: list[tuple[str, Score]] = []
     """The contributions to its promotion priority: source and score."""
-    tickets: list[tuple[str, Stage]]
+    tickets: list[tuple[str, Stage]] = []
     """Tickets that it needs, with the role that needs them (UNKNOWN: any role)."""
-    promotion_scores: list[tuple[str, Table]]
+    promotion_scores: list[tuple[str, Table]] = []
     """Locations for the promoted role, with the name of the constraint."""
-    counts: dict[int, int]
+    counts: dict[int, int] = {}
     """For a clone: the number of instances assigned to each node."""
-    against: dict[tuple[str, int | None], Score]
+    against: dict[tuple[str, int | None], Score] = {}
     """Negative scores by source and node (None: all nodes). See `Situation.note`."""
+    table: Table = msgspec.field(default_factory=partial(Table, 0))
 
-    def __init__(self, index: int, name: str, kind: Kind, parent: Item | None, meta: dict[str, str]) -> None:
-        self.index = index
-        self.id = self.history_id = self.base_id = name
-        self.kind = kind
-        self.parent = parent
-        self.children = []
-        self.ranked = []
-        self.meta = meta
-        self.ops = {}
-        self.params_by_node = {}
-        self.utilization = {}
-        self.fillers = []
-        self.replicas = []
-        self.active = []
-        self.stages = {}
-        self.known = set()
-        self.present = {}
-        self.failures = {}
-        self.past_failures = {}
-        self.tallies = {}
-        self.recurring = {}
-        self.results = {}
-        self.held_on = []
-        self.dangling = []
-        self.last_agents = {}
-        self.bans = {}
-        self.forced_stops = {}
-        self.forced_demotes = {}
-        self.reschedules = {}
-        self.expired_locks = []
-        self.ties_with = []
-        self.ties_of = []
-        self.discovery = {}
-        self.role_scores = []
-        self.tickets = []
-        self.promotion_scores = []
-        self.table = Table(0)
-        self.counts = {}
-        self.against = {}
+    def __post_init__(self) -> None:
+        self.history_id = self.base_id = self.id
+        if (parent := self.parent) is not None:
+            self.clone = parent if parent.kind is Kind.CLONE else parent.clone
 
     def __repr__(self) -> str:
         return f"<{self.kind.name.lower()} {self.id}>"
@@ -261,14 +239,6 @@ class Item:
         """The outermost group, clone or bundle around it, or the item itself."""
         found = self
         while found.parent is not None:
-            found = found.parent
-        return found
-
-    @property
-    def clone(self) -> Item | None:
-        """The clone that it belongs to, as an instance or part of one; else None."""
-        found = self.parent
-        while found is not None and found.kind is not Kind.CLONE:
             found = found.parent
         return found
 

@@ -52,7 +52,10 @@ def covered_now(situation: Situation, item: Item, op: Op | None, node: int) -> d
 
 def own_digest(situation: Situation, item: Item, node: int) -> str:
     """The digest that our daemons keep of what a resource was started with."""
-    return digest((item.agent, parameters(situation, item, node)))
+    key = node if item.has_node_params else None
+    if item.is_remote_connection or key not in item.digests:  # A connection's address may depend on the placement.
+        item.digests[key] = digest((item.agent, parameters(situation, item, node)))
+    return item.digests[key]
 
 
 def own_restart_digest(situation: Situation, item: Item, node: int, result: ActionResult) -> str:

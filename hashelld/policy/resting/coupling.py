@@ -1,0 +1,43 @@
+"""The ways in which resources depend on each other without a container or a constraint that links them.
+
+While one of them is in use, no resource is left out of a plan. Whoever adds such a way to the policy engine has to add
+it here, too. The load of the nodes is not among them, because `Turn` records it.
+"""
+
+from __future__ import annotations
+
+from hashelld.model.resource import Bundle
+from hashelld.policy.state.build_items import ITEMS_MAX
+from hashelld.policy.state.items import Item
+from hashelld.policy.state.node import Node
+from hashelld.policy.state.situation import Situation
+from hashelld.policy.state.stages import Needs
+
+
+def is_coupled(situation: Situation) -> bool:
+    """May resources that no constraint links depend on each other, or on the time?"""
+    return (
+        situation.settings.placement != "default"
+        or situation.attributes.has_dates_or_references
+        or len(situation.items) + sum(one.size for one in situation.resting.values()) > ITEMS_MAX
+        or any(map(_is_shared, situation.nodes))
+        or any(map(_needs_others, situation.items))
+    )
+
+
+def _is_shared(node: Node) -> bool:
+    """May the state of the node follow from a resource, or does it say more about resources than their histories?"""
+    if node.is_remote or node.is_unclean or node.is_standby_on_fail:
+        return True
+    return node.view is not None and bool(node.view.outdated or node.view.status.locks or node.view.status.containers)
+
+
+def _needs_others(item: Item) -> bool:
+    """Does it depend on a resource or a node that no constraint names?"""
+    return (
+        isinstance(item.source, Bundle)
+        or item.needs is Needs.UNFENCING
+        or item.is_remote_connection
+        or "container" in item.meta
+        or "remote-node" in item.meta
+    )

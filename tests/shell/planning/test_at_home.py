@@ -1,0 +1,44 @@
+"""The search for what is away finds the same without the services that are surely at home."""
+
+from __future__ import annotations
+
+import pytest
+
+from hashell.planning.at_home import surely_at_home
+from hashell.planning.failback import away_from_home
+from hashell.planning.failovers import Past
+from hashelld.policy.plan import plan
+from hashelld.policy.prospects import located
+from tests.build import cluster
+from tests.policy.walks import Walk
+from tests.properties.effort import FRESH
+
+
+def test_only_what_runs_on_its_best_node_is_surely_at_home() -> None:
+    view = cluster(
+        """
+        cluster nodes=n1,n2
+          primitive home ocf:hashell:Dummy
+          primitive away ocf:hashell:Dummy meta resource-stickiness=500
+          primitive anywhere ocf:hashell:Dummy
+          location l1 home 100: n1
+          location l2 away 100: n1
+        active home on n1
+        active away on n2
+        active anywhere on n2"""
+    )
+    at_home = surely_at_home(located(view))
+    assert list(at_home) == ["home"]
+    assert [(one.resource, one.home) for one in away_from_home(view, Past(), at_home)] == [("away", "n1")]
+
+
+@pytest.mark.seeds
+def test_random_clusters_have_the_same_services_away() -> None:
+    both = 0
+    for seed in range(FRESH or 8):
+        for view in Walk(seed).views(25, plan):
+            if at_home := surely_at_home(located(view)):
+                away = away_from_home(view, Past())
+                assert away_from_home(view, Past(), at_home) == away
+                both += bool(away)
+    assert both
