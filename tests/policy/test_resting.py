@@ -43,10 +43,10 @@ def test_each_plan_of_a_random_walk_equals_the_whole_plan() -> None:
 
 
 def services(more: str = "", count: int = 12, meta: str = "") -> ClusterView:
-    """Groups of two that run on the node that they prefer. `meta` is that of the last member of the first one."""
+    """Groups of two that run on the node that they prefer. `meta` is that of the first member of the first one."""
     lines = ["cluster nodes=n1,n2,n3"]
     for at in range(count):
-        lines += [f"  primitive a{at} ocf:hashell:Dummy", f"  primitive b{at} ocf:hashell:Dummy {'' if at else meta}"]
+        lines += [f"  primitive a{at} ocf:hashell:Dummy {'' if at else meta}", f"  primitive b{at} ocf:hashell:Dummy"]
         lines += [f"  group g{at} a{at} b{at}", f"  location l{at} g{at} 100: n{at % 3 + 1}"]
     lines += [f"  {line}" for line in more.splitlines()]
     return cluster("\n".join(lines))
@@ -66,7 +66,7 @@ def planned_after(before: ClusterView, view: ClusterView) -> set[str]:
 
 
 def stopped(more: str = "") -> tuple[ClusterView, ClusterView]:
-    """An idle cluster, and the same when b0 is to stop."""
+    """An idle cluster, and the same when a0 is to stop."""
     before = idle(services(more))
     return before, replace(before, cib=services(more, meta="meta target-role=Stopped").cib)
 

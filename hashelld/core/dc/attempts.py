@@ -13,6 +13,7 @@ See hashelld-safety(7), A plan that fails changes nothing, and A slow plan is ch
 from __future__ import annotations
 
 from collections import Counter
+from functools import partial
 from typing import Final
 
 import msgspec
@@ -162,7 +163,7 @@ class Attempts:
             self._restarts += 1
             self.end()
         self._since_ms, self._began_ms = now if self._since_ms is None else self._since_ms, now
-        job = self._state.planning.begin(make_plan, view)
+        job = self._state.planning.begin(partial(make_plan, after=self._newest), view)
         self._attempt = _Attempt(view, job, self._orders, self._nodes.changes)
         return job.has_ended and self._collect(now, view)
 

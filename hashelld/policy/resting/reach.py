@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
+from typing import TypeVar
 
 from msgspec.structs import replace
 
@@ -15,6 +16,9 @@ from hashelld.model.history import ActionResult, NodeStatus
 from hashelld.model.ids import without_number
 from hashelld.model.resource import Clone, Group, Primitive, Tag, Template
 from hashelld.policy.state.resting import Resting
+
+
+_Name = TypeVar("_Name", bound=str)
 
 
 def unreached(
@@ -78,7 +82,7 @@ def _news(before: NodeStatus, after: NodeStatus) -> Iterator[str]:
     if before.operations != after.operations:
         yield from _differing(_by_resource(before), _by_resource(after))
     if before.agents != after.agents:
-        yield from _differing({**before.agents}, {**after.agents})
+        yield from _differing(before.agents, after.agents)
 
 
 def _by_resource(status: NodeStatus) -> dict[str, list[ActionResult]]:
@@ -88,7 +92,7 @@ def _by_resource(status: NodeStatus) -> dict[str, list[ActionResult]]:
     return found
 
 
-def _differing(before: Mapping[str, object], after: Mapping[str, object]) -> list[str]:
+def _differing(before: Mapping[_Name, object], after: Mapping[_Name, object]) -> list[_Name]:
     return [*(before.keys() - after.keys()), *[name for name, value in after.items() if before.get(name) != value]]
 
 
@@ -132,8 +136,8 @@ class _Links:
                     self._stands_for.setdefault(one.template, []).append(one.id)
             elif isinstance(one, Tag | Template):
                 self._stands_for.setdefault(one.id, []).extend(one.members if isinstance(one, Tag) else ())
-        self._links = [(one.id, *children) for one in cib.resources if (children := children_of(one))]
-        self._links += [self.concerned_by(one) for one in cib.constraints if isinstance(one, Colocation | Order)]
+        self._links = [self.concerned_by(one) for one in cib.constraints if isinstance(one, Colocation | Order)]
+        self._links += [(one.id, *children) for one in cib.resources if (children := children_of(one))]
         self._of: dict[str, list[int]] = {}
         for number, link in enumerate(self._links):
             for name in link:

@@ -11,6 +11,7 @@ from hashelld.core.events import Event, WorkEnded
 from hashelld.core.planning import Finished, Job
 from hashelld.model.ids import Millis
 from hashelld.model.unplannable import Unplannable
+from hashelld.policy.plan import Made, make_plan
 
 
 if TYPE_CHECKING:
@@ -38,7 +39,10 @@ class Effort:
 
     def outcome(self, work: Work, given: Any) -> Any:
         """Do the work. Nothing is caught, so that each bug of the engine shows."""
-        return work(given)
+        outcome = work(given)
+        if isinstance(outcome, Made) and outcome.rest is not None and outcome.rest.tops:
+            assert outcome == make_plan(given), "a plan that left out resting resources differs from the whole plan"
+        return outcome
 
 
 class Later(Finished[Any]):
