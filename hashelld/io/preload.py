@@ -6,7 +6,6 @@ import reads the disk, for which the loop must never wait.
 
 from __future__ import annotations
 
-import _blake2  # noqa: F401
 import difflib  # noqa: F401
 import hashlib  # noqa: F401
 

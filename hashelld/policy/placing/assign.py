@@ -154,6 +154,8 @@ class Placer(Placement):
         if item.is_assigning:
             return None
         item.is_assigning = True
+        if parent is None and item.ties_with:
+            self._assign_chain(item)
         self._apply_ties(item)
         if not item.is_assigned:
             self._decide(item, prefer, is_trial=is_trial)
@@ -161,6 +163,26 @@ class Placer(Placement):
         if item.remote_node is not None and not is_trial:
             self._connected(item, self.situation.nodes[item.remote_node])
         return item.home
+
+    def _assign_chain(self, item: Item) -> None:
+        """Place the primary of the first colocation, its primary and so on, as recursion would, but to any depth."""
+        chain: list[Item] = []
+        while (primary := self._first_primary(chain[-1] if chain else item)) is not None:
+            primary.is_assigning = True
+            chain.append(primary)
+        for primary in reversed(chain):
+            primary.is_assigning = False
+            self.assign(primary)
+
+    def _first_primary(self, item: Item) -> Item | None:
+        """The single primitive that `_apply_ties` would place before it does anything else."""
+        this_with, with_this = self.colocations.this_with(item), self.colocations.with_this(item)
+        tie = next((tie for tie in this_with if tie.is_mandatory), None)
+        if tie is None and this_with and not any(other.is_mandatory for other in with_this):
+            tie = this_with[0]
+        if tie is None or tie.primary.kind is not Kind.PRIMITIVE or tie.primary.parent is not None:
+            return None
+        return None if tie.primary.is_assigned or tie.primary.is_assigning else tie.primary
 
     def _apply_ties(self, item: Item) -> None:
         """Apply the colocations of an item, mandatory ones first."""

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from textwrap import dedent
+
 import pytest
 
 from hashell.planning.at_home import surely_at_home
@@ -16,7 +18,7 @@ from tests.properties.effort import FRESH
 
 def test_only_what_runs_on_its_best_node_is_surely_at_home() -> None:
     view = cluster(
-        """
+        dedent("""\
         cluster nodes=n1,n2
           primitive home ocf:hashell:Dummy
           primitive away ocf:hashell:Dummy meta resource-stickiness=500
@@ -25,7 +27,7 @@ def test_only_what_runs_on_its_best_node_is_surely_at_home() -> None:
           location l2 away 100: n1
         active home on n1
         active away on n2
-        active anywhere on n2"""
+        active anywhere on n2""")
     )
     at_home = surely_at_home(located(view))
     assert list(at_home) == ["home"]

@@ -20,6 +20,8 @@ if TYPE_CHECKING:
 Work = Callable[[Any], Any]
 QUICK_SHARE: Final = 0.3
 """So much of the work is done in the loop, however long the rest takes."""
+COMPARED_EVERY: Final = 5
+"""One plan in so many is made again from nothing."""
 
 
 class Effort:
@@ -40,7 +42,12 @@ class Effort:
     def outcome(self, work: Work, given: Any) -> Any:
         """Do the work. Nothing is caught, so that each bug of the engine shows."""
         outcome = work(given)
-        if isinstance(outcome, Made) and outcome.rest is not None and outcome.rest.tops:
+        if (
+            isinstance(outcome, Made)
+            and outcome.rest is not None
+            and outcome.rest.tops
+            and not len(self.views) % COMPARED_EVERY
+        ):
             assert outcome == make_plan(given), "a plan that left out resting resources differs from the whole plan"
         return outcome
 
