@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from hashell.cluster.machines import machines_of
 from hashell.configuration.checks import Origin, check_change, refuse, resolver
 from hashell.configuration.objects import carry_out
+from hashell.configuration.older_agents import address_agent
 from hashell.errors import Incomplete, NoSuch, Refused
 from hashell.files import read_file
 from hashell.grammar.kinds import Kind, Wait, agent_candidates, resource_candidates
@@ -141,7 +142,7 @@ def _made(session: Session, name: str, words: tuple[str, ...]) -> _Made:
         raise Incomplete(f"script run {name}", "each parameter with its value", "NAME=VALUE …")
     recipe, cib, status = _find(name), session.applied().cib, session.status()
     nodes = Coverage(cib, status).nodes
-    values = recipe.values(dict(word.partition("=")[::2] for word in words), nodes)
+    values = recipe.values(dict(word.partition("=")[::2] for word in words), nodes, address_agent(session))
     text = recipe.statements(values)
     statements, found = parse_text(text)
     edits, more = lower(statements, cib, Mode.CREATE, resolver(session))

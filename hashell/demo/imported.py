@@ -22,11 +22,11 @@ from hashell.views.progress import Progress
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.edit import Put
 from hashelld.cib.lang.lower import read_cib
+from hashelld.model.floating import address_parameter
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import Agent, AttributeSet, NvPair, Primitive
 
 
-_ADDRESSES: Final = frozenset({"IPaddr", "IPaddr2"})
 _PROGRAM_S: Final = 30.0
 _STAND_INS: Final = (
     "Here, without root, a small web server stands for the floating address, and another small daemon for the service. "
@@ -136,7 +136,7 @@ def with_stand_ins(cib: Cib, web_port: int) -> Iterator[Object]:
         if not isinstance(found, Primitive) or found.agent is None:
             yield found
             continue
-        is_web = found.agent.type in _ADDRESSES
+        is_web = address_parameter(found.agent) is not None
         given = {"address": ADDRESS, "port": str(web_port)} if is_web else {}
         pairs = tuple(NvPair(name, value) for name, value in given.items())
         agent = Agent("ocf", "hashell", "WebServer" if is_web else "Tick")

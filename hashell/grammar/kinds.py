@@ -214,6 +214,7 @@ CLASSES: Final = {
 COMMON_AGENTS: Final = (
     *(f"ocf:heartbeat:{name}" for name in ("IPaddr2", "Filesystem", "apache", "nginx", "pgsql", "mysql", "LVM-activate",
                                            "nfsserver", "exportfs", "VirtualDomain", "podman", "docker", "Dummy")),
+    "ocf:hashell:Address",
     "ocf:linbit:drbd",
     "ocf:pacemaker:ping",
     *(f"stonith:fence_{name}" for name in ("ipmilan", "redfish", "sbd", "virsh", "vmware_rest", "aws", "azure_arm",

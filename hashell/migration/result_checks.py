@@ -13,6 +13,7 @@ from hashelld.cib.resources import containers_of
 from hashelld.cib.unsupported import obstacles
 from hashelld.cib.verify.configuration import verify
 from hashelld.model.constraint import Colocation, Order
+from hashelld.model.floating import address_parameter
 from hashelld.model.resource import Primitive, value_of
 from hashelld.model.score import INFINITY, parse_score
 from hashelld.model.wording import listed
@@ -28,8 +29,8 @@ def check_result(configuration: str, addresses: Mapping[str, tuple[str, ...]], a
     for error in errors(found) or errors(verify(cib)):
         account.loss(_WHERE, f"it cannot be loaded: {error.message}")
     for one in cib.resources:
-        is_address = isinstance(one, Primitive) and one.agent is not None and one.agent.type in {"IPaddr", "IPaddr2"}
-        address = value_of(one.params, "ip") if is_address else None
+        parameter = address_parameter(one.agent) if isinstance(one, Primitive) else None
+        address = value_of(one.params, parameter) if parameter else None
         for node in (node for node, links in addresses.items() if address in links):
             text = f"{one.id} would take {node}'s own address away when it moves, and so cut that node off"
             account.loss(_WHERE, f"{text}. Give the node another one: {node}=ADDRESS")

@@ -100,7 +100,7 @@ def interfaces_of(facts: Facts) -> list[IPv4Interface | IPv6Interface]:
 
 
 def address(facts: Facts, ip: str, bits: str) -> None:
-    """The node does not have the address, but one in its network: IPaddr2 finds the interface by that."""
+    """The node does not have the address, but one in its network: the agent finds the interface by that."""
     wanted, own = address_of(ip), interfaces_of(facts)
     if any(one.ip == wanted for one in own):
         raise Unmet(f"an interface has the address {ip} already")

@@ -337,6 +337,8 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     """The answering daemon takes more than `OLDER_REQUEST_BYTES`. An older one would end the connection."""
     older_agents: tuple[NodeId, ...] | None = None
     """The peers whose hashelld has the agents of an older release; None if the answering daemon has them itself."""
+    without_address: tuple[NodeId, ...] | None = None
+    """The peers whose hashelld lacks the agents Address and Process; None if the answering daemon lacks them."""
     notices: tuple[str, ...] = ()
     """Warnings: `history lost`, a hashelld.toml that disagrees with the electorate, missing privileges…"""
     watchdog: WatchdogStatus | None = None

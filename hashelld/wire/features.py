@@ -14,8 +14,10 @@ CHOSEN_FENCING: Final = "chosen-fencing"
 """It obeys `FenceNode.operation`."""
 DIFFERENCES: Final = "differences"
 """It knows `Report`, `ReportMissed`, `PictureChange` and `PictureMissed`."""
+ADDRESS_AND_PROCESS: Final = "address-and-process"
+"""It has the agents ocf:hashell:Address and ocf:hashell:Process."""
 
-FEATURES: Final = frozenset({ATTRIBUTES, CHOSEN_FENCING, DIFFERENCES})
+FEATURES: Final = frozenset({ADDRESS_AND_PROCESS, ATTRIBUTES, CHOSEN_FENCING, DIFFERENCES})
 """Those of this release."""
 FLAGGED: Final = frozenset({ATTRIBUTES, CHOSEN_FENCING})
 """Heartbeats have a field for each of these, which older daemons read."""

@@ -10,7 +10,7 @@ from typing import Self
 import pytest
 
 from tests.e2e.hosts.client import Probe
-from tests.e2e.hosts.netns import FLOATING
+from tests.e2e.hosts.netns import FLOATING, NET
 from tests.pacemaker.machines import Machines
 
 
@@ -110,6 +110,8 @@ def test_to_hashelld_and_on_after_a_failure(machines: Machines):
 
 def test_back_to_pacemaker(machines: Machines):
     before = web_server(machines)
+    own = f"primitive own ocf:hashell:Address params ip={NET}.25 op monitor interval=5s"
+    machines.shell("node1", "--wait", "configure", *own.split()).ok()
     with Probe(machines.network) as client, Guard(machines) as guard:
         ran = machines.move("export", "pacemaker")
         assert ran.code == 0, ran.out
@@ -117,7 +119,9 @@ def test_back_to_pacemaker(machines: Machines):
         assert machines.places("httpd") == ["node2"]
     assert guard.seen == [(False, True), (False, False), (True, False)]
     assert longest_outage(client) < OUTAGE_MAX_S
-    history = machines.cib().iterfind(".//node_state[@uname='node2']//lrm_resource[@id='vip']/lrm_rsc_op")
-    assert {one.get("operation") for one in history} == {"monitor"}
+    for resource in ("[@id='vip']", "[@id='own'][@type='IPaddr2']"):
+        history = machines.cib().iterfind(f".//lrm_resource{resource}/lrm_rsc_op")
+        assert {one.get("operation") for one in history} == {"monitor"}
+    machines.run("node1", "crm_resource", "--delete", "--resource", "own", "--resource-type", "primitive").ok()
     old, new = machines.folder / "before.xml", configuration(machines, machines.folder / "after.xml")
     assert machines.run("node1", "crm_diff", "-o", str(old), "-n", new).out == "", "the configuration is the same"

@@ -80,6 +80,7 @@ class MemoryClient:
             can_acknowledge=True,
             can_choose_fencing=True,
             older_agents=(),
+            without_address=(),
         )
         self.pid: int | None = 100
         self.path = SOCKET_DEFAULT

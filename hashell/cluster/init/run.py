@@ -187,7 +187,7 @@ def _next_steps(status: StatusIs) -> str:
         "  1. Fencing, so that nothing runs twice:\n"
         "       hashell ra list stonith\n"
         "  2. A floating address, which moves to a healthy node:\n"
-        "       hashell configure primitive vip IPaddr2 params ip=ADDRESS op monitor interval=10s\n"
+        "       hashell configure primitive vip ocf:hashell:Address params ip=ADDRESS op monitor interval=10s\n"
         "  3. A test:\n"
         "       hashell cluster crash-test kill\n\n"
         "hashell-guide(7) shows all three, up to a web service."

@@ -91,7 +91,7 @@ def keepalived_files(origin: Origin, findings: Findings) -> tuple[File, ...]:
     ledger.name_others(_REASONS, _PROPERTIES)
     findings.notice("keepalived.conf", "operations are left out: keepalived itself watches its addresses")
     if not instances:
-        findings.error("keepalived.conf", "there is no floating address (IPaddr2) in the configuration, so it is empty")
+        findings.error("keepalived.conf", "there is no floating address in the configuration, so it is empty")
     return tuple(
         File(path=f"{entry.name}/keepalived.conf", text=_text(entry, origin, instances, findings), mode=0o600)
         for entry in origin.nodes
@@ -182,6 +182,8 @@ def _address(member: Member, interface: str, findings: Findings) -> str:
     nic = params.pop("nic", "") or interface
     more = ["preferred_lft", params.pop("preferred_lft")] if "preferred_lft" in params else []
     more += ["noprefixroute"] if parse_boolean(params.pop("noprefixroute", "")) else []
+    if parse_boolean(params.get("nodad", "")):
+        del params["nodad"]  # keepalived never looks for a duplicate.
     if not address:
         findings.error(member.id, "it has no address: set the parameter ip")
     if not mask:

@@ -5,7 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
+from msgspec.structs import replace
+
 from hashell.configuration.files import as_xml
+from hashell.migration.export.addresses import name_watched_links, with_ipaddr2
 from hashell.migration.export.corosync_conf import corosync_conf, numbers_of
 from hashell.migration.export.heartbeat_files import heartbeat_files
 from hashell.migration.export.keepalived_conf import keepalived_files
@@ -24,6 +27,7 @@ def corosync_files(origin: Origin, findings: Findings) -> tuple[File, ...]:
     """corosync.conf, its key, and Pacemaker's CIB."""
     ids = numbers_of(origin)
     conf = corosync_conf(origin, ids, findings)
+    name_watched_links(origin.cib, findings)
     cib = for_pacemaker(origin.cib, ids, None if origin.arbiter is None else origin.arbiter.name, findings)
     return (
         File(path="corosync.conf", text=conf),
@@ -32,11 +36,20 @@ def corosync_files(origin: Origin, findings: Findings) -> tuple[File, ...]:
     )
 
 
+def _heartbeat_files(origin: Origin, findings: Findings) -> tuple[File, ...]:
+    name_watched_links(origin.cib, findings)
+    return heartbeat_files(replace(origin, cib=with_ipaddr2(origin.cib)), findings)
+
+
+def _keepalived_files(origin: Origin, findings: Findings) -> tuple[File, ...]:
+    return keepalived_files(replace(origin, cib=with_ipaddr2(origin.cib)), findings)
+
+
 WRITERS: Final[dict[str, Callable[[Origin, Findings], tuple[File, ...]]]] = {
     "corosync": corosync_files,
     "pacemaker": corosync_files,
-    "keepalived": keepalived_files,
-    "heartbeat": heartbeat_files,
+    "keepalived": _keepalived_files,
+    "heartbeat": _heartbeat_files,
 }
 _PACEMAKER: Final = """\
 On every node, stop hashelld for good: hashell cluster disable; hashell cluster stop

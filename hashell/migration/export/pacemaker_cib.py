@@ -8,6 +8,7 @@ from typing import Final
 
 import msgspec
 
+from hashell.migration.export.addresses import with_ipaddr2
 from hashell.migration.findings import Findings
 from hashelld.cib.document import Cib, Object
 from hashelld.model.device import FENCING_DEVICE
@@ -25,7 +26,7 @@ AGENTS: Final = f"resource.d/{PROVIDER}"
 def for_pacemaker(cib: Cib, ids: Mapping[NodeId, int], arbiter: NodeId | None, findings: Findings) -> Cib:
     """The configuration as it is to be loaded there."""
     objects: list[Object] = []
-    for found in cib.objects:
+    for found in with_ipaddr2(cib).objects:
         if isinstance(found, Node) and found.id == arbiter:
             continue
         if isinstance(found, Node) and found.id in ids:
@@ -38,8 +39,8 @@ def for_pacemaker(cib: Cib, ids: Mapping[NodeId, int], arbiter: NodeId | None, f
 
 
 def own_agents(cib: Cib) -> tuple[str, ...]:
-    """The names of hashell's own agents that the configuration uses."""
-    agents = (found.agent for found in cib.objects if isinstance(found, Primitive | Template))
+    """The names of hashell's own agents that the configuration still uses there."""
+    agents = (found.agent for found in with_ipaddr2(cib).objects if isinstance(found, Primitive | Template))
     return tuple(sorted({agent.type for agent in agents if agent is not None and agent.provider == PROVIDER}))
 
 

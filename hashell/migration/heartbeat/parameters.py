@@ -30,7 +30,7 @@ TWINS: Final = MappingProxyType(
 """Scripts in resource.d that only call the OCF agent of the same name."""
 
 ADDRESS_SCRIPTS: Final = frozenset({"IPaddr", "IPaddr2", "IPv6addr"})
-"""Scripts with a single argument ADDRESS/MASK/INTERFACE/BROADCAST. All become ocf:heartbeat:IPaddr2."""
+"""Scripts with a single argument ADDRESS/MASK/INTERFACE/BROADCAST. All become ocf:hashell:Address."""
 
 SLOW: Final = frozenset({"Filesystem", "LVM", "Raid1", "db2", "apache"})
 """Agents that need longer timeouts."""

@@ -13,6 +13,7 @@ from hashell.migration.heartbeat.haresources import Word
 from hashell.migration.heartbeat.instances import Instance, path_of
 from hashell.migration.heartbeat.parameters import ADDRESS_SCRIPTS, SLOW, TWINS
 from hashell.migration.names import Names, Pairs, attributes
+from hashelld.model.floating import ADDRESS, WATCH_LINK
 from hashelld.model.ids import ResourceId
 from hashelld.model.resource import Agent, NvPair, Operation, Primitive
 
@@ -55,7 +56,7 @@ def primitive_of(
         if len(arguments) != 1:
             findings.error(entry.where, f"{script} takes one argument, {script}::ADDRESS/MASK/INTERFACE/BROADCAST")
             return None
-        entry.notice(f"{script} becomes ocf:heartbeat:IPaddr2, which does the same but does not need ifconfig")
+        entry.notice(f"{script} becomes {ADDRESS}, which does the same but does not need ifconfig")
         return _address(arguments[0], entry, names, findings, has_alias=script == "IPaddr")
     if script == "OCF":
         return _ocf(arguments, entry, instances, names, findings)
@@ -94,7 +95,7 @@ def _address(word: str, entry: Entry, names: Names, findings: Findings, *, has_a
     given = (("ip", str(address)), ("cidr_netmask", prefix), ("nic", interface), ("broadcast", broadcast))
     label = _label(interface, entry, names) if has_alias and address.version == 4 else ""
     params = tuple((name, value) for name, value in (*given, ("iflabel", label)) if value)
-    return resource(names.new(f"ip-{address}"), _ocf_agent("IPaddr2"), params)
+    return resource(names.new(f"ip-{address}"), ADDRESS, (*params, (WATCH_LINK, "false")))  # Heartbeat did not, either.
 
 
 def _label(interface: str, entry: Entry, names: Names) -> str:

@@ -18,6 +18,7 @@ from hashell.files import read_bytes, read_file
 from hashell.migration.account import Account, without_effect
 from hashell.migration.corosync import read_corosync
 from hashell.migration.corosync_syntax import parse
+from hashell.migration.export.addresses import name_watched_links
 from hashell.migration.export.corosync_conf import corosync_conf, numbers_of
 from hashell.migration.export.origin import read_origin
 from hashell.migration.export.pacemaker_cib import AGENTS, for_pacemaker, own_agents
@@ -164,6 +165,7 @@ class ToPacemaker:
         cib, quorum = self._session.applied().cib, self._session.status().quorum
         origin = read_origin(toml, path, os.uname().nodename, cib, quorum=quorum, interfaces={})
         text = corosync_conf(origin, numbers_of(origin), findings)
+        name_watched_links(cib, findings)
         if origin.arbiter is not None:
             findings.error(origin.arbiter.name, "an arbiter cannot be moved: use cluster export corosync DIR")
         if findings.errors:

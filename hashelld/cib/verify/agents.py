@@ -16,6 +16,7 @@ from hashelld.cib.resources import is_promotable
 from hashelld.cib.verify.devices import check_devices
 from hashelld.model.device import NULL, SUICIDE
 from hashelld.model.duration import parse_duration
+from hashelld.model.floating import ADDRESS, IPADDR2
 from hashelld.model.metadata import Metadata, Parameter, how_to_ask
 from hashelld.model.option import parse_boolean
 from hashelld.model.resource import (
@@ -190,7 +191,7 @@ def _check_unique(
     for pair in pairs_of(primitive.params):
         if pair.name not in unique or not pair.value:
             continue
-        other = seen.setdefault((agent, pair.name, pair.value), primitive.id)
+        other = seen.setdefault((IPADDR2 if agent == ADDRESS else agent, pair.name, pair.value), primitive.id)
         if other != primitive.id:
             message = f"{primitive.id}: {pair.name}={pair.value} must be unique, but '{other}' has it too"
             yield _finding(Severity.WARNING, "not-unique", message, primitive, pair.value)

@@ -31,6 +31,7 @@ from hashelld.model.resource import Primitive, value_of
 from hashelld.takeover.votes import NOBODY, Verdict, judge, quorum_status
 from hashelld.wire.client import Fenced, LinkStatus, StatusIs, WatchdogStatus
 from hashelld.wire.drops import Dropped
+from hashelld.wire.features import ADDRESS_AND_PROCESS
 
 
 if TYPE_CHECKING:
@@ -48,6 +49,13 @@ def addresses_of(cib: Cib, active: AbstractSet[ResourceId]) -> tuple[tuple[str, 
         if address:
             found.append((address.partition("/")[0], value_of(resource.params, "nic") or ""))
     return tuple(found)
+
+
+def _without_address(machines: Machines) -> tuple[NodeId, ...]:
+    """A peer that is away counts as what it was: it will probably return with the same release."""
+    state, peers = machines.state, machines.state.membership
+    known = (one for one in peers.lacking(ADDRESS_AND_PROCESS) if peers.content(one) is not None)
+    return tuple(one for one in known if not state.is_arbiter(one))
 
 
 def phase_of(machines: Machines, now: Millis) -> str:
@@ -111,6 +119,7 @@ def status_of(machines: Machines, now: Millis) -> StatusIs:
         can_choose_fencing=True,
         can_take_large_commits=True,
         older_agents=older_peers(machines),
+        without_address=_without_address(machines),
         notices=(
             *state.notices.values(),
             *notices_of_stores(machines),

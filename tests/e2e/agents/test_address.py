@@ -113,3 +113,22 @@ def test_a_new_daemon_finds_the_addresses_and_watches_them(network: Network):
     assert log(network, "node1").count('text="removed') == before.count('text="removed')
     ip(host.namespace, f"address delete {V4}/24 dev eth1")
     await_only(network, "node1")
+
+
+def test_a_start_that_times_out_is_followed_by_a_stop(network: Network):
+    host, before = network["node1"], log(network, "node1")
+    text = (
+        "primitive slow ocf:hashell:Address params ip=10.211.56.25 arp_bg=false arp_count=9999 op start timeout=1s\n"
+        "location only-first slow rule -inf: #uname ne node1\n"
+    )
+    host.shell("configure", "load", "update", "-", text=text).ok()
+    await_more(network, "node1", "resource=slow operation=stop", before)
+    assert "timed out after 1s" in log(network, "node1")
+    assert not host.has("10.211.56.25")
+
+
+def test_the_shell_calls_the_agent_as_a_program(network: Network):
+    await_only(network, "node1")
+    assert "watch_link" in network["node1"].shell("ra", "info", "Address").ok().out
+    network["node1"].shell("ra", "validate", "Address", f"ip={V4}").ok()
+    assert "no interface eth7" in network["node1"].shell("ra", "validate", "Address", f"ip={V4}", "nic=eth7").err

@@ -276,6 +276,19 @@ def test_a_node_is_not_rebooted_by_older_daemons_when_it_is_to_stay_off(mixed: M
     assert (ran.code, "an older hashelld on" in ran.err) == (1, True)
 
 
+def test_an_address_waits_until_all_daemons_have_its_agent(mixed: Mixed) -> None:
+    recipe = ("script", "verify", "virtual-ip", "id=vip", "ip=192.0.2.9")
+    primitive = ("--dry-run", "configure", "primitive", "vip", "ocf:hashell:Address", "params", "ip=192.0.2.9")
+    first, second = mixed.others(dc := mixed.dc())
+    for name in (first, second, dc):
+        ran = mixed.cluster[first].shell(*primitive)
+        assert (ran.code, "does not have ocf:hashell:Address" in ran.err) == (1, True)
+        assert "IPaddr2" in mixed.shell(first, "--force", *recipe).out
+        mixed.replace(name, ROOT)
+    wait_until(lambda: "hashell:Address" in mixed.shell(first, "--force", *recipe).out, LIMIT_S, "all are known")
+    mixed.shell(first, *primitive)
+
+
 def test_agents_share_attributes_between_older_and_newer_daemons(mixed: Mixed) -> None:
     old = mixed.dc()
     new = mixed.others(old)[0]

@@ -93,14 +93,16 @@ def test_no_command_touches_the_machine(demo: DemoCluster, tmp_path: Path) -> No
         assert answers[name][0] == 0, answers[name][1]
 
 
-@pytest.mark.parametrize("name", ["ocf:heartbeat:IPaddr2", "systemd:nginx", "lsb:nginx", "heartbeat:IPaddr"])
+@pytest.mark.parametrize(
+    "name", ["ocf:heartbeat:IPaddr2", "ocf:hashell:Address", "systemd:nginx", "lsb:nginx", "heartbeat:IPaddr"]
+)
 def test_a_stand_in_runs_in_place_of_an_agent_of_the_machine(name: str, tmp_path: Path) -> None:
     write_stand_in(tmp_path, ["false"])
     calls = tmp_path / "calls"
     program = recorder(tmp_path / "bin" / "agent", calls)
     recorder(tmp_path / "bin" / "systemctl", calls)
     standard, *provider, kind = name.split(":")
-    settings = Around(state_dir=str(tmp_path))
+    settings = Around(state_dir=str(tmp_path), own_ocf_root="/nowhere")
 
     def run(operation: str) -> int:
         agent = Agent(standard, "".join(provider), kind)
@@ -109,6 +111,8 @@ def test_a_stand_in_runs_in_place_of_an_agent_of_the_machine(name: str, tmp_path
         first, *rest = called.argv
         if standard == "systemd":  # Even a stand-in that fails must not reach the machine.
             words = [first, "-c", str(program), *rest[2:]] if rest[0] == "-c" else [f"{tmp_path}/bin/systemctl", *rest]
+        elif provider == ["hashell"]:
+            words = [first, str(program), *rest[1:]]
         else:
             words = [str(program), *rest]
         done = subprocess.run(

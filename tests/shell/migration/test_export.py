@@ -179,6 +179,25 @@ def test_parameters_of_ocf_agents_survive(tmp_path: Path):
     assert 'params ip="2001:db8::9" cidr_netmask=64 nic=eth0' in text
 
 
+@pytest.mark.parametrize(
+    ("kind", "file", "text"),
+    [
+        ("pacemaker", "cib.xml", 'provider="heartbeat" type="IPaddr2"'),
+        ("heartbeat", "haresources", "IPaddr2::192.0.2.9/24"),
+        ("keepalived", "n1/keepalived.conf", "192.0.2.9/24 dev eth0"),
+    ],
+)
+def test_hashells_address_is_exported_as_ipaddr2(tmp_path: Path, kind: str, file: str, text: str):
+    crm = f"{NODES}rsc_template any ocf:hashell:Address params cidr_netmask=24\n"
+    crm += "primitive vip @any params ip=192.0.2.9 watch_link=true\nlocation l vip 100: n1\n"
+    told = "\n".join(export(tmp_path, kind, CLUSTERS["a pair"], crm).warnings)
+    written = (tmp_path / "left" / file).read_text()
+    assert text in written
+    assert "watch_link" not in written + told
+    assert ("stays on a node that has lost its link" in told) == (kind != "keepalived")
+    assert not (tmp_path / "left" / "resource.d").exists()
+
+
 def test_haresources_is_for_two_nodes(tmp_path: Path):
     with pytest.raises(Refused, match=r"hashelld.toml:\d+: haresources is for two nodes, and this cluster has 3"):
         export(tmp_path, "heartbeat", CLUSTERS["links and votes"], NODES)

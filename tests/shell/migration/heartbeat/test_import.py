@@ -26,8 +26,8 @@ def test_two_web_servers_become_a_group_with_a_preferred_node():
         == """\
 node node1
 node node2
-primitive ip-10.211.55.24 IPaddr2 \\
-\tparams ip=10.211.55.24 cidr_netmask=24 nic=eth0 broadcast=10.211.55.255 iflabel=0 \\
+primitive ip-10.211.55.24 ocf:hashell:Address \\
+\tparams ip=10.211.55.24 cidr_netmask=24 nic=eth0 broadcast=10.211.55.255 iflabel=0 watch_link=false \\
 \top start interval=0 timeout=60s \\
 \top stop interval=0 timeout=60s \\
 \top monitor interval=10s timeout=20s

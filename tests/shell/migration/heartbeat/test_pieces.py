@@ -77,19 +77,19 @@ def primitive_of(word):
 @pytest.mark.parametrize(
     ("word", "begin"),
     [
-        ("10.0.0.9", "primitive ip-10.0.0.9 IPaddr2 params ip=10.0.0.9 iflabel=0 op"),
+        ("10.0.0.9", "primitive ip-10.0.0.9 ocf:hashell:Address params ip=10.0.0.9 iflabel=0 watch_link=false op"),
         (
             "10.0.0.9/24/10.0.0.255",
-            "primitive ip-10.0.0.9 IPaddr2 params ip=10.0.0.9 cidr_netmask=24 broadcast",
+            "primitive ip-10.0.0.9 ocf:hashell:Address params ip=10.0.0.9 cidr_netmask=24 broadcast",
         ),
         (
             "10.0.0.9/255.255.255.0/eth0",
-            "primitive ip-10.0.0.9 IPaddr2 params ip=10.0.0.9 cidr_netmask=24 nic=eth0",
+            "primitive ip-10.0.0.9 ocf:hashell:Address params ip=10.0.0.9 cidr_netmask=24 nic=eth0",
         ),
-        ("IPaddr::10.0.0.9/24", "primitive ip-10.0.0.9 IPaddr2 params ip=10.0.0.9 cidr_netmask=24"),
+        ("IPaddr::10.0.0.9/24", "primitive ip-10.0.0.9 ocf:hashell:Address params ip=10.0.0.9 cidr_netmask=24"),
         (
             "IPv6addr::2001:db8:0:0:0:0:0:9/64/eth0",
-            'primitive ip-2001-db8--9 IPaddr2 params ip="2001:db8::9" cidr_netmask=64 nic=eth0 op',
+            'primitive ip-2001-db8--9 ocf:hashell:Address params ip="2001:db8::9" cidr_netmask=64 nic=eth0 watch',
         ),
         ("httpd", "primitive httpd lsb:httpd op"),
         ("drbddisk::r0", "primitive drbddisk heartbeat:drbddisk params 1=r0"),

@@ -1,0 +1,62 @@
+"""What a commit refuses in an ocf:hashell:Address."""
+
+from __future__ import annotations
+
+import pytest
+
+from hashelld.cib.lang.diagnostic import errors
+from hashelld.cib.lang.lower import read_cib
+from hashelld.cib.verify.configuration import verify
+
+
+VIP = "primitive vip ocf:hashell:Address"
+ON_A = "params rule #uname eq a"
+
+
+def refusals(text: str) -> list[str]:
+    cib, mistakes = read_cib(text)
+    assert not mistakes
+    return [found.message for found in errors(verify(cib))]
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        f"{VIP} params ip=10.0.0.9 cidr_netmask=255.255.255.0 nic=eth0:web broadcast=+ lvs_support=false",
+        f"{VIP} params ip=fe80::9 nic=eth0 cidr_netmask=64 preferred_lft=0 nodad=yes",
+        f"{VIP} {ON_A} ip=10.0.0.9 params rule #uname eq b ip=10.0.1.9",
+        f"{VIP} params ip=secret://address",
+        f"{VIP}\ngroup web vip params ip=10.0.0.9",
+        "rsc_template any ocf:hashell:Address params nic=eth0\nprimitive vip @any params ip=fe80::9",
+        f"{VIP} params ip=10.0.0.9 nic=lo cidr_netmask=32\nclone all vip",
+    ],
+)
+def test_what_can_start_is_accepted(text: str):
+    assert refusals(text) == []
+
+
+@pytest.mark.parametrize(
+    ("text", "words"),
+    [
+        (VIP, "ip is missing"),
+        (f"{VIP} params ip=10.0.0.9/24", "as cidr_netmask"),
+        (f"{VIP} params ip=010.0.0.9", "is not an IPv4 or IPv6 address"),
+        (f"{VIP} params ip=224.0.0.9", "cannot be the address of a host"),
+        (f"{VIP} params ip=fe80::9", "needs the parameter nic"),
+        (f"{VIP} params ip=10.0.0.9 cidr_netmask=33", "expects 1 to 32"),
+        (f"{VIP} params ip=10.0.0.9 cidr_netmask=0.0.0.255", "expects 1 to 32"),
+        (f"{VIP} params ip=10.0.0.9 nic=../eth0", "name of an interface"),
+        (f"{VIP} params ip=10.0.0.9 nic=eth0 iflabel=elevenchars", "longer than 15"),
+        (f"{VIP} params ip=10.0.0.9 broadcast=all", "expects an IPv4 address"),
+        (f"{VIP} params ip=10.0.0.9 arp_count=0", "whole number from 1"),
+        (f"{VIP} params ip=fd00::9 preferred_lft=never", "whole number from 0"),
+        (f"{VIP} params ip=10.0.0.9 watch_link=maybe", "true or false"),
+        (f"{VIP} params ip=10.0.0.9 lvs_support=true", "use ocf:heartbeat:IPaddr2"),
+        (f"{VIP} params ip=10.0.0.9 {ON_A} network_namespace=blue", "use ocf:heartbeat:IPaddr2"),
+        ("rsc_template any ocf:hashell:Address params arp_sender=x\nprimitive vip @any params ip=::9", "arp_sender"),
+        (f"{VIP} params ip=10.0.0.9\ngroup web vip\nclone all web", "to several nodes"),
+    ],
+)
+def test_what_cannot_work_is_refused(text: str, words: str):
+    (found,) = refusals(text)
+    assert words in found
