@@ -63,8 +63,19 @@ READ_ONLY = frozenset(
 """Kinds (`Envelope.8<kind>`) that today's version can read, but does not send or store before a later release."""
 ASKED_FOR = frozenset({"Tell.2<token>", "Tell.2<tokens>"})
 """Answers to new requests only. A shell that does not know the request never gets them."""
-TO_NEWER_ONLY = frozenset(f"Envelope.8<{kind}>" for kind in ("read-attribute", "write-attribute", "attribute-answer"))
-"""Sent only to peers that are known to read them. test_upgrade.py sets attributes in mixed clusters."""
+TO_NEWER_ONLY = frozenset(
+    f"Envelope.8<{kind}>"
+    for kind in (
+        "read-attribute",
+        "write-attribute",
+        "attribute-answer",
+        "report",
+        "status?",
+        "picture-change",
+        "picture?",
+    )
+)
+"""Sent only to peers that are known to read them. test_upgrade.py sets attributes and compares pictures in mixes."""
 COMMANDS = """
 import json
 from hashell.grammar.registry import all_commands

@@ -197,6 +197,20 @@ def go_back(mixed: Mixed, home: str) -> str:
     return back
 
 
+def await_equal_pictures(mixed: Mixed) -> None:
+    """Each node shows the operations that the others show of themselves, whether it gets differences or not."""
+
+    def shown(name: str) -> set[tuple[str, str, str, int]]:
+        views = mixed.ask(name, GetStatus(), StatusIs).nodes
+        return {(view.node, one.resource, one.operation, one.call) for view in views for one in view.status.operations}
+
+    def are_equal() -> bool:
+        first, *others = map(shown, mixed.cluster.daemons)
+        return all(other == first for other in others)
+
+    wait_until(are_equal, LIMIT_S, "all nodes show the same operations")
+
+
 def compare_shells(daemon: Daemon, released: Path) -> None:
     """Check what scripts rely on: the exit codes, and every field of `--json` with its type."""
     for _ in range(TRIES):
@@ -258,6 +272,7 @@ def test_a_refresh_probes_everything_whichever_daemons_are_older(mixed: Mixed) -
         mixed.shell(dc, "resource", "refresh")
         wait_until(lambda: all(probes().get(name, 0) > call for name, call in before.items()), LIMIT_S, "new probes")
         mixed.shell(dc, "resource", "why", "one")
+        await_equal_pictures(mixed)
 
     refresh()
     mixed.replace(dc, ROOT)
@@ -332,6 +347,7 @@ def test_what_older_daemons_could_not_stop_is_forgotten_and_newer_ones_do_not_tr
     mixed.cluster[old].tell(signal.SIGCONT)
     mixed.await_rest()
     wait_until(lambda: not failed(), LIMIT_S, "the failures are forgotten")
+    await_equal_pictures(mixed)
     mixed.replace(old, ROOT)  # It ends cleanly, although its stop had failed.
 
 
