@@ -146,7 +146,7 @@ class Messages:
             case Status():
                 dc.on_status(peer, body)
             case Report(change=change) if dc.nodes.is_joined(peer):
-                if change.serial < change.base or not dc.on_change(peer, change):
+                if not dc.on_change(peer, change):
                     self._machines.state.send(peer, ReportMissed(change.base))
             case PictureMissed(base=base):
                 dc.pictures.on_missed(peer, base)

@@ -8,6 +8,7 @@
 from __future__ import annotations
 
 from enum import Enum
+from functools import lru_cache
 from typing import Final
 
 import msgspec
@@ -62,6 +63,7 @@ class Summary(msgspec.Struct, frozen=True):
 NO_SUMMARY: Final = Summary("", NO_VERSION, (), 0, (), ())
 
 
+@lru_cache(maxsize=1)  # A node that leaves, or holds queries back, reads the same one at every step.
 def last_summary(encoded: bytes) -> Summary:
     """Decode the summary that a DC, perhaps an earlier one, has sent; `NO_SUMMARY` if none has."""
     return msgspec.msgpack.decode(encoded, type=Summary) if encoded else NO_SUMMARY

@@ -15,7 +15,8 @@ AWAITED_MAX_MS: Final[Millis] = 300_000
 
 def first_delay_ms(action: Action, wall_ms: int) -> Millis:
     """How long the first run waits. The node counts this itself, so that the order is the same in every plan."""
-    origin_s = read_origin(action.meta.get(INTERVAL_ORIGIN, ""), wall_ms // 1_000)
+    origin = action.meta.get(INTERVAL_ORIGIN)
+    origin_s = read_origin(origin, wall_ms // 1_000) if origin else None
     if action.start_delay_ms or origin_s is None or not action.interval_ms:
         return action.start_delay_ms
     return (origin_s * 1_000 - wall_ms) % action.interval_ms
