@@ -120,7 +120,7 @@ class Node:
         self.state.ping_nodes.set_time(now)
         is_routine = now < self._settle_ms and self._is_routine(now, event)
         self._take(now, event)
-        if not (is_routine and self._go_on_quietly(now, event)):
+        if not (is_routine and self._go_on_quietly(now)):
             self._conclude(now, is_calm=isinstance(event, Woken) and self._is_at_rest())
         return self.state.take()
 
@@ -149,12 +149,12 @@ class Node:
             case _:
                 return False
 
-    def _go_on_quietly(self, now: Millis, event: Event) -> bool:
+    def _go_on_quietly(self, now: Millis) -> bool:
         """After a routine event, begin the monitors that are due. False if there are conclusions to draw after all."""
         lrm, membership = self.machines.lrm, self.state.membership
         if membership.has_news or self._has_lrm_news:
             return False
-        if isinstance(event, BeatsHeard) or now >= self._presence_ms:
+        if now + 3 * self.state.settings.keepalive_ms // 2 >= self._presence_ms:  # Before the next beats, perhaps.
             self._presence_ms = _earliest(self._settle_ms, membership.deadline())
         if now >= self._presence_ms:
             return False
@@ -252,7 +252,8 @@ class Node:
     def _on_beat(self, now: Millis, beat: HeardBeat) -> None:
         state = self.state
         may_begin_leaving = beat.content.is_leaving and beat.sender not in state.membership.leaving
-        self._on_presence(now, state.membership.on_beat(now, beat))
+        if changes := state.membership.on_beat(now, beat):
+            self._on_presence(now, changes)
         state.off_nodes.on_beat(beat)
         if may_begin_leaving and beat.sender in state.membership.leaving and not state.off_nodes.has_left(beat.sender):
             state.note("peer.leaving", peer=beat.sender)

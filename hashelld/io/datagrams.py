@@ -32,26 +32,26 @@ _DROPS: Final = 8
 _LOAD_LENGTH, _LOAD_BYTE, _LOAD_WORD, _IF_GREATER, _IF_EQUAL, _RETURN = 0x80, 0x30, 0x20, 0x25, 0x15, 0x06
 _ALL, _NOTHING = 0xFFFFFFFF, 0
 _Room: Final = ctypes.c_char * (DATAGRAM_ROOM_BYTES + 1)
+_ROOM_BYTES: Final = ctypes.c_size_t(ctypes.sizeof(_Room))
 _LIBC: Final = ctypes.PyDLL(None, use_errno=True)
 """Unlike `CDLL`, it keeps the interpreter's lock during a call."""
-for _call in (_LIBC.send, _LIBC.recv):
-    _call.argtypes = (ctypes.c_int, ctypes.c_char_p, ctypes.c_size_t, ctypes.c_int)
-    _call.restype = ctypes.c_ssize_t
+_SEND, _RECEIVE = _LIBC.send, _LIBC.recv
+_SEND.restype = _RECEIVE.restype = ctypes.c_ssize_t
 
 
 def send(opened: socket.socket, datagram: bytes) -> int:
     """Send a datagram on a connected socket. Returns the number of the error, or 0."""
-    return ctypes.get_errno() if _LIBC.send(opened.fileno(), datagram, len(datagram), 0) < 0 else 0
+    return ctypes.get_errno() if _SEND(opened.fileno(), datagram, ctypes.c_size_t(len(datagram)), 0) < 0 else 0
 
 
 def arrived(opened: socket.socket, most: int) -> list[bytes]:
     """Take up to so many datagrams from a socket. One that is too long for a beat is cut, and still too long."""
     handle, room = opened.fileno(), _Room()
-    taken = []
+    view, taken = memoryview(room), []
     for _ in range(most):
-        size = _LIBC.recv(handle, room, len(room), 0)
+        size = _RECEIVE(handle, room, _ROOM_BYTES, 0)
         if size >= 0:
-            taken.append(ctypes.string_at(room, size))
+            taken.append(view[:size].tobytes())
         elif ctypes.get_errno() == errno.EAGAIN:
             break
     return taken

@@ -39,11 +39,8 @@ class ClusterKey(msgspec.Struct, frozen=True):
 
     def tag(self, receiver: str, payload: bytes) -> bytes:
         """The signature (tag) of a beat's payload. It is only valid for this receiver."""
-        mac = blake2b(key=self.beat_key, digest_size=BEAT_TAG_BYTES)
         name = receiver.encode()
-        mac.update(len(name).to_bytes(2) + name)
-        mac.update(payload)
-        return mac.digest()
+        return blake2b(len(name).to_bytes(2) + name + payload, key=self.beat_key, digest_size=BEAT_TAG_BYTES).digest()
 
     def fits(self, receiver: str, payload: bytes, tag: bytes) -> bool:
         """Is this tag correct? Compared in constant time."""

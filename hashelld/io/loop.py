@@ -224,7 +224,8 @@ class Loop:
             self._carry_out(self._machine.step(self._clock.now(), event))
 
     def _carry_out(self, effects: list[Effect]) -> None:
-        self._do(self._outbox.feed(effects))
+        if effects:
+            self._do(self._outbox.feed(effects))
 
     def _do(self, effects: list[Effect]) -> None:
         if self._is_store_lost:

@@ -94,7 +94,9 @@ class _Peer:
     def read_clock(self, offset_ms: int) -> None:
         """A beat that was delayed makes the clock seem behind, so one such beat must not count."""
         recent = self.wall_offsets_ms[1 - CLOCK_BEATS :]
-        self.wall_offsets_ms = (*(one for one in recent if one - offset_ms < CLOCK_STEP_MS), offset_ms)
+        if self.wall_offset_ms is not None and self.wall_offset_ms - offset_ms >= CLOCK_STEP_MS:
+            recent = tuple(one for one in recent if one - offset_ms < CLOCK_STEP_MS)
+        self.wall_offsets_ms = (*recent, offset_ms)
         self.wall_offset_ms = max(self.wall_offsets_ms)
 
 
@@ -227,12 +229,7 @@ class Membership:
             peer.incarnation, peer.message_ms, peer.is_still = beat.incarnation, now, False
             peer.expected_ms = now if peer.expected_ms is not None else None
             peer.refused_ms = now  # Its daemon is back: restart_grace applies now, not the silence.
-        self.has_news = self.has_news or is_new or peer.content != beat.content
-        had_heard = not is_new and peer.content is not None and self._settings.node in peer.content.hears
-        peer.content = beat.content
-        hears = self._settings.node in beat.content.hears
-        if hears or is_new:
-            peer.deaf_ms = None
+        has_turned_deaf = (is_new or peer.content != beat.content) and self._take_content(peer, beat, is_new=is_new)
         if beat.missed > MISSED_TOLERATED:
             peer.lossy_ms = now
         is_fresh = now - beat.at_ms < self._settings.deadtime_ms
@@ -242,13 +239,23 @@ class Membership:
                 return []
             peer.heard_ms = now  # It lives, whatever happened to its earlier incarnation.
             return self._moved(now, beat.sender, peer, Presence.SILENT, is_new=True)
-        if had_heard and not hears and not beat.content.is_quorate_dc:
+        if has_turned_deaf:
             peer.deaf_ms = now  # It echoes the beats of this node, so it can only miss its messages.
         peer.heard_ms, peer.refused_ms = beat.at_ms, None
         peer.read_clock(beat.wall_ms - beat.at_ms)
         if beat.content.is_quorate_dc:
             self._quorate_dc_ms = beat.at_ms
         return self._judge(now, beat.sender, peer, is_new=is_new)
+
+    def _take_content(self, peer: _Peer, beat: HeardBeat, *, is_new: bool) -> bool:
+        """A beat says something new. Returns whether the peer, which is not DC, has just stopped hearing this node."""
+        self.has_news = True
+        had_heard = not is_new and peer.content is not None and self._settings.node in peer.content.hears
+        peer.content = beat.content
+        hears = self._settings.node in beat.content.hears
+        if hears or is_new:
+            peer.deaf_ms = None
+        return had_heard and not hears and not beat.content.is_quorate_dc
 
     def on_refused(self, now: Millis, peer: NodeId, *, has_left: bool = False) -> None:
         """The peer's kernel answered that no daemon is listening: if the peer was about to leave, it has left."""
