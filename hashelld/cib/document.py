@@ -128,9 +128,14 @@ class Cib(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
 
     def derived(self, compute: Callable[["Cib"], _Value]) -> _Value:
         """What a pure function makes of this configuration. It is called only once."""
-        if compute not in self._derived:
-            self._derived[compute] = compute(self)
-        return cast("_Value", self._derived[compute])
+        known = self._derived
+        if compute not in known:
+            known[compute] = compute(self)
+        return cast("_Value", known[compute])
+
+    def forget(self) -> None:
+        """Drop the indexes and derived values, to save memory. They are made again when they are needed."""
+        vars(self).clear()
 
     @cached_property
     def _derived(self) -> dict[object, object]:

@@ -29,33 +29,40 @@ class EditRefused(Exception):
 
 def apply(cib: Cib, edits: tuple[Edit, ...]) -> Cib:
     """Apply the edits in order and return the new configuration."""
-    objects = list(cib.objects)
-    keys = [key_of(o) for o in objects]
-    place = {key: at for at, key in enumerate(keys)}
+    objects: list[Object | None] = list(cib.objects)
+    place = {key_of(found): at for at, found in enumerate(cib.objects)}
+    # No object moves, or many edits would take quadratic time: a deleted one leaves a gap, and a new one is added last.
+    inserted: dict[int, list[int]] = {}
     for edit in edits:
         if isinstance(edit, Put):
-            key = key_of(edit.object)
-            at = place.get(key)
+            at = place.get(key := key_of(edit.object))
             if at is not None:
                 objects[at] = edit.object
                 continue
-            at = None if edit.before is None else _at(place, edit.before)
-            at = len(objects) if at is None else at
-            objects.insert(at, edit.object)
-            keys.insert(at, key)
+            if edit.before is not None and (follower := _key_in(place, edit.before)) is not None:
+                inserted.setdefault(place[follower], []).append(len(objects))
+            place[key] = len(objects)
+            objects.append(edit.object)
+        elif (deleted := _key_in(place, edit.id)) is not None:
+            objects[place.pop(deleted)] = None
         else:
-            at = _at(place, edit.id)
-            if at is None:
-                raise EditRefused(f"no object '{edit.id}' to delete")
-            del objects[at]
-            del place[keys.pop(at)]
-        for moved in range(at, len(keys)):
-            place[keys[moved]] = moved
-    return Cib(tuple(objects))
+            raise EditRefused(f"no object '{edit.id}' to delete")
+    ordered = [objects[at] for at in _in_order(len(objects), inserted)] if inserted else objects
+    return Cib(tuple(found for found in ordered if found is not None))
 
 
-def _at(place: dict[str, int], name: str) -> int | None:
-    return next((place[key] for key in candidate_keys(name) if key in place), None)
+def _key_in(place: dict[str, int], name: str) -> str | None:
+    return next((key for key in candidate_keys(name) if key in place), None)
+
+
+def _in_order(count: int, inserted: dict[int, list[int]]) -> list[int]:
+    """The places up to `count`, each directly after those that were inserted before it."""
+    moved = {at for some in inserted.values() for at in some}
+    left, backwards = [at for at in range(count) if at not in moved], []
+    while left:
+        backwards.append(at := left.pop())
+        left += inserted.get(at, ())
+    return backwards[::-1]
 
 
 def names_for_edits(*cibs: Cib) -> dict[str, str]:

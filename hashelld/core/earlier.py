@@ -12,7 +12,7 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.document import Cib, key_of
-from hashelld.cib.edit import Put, apply
+from hashelld.cib.edit import Edit, Put, apply
 from hashelld.wire.log import Barrier, Checkpoint, Commit, Earlier, Entry, Founding
 
 
@@ -37,10 +37,13 @@ def extended(base: Checkpoint | None, dropped: Iterable[Entry], room: int) -> Ea
         room -= not is_of_agent(entries[first])
     if first == len(entries):
         return None
-    cib = known.cib
-    for entry in entries[:first]:
-        cib = _after(cib, entry)
-    return Earlier(cib, tuple(entries[first:]))
+    cib, edits = known.cib, list[Edit]()
+    for change in (entry.change for entry in entries[:first]):
+        if isinstance(change, Founding):
+            cib, edits = change.cib, []
+        elif isinstance(change, Commit):
+            edits += change.edits
+    return Earlier(apply(cib, tuple(edits)), tuple(entries[first:]))
 
 
 def documents(earlier: Earlier) -> dict[int, Cib]:

@@ -295,8 +295,13 @@ class Log:
         return self.base
 
     def _apply(self, version: Version) -> None:
+        first = max(0, self.acknowledged.serial - self.base_serial - 1)
+        passed = [self.applied, *self._states[first : max(0, version.serial - self.base_serial)]]
         self.acknowledged = version
         self.applied = self._state_at(version)
+        for state in passed:  # Hundreds of documents share their objects, but each would have its own indexes.
+            if state is not None and state.cib is not self.cib:
+                state.cib.forget()
 
     def _state_at(self, version: Version) -> Checkpoint | None:
         if self.base is not None and version == self.base.version:

@@ -19,7 +19,7 @@ from hashelld.io.journald import Journald, leads_to_journal
 from hashelld.io.log_file import LogFile
 from hashelld.io.logs import Form, Log
 from hashelld.io.loop import run
-from hashelld.io.plans.child import BoundedPlanning
+from hashelld.io.plans.child import BoundedPlanning, patience_for
 from hashelld.io.supervisor import supervised
 from hashelld.io.watchdog import NO_WATCHDOG, DeviceWatchdog, Watchdog, has_nowayout
 
@@ -31,7 +31,8 @@ LEVELS: Final = tuple(level.value for level in Level)
 
 def run_node(config: DaemonConfig, *, form: str, level: str, planning: BoundedPlanning | None = None) -> int:
     """Run until the node leaves, and return the exit code. For the exceptions see `loop.run`."""
-    clock, found, planning = Clock(), config.watchdog, planning or BoundedPlanning()
+    clock, found = Clock(), config.watchdog
+    planning = planning or BoundedPlanning(patience_ms=patience_for(config.deadtime_ms))
     if found is not None and found.mode == DEVICE and has_nowayout(found.device):
         found = replace(found, has_nowayout=True)
         config = replace(config, watchdog=found)

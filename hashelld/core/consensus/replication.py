@@ -40,6 +40,8 @@ from hashelld.wire.log import Barrier, Change, Checkpoint, Commit, ElectorateCha
 from hashelld.wire.peer import Append, Appended, Install
 
 
+_OBJECTS_AT_ONCE: Final = 10_000
+_AT_ONCE_MIN: Final = 4
 _ROOM_BYTES: Final = ENVELOPE_BYTES_MAX - 4096
 """What a message holds besides its envelope."""
 
@@ -203,6 +205,8 @@ class DcReplication:
         serial = max(serial, log.base_serial)
         version, entry_digest = log.point(serial)
         entries = log.entries_after(serial)
+        if progress.matched is not None:
+            entries = entries[: _at_once(log)]
         count = max(1, fitting(entries, _ROOM_BYTES))
         if count < len(entries) and progress.matched is None and log.applied is not None:
             # A part may end before the peer's base, and would get no answer.
@@ -301,7 +305,8 @@ class MemberReplication:
             self._report_fault()
             return ()
         else:
-            write = self._store(message, is_voter=is_voter)
+            message = _first_part(log, message)
+            write, last = self._store(message, is_voter=is_voter), _last(message)
         # This log is known to equal the DC's only up to `last`. What follows may be left over from an older epoch.
         acknowledged = log.acknowledge(min(message.acknowledged, last))
         if acknowledged:  # On disk before it is shown: the shown version does not go back after a restart either.
@@ -487,6 +492,17 @@ def _fresh_entries(log: Log, message: Append) -> tuple[Entry, ...]:
         return entry.version.serial <= log.base_serial or log.digest_at(entry.version) is not None
 
     return tuple(dropwhile(is_known, message.entries))
+
+
+def _at_once(log: Log) -> int:
+    """How many new entries a node takes in one turn. Each costs as much as its configuration has objects."""
+    return max(_AT_ONCE_MIN, _OBJECTS_AT_ONCE // (1 + len(log.tail.cib.objects if log.tail is not None else ())))
+
+
+def _first_part(log: Log, message: Append) -> Append:
+    """The message with as many entries as this node takes at once. The DC sends the rest when it has the answer."""
+    later = len(_fresh_entries(log, message)) - _at_once(log)
+    return msgspec.structs.replace(message, entries=message.entries[:-later]) if later > 0 else message
 
 
 def _fits(log: Log, message: Append) -> bool:

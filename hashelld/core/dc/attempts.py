@@ -72,7 +72,8 @@ class Attempts:
         self._next_ms: Millis = 0
         self._restarts = self._ended_by_commits = 0
         """How many attempts were given up since the last plan."""
-        self._held_until_ms: Millis = 0
+        self.held_until_ms: Millis = 0
+        """Until then commits wait, so that they do not outdate the plan under way, too."""
         self._outdated = 0
         self._outdated_by: Counter[object] = Counter()
         """How many whole plans were outdated by reports of nodes since one was not, and by which."""
@@ -104,10 +105,6 @@ class Attempts:
         """Why the applied configuration could not be planned; empty if it could, or if that is not known yet."""
         return self._failure if self._state.log.cib is self._cib else ""
 
-    def holds_commits(self, now: Millis) -> bool:
-        """Do commits have to wait, so that the plan under way is not outdated, too?"""
-        return now < self._held_until_ms
-
     def report(self, now: Millis) -> Unplanned | None:
         """That there is no plan, for people; None as long as that is not remarkable."""
         if self._since_ms is None or not (self.failure or now - self._since_ms >= SLOW_MS):
@@ -127,7 +124,7 @@ class Attempts:
         assert self._newest is not None
         self.end()
         self._since_ms, self._failure, self._restarts = None, "", 0
-        self._ended_by_commits = self._held_until_ms = 0
+        self._ended_by_commits = self.held_until_ms = 0
         if self.overtaken_by is None:
             self._outdated, self._outdated_by = 0, Counter()
         return self._newest[1]
@@ -143,12 +140,12 @@ class Attempts:
 
     def _on_commit(self, now: Millis, cib: Cib) -> None:
         if self._attempt is not None and self._since_ms is not None and not self._failure:
-            if self._held_until_ms and not self.holds_commits(now):  # In vain: those that have waited get their turn.
-                self._ended_by_commits = self._held_until_ms = 0
+            if 0 < self.held_until_ms <= now:  # In vain: those that have waited get their turn.
+                self._ended_by_commits = self.held_until_ms = 0
             self._ended_by_commits += 1
             is_starved = self._ended_by_commits >= RESTARTS_MAX and now - self._since_ms >= STARVED_MS
-            if is_starved and not self._held_until_ms:
-                self._held_until_ms = now + HOLD_MS
+            if is_starved and not self.held_until_ms:
+                self.held_until_ms = now + HOLD_MS
         self.end()
         if self._failure:
             self._failure, self._since_ms = "", None
@@ -176,7 +173,7 @@ class Attempts:
         except Unplannable as failure:
             if not self._failure:
                 self._state.note("plan.failed", reason=str(failure), version=str(self._state.log.acknowledged))
-            self._failure, self._held_until_ms = str(failure), 0
+            self._failure, self.held_until_ms = str(failure), 0
             self._next_ms = now + max(2 * (now - self._began_ms), PAUSE_MIN_MS)
             return False
         if attempt.view is not view and attempt.orders == self._orders and not holds_for(*self._newest, view):

@@ -75,7 +75,7 @@ class Commits:
         self._queue: deque[_Asked] = deque()
         """Commits that are not ordered yet, the oldest first.
 
-        They wait for the check of the one before, for a plan (`Attempts.holds_commits`), and for the barrier: one may
+        They wait for the check of the one before, for a plan (`Attempts.held_until_ms`), and for the barrier: one may
         repeat a commit that the last DC ordered, and that id is applied only with the barrier.
         """
         self._check: Job[MakeCommit | Answer] | None = None
@@ -107,10 +107,11 @@ class Commits:
 
     def deadline(self, now: Millis) -> Millis | None:
         """When to go on with the next commit."""
-        return now + _NEXT_MS if self._is_ready(now) else None
+        moment = max(now + _NEXT_MS, self._attempts.held_until_ms)
+        return moment if self._is_ready(moment) else None
 
     def _is_ready(self, now: Millis) -> bool:
-        if not self._queue or not self._replication.has_barrier or self._attempts.holds_commits(now):
+        if not self._queue or not self._replication.has_barrier or now < self._attempts.held_until_ms:
             return False
         return self._check is None or self._check.has_ended
 

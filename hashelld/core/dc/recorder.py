@@ -214,9 +214,10 @@ class Recorder:
     def _read(self) -> None:
         log = self.incident_log
         is_replaying = log.is_replaying
+        natures: dict[str, Nature] = {}  # A new DC reads a result from each node for each resource.
         for (at_ms, node, result), known in self._results.take():
             name = without_number(result.resource)
-            nature = nature_of(self._state.log.cib, name)
+            nature = natures[name] = natures.get(name) or nature_of(self._state.log.cib, name)
             log.is_replaying = is_replaying or known is not Known.NO
             if not result.is_failed:
                 self._settle_all(name, nature, node, result, at_ms)

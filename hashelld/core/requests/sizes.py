@@ -16,7 +16,7 @@ from hashelld.wire.codec import FRAME_BYTES
 
 
 COMMIT_BYTES_PER_S_MAX: Final = 2560 << 10
-"""The DC checks so much in a second, in its loop. If that stood still for `deadtime`, the DC would count as lost."""
+"""Each node reads and applies a commit in one turn of its loop. If that took `deadtime`, it would count as lost."""
 
 
 def oversize(state: NodeState, request: MakeCommit) -> Refused | None:

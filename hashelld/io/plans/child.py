@@ -26,8 +26,9 @@ from hashelld.model.ids import Millis
 from hashelld.model.unplannable import Unplannable
 
 
-PATIENCE_MS: Final = 10
+PATIENCE_MS: Final = 20
 """The processor time for which work may hold up the loop. A child costs about as much."""
+_PATIENCES_IN_DEADTIME: Final = 12
 _SPARE_CPU_S: Final = 10
 """So long after its bound, the kernel kills a child that is in a call which Python cannot interrupt."""
 _GARBAGE_EVERY: Final = 200_000
@@ -35,11 +36,16 @@ _GARBAGE_EVERY: Final = 200_000
 _FIRST_FOR_OOM_KILLER: Final = "1000"
 
 
+def patience_for(deadtime_ms: Millis) -> Millis:
+    """Less than `PATIENCE_MS` if the timers are fast."""
+    return max(1, min(PATIENCE_MS, deadtime_ms // _PATIENCES_IN_DEADTIME))
+
+
 class BoundedPlanning:
     """The daemon's `Planning`."""
 
-    def __init__(self, cpu_ms: Millis = PLAN_CPU_MS) -> None:
-        self._cpu_ms = cpu_ms
+    def __init__(self, cpu_ms: Millis = PLAN_CPU_MS, patience_ms: Millis = PATIENCE_MS) -> None:
+        self._cpu_ms, self._patience_ms = cpu_ms, patience_ms
         self._report: Callable[[Event], None] | None = None
         self._lock = threading.Lock()
 
@@ -58,7 +64,7 @@ class BoundedPlanning:
         child: _Child[Result] = _Child(cpu_ms, self._on_ended)
         outcome: Result | Unplannable | None = None
         try:
-            outcome = bounded(partial(work, given), cpu_ms, patience=Patience(PATIENCE_MS, child.fork))
+            outcome = bounded(partial(work, given), cpu_ms, patience=Patience(self._patience_ms, child.fork))
         except Impatient:
             return child
         except Unplannable as failure:

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.e2e.harness import Daemon, LoopbackCluster, status_of
-from tests.e2e.load.troubled_daemon import ENDLESS, RECURSES
+from tests.e2e.load.troubled_daemon import ENDLESS, RECURSES, SLOW
 from tests.e2e.waiting import wait_until
 
 
@@ -61,6 +61,22 @@ def test_the_dc_stays_and_takes_a_rollback_also_after_a_restart(tmp_path: Path, 
         two.shell("--wait", "configure", "rollback", "-2").ok()
         cluster.await_place("web", place[0], limit_s=LIMIT_S)
         assert logged(cluster, "web_stop_0") == logged(cluster, f"{trouble}_start_0") == 0
+
+
+def test_a_plan_that_takes_longer_than_deadtime_costs_no_dc(tmp_path: Path) -> None:
+    idle = "".join(f"primitive r{number} ocf:hashell:Dummy meta target-role=Stopped\n" for number in range(300))
+    (tmp_path / "large").write_text(f"{idle}primitive {SLOW} {DUMMY}\nlocation home {SLOW} 100: node2\n")
+    with LoopbackCluster(tmp_path, ("node1", "node2"), timers=TIMERS) as cluster:
+        for daemon in cluster.daemons.values():
+            daemon.module = "tests.e2e.load.troubled_daemon"
+        cluster.start()
+        one = cluster["node1"]
+        one.shell("--wait", "configure", "property", "stonith-enabled=false", "enable-startup-probes=false").ok()
+        events = ("event=dc.elected", "event=peer.lost", "event=node.gap")
+        before = [logged(cluster, event) for event in events]
+        one.shell("configure", "load", "update", str(tmp_path / "large")).ok()
+        cluster.await_place(SLOW, "node2", limit_s=LIMIT_S)
+        assert [logged(cluster, event) for event in events] == before
 
 
 def test_the_shell_corrects_a_configuration_that_it_cannot_plan_either(tmp_path: Path) -> None:

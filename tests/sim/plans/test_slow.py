@@ -15,7 +15,7 @@ from hashelld.wire.client import Committed, Conflict, GetCib, SetAttribute
 from tests.sim.configuration import mark, primitive, with_attribute, with_target_role
 from tests.sim.machines.clients import Asked
 from tests.sim.plans.steps import Calls, put, rest
-from tests.sim.scenarios.steps import finish, other, pair, resource_of, settled, shots, status_of
+from tests.sim.scenarios.steps import finish, leave, other, pair, resource_of, settled, shots, status_of
 from tests.sim.unplannable import ENDLESS, Slow, Troubled
 from tests.sim.world import SimWorld
 
@@ -159,6 +159,24 @@ def test_commits_wait_for_the_check_of_the_one_before_and_are_judged_after_it() 
     world.run(4_000)
     assert (type(first.answer), copy.answer, type(rival.answer)) == (Committed, first.answer, Conflict)
     finish(world)
+
+
+def test_a_node_that_is_far_behind_takes_few_entries_at_a_time_and_keeps_one_index() -> None:
+    world = settled(3)
+    dc, member = pair(world)
+    world.committed(dc, *(mark(f"mark{number}") for number in range(1_000)))
+    leave(world, member)
+    for number in range(25):
+        world.commit(dc, Delete(f"mark{number}"), base=status_of(world, dc).version)
+    rest(world)
+    writes = world.timeline.watch("persist")
+    world.host(member).start_daemon()
+    world.until(lambda: status_of(world, member).version == status_of(world, dc).version, 5_000, "it has caught up")
+    counts = [len(write.entries) for node, _, write in writes if node == member]
+    assert (sum(counts) > 24, max(counts) <= 10) == (True, True)
+    log = world.daemon(member).node.state.log
+    documents = {id(cib): cib for serial in range(log.version.serial + 1) if (cib := log.cib_at(serial)) is not None}
+    assert sum(bool(vars(cib)) for cib in documents.values()) == 1
 
 
 def test_a_node_without_quorum_stops_its_resources_with_slow_plans_of_its_own() -> None:
