@@ -37,7 +37,7 @@ class Pictures:
             return
         if isinstance(taken.body, Report) and dc is not None and dc.nodes.is_joined(taken.sender):
             copy = dc.nodes.statuses[taken.sender].table.status()
-            sent = self._statuses.get((taken.sender, state.incarnation_of(taken.sender), copy.serial), copy)
+            sent = self._statuses.get((taken.sender, state.membership.incarnation(taken.sender), copy.serial), copy)
             self._compare(f"{state.node}'s copy of the status of {taken.sender}", copy, sent)
         if isinstance(taken.body, PictureChange) and (picture := self._pictures.get(node.role.told.edition)):
             views, summary, memory = picture
