@@ -135,7 +135,7 @@ class Recorder:
         is_other = changed is not None and changed.before.attributes != changed.after.attributes
         if changed is not None and is_other and not self._orders.has_any(node):
             self._causes.on_attributes(changed.before, changed.after)
-        self._results.on_status(node, table, None if changed is None else changed.change)
+        self._results.on_status(node, table, None if changed is None else changed.fresh)
 
     def on_result(self, node: NodeId, result: ActionResult) -> None:
         """A node has answered an order."""

@@ -21,7 +21,6 @@ from hashelld.core.state import NodeState
 from hashelld.core.statuses.table import StatusTable
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import NodeId
-from hashelld.wire.differences import StatusChange
 
 
 class Bookmark(msgspec.Struct, frozen=True, array_like=True):
@@ -62,12 +61,12 @@ class Results:
         """Continue after an earlier DC, of which this node has heard nothing since that time."""
         self.bookmarks, self._unheard = bookmarks, (since_ms, now_ms)
 
-    def on_status(self, node: NodeId, table: StatusTable, change: StatusChange | None) -> None:
-        """The status of a node, which may contain new results: the known table after a change, or a new table."""
+    def on_status(self, node: NodeId, table: StatusTable, added: Sequence[ActionResult] | None) -> None:
+        """The status of a node: the known table, to which these results were added, or a new table."""
         before, self.statuses[node] = self.statuses.get(node), table
         fresh: Sequence[ActionResult]
-        if before is table and change is not None:
-            fresh = change.results
+        if before is table and added is not None:
+            fresh = added
         elif before is not None:
             fresh = new_results(before.status().operations, table.status().operations)
         else:

@@ -90,7 +90,7 @@ class Reports:
     def _orders_for(self, node: NodeId, changed: Changed) -> list[Action]:
         """The open orders that may explain a change."""
         before, after, orders = changed.before, changed.after, self._nodes.orders
-        if changed.change is None or not _ACCESS.isdisjoint(changed.change.attributes):
+        if changed.fresh is None or not _ACCESS.isdisjoint((*before.attributes, *after.attributes)):
             return [order.action for order in orders if order.action.node == node]
         resources = {result.resource for result in (*before.operations, *after.operations)}
         resources.update(failure.resource for failure in before.failures)

@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from hashelld.core.statuses.comparison import change_between
 from hashelld.core.statuses.table import StatusTable, operation_of
 from hashelld.model.history import ActionResult, NodeStatus
 from hashelld.model.ids import ResourceId
@@ -21,8 +22,8 @@ class Changed(NamedTuple):
 
     before: NodeStatus
     after: NodeStatus
-    change: StatusChange | None = None
-    """None if the node has reported its whole status."""
+    fresh: tuple[ActionResult, ...] | None = None
+    """The results that the node has not reported before, in order. None if the table was replaced."""
 
 
 class HeldStatus:
@@ -31,7 +32,7 @@ class HeldStatus:
     def __init__(self, status: NodeStatus) -> None:
         self._node = status.node
         self.table = StatusTable(status)
-        """What the node has reported. A whole status makes a new table."""
+        """What the node has reported."""
         self._answers: dict[ResourceId, dict[Operation, ActionResult | None]] = {}
         """None: the node has cancelled this monitor."""
         self._merged: NodeStatus | None = None
@@ -59,6 +60,9 @@ class HeldStatus:
 
     def take(self, status: NodeStatus) -> Changed:
         """The node has reported its whole status."""
+        change = change_between(self.table.status(), status)
+        if change is not None:
+            return self.apply(change)
         before = self.status
         self.table, self._answers, self._merged = StatusTable(status), {}, None
         return Changed(before, status)
@@ -70,9 +74,11 @@ class HeldStatus:
         resources |= {failure.resource: None for failure in change.failures}
         resources |= {key[0]: None for key in (*change.gone, *change.failures_gone)}
         before = self._part(resources, change.attributes)
+        known = self.table.results.items
+        fresh = tuple([one for one in change.results if not _is_same_run(one, known.get(operation_of(one)))])
         self.table.apply(change)
         self._answers, self._merged = {}, None
-        return Changed(before, self._part(resources, change.attributes), change)
+        return Changed(before, self._part(resources, change.attributes), fresh)
 
     def _part(self, resources: Collection[ResourceId], names: Iterable[str]) -> NodeStatus:
         attributes = self.table.attributes.items
@@ -102,6 +108,15 @@ class HeldStatus:
         answers = self._answers.setdefault(operation[0], {})
         answers.pop(operation, None)
         answers[operation], self._merged = answer, None
+
+
+def _is_same_run(result: ActionResult, known: ActionResult | None) -> bool:
+    """A reload gives results a new digest, which does not make them new."""
+    return known is not None and (known.call, known.status, known.ended_ms) == (
+        result.call,
+        result.status,
+        result.ended_ms,
+    )
 
 
 def _with_answers(

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 
 from hashelld.core.statuses.held import HeldStatus
 from hashelld.model.history import ActionResult, NodeStatus
@@ -41,3 +42,11 @@ def test_the_next_report_replaces_the_answers_and_tells_only_of_the_resources_th
     assert changed.before == NodeStatus(node=N1, operations=(STARTED, STOPPED))
     assert changed.after == NodeStatus(node=N1, operations=(STARTED, MONITORED), attributes={"b": "2"})
     assert held.status is held.table.status()
+
+
+def test_in_a_whole_status_only_new_runs_are_fresh() -> None:
+    """An older daemon reports its whole status, and a reload has changed the digest of the start."""
+    held = HeldStatus(NodeStatus(node=N1, serial=3, operations=(STARTED, MONITORED)))
+    status = NodeStatus(node=N1, serial=5, operations=(replace(STARTED, digest="new"), MONITORED, STOPPED))
+    assert held.take(status).fresh == (STOPPED,)
+    assert held.status == status
