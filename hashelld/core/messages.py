@@ -98,10 +98,12 @@ class Messages:
                 self._on_message_to_member(now, event)
 
     def is_routine(self, envelope: Envelope) -> bool:
-        """Is it one of the messages by which a DC and a member show each other that nothing has happened?"""
+        """Is it one of the messages by which a DC and a member show each other that there is nothing to do?"""
         state, dc, body = self._machines.state, self._role.dc, envelope.body
         if envelope.epoch != state.epoch or not state.membership.is_heard(envelope.sender):
             return False
+        if isinstance(body, ResultHeard):
+            return True
         if isinstance(body, Appended):
             return dc is not None and dc.nodes.replication.is_known(envelope.sender, body)
         if not isinstance(body, Append) or body.entries or envelope.sender != self._machines.member.dc:

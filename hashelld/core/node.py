@@ -55,12 +55,14 @@ from hashelld.core.shutdown.self_fence import SelfFencing
 from hashelld.core.state import Draw
 from hashelld.model.ids import NO_EPOCH, Epoch, Millis, NodeId
 from hashelld.wire.features import ATTRIBUTES, CHOSEN_FENCING, FLAGGED
-from hashelld.wire.peer import BeatContent
+from hashelld.wire.peer import BeatContent, OrderResult, Report
 
 
 PULSE_FACTOR: Final = 2
 """A pulse is sent every so many deadtimes; one may be lost before a peer counts as not heard."""
 assert PULSE_FACTOR < MESSAGES_STILL_FACTOR
+BURST_MS: Final = 10
+"""While the results of a transition pour in, the DC draws all conclusions once in this time."""
 
 _PRESENCE_NOTES: Final = {
     Presence.ALIVE: "peer.alive",
@@ -97,6 +99,8 @@ class Node:
         """When all conclusions are drawn again at the latest."""
         self._presence_ms = now
         """The same, or sooner if a peer may fall silent before."""
+        self._burst_ms = now
+        """`BURST_MS` after the last conclusions."""
         self._has_lrm_news = False
         self._beat: BeatContent | None = None
 
@@ -120,7 +124,7 @@ class Node:
         self.state.ping_nodes.set_time(now)
         is_routine = now < self._settle_ms and self._is_routine(now, event)
         self._take(now, event)
-        if not (is_routine and self._go_on_quietly(now)):
+        if not (self._go_on_quietly(now) if is_routine else self._go_on_with_plan(now, event)):
             self._conclude(now, is_calm=isinstance(event, Woken) and self._is_at_rest())
         return self.state.take()
 
@@ -163,6 +167,20 @@ class Node:
         self._set_alarm(now)
         return not self._has_lrm_news
 
+    def _go_on_with_plan(self, now: Millis, event: Event) -> bool:
+        """Just after its conclusions, a DC only orders what a result has made ready. False if there is more to do.
+
+        The conclusions look at every node, and with many nodes the results come many times in `BURST_MS`. They are
+        drawn at the end of that time.
+        """
+        dc, until_ms = self.role.dc, min(self._burst_ms, self._presence_ms)
+        is_result = isinstance(event, MessageHeard) and isinstance(event.envelope.body, (Report, OrderResult))
+        if dc is None or not is_result or now >= until_ms or self.state.membership.has_news or not dc.go_on(now):
+            return False
+        self._settle_ms = self._presence_ms = until_ms
+        self._set_alarm(now)
+        return True
+
     def _is_at_rest(self) -> bool:
         """Is there a DC, and nothing for which this node waits: no write, no peer in doubt, no departure?"""
         state, membership = self.state, self.state.membership
@@ -171,7 +189,7 @@ class Node:
 
     def _conclude(self, now: Millis, *, is_calm: bool = False) -> None:
         self._settle(now)
-        self._has_lrm_news = False
+        self._has_lrm_news, self._burst_ms = False, now + BURST_MS
         settings = self.state.settings
         latest_ms = settings.again_ms if is_calm else min(settings.again_ms, settings.deadtime_ms // 2)
         self._settle_ms = self._next_due_ms(now, latest_ms)

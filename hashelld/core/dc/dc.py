@@ -56,6 +56,8 @@ class Dc:
         self.recorder = Recorder(state, fencer.history, self.controller.orders, self.controller.dc_fencing)
         self.controller.reports.listeners.append(self.recorder.on_status)
         self.pictures = PictureSender(state, self.recorder, self._table_of, now)
+        self._has_all = False
+        """Whether all connected nodes had joined in the last round of work."""
         self._answers: list[tuple[Origin, Answer]] = []
         self._told: tuple[Version, Version] = (NO_VERSION, NO_VERSION)
         """The newest stored and the newest acknowledged version at the last round of replication."""
@@ -159,8 +161,19 @@ class Dc:
         self.controller.on_time(now, is_leaving=is_leaving)
         self._answers += self.commits.on_time(now)
         self._replicate(now)  # After the steps above, so that the entries that they ordered are sent in this round.
-        self.recorder.work(now, has_all=self.nodes.has_all(now), is_idle=self.controller.phase(now) is Phase.IDLE)
+        self._has_all = self.nodes.has_all(now)
+        self.recorder.work(now, has_all=self._has_all, is_idle=self.controller.phase(now) is Phase.IDLE)
         return ()
+
+    def go_on(self, now: Millis) -> bool:
+        """Only continue the transition under way. False if there is none any more, or other work is due at once."""
+        state, controller = self._state, self.controller
+        if not controller.is_on_course:
+            return False
+        version = state.log.version
+        controller.on_time(now, is_leaving=state.is_leaving)
+        self.recorder.work(now, has_all=self._has_all, is_idle=False)
+        return controller.is_on_course and state.log.version == version
 
     def is_busy(self, now: Millis) -> bool:
         """Is a plan due now, so that another round of work has to follow?"""
