@@ -1,6 +1,7 @@
 """Carries out a transition: which actions may begin, which are under way, and when it is complete.
 
 Rule: an action begins when everything that it waits for is done. After a failure, nothing more begins.
+After a probe that has found something else than the plan assumed, only other probes do.
 Only the making of a `TransitionRun` looks at all actions. After that, a call costs no more in a larger transition.
 """
 
@@ -161,6 +162,14 @@ class TransitionRun:
             self._is_aborted = True
             self._free, self._waiting = [], set()
 
+    def keep_probing(self, index: int) -> bool:
+        """The plan is void, and this action is over. Go on only with the probes that wait for room. Do any?"""
+        if not self._is_aborted:
+            self._waiting = {waiting for waiting in self._waiting if is_probe(self._transition.actions[waiting])}
+        self._is_aborted, self._free = True, []
+        self._take_back(index)
+        return bool(self._waiting)
+
     def give_up(self, index: int) -> None:
         """An action has failed: leave out what waits for it, and go on with the rest."""
         left_out = [index] if self._take_back(index) else []
@@ -206,7 +215,7 @@ class TransitionRun:
         """Is nothing under way, and can nothing more begin?"""
         if self._in_flight:
             return False
-        return self.remaining == 0 or self._is_aborted
+        return self.remaining == 0 or (self._is_aborted and not self._waiting)
 
     def _queue(self, index: int) -> None:
         if self._is_aborted:

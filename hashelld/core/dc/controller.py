@@ -4,6 +4,7 @@
   for its acknowledgement.
 - When the input of a plan changes or one of its actions fails, its transition is abandoned. Only the notifications
   of what was begun are still ordered (`notifications`). The effects of its own orders change nothing (`surprises`).
+  After an unexpected finding of a probe, the other probes go on for a moment (`PROBING_MS`).
 - Orders outlive their transition. The next plan sees them as pending, and does not order them a second time
   (hashelld-safety(7), A new plan keeps the promises of actions under way).
 - An order never times out here. It stays open until the node answers, joins again without having begun it, restarts, or
@@ -39,7 +40,7 @@ from hashelld.core.lrm.member import CLEANUP, REFRESH, asks_refresh
 from hashelld.core.lrm.queues import OrderDone, OrderKey, StatusChanged
 from hashelld.core.lrm.results import UNRECORDED, is_finding
 from hashelld.core.state import NodeState
-from hashelld.core.transition import TransitionRun
+from hashelld.core.transition import TransitionRun, is_probe
 from hashelld.model.action import LEFT_RUNNING, Action, ActionKind
 from hashelld.model.device import FENCING_DEVICE
 from hashelld.model.history import ActionResult
@@ -57,6 +58,11 @@ _SWITCH: Final = -2
 """The transition number and the index of an order of `DcFencing`: no planned action waits for its result."""
 _OWED: Final = -3
 """The same for a notification that an abandoned transition owes."""
+PROBING_MS: Final = 500
+"""For so long after it was made, a plan goes on probing although a probe has disproved it; nothing else is ordered.
+
+A restarted daemon may find hundreds of resources running. Otherwise each batch of probes would cost a whole plan.
+"""
 _LRM_KINDS: Final = frozenset({ActionKind.RESOURCE, ActionKind.CANCEL, ActionKind.CLEAR_FAILURES, ActionKind.FORGET})
 
 
@@ -87,6 +93,8 @@ class Controller:
         self._replaced = ReplacedPlans()
         self._is_abandoned = False
         """The newest plan was abandoned before it was carried out."""
+        self._disproof = ""
+        """Which probe has disproved the transition under way; empty if none has."""
         self._has_news = False
         """An order of an earlier transition ended since the newest plan was made: plan again when this one is done."""
         self.orders = cluster_nodes.orders
@@ -185,12 +193,18 @@ class Controller:
         is_possible = self.nodes.replication.has_barrier and not self.nodes.is_confirming
         return self.nodes.needs_plan and is_possible and not self.attempts.is_waiting
 
+    @property
+    def _probing_ends_ms(self) -> Millis:
+        return (self._planned_ms or 0) + PROBING_MS
+
     def deadline(self, now: Millis) -> Millis | None:
         """When something is due because time has passed."""
         sent_ms = self.orders.oldest_sent_ms
         moments = [] if sent_ms is None else [sent_ms + self._state.settings.again_ms]
         if self._has_to_plan:
             moments.append(max(self._earliest_plan_ms, now))
+        if self._disproof:
+            moments.append(self._probing_ends_ms)
         if self._wake_wall_ms is not None:
             moments.append(self._wake_wall_ms - self._state.wall_offset_ms)
         return min(moments, default=None)
@@ -206,13 +220,7 @@ class Controller:
             self._refresh_singly(order.sent_ms, peer)
         if self.orders.is_news(order, self.transition_number):
             self.nodes.replan("the last probe ended", is_routine=True)
-        is_recorded = order.action.operation not in UNRECORDED
-        held = self.nodes.statuses.get(peer)
-        if held is not None and order.action.kind is ActionKind.RESOURCE and is_recorded:
-            # The node's status may come later. Without the result, a plan would see neither the order nor its effect.
-            held.merge(result)
-        elif held is not None and order.action.kind is ActionKind.CANCEL:
-            held.drop(result)
+        self._hold(peer, order.action, result)
         is_ok = order.is_expected(result)
         if is_ok and peer != self._state.node:  # This node's own resource manager logs its moves itself.
             self._state.emit(*move_notes(order.action, is_done=True))
@@ -226,7 +234,24 @@ class Controller:
             return
         if order.action.kind is ActionKind.FENCE:
             self.dc_fencing.drop(peer)
-        self.finished(order.transition, order.index, is_ok=is_ok, is_news=is_recorded)
+        if is_ok or not is_finding(result) or not self._goes_on_probing(order):
+            self.finished(order.transition, order.index, is_ok=is_ok, is_news=order.action.operation not in UNRECORDED)
+
+    def _hold(self, peer: NodeId, action: Action, result: ActionResult) -> None:
+        """The node's status may come later. Without the result, a plan would see neither the order nor its effect."""
+        held = self.nodes.statuses.get(peer)
+        if held is not None and action.kind is ActionKind.RESOURCE and action.operation not in UNRECORDED:
+            held.merge(result)
+        elif held is not None and action.kind is ActionKind.CANCEL:
+            held.drop(result)
+
+    def _goes_on_probing(self, probe: Ordered) -> bool:
+        """A probe has found something else than its plan assumed. Are there more to order before the next plan?"""
+        if self._execution is None or probe.transition != self.transition_number:
+            return False
+        if self._execution.keep_probing(probe.index) and not self._disproof:
+            self._disproof = _failure_reason(probe.action)
+        return bool(self._disproof)
 
     def on_own(self, now: Millis, outcomes: list[Effect | OrderDone | StatusChanged]) -> None:
         """Take what the local resource manager of this DC's own node returned."""
@@ -357,6 +382,12 @@ class Controller:
             self.nodes.replan("a time that the last plan depends on has come")
         self.dc_fencing.on_time(now, wall_ms)  # Before planning: it may change the input of the plan.
         self._notify_late(now, wall_ms)
+        if (
+            self._execution is not None
+            and self._disproof
+            and (self._execution.is_finished or now >= self._probing_ends_ms)
+        ):
+            self.nodes.replan(self._disproof)
         if self.nodes.needs_plan and self._execution is not None:
             self._give_up("its input changed")
         self._pace.on_time(now)
@@ -404,7 +435,7 @@ class Controller:
     def _give_up(self, reason: str) -> None:
         """Order nothing more of this transition. Actions under way stay pending until they are answered."""
         self.notifications.close()
-        self._execution, self._is_abandoned = None, True
+        self._execution, self._is_abandoned, self._disproof = None, True, ""
         self._state.note("plan.aborted", number=self.transition_number, reason=reason)
 
     def _walk(self, now: Millis, wall_ms: int) -> None:
@@ -415,10 +446,13 @@ class Controller:
             for index, action in ready:
                 if self._execution is not execution:
                     return  # An action before this one failed at once, which ended the transition.
-                self._begin(now, wall_ms, index, action)
+                if self._disproof and not is_probe(action):  # A probe before this one has ended at once.
+                    execution.keep_probing(index)
+                else:
+                    self._begin(now, wall_ms, index, action)
             if execution.is_finished and self._execution is execution:
                 self._state.note("plan.done", number=self.transition_number)
-                self._execution = None
+                self._execution, self._disproof = None, ""
                 # If a plan only notified agents, nothing has changed: the next plan would notify them again, and so on.
                 if (execution.has_effects and not self._is_only_own_end()) or self._has_news:
                     self.nodes.replan("the last plan was carried out", is_routine=True)

@@ -1,4 +1,4 @@
-"""The DC's work for one result does not grow with the number of resources. Calls are counted, not seconds."""
+"""The DC's work for one result does not grow with the number of resources. Calls and plans are counted."""
 
 from __future__ import annotations
 
@@ -12,8 +12,11 @@ from hashelld.core.node import Node
 from hashelld.model.ids import Millis, ResourceId
 from hashelld.model.resource import Group
 from hashelld.wire.peer import OrderResult, Report
+from tests.build import configuration
 from tests.sim.configuration import primitive, properties, with_attribute
-from tests.sim.scenarios.steps import pair, settled
+from tests.sim.machines.agents import Running
+from tests.sim.plans.steps import rest
+from tests.sim.scenarios.steps import pair, settled, starts
 from tests.sim.world import SimWorld
 
 
@@ -89,3 +92,17 @@ def test_a_result_costs_the_same_among_many_resources() -> None:
     few, many = calls_for_a_result(FEW), calls_for_a_result(MANY)
     for step, calls in many.items():
         assert calls < 1.3 * few[step], (few, many)
+
+
+def test_probes_that_find_many_resources_running_do_not_cost_a_plan_each() -> None:
+    world = settled(3)
+    (dc, member), names = pair(world), [f"r{number}" for number in range(FEW)]
+    office = world.daemon(dc).node.role.dc
+    assert office is not None
+    before = office.controller.transition_number
+    world.host(member).agents.running |= dict.fromkeys(names, Running.YES)
+    sticky = configuration("rsc_defaults resource-stickiness=100").objects
+    world.committed(dc, properties(batch_limit="3"), *map(Put, (*sticky, *map(primitive, names))))
+    rest(world)
+    assert office.controller.transition_number - before <= 5
+    assert [name for name in names if starts(world, name, 0)] == []
