@@ -131,7 +131,6 @@ class Controller:
         waiting = self.orders or self._fencer.in_progress() or self.nodes.needs_plan
         return Phase.WAITING if waiting or any(one.due_ms for one in self._takeovers(now)) else Phase.IDLE
 
-    @property
     def is_on_course(self) -> bool:
         """Is a transition under way, and is there no reason for another one?"""
         return self._execution is not None and not self.nodes.needs_plan

@@ -168,12 +168,12 @@ class Dc:
     def go_on(self, now: Millis) -> bool:
         """Only continue the transition under way. False if there is none any more, or other work is due at once."""
         state, controller = self._state, self.controller
-        if not controller.is_on_course:
+        if not controller.is_on_course():
             return False
         version = state.log.version
         controller.on_time(now, is_leaving=state.is_leaving)
         self.recorder.work(now, has_all=self._has_all, is_idle=False)
-        return controller.is_on_course and state.log.version == version
+        return controller.is_on_course() and state.log.version == version
 
     def is_busy(self, now: Millis) -> bool:
         """Is a plan due now, so that another round of work has to follow?"""

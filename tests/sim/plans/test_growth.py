@@ -49,7 +49,7 @@ class Meter:
             effects = self._step(now, event)
         finally:
             sys.setprofile(before)
-        if self._controller.is_on_course and self._controller.transition_number == number:
+        if self._controller.is_on_course() and self._controller.transition_number == number:
             self._counts.append(self._calls)
         return effects
 
