@@ -299,6 +299,7 @@ def run(
     world = World(config, clock, log if log is not None else Log(clock.wall_ms), watchdog)
     try:
         report_to(world.inbox.put)
+        settle_memory()  # The long collection comes before the machine, which would take it for a pause.
         machine = make_machine(clock.now(), to_settings(config), world.stored, clock.draw)
         loop = Loop(world, machine)
         for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):

@@ -76,6 +76,7 @@ from hashelld.wire.drops import Dropped
 Draw = Callable[[int, int], int]
 """Returns a random integer between two others, both included."""
 _FOR_EVER_MS: Final[Millis] = 1 << 62
+_FAST_BELOW_MS: Final[Millis] = 500
 
 
 class StartFailed(Exception):
@@ -94,7 +95,7 @@ class World:
         self._failed_at_once: list[Event] = []
         self._is_announcing = True
         self._cut_off_until_ms: Millis = 0
-        self._files = OpenFiles()
+        self._files = OpenFiles(has_fast_beats=config.deadtime_ms < _FAST_BELOW_MS)
         self._files.raise_limit()
         self._room = self._files.room(sum(len(node.addresses) for node in config.nodes))
         self._unwritten: dict[str, str] = {}

@@ -15,7 +15,7 @@ from contextlib import suppress
 from typing import Final
 
 from hashelld.config.limits import AGENTS_MAX
-from hashelld.io.agents.spawning import spawn
+from hashelld.io.agents.spawning import spawn, spawn_with_libc
 
 
 WANTED: Final = 16_384
@@ -31,7 +31,11 @@ _OF_LINK: Final = 4
 class OpenFiles:
     """Make it once, before the daemon opens anything."""
 
-    def __init__(self) -> None:
+    def __init__(self, *, has_fast_beats: bool = False) -> None:
+        """Python's own `posix_spawn` is cheaper. But it keeps the interpreter's lock until the new process has had a
+        processor, and fast beats cannot wait so long on a busy machine.
+        """
+        self._spawn = spawn_with_libc if has_fast_beats else spawn
         self._of_agents, self._hard = resource.getrlimit(resource.RLIMIT_NOFILE)
         self.limit = self._of_agents
         """The daemon's own."""
@@ -50,15 +54,15 @@ class OpenFiles:
     def spawn(self, argv: Sequence[str], environment: Mapping[str, str], streams: Sequence[int]) -> int:
         """Start a program with the agents' limit; see `spawning.spawn`."""
         if self.limit == self._of_agents:
-            return spawn(argv, environment, streams)
+            return self._spawn(argv, environment, streams)
         if max(streams) >= self._of_agents:  # The C library would refuse these handles.
-            pid = spawn(argv, environment, streams)
+            pid = self._spawn(argv, environment, streams)
             with suppress(OSError):
                 resource.prlimit(pid, resource.RLIMIT_NOFILE, (self._of_agents, self._hard))
             return pid
         self._set(self._of_agents)
         try:
-            return spawn(argv, environment, streams)
+            return self._spawn(argv, environment, streams)
         finally:
             self._set(self.limit)
 
