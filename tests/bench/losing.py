@@ -1,8 +1,8 @@
 """Counts false alarms while frames are lost: `python -m tests.bench.losing [--minutes M] [--loss SHARE]`, as root.
 
-Three hosts with power controllers use the default timers. Their switch loses a share of all frames between them and
-delays the others unevenly. Nothing else happens, so every fencing, new DC, lost node and move is a false alarm. Exits
-with 1 if there was any.
+Three hosts with power controllers use the default timers, or those of `--timers`. Their switch loses a share of all
+frames between them and delays the others unevenly. Nothing else happens, so every fencing, new DC, lost node and move
+is a false alarm. Exits with 1 if there was any.
 """
 
 from __future__ import annotations
@@ -16,15 +16,13 @@ from pathlib import Path
 
 import msgspec
 
+from hashelld.config.timers import DEFAULT_TIMERS, TIMER_SETS
 from tests.e2e.hosts.bmc import Bmcs
 from tests.e2e.hosts.client import Probe, Watch
 from tests.e2e.hosts.fenced import SERVICE, THREE, Fenced
 from tests.e2e.hosts.frames import CLEAR, Way
 from tests.e2e.hosts.switched import SwitchedNetwork
 from tests.e2e.waiting import let_pass
-
-
-DELAY_S, JITTER_S = 0.02, 0.01
 
 
 class Alarms(msgspec.Struct, frozen=True):
@@ -70,6 +68,8 @@ def main(argv: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="python -m tests.bench.losing", description=__doc__)
     parser.add_argument("--minutes", type=float, default=5.0)
     parser.add_argument("--loss", type=float, default=0.3, help="share of frames, each way (default: 0.3)")
+    parser.add_argument("--delay", type=float, default=20.0, metavar="MS", help="it varies by half (default: 20)")
+    parser.add_argument("--timers", choices=TIMER_SETS, default=DEFAULT_TIMERS)
     parser.add_argument("--seed", type=int, default=1)
     options = parser.parse_args(argv)
     if os.geteuid():
@@ -79,13 +79,12 @@ def main(argv: list[str]) -> int:
         folder = Path(name)
         with SwitchedNetwork(folder / "net", THREE, options.seed) as network, Bmcs(network, folder / "power") as bmcs:
             cluster = Fenced(network, bmcs)
-            cluster.found()
+            cluster.found(timers={"timers": options.timers})
             cluster.start(SERVICE + bmcs.devices(power_wait="0"))
-            way = Way(loss=options.loss, delay=DELAY_S, jitter=JITTER_S)
+            way = Way(loss=options.loss, delay=options.delay / 1000, jitter=options.delay / 2000)
             alarms, outage = measure(cluster, network, way, options.minutes * 60.0)
-    print(
-        f"{options.loss:.0%} loss each way, {DELAY_S * 1000:g} ms +- {JITTER_S * 1000:g} ms, {options.minutes:g} min:"
-    )
+    delay = f"{options.delay:g} ms +- {options.delay / 2:g} ms"
+    print(f"{options.timers} timers, {options.loss:.0%} loss each way, {delay}, {options.minutes:g} min:")
     print(f"{alarms}; a client waited at most {outage:.2f} s")
     return int(alarms.is_any)
 
