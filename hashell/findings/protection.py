@@ -8,6 +8,7 @@ from typing import Final
 from hashell.findings.facts import Facts, some
 from hashell.outcomes import WARNING, Finding
 from hashell.views.times import WITHOUT_YEAR, local_time
+from hashelld.io.plans.effort import bounded
 from hashelld.model.ids import without_number
 from hashelld.model.incident import FAILURE
 from hashelld.model.wording import by_count
@@ -45,7 +46,8 @@ def unprotected(facts: Facts) -> Iterator[Finding]:
     if not facts.has_state or not facts.status.quorum.has_quorum or not any(one.nodes for one in facts.instances):
         return
     alike: dict[tuple[str, bool], list[str]] = {}
-    for one in _confirmed(facts, list(facts.prospects.stranded(_indispensable(facts)))):
+    stranded = bounded(lambda: list(facts.prospects.stranded(_indispensable(facts))))
+    for one in _confirmed(facts, stranded):
         if facts.states.get(one.node) not in ("UNCLEAN", "pending", "offline"):
             goal = "no other instance that could be promoted" if one.role else "no other node to go to"
             alike.setdefault((f"{goal}: {one.reason}" if one.reason else "", one.is_pinned), []).append(one.service)

@@ -52,7 +52,7 @@ def sections_of(item: Object) -> Iterator[Sections]:
             yield Sections(f"{item.id}-{META_SUFFIX}", item.meta)
             if isinstance(item, Primitive | Template):
                 yield Sections(f"{item.id}-{UTILIZATION_SUFFIX}", item.utilization)
-                for operation in item.operations:
+                for operation in (one for one in item.operations if one.params or one.meta):
                     op_id = _operation_id(item.id, operation)
                     yield Sections(f"{op_id}-{PARAMS_SUFFIX}", operation.params)
                     yield Sections(f"{op_id}-{META_SUFFIX}", operation.meta)

@@ -6,6 +6,7 @@ It counts only where hashelld is the cluster. `hashelld.cib.unsupported` finds t
 from __future__ import annotations
 
 from enum import Enum
+from functools import lru_cache
 from typing import Final
 
 import msgspec
@@ -144,6 +145,7 @@ TABLE: Final = (
 )
 
 
+@lru_cache(maxsize=256)
 def rows_of(agent: Agent | None) -> tuple[Unsupported, ...]:
     """The rows that name an agent, whatever its parameters are."""
     if agent is None:

@@ -241,8 +241,9 @@ class Prospects:
             return self._bars[item.index]
         self._bars[item.index] = self._own.get(item.index, {})  # This ends a circle of colocations.
         if item.kind is Kind.PRIMITIVE:
-            ties = (tie for tie in self._colocations.this_with(item) if tie.is_mandatory)
-            bars = _merged(self._own[item.index], *(self._of_tie(item, tie) for tie in ties))
+            bars = self._own[item.index]
+            for tie in self._colocations.this_with(item):
+                bars = _merged(bars, self._of_tie(item, tie)) if tie.is_mandatory else bars
         elif item.kind is Kind.GROUP:
             bars = _merged(*map(self._of, item.children))
         else:

@@ -25,7 +25,7 @@ SHAPES = {
     "a set that keeps apart": ([*primitives(40), f"colocation c -inf: {' '.join(f'r{n}' for n in range(40))}"], 3),
     "each with the next two": (ties(60, "inf", 1, 2), 60),
     "each with all others": (ties(30, "10", *range(1, 30)), 30),
-    "a long chain": (ties(400, "inf", 1), 400),
+    "a long chain": (ties(800, "inf", 1), 800),
     "a million instances": ([*primitives(1), "clone c r0 meta clone-max=1000000"], 3),
     "thousands of unique ones": ([*primitives(1), "clone c r0 meta clone-max=4000 globally-unique=true"], 3),
 }

@@ -79,11 +79,13 @@ def verify(cib: Cib) -> list[Diagnostic]:
 class _Checks:
     """Checks the objects of a configuration one after another."""
 
-    __slots__ = ("_members", "findings")
+    __slots__ = ("_members", "_sound", "findings")
 
     def __init__(self, findings: Findings) -> None:
         self.findings = findings
         self._members: dict[str, str] = {}
+        self._sound: set[tuple[Operation, ...]] = set()
+        """Operations without findings. Many primitives have the same ones."""
 
     def check(self, item: Object) -> None:
         """Run all checks for an object."""
@@ -164,7 +166,11 @@ class _Checks:
                 self.findings.error(primitive, "unknown-template", message, primitive.template, hint)
             elif primitive.agent is None and primitive.template is None:
                 self.findings.error(primitive, "no-agent", f"{primitive.id} has no agent")
-        self._check_operations(primitive)
+        if primitive.operations not in self._sound:
+            count = len(self.findings.found)
+            self._check_operations(primitive)
+            if len(self.findings.found) == count:
+                self._sound.add(primitive.operations)
         self._check_utilization(primitive)
 
     def _check_operations(self, primitive: Primitive | Template) -> None:

@@ -22,14 +22,13 @@ REMOTE: Final = Agent("ocf", "pacemaker", "remote")
 class Findings:
     """A configuration and the findings about it so far. `Diagnostic.object` is the key of the object."""
 
-    __slots__ = ("_parents", "_parts", "_remote_nodes", "cib", "found", "objects")
+    __slots__ = ("_parents", "_remote_nodes", "cib", "found", "objects")
 
     def __init__(self, cib: Cib) -> None:
         self.cib = cib
         self.found: list[Diagnostic] = []
         self.objects: dict[str, Object] = {}
         self._parents: dict[str, str] = {}
-        self._parts = known_parts(cib)
         self._remote_nodes = remote_nodes_of(cib)
         for found in cib.objects:
             key = key_of(found)
@@ -98,7 +97,7 @@ class Findings:
 
     def check_reference(self, item: Object, part: Part, name: str) -> None:
         """Check that a part to which an object refers exists."""
-        known = self._parts[part]
+        known = self.cib.derived(known_parts)[part]
         if name not in known:
             message = f"{item.id} refers to the {part.value} '{name}', which does not exist"
             self.error(item, "unknown-reference", message, name, suggest(name, known))

@@ -46,6 +46,8 @@ def _inside(struct: msgspec.Struct) -> Iterator[str]:
     """The ids that the user chose for the parts of an object."""
     for field in struct.__struct_fields__:
         value = getattr(struct, field)
+        if not value and field != "operations_id":
+            continue
         if isinstance(value, msgspec.Struct):
             yield from _of_part(value)
         elif isinstance(value, tuple):
