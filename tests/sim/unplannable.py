@@ -43,7 +43,7 @@ class Slow(Effort):
 
 def is_check(work: Work) -> bool:
     """Is this the check of a commit?"""
-    return "Commits" in work.__qualname__
+    return "Commits" in getattr(work, "__qualname__", "")
 
 
 def has(given: Any, name: str) -> bool:
