@@ -295,11 +295,16 @@ def _is_there(address: Assigned) -> bool:
 
 
 def _await_dad(address: Assigned) -> Steps:
-    """The kernel answers for an IPv6 address only when it has asked whether another host has it."""
+    """The kernel answers for an IPv6 address only when it has asked whether another host has it.
+
+    Even with `nodad`, the address is tentative for a moment. So the first waits are short.
+    """
+    wait_ms = 1
     while (found := _state_of(address)) is not None and not found.flags & netlink.DAD_FAILED:
         if not found.flags & netlink.TENTATIVE:
             return
-        yield _DAD_LOOK_MS
+        yield wait_ms
+        wait_ms = min(2 * wait_ms, _DAD_LOOK_MS)
     netlink.delete(address)
     raise Failed(OCF_ERR_GENERIC, f"another host has {address.ip}" if found else f"{address.ip} was removed at once")
 
