@@ -1,4 +1,4 @@
-"""Reads and changes the kernel's addresses, interfaces and routes: rtnetlink(7). Failures are `OSError`s.
+"""Reads and changes the kernel's addresses, interfaces and routes by netlink. Failures are `OSError`s.
 
 A request can wait for a lock in the kernel, which a driver holds while it resets its device.
 """
