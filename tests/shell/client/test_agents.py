@@ -70,6 +70,7 @@ def test_installed_agents_are_listed(places):
     assert here.providers() == ("heartbeat", "pacemaker", "hashell", "acme")
     assert here.types("ocf", "heartbeat") == ("Broken", "Silent", "Thing")
     assert here.types("ocf", "hashell") == (
+        "Address",
         "Check",
         "Dummy",
         "Process",
