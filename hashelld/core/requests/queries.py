@@ -44,6 +44,8 @@ QUEUE_MAX: Final = 256
 """More queries than these are answered at once."""
 CPU_MS: Final = 100
 """An answer holds up the loop for this much processor time at most. A shell needs longer than that to start."""
+FAILURES_MAX: Final = 3
+"""After so many answers that failed or took too long, a shell answers all queries about this configuration."""
 _CACHED_MAX: Final = 4
 """So many states are kept after `cibadmin -Q` has printed them."""
 _FOR_SHELL: Final = AgentTold(is_for_shell=True)
@@ -62,7 +64,8 @@ class Queries:
         self._machines = machines
         self._waiting: list[_Waiting] = []
         self._snapshot: Snapshot | None = None
-        self._failed: Cib | None = None
+        self._asked_of: Cib | None = None
+        self._failures = 0
         self._printed: deque[Snapshot] = deque(maxlen=_CACHED_MAX)
         """Agents pass the output of `cibadmin -Q` to `crm_mon` as a file, and the state may change in between."""
 
@@ -142,14 +145,16 @@ class Queries:
                 return None
 
     def _bounded(self, answer: Callable[[], AgentTold]) -> AgentTold:
-        """The answer. If the policy engine fails or is slow, a shell answers all queries about this configuration."""
+        """The answer. If the policy engine fails or is slow, a shell gives it."""
         state = self._machines.state
-        if self._failed is not state.log.cib:
+        if self._asked_of is not state.log.cib:
+            self._asked_of, self._failures = state.log.cib, 0
+        if self._failures < FAILURES_MAX:
             cpu_ms = min(CPU_MS, state.settings.deadtime_ms // 4)
             try:
                 return state.planning.run(lambda _: answer(), state.log.cib, cpu_ms)
             except Unplannable:
-                self._failed, self._snapshot = state.log.cib, None
+                self._failures, self._snapshot = self._failures + 1, None
         return _FOR_SHELL
 
     def _printing(self, ask: AgentAsk, wall_ms: int) -> AgentTold:

@@ -12,6 +12,7 @@ import pickle
 import resource
 import signal
 import threading
+from _thread import start_new_thread
 from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
@@ -121,7 +122,7 @@ class _Child(Generic[Result]):
                 self.is_this_process = True
                 _leave_daemon(parent, self._written, self._cpu_ms)
                 return True
-            threading.Thread(target=self._await, args=(read, self._pid), name="plan", daemon=True).start()
+            start_new_thread(self._await, (read, self._pid))  # `Thread.start` would wait until it gets a processor.
         except (OSError, RuntimeError) as error:
             os.close(read)
             if self._pid:

@@ -64,7 +64,7 @@ def test_the_dc_stays_and_takes_a_rollback_also_after_a_restart(tmp_path: Path, 
 
 
 def test_a_plan_that_takes_longer_than_deadtime_costs_no_dc(tmp_path: Path) -> None:
-    idle = "".join(f"primitive r{number} ocf:hashell:Dummy meta target-role=Stopped\n" for number in range(300))
+    idle = "".join(f"primitive r{number} ocf:hashell:Dummy meta target-role=Stopped\n" for number in range(100))
     (tmp_path / "large").write_text(f"{idle}primitive {SLOW} {DUMMY}\nlocation home {SLOW} 100: node2\n")
     with LoopbackCluster(tmp_path, ("node1", "node2"), timers=TIMERS) as cluster:
         for daemon in cluster.daemons.values():

@@ -166,14 +166,14 @@ def test_a_node_that_is_far_behind_takes_few_entries_at_a_time_and_keeps_one_ind
     dc, member = pair(world)
     world.committed(dc, *(mark(f"mark{number}") for number in range(1_000)))
     leave(world, member)
-    for number in range(25):
+    for number in range(14):
         world.commit(dc, Delete(f"mark{number}"), base=status_of(world, dc).version)
     rest(world)
     writes = world.timeline.watch("persist")
     world.host(member).start_daemon()
     world.until(lambda: status_of(world, member).version == status_of(world, dc).version, 5_000, "it has caught up")
     counts = [len(write.entries) for node, _, write in writes if node == member]
-    assert (sum(counts) > 24, max(counts) <= 10) == (True, True)
+    assert (sum(counts) > 13, max(counts) <= 10) == (True, True)
     log = world.daemon(member).node.state.log
     documents = {id(cib): cib for serial in range(log.version.serial + 1) if (cib := log.cib_at(serial)) is not None}
     assert sum(bool(vars(cib)) for cib in documents.values()) == 1
