@@ -35,11 +35,11 @@ SLOW_MS: Final = 10_000
 """The status tells of it when the DC has been planning for so long."""
 PAUSE_MIN_MS: Final = 5_000
 """After a failure, the DC pauses for twice as long as the attempt took, and at least this long."""
-RESTARTS_MAX: Final = 3
+CUT_TRIES_MAX: Final = 3
 """So many attempts in a row are given up as soon as they are outdated. Later ones run to their end."""
 RESTLESS_TIMES: Final = 2
 """An attribute or a monitor that has outdated so many plans in a row does not outdate the next one."""
-OUTDATED_MAX: Final = 6
+OUTDATED_TRIES_MAX: Final = 6
 """When so many plans in a row were outdated by attributes and monitors, none of these outdates the next one."""
 STARVED_MS: Final = 500
 """Commits wait for a plan if they have ended several attempts, and there has been no plan for so long."""
@@ -91,7 +91,7 @@ class Attempts:
         attempt = self._attempt
         if attempt is None or attempt.job.has_ended or self._state.log.cib is not self._cib:
             return False
-        if attempt.changes == self._nodes.changes or self._restarts >= RESTARTS_MAX:
+        if attempt.changes == self._nodes.changes or self._restarts >= CUT_TRIES_MAX:
             return True
         # Each answer outdates the plan. It is begun anew after the last one, not after each.
         return attempt.orders != self._orders and bool(self._nodes.orders)
@@ -143,7 +143,7 @@ class Attempts:
             if 0 < self.held_until_ms <= now:  # In vain: those that have waited get their turn.
                 self._ended_by_commits = self.held_until_ms = 0
             self._ended_by_commits += 1
-            is_starved = self._ended_by_commits >= RESTARTS_MAX and now - self._since_ms >= STARVED_MS
+            is_starved = self._ended_by_commits >= CUT_TRIES_MAX and now - self._since_ms >= STARVED_MS
             if is_starved and not self.held_until_ms:
                 self.held_until_ms = now + HOLD_MS
         self.end()
@@ -185,7 +185,7 @@ class Attempts:
         if reports is None:
             return
         is_restless = all(self._outdated_by[topic] >= RESTLESS_TIMES for topic in reports.topics)
-        if self._outdated >= (RESTLESS_TIMES if is_restless else OUTDATED_MAX):
+        if self._outdated >= (RESTLESS_TIMES if is_restless else OUTDATED_TRIES_MAX):
             self.overtaken_by = reports
             self._outdated = RESTLESS_TIMES
         else:

@@ -19,7 +19,7 @@ from hashelld.wire.log import Commit
 
 EARLIER_TRIES_MAX: Final = 4
 """So many earlier configurations are tried. Together they get as much time as the applied one."""
-OUTDATED_MAX: Final = 2
+OUTDATED_TRIES_MAX: Final = 2
 """After so many results in a row that were outdated at once, the loop waits for the next: stops must not be put off."""
 _EMPTY: Final = Cib(())
 
@@ -89,7 +89,7 @@ class OwnPlans:
             last.job.cancel()
             outdated = 0 if last.outdated is None else last.outdated + 1
         cpu_ms = state.work_cpu_ms(len(state.log.cib.objects)) // (EARLIER_TRIES_MAX if self.has_failed else 1)
-        if at_once or outdated >= OUTDATED_MAX:
+        if at_once or outdated >= OUTDATED_TRIES_MAX:
             job: Job[Result] = Finished(state.planning.run(work, cib, cpu_ms))
         else:
             job = state.planning.begin(work, cib, cpu_ms)

@@ -44,7 +44,7 @@ QUEUE_MAX: Final = 256
 """More queries than these are answered at once."""
 CPU_MS: Final = 100
 """An answer holds up the loop for this much processor time at most. A shell needs longer than that to start."""
-FAILURES_MAX: Final = 3
+TRIES_MAX: Final = 3
 """After so many answers that failed or took too long, a shell answers all queries about this configuration."""
 _CACHED_MAX: Final = 4
 """So many states are kept after `cibadmin -Q` has printed them."""
@@ -149,7 +149,7 @@ class Queries:
         state = self._machines.state
         if self._asked_of is not state.log.cib:
             self._asked_of, self._failures = state.log.cib, 0
-        if self._failures < FAILURES_MAX:
+        if self._failures < TRIES_MAX:
             cpu_ms = min(CPU_MS, state.settings.deadtime_ms // 4)
             try:
                 return state.planning.run(lambda _: answer(), state.log.cib, cpu_ms)
