@@ -19,7 +19,7 @@ from tests.sim.checks.witness import SimClient, runs_on
 from tests.sim.machines.agents import Running
 from tests.sim.modes import Mode
 from tests.sim.scenarios.role_steps import add_database, promote, promoted_on, say
-from tests.sim.scenarios.steps import leave, other, settled
+from tests.sim.scenarios.steps import leave, other, settled, status_of
 from tests.sim.unplannable import RAISES, Troubled
 from tests.sim.world import SimWorld
 
@@ -211,9 +211,11 @@ def replanning() -> Scene:
     """A script changes an attribute all the time, on which the place of a resource that starts slowly depends."""
     scene = Scene().slows("alpha", "start", 2_000).slows("alpha", "stop", 2_000)
     scene.configure("location flapping alpha rule 1000: link eq 1 and #uname eq n1\nlocation steady alpha 500: n2")
-    for turn in range(30):
+    for turn in range(120):  # An action that is ordered for the first time begins the count anew.
         scene.world.ask("n1", SetAttribute(node=NodeId("n1"), name="link", value=str(turn % 2)))
         scene.wait(1_000)
+        if status_of(scene.world, scene.viewer).replanning is not None:
+            break
     return scene
 
 
