@@ -19,10 +19,12 @@ from hashelld.core.membership.presence import Membership, Presence
 from hashelld.core.off_nodes import OffNodes
 from hashelld.core.planning import UNBOUNDED, Planning
 from hashelld.core.quorum.ping_nodes import PingNodes, Reach
+from hashelld.core.quorum.upgrades import in_use
 from hashelld.core.settings import Settings
 from hashelld.model.ids import NO_EPOCH, NO_INCARNATION, NO_VERSION, Epoch, Incarnation, Millis, NodeId, Version
 from hashelld.takeover.votes import holds_most, is_joint_quorum, is_quorum
 from hashelld.wire.client import Answer
+from hashelld.wire.features import missing_text
 from hashelld.wire.log import Checkpoint, Electorate, Entry
 from hashelld.wire.peer import Body, Envelope, Pulse
 
@@ -130,6 +132,23 @@ class NodeState:
     def is_arbiter(self, node: NodeId) -> bool:
         """Does this node vote, but run nothing?"""
         return node == self.electorate.network_arbiter
+
+    def missing(self, feature: str, ignored: AbstractSet[str] = frozenset()) -> str:
+        """Why a feature of `OF_ALL_NODES` is refused, with the names of the nodes; empty if it is not.
+
+        A node that is away counts as what it was when it was last heard. A feature that the log uses is never refused.
+        """
+        if feature in in_use(self.log.applied):
+            return ""
+        names, peers = sorted({*self.members, *self.electorate.votes} - ignored), self.membership
+        unheard = [name for name in names if name != self.node and peers.content(name) is None]
+        return missing_text(
+            feature, [one for one in names if one not in unheard and not self._has(one, feature)], unheard
+        )
+
+    def _has(self, node: NodeId, feature: str) -> bool:
+        content = self.membership.content(node)
+        return feature in self.settings.features if content is None else content.has(feature)
 
     @property
     def unseen(self) -> frozenset[NodeId]:

@@ -11,6 +11,7 @@ from hashelld.model.ids import Epoch, NodeId, ResourceId, Version
 from hashelld.model.incident import Incident
 from hashelld.wire.access_tokens import TokenAnswer, TokenRequest
 from hashelld.wire.drops import Dropped
+from hashelld.wire.features import missing_text
 from hashelld.wire.log import Author
 from hashelld.wire.said import Said
 from hashelld.wire.setup import Setup
@@ -339,6 +340,8 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     """The peers whose hashelld has the agents of an older release; None if the answering daemon has them itself."""
     without_address: tuple[NodeId, ...] | None = None
     """The peers whose hashelld lacks the agents Address and Process; None if the answering daemon lacks them."""
+    refusals: dict[str, str] = {}
+    """For each feature of `OF_ALL_NODES` that the answering daemon has: why it is refused; empty if it is not."""
     notices: tuple[str, ...] = ()
     """Warnings: `history lost`, a hashelld.toml that disagrees with the electorate, missing privileges…"""
     watchdog: WatchdogStatus | None = None
@@ -355,6 +358,10 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     """None if it is not reported: by an older daemon, or for a file."""
     view: ClusterView | None = None
     """Further input for the policy, if it needs any. Its configuration and nodes are left empty."""
+
+    def missing(self, feature: str) -> str:
+        """Why hashelld refuses a feature of `OF_ALL_NODES`; empty if it does not. An older daemon drops such fields."""
+        return self.refusals.get(feature, missing_text(feature, (self.node,)))
 
 
 class Committed(msgspec.Struct, frozen=True, omit_defaults=True, tag="committed"):

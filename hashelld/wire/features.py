@@ -5,7 +5,10 @@ A name is never reused, and a daemon ignores the names that it does not know.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Final
+
+from hashelld.model.wording import listed
 
 
 ATTRIBUTES: Final = "attributes"
@@ -16,8 +19,31 @@ DIFFERENCES: Final = "differences"
 """It knows `Report`, `ReportMissed`, `PictureChange` and `PictureMissed`."""
 ADDRESS_AND_PROCESS: Final = "address-and-process"
 """It has the agents ocf:hashell:Address and ocf:hashell:Process."""
+SBD: Final = "sbd"
+"""It says whether its node reads poison pills, and counts a pill only for a node that does."""
+ARBITER_CHANGES: Final = "arbiter-changes"
+"""It follows a log in which an arbiter or a quorum disk is added or removed."""
+REMOTE_NODES: Final = "remote-nodes"
+"""It knows members that have no vote and are never DC."""
+TICKETS: Final = "tickets"
+"""It keeps tickets in the log, and plans with them."""
 
-FEATURES: Final = frozenset({ADDRESS_AND_PROCESS, ATTRIBUTES, CHOSEN_FENCING, DIFFERENCES})
+OF_ALL_NODES: Final = {
+    SBD: "SBD",
+    ARBITER_CHANGES: "changing the arbiter or the quorum disk",
+    REMOTE_NODES: "a remote node",
+    TICKETS: "a ticket",
+}
+"""The features that are refused until every node has them, with their names in messages."""
+FEATURES: Final = frozenset({ADDRESS_AND_PROCESS, ATTRIBUTES, CHOSEN_FENCING, DIFFERENCES, *OF_ALL_NODES})
 """Those of this release."""
 FLAGGED: Final = frozenset({ATTRIBUTES, CHOSEN_FENCING})
 """Heartbeats have a field for each of these, which older daemons read."""
+
+
+def missing_text(feature: str, older: Sequence[str], unheard: Sequence[str] = ()) -> str:
+    """Why a feature of `OF_ALL_NODES` is refused, and what to do; empty if there are no such nodes."""
+    steps = [f"upgrade hashelld on {listed(older)}"] if older else []
+    if unheard:
+        steps.append(f"start hashelld on {listed(unheard)}, whose version is not known")
+    return f"{OF_ALL_NODES[feature]} needs this version of hashelld on all nodes: {'; '.join(steps)}" if steps else ""

@@ -27,6 +27,7 @@ from hashelld.model.resource import Agent
 from hashelld.policy.plan import plan
 from hashelld.policy.simulate import carry_out
 from hashelld.wire import client as wire
+from hashelld.wire.features import OF_ALL_NODES
 from hashelld.wire.log import Author
 from tests.shell.patience import Hasty
 
@@ -81,6 +82,7 @@ class MemoryClient:
             can_choose_fencing=True,
             older_agents=(),
             without_address=(),
+            refusals=dict.fromkeys(OF_ALL_NODES, ""),
         )
         self.pid: int | None = 100
         self.path = SOCKET_DEFAULT

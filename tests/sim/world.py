@@ -132,10 +132,10 @@ class SimWorld:
             host.settings, founding=file, timings_digest=timings, file_digest=digest((file, timings))
         )
 
-    def downgrade(self, *names: str) -> None:
-        """The next daemons of these nodes send and read only whole statuses and pictures, as older releases do."""
+    def downgrade(self, *names: str, without: str = DIFFERENCES) -> None:
+        """The next daemons of these nodes lack a feature, as older releases do."""
         for host in map(self.host, names):
-            host.settings = msgspec.structs.replace(host.settings, features=FEATURES - {DIFFERENCES})
+            host.settings = msgspec.structs.replace(host.settings, features=FEATURES - {without})
 
     @property
     def deadtime_ms(self) -> Millis:

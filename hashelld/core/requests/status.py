@@ -31,7 +31,7 @@ from hashelld.model.resource import Primitive, value_of
 from hashelld.takeover.votes import NOBODY, Verdict, judge, quorum_status
 from hashelld.wire.client import Fenced, LinkStatus, StatusIs, WatchdogStatus
 from hashelld.wire.drops import Dropped
-from hashelld.wire.features import ADDRESS_AND_PROCESS
+from hashelld.wire.features import ADDRESS_AND_PROCESS, OF_ALL_NODES
 
 
 if TYPE_CHECKING:
@@ -120,6 +120,7 @@ def status_of(machines: Machines, now: Millis) -> StatusIs:
         can_take_large_commits=True,
         older_agents=older_peers(machines),
         without_address=_without_address(machines),
+        refusals={name: state.missing(name) for name in OF_ALL_NODES if name in state.settings.features},
         notices=(
             *state.notices.values(),
             *notices_of_stores(machines),
