@@ -2,6 +2,7 @@
 
 With `--shrink` the first seed that fails is made shorter. With `--hostile` a member sends wrong messages (hostile.py).
 With `--replans` the resources have order constraints, and plans are replaced all the time (replans.py).
+With `--with FEATURE` the clusters use SBD, changing arbiters, remote nodes or tickets (reach/).
 With `--without GUARD` a guard of the core is missing, and the run ends with the first seed that notices.
 """
 
@@ -20,13 +21,12 @@ from time import monotonic
 
 from tests.sim.faults.guards import Guard
 from tests.sim.modes import SIZES, Mode, drawn
-from tests.sim.runs import Verdict, run_seed
+from tests.sim.reach.plays import PLAYS
+from tests.sim.runs import Job, Verdict, run_seed
 from tests.sim.shrink import shrink, told
 
 
 PROCESSES = 2
-Job = tuple[int, int, Mode]
-"""Seed, size and mode."""
 
 
 def main(argv: list[str]) -> int:
@@ -47,6 +47,8 @@ def main(argv: list[str]) -> int:
     kind = {"is_hostile": options.hostile, "is_replanned": options.replans}
     run = partial(run_seed, has_reforms=has_reforms, verbose=options.verbose, **kind)
     flags = " --hostile" * options.hostile + " --replans" * options.replans
+    if options.feature is not None:
+        run, flags = partial(_run_with, options.feature, verbose=options.verbose), f" --with {options.feature}"
     is_pooled = not is_single and not options.verbose
     verdicts = _pooled(run, jobs, end, options.processes) if is_pooled else (run(*job) for job in jobs)
     for verdict in verdicts:
@@ -69,6 +71,7 @@ def _options(argv: list[str]) -> argparse.Namespace:
     parser.add_argument("--mode", choices=[mode.value for mode in Mode], help="the quorum mode; random by default")
     guards = [guard.value for guard in Guard]
     parser.add_argument("--without", choices=guards, help="run without this guard of the core until a seed fails")
+    parser.add_argument("--with", dest="feature", choices=PLAYS, help="run clusters that use this feature")
     parser.add_argument("--processes", type=int, default=PROCESSES, help=f"run this many at once; default: {PROCESSES}")
     parser.add_argument("--shrink", action="store_true", help="look for a shorter failure of the first seed that fails")
     parser.add_argument("--hostile", action="store_true", help="a member sends wrong messages")
@@ -76,11 +79,20 @@ def _options(argv: list[str]) -> argparse.Namespace:
     parser.add_argument("--no-reforms", action="store_true", help="the electorate does not change")
     parser.add_argument("--verbose", action="store_true", help="print everything that happens")
     parser.add_argument("--trace", action="store_true", help="print the end of the trace of every failing run")
-    return parser.parse_args(argv)
+    options = parser.parse_args(argv)
+    if options.feature and (options.shrink or options.hostile or options.replans or options.no_reforms):
+        parser.error("--with excludes --shrink, --hostile, --replans and --no-reforms")
+    return options
+
+
+def _run_with(feature: str, seed: int, nodes: int, _: Mode, *, verbose: bool, guard: Guard | None = None) -> Verdict:
+    return PLAYS[feature].run(seed, nodes, guard=guard, verbose=verbose)
 
 
 def _jobs(seed: int, options: argparse.Namespace) -> list[Job]:
     """If only sizes are given, the clusters are plain."""
+    if options.feature is not None and options.nodes is None:
+        return [(seed, PLAYS[options.feature].size_of(seed), Mode.PLAIN)]
     if options.nodes is None and options.mode is None:
         return [(seed, *chosen) for chosen in drawn(seed)]
     sizes = options.nodes or ",".join(map(str, SIZES))
@@ -90,6 +102,8 @@ def _jobs(seed: int, options: argparse.Namespace) -> list[Job]:
 def _search(jobs: Iterator[Job], options: argparse.Namespace, end: float | None) -> int:
     guard = Guard(options.without)
     run = partial(run_seed, guard=guard, has_reforms=False, is_replanned=options.replans, verbose=options.verbose)
+    if options.feature is not None:
+        run = partial(_run_with, options.feature, guard=guard, verbose=options.verbose)
     for total, (seed, nodes, mode) in enumerate(jobs, 1):
         verdict = run(seed, nodes, mode)
         if verdict.failure:

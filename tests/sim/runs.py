@@ -5,6 +5,8 @@ from __future__ import annotations
 import gc
 import signal
 import traceback
+from collections.abc import Callable
+from functools import partial
 from time import process_time
 from types import FrameType
 from typing import Final
@@ -40,6 +42,8 @@ GARBAGE_EVERY: Final = 100_000
 MIXED_EVERY: Final = 7
 """In one of so many seeds, every other node stands in for an older release."""
 EVERYTHING: Final = Diet()
+Job = tuple[int, int, Mode]
+"""Seed, size and mode."""
 
 
 class Verdict(msgspec.Struct, frozen=True, kw_only=True):
@@ -94,25 +98,32 @@ def run_seed(
     Unless `has_reforms` is given, the electorate changes all the time in half of the seeds, but never with a hostile
     member. With `is_replanned` it is a run of `replans` instead.
     """
-    began = process_time()
     world = make_world(seed, nodes, mode, diet=diet, verbose=verbose)
     if is_replanned:
         faults = msgspec.structs.replace(replans.FAULTS, work_max_ms=world.faults.work_max_ms)
         world = SimWorld(nodes, seed, faults, mode=mode, stonith=True, verbose=verbose)
-    failure = trace = ""
+        return judged(world, (seed, nodes, mode), lambda: replans.play(world, disturbed_ms), guard)
     deeds: list[tuple[int, Millis, str]] = []
+    has_reforms = is_reformed(seed) and not is_hostile if has_reforms is None else has_reforms
+    act = partial(
+        _play, world, disturbed_ms, deeds, left_out=diet.deeds, has_reforms=has_reforms, is_hostile=is_hostile
+    )
+    verdict = judged(world, (seed, nodes, mode), act, guard)
+    return msgspec.structs.replace(verdict, deeds=tuple(deeds))
+
+
+def judged(world: SimWorld, job: Job, act: Callable[[], None], guard: Guard | None = None) -> Verdict:
+    """Let `act` run a world, with a limit on processor time."""
+    began = process_time()
+    seed, nodes, mode = job
+    failure = trace = ""
     garbage_every = gc.get_threshold()
     gc.set_threshold(GARBAGE_EVERY)
     signal.signal(signal.SIGPROF, _too_long)
     signal.setitimer(signal.ITIMER_PROF, CPU_MAX_S)
     try:
         with without(guard):
-            has_reforms = is_reformed(seed) and not is_hostile if has_reforms is None else has_reforms
-            left_out = diet.deeds
-            if is_replanned:
-                replans.play(world, disturbed_ms)
-            else:
-                _play(world, disturbed_ms, deeds, left_out=left_out, has_reforms=has_reforms, is_hostile=is_hostile)
+            act()
     except (Violation, AssertionError) as violation:
         failure = f"{type(violation).__name__}: {violation}"
         trace = world.timeline.tail(TRACE_LINES)
@@ -131,7 +142,6 @@ def run_seed(
         trace=trace,
         commits=len(world.checkers.commits),
         fencings=len(world.checkers.fencings),
-        deeds=tuple(deeds),
     )
 
 

@@ -1,0 +1,10 @@
+"""The features that have random runs of their own."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from tests.sim.reach.play import Play
+
+
+PLAYS: Final[dict[str, Play]] = {}
