@@ -1,5 +1,7 @@
 """The policy engine's input: a snapshot of the cluster as the DC sees it."""
 
+from typing import Final
+
 import msgspec
 
 from hashelld.cib.document import Cib
@@ -46,12 +48,23 @@ class NodeView(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     status: NodeStatus
 
 
+EXPIRED: Final = "expired"
+"""A grant was not renewed in time."""
+REBOOTED: Final = "rebooted"
+"""Every node has booted since a grant, or is gone."""
+
+
 class TicketState(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     """Whether the cluster holds a ticket. With a ticket in standby, nothing new is started."""
 
     is_granted: bool = False
     is_standby: bool = False
     attributes: dict[str, str] = {}
+    """Such as `last-granted` and booth's `owner`, `term` and `expires`. Times are in seconds since 1970."""
+    lapse: str = ""
+    """On hashelld, why the last grant has ended although nobody revoked it: `EXPIRED` or `REBOOTED`."""
+    ends_ms: int | None = None
+    """On hashelld, when the grant ends by itself unless it is renewed (wall-clock milliseconds); None: never."""
 
 
 class Expected(msgspec.Struct, frozen=True, order=True):

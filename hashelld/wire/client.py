@@ -121,11 +121,20 @@ class SetAttribute(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
 
 
 class SetTicket(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="set-ticket"):
-    """Grant or revoke a ticket, or begin or end its standby; None: as it is. Pacemaker only. Answer: `Done`."""
+    """Change a ticket in one step; None: as it is. Answer: `Done`, once a quorum has stored the change.
+
+    The tickets are read from `StatusIs.view`. A daemon without the feature TICKETS refuses the request.
+    """
 
     ticket: str
     is_granted: bool | None = None
     is_standby: bool | None = None
+    attributes: dict[str, str | None] = {}
+    """The attributes to set; None deletes one. A grant ends at the `expires` that comes with it."""
+    is_cleanup: bool = False
+    """Forget all that is known of the ticket, which also revokes it. Nothing else may be asked for with this."""
+    command: str = ""
+    """The command line, for the history."""
 
 
 class AgentAsk(msgspec.Struct, frozen=True, omit_defaults=True, tag="agent"):
@@ -357,7 +366,10 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     setup: Setup | None = None
     """None if it is not reported: by an older daemon, or for a file."""
     view: ClusterView | None = None
-    """Further input for the policy, if it needs any. Its configuration and nodes are left empty."""
+    """Further input for the policy, if it needs any. Its configuration and nodes are left empty.
+
+    hashelld sends it only if it knows of tickets.
+    """
 
     def missing(self, feature: str) -> str:
         """Why hashelld refuses a feature of `OF_ALL_NODES`; empty if it does not. An older daemon drops such fields."""
