@@ -11,12 +11,13 @@ import msgspec
 from hashelld.model.ids import NodeId
 from hashelld.takeover.votes import is_joint_quorum, is_shrinking, votes_of
 from hashelld.wire.client import ChangeQuorum
-from hashelld.wire.log import HIGHEST, LOWEST, Electorate
+from hashelld.wire.log import DISK, HIGHEST, LOWEST, Electorate
 
 
 VOTES_MAX: Final = 100
 WINDOW_MS: Final = 10_000
 """last_man_standing_window if none was given."""
+NO_ARBITER: Final = "is a node of the cluster and may run resources, so it cannot be the arbiter"
 
 
 class NotPossible(Exception):
@@ -45,14 +46,15 @@ def changed(
         )
     if wish.last_man_standing_window_ms is not None and not (wish.last_man_standing or is_shrinking(electorate)):
         raise NotPossible("last_man_standing is off: switch it on first")
+    base = _with_arbiters(electorate, wish) if wish.is_about_arbiters else electorate
     after = msgspec.structs.replace(
-        electorate,
-        two_node=electorate.two_node if wish.two_node is None else wish.two_node,
-        wait_for_all=_wait_for_all(electorate, wish),
-        tie_order=electorate.tie_order if wish.tie_order is None else wish.tie_order,
-        tie_breaker=electorate.tie_breaker if wish.tie_order is None else None,
-        last_man_standing_ms=_window_ms(electorate, wish),
-    ).with_votes({**electorate.votes, **wish.votes})
+        base,
+        two_node=base.two_node if wish.two_node is None else wish.two_node,
+        wait_for_all=_wait_for_all(base, wish),
+        tie_order=base.tie_order if wish.tie_order is None else wish.tie_order,
+        tie_breaker=base.tie_breaker if wish.tie_order is None else None,
+        last_man_standing_ms=_window_ms(base, wish),
+    ).with_votes({**base.votes, **wish.votes})
     for reason in _contradictions(after, wish):
         raise NotPossible(reason)
     if not is_joint_quorum(after, electorate, present, is_settled=False):
@@ -61,6 +63,36 @@ def changed(
         joining = f" without {' '.join(sorted(uncounted))}, whose vote is not confirmed as stored yet: try again"
         raise NotPossible(told + joining * bool(uncounted))
     return after
+
+
+def _with_arbiters(electorate: Electorate, wish: ChangeQuorum) -> Electorate:
+    """The electorate with or without an arbiter or a quorum disk. A new one ends the other ways to break a tie.
+
+    Votes and the tie-breaker are changed by themselves. So the nodes alone store a removal on a quorum of the previous
+    electorate, and nothing depends on what was removed (hashelld-safety(7), The nodes alone remove an arbiter).
+    """
+    if wish.votes or wish.tie_order or (wish.arbiter is not None and wish.disk is not None):
+        raise NotPossible("change the arbiter, the quorum disk, votes and auto_tie_breaker one after the other")
+    old = electorate.network_arbiter
+    if wish.arbiter == "":
+        votes = {name: count for name, count in electorate.votes.items() if name != old}
+        return msgspec.structs.replace(electorate, votes=votes, network_arbiter=None)
+    if wish.disk == "":
+        return msgspec.structs.replace(electorate, arbiter=None)
+    disk = None if wish.disk is None else DISK + wish.disk
+    if (wish.arbiter, disk) == (old, electorate.arbiter):
+        return electorate
+    if old is not None:
+        raise NotPossible(f"{old} is the arbiter; remove it first: cluster quorum set arbiter off")
+    if electorate.arbiter is not None:
+        raise NotPossible("the cluster has a quorum disk; remove it first: cluster quorum set disk off")
+    plain = msgspec.structs.replace(electorate, two_node=False, tie_order=(), tie_breaker=None)
+    if wish.arbiter is None:
+        return msgspec.structs.replace(plain, arbiter=disk)
+    new = NodeId(wish.arbiter)
+    if new in electorate.votes:
+        raise NotPossible(f"{new} {NO_ARBITER}")
+    return msgspec.structs.replace(plain, network_arbiter=new).with_votes({**electorate.votes, new: 1})
 
 
 def _wait_for_all(electorate: Electorate, wish: ChangeQuorum) -> bool:

@@ -94,6 +94,15 @@ class ChangeQuorum(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     """auto_tie_breaker: lowest, highest or node names. Empty turns it off."""
     last_man_standing: bool | None = None
     last_man_standing_window_ms: int | None = None
+    arbiter: str | None = None
+    """The node that becomes the arbiter; empty removes the arbiter. It needs ARBITER_CHANGES, like `disk`."""
+    disk: str | None = None
+    """The path of the new quorum disk in hashelld.toml of the node that is asked; empty removes the disk."""
+
+    @property
+    def is_about_arbiters(self) -> bool:
+        """Does it add or remove an arbiter or a quorum disk? An older daemon would drop that."""
+        return self.arbiter is not None or self.disk is not None
 
 
 class ForceStart(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="force-start"):
