@@ -26,6 +26,7 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     "peer.restarted": (Level.INFO, "a peer's daemon was restarted"),
     "peer.forgetful": (Level.WARNING, "a peer has lost stored data: it may not vote until it has the log again"),
     "peer.refused": (Level.DEBUG, "a message was refused: stale, repeated, or for another incarnation"),
+    "peer.foreign": (Level.ERROR, "a peer has the store of another cluster: it cannot join"),
     "peer.foreign-key": (Level.ERROR, "a peer uses another cluster key: it cannot join"),
     "peer.differs": (Level.ERROR, "a peer's hashelld.toml has other timings: it cannot join"),
     "election.standing": (Level.INFO, "this node asks for votes to become DC"),

@@ -22,6 +22,7 @@ SENTENCES: Final = {
     "peer.leaving": "{peer} is leaving the cluster.",
     "peer.left": "{peer} has left the cluster.",
     "peer.restarted": "{peer} has returned: its daemon has started again.",
+    "peer.foreign": "{peer} has the store of another cluster, and cannot join.",
     "peer.foreign-key": "{peer} ({address}) uses another cluster key, and cannot join.",
     "election.standing": "This node asks for votes to become DC.",
     "election.voted": "This node voted for {candidate} as DC.",

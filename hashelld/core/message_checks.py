@@ -70,7 +70,6 @@ class MessageChecks:
         if envelope.receiver != state.node or envelope.sender == state.node:
             return "not for this node"
         if own and envelope.cluster and envelope.cluster != own:
-            state.notices[f"cluster-{envelope.sender}"] = f"{envelope.sender} belongs to another cluster"
             return "another cluster"
         if envelope.receiver_incarnation != state.incarnation:
             return "another incarnation of this node"

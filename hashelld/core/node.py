@@ -270,7 +270,7 @@ class Node:
     def _on_beat(self, now: Millis, beat: HeardBeat) -> None:
         state = self.state
         may_begin_leaving = beat.content.is_leaving and beat.sender not in state.membership.leaving
-        if changes := state.membership.on_beat(now, beat):
+        if changes := state.membership.on_beat(now, beat, state.cluster):
             self._on_presence(now, changes)
         state.off_nodes.on_beat(beat)
         if may_begin_leaving and beat.sender in state.membership.leaving and not state.off_nodes.has_left(beat.sender):
@@ -284,6 +284,8 @@ class Node:
             name = _PRESENCE_NOTES.get(change.after)
             is_new = change.before is Presence.NEVER or change.is_new_incarnation
             is_starting = is_new and change.after is Presence.SILENT
+            if change.peer in state.membership.foreign:
+                name, is_starting = "peer.foreign", False
             if name is not None and change.after is not change.before and not is_starting:
                 has_ended = state.off_nodes.has_left(change.peer) or state.absences.left_running(change.peer)
                 is_off = change.after is Presence.LOST and has_ended
@@ -489,6 +491,7 @@ class Node:
             shares_attributes=ATTRIBUTES in state.settings.features,
             chooses_fencing=CHOSEN_FENCING in state.settings.features,
             features=self._features,
+            is_founded=bool(state.cluster),
         )
         if content != self._beat:
             self._beat = content

@@ -46,7 +46,7 @@ class OffNodes:
     def is_off(self, node: NodeId) -> bool:
         """Did the node leave cleanly, or is it confirmed off, and has nothing contradicted that since?"""
         applied = self._log.applied
-        if applied is None or node not in applied.off:
+        if applied is None or node not in applied.off or node in self._membership.foreign:
             return False
         incarnation = applied.off[node]
         if self._membership.is_heard(node):

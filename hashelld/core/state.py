@@ -233,11 +233,19 @@ class NodeState:
         return frozenset({self.node, *(peer for peer in self.membership.heard if not self.is_forgetful(peer))})
 
     def is_forgetful(self, peer: NodeId) -> bool:
-        """Has the peer lost stored data: is its store empty, set aside, or older than remembered?"""
-        if peer in self._forgetful:
+        """Has the peer lost stored data: is its store empty, set aside, or older than remembered?
+
+        A daemon that lacks a feature which the log uses is no better: it would lose that part of each entry.
+        """
+        if peer in self._forgetful or self.needs_upgrade(peer):
             return True
         content = self.membership.content(peer)
         return content is not None and not content.is_voter and not self.log.is_empty
+
+    def needs_upgrade(self, peer: NodeId) -> frozenset[str]:
+        """The features that the log uses, and that the peer's daemon lacks."""
+        lacked = self.membership.older.get(peer)
+        return lacked & in_use(self.log.applied) if lacked else frozenset()
 
     def on_new_incarnation(self, peer: NodeId) -> None:
         """Compare the store of a peer whose daemon was restarted with what this node remembers of the peer."""

@@ -37,6 +37,14 @@ class BeatContent(msgspec.Struct, frozen=True, array_like=True):
     chooses_fencing: bool = False
     features: tuple[str, ...] = ()
     """What the daemon understands (`wire.features`), apart from the two that have a field above."""
+    is_founded: bool | None = None
+    """The founding that `cluster` names is acknowledged, and cannot be replaced any more. None: an older daemon."""
+
+    def is_foreign_to(self, cluster: str) -> bool:
+        """Does the sender certainly belong to another cluster than this one? An empty id is no cluster."""
+        if not cluster or self.cluster in ("", cluster):
+            return False
+        return self.stored.serial > 1 if self.is_founded is None else self.is_founded
 
     def has(self, feature: str) -> bool:
         """Does the daemon have this feature?"""

@@ -197,7 +197,7 @@ class Dc:
         is_news = news != self._told
         self._told = news
         for peer in self.nodes.configured:
-            if peer == state.node or not state.membership.is_heard(peer):
+            if peer == state.node or not state.membership.is_heard(peer) or state.needs_upgrade(peer):
                 continue
             if is_news or self.nodes.replication.is_due(now, peer):
                 self.nodes.replication.send(now, peer)

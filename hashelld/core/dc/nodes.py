@@ -208,6 +208,8 @@ class ClusterNodes:
         for node in self.configured:
             if node == state.node or self.is_joined(node) or not state.membership.is_heard(node):
                 continue
+            if state.needs_upgrade(node):
+                continue
             if not self._has_our_timings(node) or state.off_nodes.is_off(node) or self.is_deleted(node):
                 continue
             if now - self._asked_ms.get(node, -1_000_000) >= state.settings.again_ms // 2:

@@ -7,7 +7,6 @@ from hashelld.cib.properties import properties
 from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.dc.survivors import Survivors
 from hashelld.core.fencing.fencer import Fencer
-from hashelld.core.membership.presence import Presence
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.work import CONFIRMATION, QUORUM_DISK, RESTART_GRACE, TAKEOVER_DELAY, Takeover
@@ -40,7 +39,7 @@ def takeovers_of(
     for node in cluster_nodes.places:
         if not is_replaceable(state, node):
             continue
-        if state.membership.presence(node) is Presence.SILENT:
+        if state.membership.is_restarting(node):
             found.append(takeover(state, node, (RESTART_GRACE, state.membership.grace_ends_ms(node))))
         elif cluster_nodes.is_lost(now, node):
             found.append(takeover(state, node, _for_lost(now, node, state, cluster_nodes, fencer, survivors)))

@@ -11,6 +11,7 @@ from hashelld.core.events import HeardBeat
 from hashelld.core.membership.heartbeats import MISSED_TOLERATED
 from hashelld.core.settings import Settings
 from hashelld.model.ids import NO_INCARNATION, Incarnation, Millis, NodeId
+from hashelld.wire.features import OF_ALL_NODES
 from hashelld.wire.peer import BeatContent
 from hashelld.wire.setup import Link
 
@@ -35,7 +36,7 @@ class Presence(Enum):
     NEVER = "never"  # Not heard since this daemon started.
     ALIVE = "alive"
     SUSPECT = "suspect"  # Silent for warntime.
-    SILENT = "silent"  # Not heard, but its host answers: its daemon may come back.
+    SILENT = "silent"  # Not heard, but its host answers: its daemon may come back, or belongs to another cluster.
     LOST = "lost"
 
 
@@ -108,6 +109,10 @@ class Membership:
         self._peers = {peer: _Peer(now) for peer in peers}
         self.heard: frozenset[NodeId] = frozenset()
         """The peers that are connected in both directions."""
+        self.foreign: frozenset[NodeId] = frozenset()
+        """The peers whose daemons run with the store of another cluster. They are neither heard nor lost."""
+        self.older: dict[NodeId, frozenset[str]] = {}
+        """The peers whose newest daemons lack features of `OF_ALL_NODES`, with these features."""
         self.key_addresses: dict[NodeId, str] = {}
         """The peers that reject this node's key, with their addresses."""
         self.links: tuple[Link, ...] = ()
@@ -130,7 +135,7 @@ class Membership:
     @property
     def near(self) -> frozenset[NodeId]:
         """The connected peers, and those whose hosts answer while their daemons restart."""
-        return self.heard | {name for name, peer in self._peers.items() if _is_silent(peer)}
+        return self.heard | {name for name in self._peers if self.is_restarting(name)}
 
     @property
     def leaving(self) -> frozenset[NodeId]:
@@ -140,7 +145,7 @@ class Membership:
     def returning(self, now: Millis) -> frozenset[NodeId]:
         """The peers whose new daemon was heard a moment ago, and has not answered yet."""
         fresh_ms = now - self._settings.deadtime_ms
-        found = ((name, peer.heard_ms) for name, peer in self._peers.items() if _is_silent(peer))
+        found = ((name, peer.heard_ms) for name, peer in self._peers.items() if self.is_restarting(name))
         return frozenset(name for name, heard_ms in found if heard_ms is not None and heard_ms > fresh_ms)
 
     @property
@@ -160,6 +165,10 @@ class Membership:
     def is_heard(self, peer: NodeId) -> bool:
         """Is the peer connected, in both directions?"""
         return peer in self.heard
+
+    def is_restarting(self, peer: NodeId) -> bool:
+        """Is the peer silent, while its daemon may be back in a moment?"""
+        return self.presence(peer) is Presence.SILENT and peer not in self.foreign
 
     def presence(self, peer: NodeId) -> Presence:
         """What is assumed about the peer; an unknown peer was never heard."""
@@ -219,8 +228,11 @@ class Membership:
         ]
         return max(found)[1] if found else None
 
-    def on_beat(self, now: Millis, beat: HeardBeat) -> list[PresenceChanged]:
-        """A beat arrived. If it does not echo a recent beat of ours, the peer lives, but may not hear us."""
+    def on_beat(self, now: Millis, beat: HeardBeat, cluster: str = "") -> list[PresenceChanged]:
+        """A beat arrived. If it does not echo a recent beat of ours, the peer lives, but may not hear us.
+
+        `cluster` is the id of this node's cluster, if that is certain.
+        """
         peer = self._peers.get(beat.sender)
         if peer is None or beat.incarnation.counter < peer.incarnation.counter:
             return []
@@ -230,6 +242,10 @@ class Membership:
             peer.expected_ms = now if peer.expected_ms is not None else None
             peer.refused_ms = now  # Its daemon is back: restart_grace applies now, not the silence.
         has_turned_deaf = (is_new or peer.content != beat.content) and self._take_content(peer, beat, is_new=is_new)
+        if beat.content.is_foreign_to(cluster):
+            return self._on_foreign_beat(now, beat.sender, peer, is_new=is_new)
+        if is_new:
+            self.foreign -= {beat.sender}
         if beat.missed > MISSED_TOLERATED:
             peer.lossy_ms = now
         is_fresh = now - beat.at_ms < self._settings.deadtime_ms
@@ -247,11 +263,21 @@ class Membership:
             self._quorate_dc_ms = beat.at_ms
         return self._judge(now, beat.sender, peer, is_new=is_new)
 
+    def _on_foreign_beat(self, now: Millis, name: NodeId, peer: _Peer, *, is_new: bool) -> list[PresenceChanged]:
+        """It only proves that the node is alive (hashelld-safety(7), A node of another cluster gives no quorum)."""
+        is_known = name in self.foreign and not is_new
+        self.foreign |= {name}
+        peer.heard_ms, peer.refused_ms = now, None
+        return [] if is_known else self._moved(now, name, peer, Presence.SILENT, is_new=is_new)
+
     def _take_content(self, peer: _Peer, beat: HeardBeat, *, is_new: bool) -> bool:
         """A beat says something new. Returns whether the peer, which is not DC, has just stopped hearing this node."""
         self.has_news = True
         had_heard = not is_new and peer.content is not None and self._settings.node in peer.content.hears
         peer.content = beat.content
+        self.older.pop(beat.sender, None)
+        if lacked := frozenset(name for name in OF_ALL_NODES if not beat.content.has(name)):
+            self.older[beat.sender] = lacked
         hears = self._settings.node in beat.content.hears
         if hears or is_new:
             peer.deaf_ms = None
@@ -345,6 +371,8 @@ class Membership:
             after = Presence.LOST if now >= self._lost_ms(peer) else Presence.SILENT
             if peer.presence is Presence.LOST:
                 after = Presence.LOST
+        elif name in self.foreign:
+            return []
         elif peer.is_still or (peer.expected_ms is not None and now >= self._still_ms(peer)):
             after, peer.is_still = Presence.LOST, True
         elif peer.presence is Presence.SILENT and peer.heard_ms <= peer.since_ms and not is_new:
@@ -360,6 +388,8 @@ class Membership:
     ) -> list[PresenceChanged]:
         before, peer.presence = peer.presence, after
         self.heard = self.heard | {name} if after in _HEARD else self.heard - {name}
+        if after is Presence.LOST:
+            self.foreign -= {name}
         if before is not after or is_new:
             peer.since_ms = now
         return [PresenceChanged(name, before, after, is_new)]
@@ -372,7 +402,3 @@ def message_patience_ms(deadtime_ms: Millis) -> Millis:
 
 def _is_leaving(peer: _Peer) -> bool:
     return peer.content is not None and peer.content.is_leaving
-
-
-def _is_silent(peer: _Peer) -> bool:
-    return peer.presence is Presence.SILENT

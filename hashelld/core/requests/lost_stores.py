@@ -33,7 +33,7 @@ def notices_of_stores(machines: Machines) -> Iterator[str]:
             f"the store of {state.node} was damaged and is kept as {state.damaged_file}: this node does not vote until "
             "it has the log of a DC"
         )
-    lost, sound = without_vote(state), _sound(state)
+    lost, sound = {node for node in without_vote(state) if not state.needs_upgrade(node)}, _sound(state)
     is_blocked = machines.role.heard is None and not machines.claim.is_wanted()
     if lost and is_blocked and not state.has_quorum(sound | machines.disk.likely):
         missing = " ".join(sorted(state.unheard))

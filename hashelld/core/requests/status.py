@@ -28,6 +28,7 @@ from hashelld.model.duration import format_duration
 from hashelld.model.floating import address_parameter
 from hashelld.model.ids import NO_INCARNATION, Millis, NodeId, ResourceId
 from hashelld.model.resource import Primitive, value_of
+from hashelld.model.wording import listed
 from hashelld.takeover.votes import NOBODY, Verdict, judge, quorum_status
 from hashelld.wire.client import Fenced, LinkStatus, StatusIs, WatchdogStatus
 from hashelld.wire.drops import Dropped
@@ -213,8 +214,18 @@ def _waits_for(machines: Machines) -> Iterator[str]:
 
 
 def _foreign(machines: Machines) -> Iterator[str]:
-    """Which nodes cannot join because of their keys."""
-    for peer, address in machines.state.membership.foreign_keys().items():
+    """Which nodes cannot join because of their stores, versions or keys."""
+    state = machines.state
+    for peer in sorted(state.membership.foreign):
+        yield (
+            f"{peer} belongs to another cluster than {state.node}, so nothing starts: on the node with the old store,"
+            " stop hashelld, move hashelld.sqlite* out of its state directory, and start it again"
+        )
+    for peer in sorted(state.membership.heard):
+        if lacked := state.needs_upgrade(peer):
+            uses = listed([OF_ALL_NODES[name] for name in sorted(lacked)])
+            yield f"{peer} cannot join: its hashelld is too old for a cluster with {uses}; upgrade it, or stop it"
+    for peer, address in state.membership.foreign_keys().items():
         yield (
             f"{peer} ({address}) uses another cluster key than this node, so they cannot talk to each other: copy the"
             " key file of a node that is in the cluster to the other one, and restart hashelld there"

@@ -84,6 +84,8 @@ def _waiting(machines: Machines, node: NodeId) -> Waiting | None:
     has_votes = machines.role.heard is not None or state.has_quorum(present)
     disk_ms = machines.disk.vote_due_ms(state.membership.since_ms(node))
     has_disk = disk_ms is not None and state.has_quorum(present | machines.disk.name)
+    if node in state.membership.foreign:
+        return None
     if presence is Presence.NEVER or not (has_votes or has_disk or machines.claim.is_possible):
         return None
     if presence is Presence.SILENT:

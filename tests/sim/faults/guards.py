@@ -45,7 +45,7 @@ from hashelld.policy.ordering.steps import BUSY, RUNNABLE, Step
 from hashelld.policy.ordering.under_way import hold_back
 from hashelld.policy.state.items import Item
 from hashelld.policy.transition import choose_steps
-from hashelld.wire.peer import Order
+from hashelld.wire.peer import BeatContent, Order
 from hashelld.wire.sector import DiskHeader
 from tests.sim.checks.checkers import Checkers
 from tests.sim.checks.promises import Promises
@@ -98,6 +98,8 @@ class Guard(Enum):
     """A restarted daemon has forgotten which fencing devices are started."""
     KEPT_ATTRIBUTES = "kept-attributes"
     """A restarted daemon has forgotten its transient attributes."""
+    OWN_CLUSTER = "own-cluster"
+    """The heartbeats of a node of another cluster count like any others."""
     HELD_WRITES = "held-writes"
     """What agents write for a node whose daemon is away is lost."""
 
@@ -290,6 +292,7 @@ REPLACED: Final[dict[Guard, tuple[Replacement, ...]]] = {
     Guard.AWAIT_JOIN: ((ClusterNodes, "view", _view_without_waiting),),
     Guard.DC_BY_JOIN: ((Node, "_on_joined", _silent), (NoQuorum, "_due_ms", _due_at_once)),
     Guard.PAST_MIGRATION: ((Migrating, "_is_own", property(_never)),),
+    Guard.OWN_CLUSTER: ((BeatContent, "is_foreign_to", lambda *_: False),),
     Guard.KEPT_DEVICES: ((StartedDevices, "__contains__", _never),),
     Guard.KEPT_ATTRIBUTES: ((Attributes, "restore", _silent),),
     Guard.HELD_WRITES: ((OwnAttributes, "write_late", _silent),),
