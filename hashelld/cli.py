@@ -79,7 +79,9 @@ def _keygen(options: argparse.Namespace) -> int:
 def _check(options: argparse.Namespace) -> int:
     config = load(options.path)
     accepted = keys.load(config.keys)
-    names = ", ".join(f"{entry.name}{' (arbiter)' * entry.is_arbiter}" for entry in config.nodes)
+    names = ", ".join(
+        f"{entry.name}{' (arbiter)' * entry.is_arbiter}{' (remote)' * entry.is_remote}" for entry in config.nodes
+    )
     key_count = counted(len(accepted), "key", "keys (the first one is active)")
     sys.stdout.write(f"{options.path}: valid; cluster {config.cluster_name}, nodes {names}, ")
     sys.stdout.write(f"this node {config.node}, {key_count}\n")

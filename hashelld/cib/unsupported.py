@@ -9,12 +9,12 @@ from collections.abc import Iterator, Mapping
 from typing import Final
 
 from hashelld.cib.attribute_sets import UNSET, AttributeSets
-from hashelld.cib.document import Cib, key_of
+from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.cib.references import META_SUFFIX, PARAMS_SUFFIX
 from hashelld.cib.resources import members_of, parents_of
 from hashelld.model.resource import AttributeSet, Bundle, Primitive, Template, pairs_of
-from hashelld.model.unsupported import BUNDLE, GUEST, REMOTE_NODE, Handling, Unsupported, rows_of
+from hashelld.model.unsupported import BUNDLE, GUEST, Handling, Unsupported, rows_of
 
 
 UNSUPPORTED: Final = "unsupported"
@@ -22,7 +22,7 @@ UNSUPPORTED: Final = "unsupported"
 
 
 def unsupported(cib: Cib) -> Mapping[str, Unsupported]:
-    """The row of each primitive, bundle and node that has one, by the object's key."""
+    """The row of each primitive and bundle that has one, by the object's key."""
     return cib.derived(_find)
 
 
@@ -52,7 +52,7 @@ def unsupported_findings(cib: Cib) -> list[Diagnostic]:
 
 
 def _find(cib: Cib) -> dict[str, Unsupported]:
-    found = {key_of(node): REMOTE_NODE for node in cib.nodes if node.kind == "remote"}
+    found: dict[str, Unsupported] = {}
     templates = {one.id: one for one in cib.resources if isinstance(one, Template)}
     sets = AttributeSets(cib)
     for one in cib.resources:

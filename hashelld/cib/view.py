@@ -33,6 +33,8 @@ class NodeView(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
 
     That resource determines its state, not `online` and `unclean`.
     """
+    is_remote_member: bool = False
+    """It is a remote node of hashelld: it has a daemon and a state like any member, but no vote, and is never DC."""
     closed: tuple[ResourceId, ...] = ()
     """The fabric devices that cut the node off, or may have. Its access must be checked and restored."""
     cut: tuple[ResourceId, ...] = ()

@@ -51,15 +51,16 @@ def to_settings(config: DaemonConfig, uid: int | None = None) -> Settings:
     """The core's settings, for a daemon of this user (by default of the one that runs this process)."""
     limits = (config.keepalive_ms, config.warntime_ms, config.deadtime_ms, config.initdead_ms, config.restart_grace_ms)
     timings = (*limits, *(config.watchdog.timings if config.watchdog is not None else ()))
-    names = tuple(entry.name for entry in config.nodes)
+    names = tuple(entry.name for entry in config.nodes if not entry.is_remote)
     disk = placed(config.disk, names, config.node)
     return Settings(
         node=config.node,
         cluster_name=config.cluster_name,
-        file_digest=digest((config.founding, timings, *marks(disk, names))),
+        file_digest=digest((config.founding, timings, *marks(disk, names), *sorted(config.remotes))),
         disk=disk,
         timings_digest=digest(timings),
         founding=config.founding,
+        remotes=config.remotes,
         keepalive_ms=config.keepalive_ms,
         warntime_ms=config.warntime_ms,
         deadtime_ms=config.deadtime_ms,

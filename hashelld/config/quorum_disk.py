@@ -42,8 +42,8 @@ def take_disk(
 
 
 def placed(disk: DiskSettings | None, names: Sequence[NodeId], own: NodeId) -> DiskSettings | None:
-    """The settings with this node's place on the disk: its position in [[nodes]]."""
-    return msgspec.structs.replace(disk, place=names.index(own)) if disk is not None else None
+    """The settings with this node's place on the disk: its position among `names`. A remote node has none."""
+    return msgspec.structs.replace(disk, place=names.index(own)) if disk is not None and own in names else disk
 
 
 def marks(disk: DiskSettings | None, names: Sequence[NodeId]) -> tuple[object, ...]:

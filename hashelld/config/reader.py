@@ -62,6 +62,7 @@ def _plain(message: str) -> str:
         "`str`": "text in quotes",
         "`str | null`": "text in quotes",
         "`int`": "a whole number",
+        "`int | null`": "a whole number",
         "`bool`": "true or false",
         "`bool | null`": "true or false",
         "`array`": "a list",
@@ -196,9 +197,13 @@ class Reader:
                         "nodes", at, "addresses", f"address {address} port {port} is listed twice (also for {owner})"
                     )
             name = NodeId(member.name)
-            arbiter = member.arbiter
             entry = NodeEntry(
-                name=name, addresses=tuple(member.addresses), port=port, votes=member.votes, is_arbiter=arbiter
+                name=name,
+                addresses=tuple(member.addresses),
+                port=port,
+                votes=int(not member.remote) if member.votes is None else member.votes,
+                is_arbiter=member.arbiter and not member.remote,
+                is_remote=member.remote,
             )
             entries.append(entry)
         return tuple(entries)
@@ -218,12 +223,18 @@ class Reader:
         if not 1 <= port <= 65_535:
             table, index = ("nodes", at) if member.port else ("cluster", 0)
             self._report(table, index, "port", f"{port} is not a port (use 1 to 65535)")
-        if not 0 <= member.votes <= VOTES_MAX:
+        if member.remote and member.arbiter:
+            self._report("nodes", at, "arbiter", "a remote node has no vote, so it cannot be the arbiter: remove one")
+        if member.remote and member.votes:
+            self._report("nodes", at, "votes", "a remote node has no vote: remove votes")
+        elif not 0 <= (member.votes or 0) <= VOTES_MAX:
             self._report("nodes", at, "votes", f"{member.votes} votes; a node can have 0 to {VOTES_MAX}")
 
     def _electorate(self, entries: tuple[NodeEntry, ...], quorum: QuorumTable) -> Electorate:
-        votes = {entry.name: entry.votes for entry in entries}
-        if not sum(votes.values()):
+        votes = {entry.name: entry.votes for entry in entries if not entry.is_remote}
+        if not votes:
+            self._report("nodes", 0, "remote", "all nodes are remote nodes: at least one must be a full node, to be DC")
+        elif not sum(votes.values()):
             self._report("nodes", 0, "votes", "no node has a vote: at least one must")
         if quorum.two_node:
             self._check_two_node(quorum, votes, has_arbiter=any(entry.is_arbiter for entry in entries))
@@ -241,7 +252,7 @@ class Reader:
     def _network_arbiter(self, entries: tuple[NodeEntry, ...], quorum: QuorumTable) -> NodeId | None:
         modes = {"two_node": quorum.two_node, "auto_tie_breaker": bool(quorum.auto_tie_breaker)}
         marked = [(at, entry.votes) for at, entry in enumerate(entries) if entry.is_arbiter]
-        check_arbiter(marked, len(entries), modes, self._report)
+        check_arbiter(marked, sum(not entry.is_remote for entry in entries), modes, self._report)
         return entries[marked[0][0]].name if marked else None
 
     def _check_two_node(self, quorum: QuorumTable, votes: dict[NodeId, int], *, has_arbiter: bool) -> None:

@@ -44,8 +44,9 @@ class MemberTable(msgspec.Struct):
     name: str
     addresses: list[str]
     port: int = 0
-    votes: int = 1
+    votes: int | None = None
     arbiter: bool = False
+    remote: bool = False
 
 
 class QuorumTable(msgspec.Struct):

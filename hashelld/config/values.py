@@ -17,6 +17,8 @@ class NodeEntry(msgspec.Struct, frozen=True, kw_only=True):
     port: int
     votes: int = 1
     is_arbiter: bool = False
+    is_remote: bool = False
+    """It has no vote and is never DC, so it is no part of `DaemonConfig.founding`."""
 
 
 class DaemonConfig(msgspec.Struct, frozen=True, kw_only=True):
@@ -53,6 +55,11 @@ class DaemonConfig(msgspec.Struct, frozen=True, kw_only=True):
     def own(self) -> NodeEntry:
         """This node's entry."""
         return next(entry for entry in self.nodes if entry.name == self.node)
+
+    @property
+    def remotes(self) -> tuple[NodeId, ...]:
+        """The names of the remote nodes."""
+        return tuple(entry.name for entry in self.nodes if entry.is_remote)
 
     @property
     def peers(self) -> tuple[NodeEntry, ...]:

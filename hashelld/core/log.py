@@ -17,6 +17,7 @@ from hashelld.cib.edit import apply
 from hashelld.core.earlier import documents, extended, is_of_agent
 from hashelld.model.ids import NO_VERSION, NodeId, Version
 from hashelld.wire.log import (
+    Admission,
     Barrier,
     Checkpoint,
     Commit,
@@ -60,6 +61,7 @@ def advance(state: Checkpoint | None, entry: Entry) -> Checkpoint:
     change = entry.change
     at = entry.version
     if isinstance(change, Founding):
+        remotes = tuple(node.id for node in change.cib.nodes if node.is_remote)
         return Checkpoint(
             version=at,
             entry=digest(entry),
@@ -68,7 +70,8 @@ def advance(state: Checkpoint | None, entry: Entry) -> Checkpoint:
             electorate=change.electorate,
             previous_electorate=change.electorate,
             electorate_version=at,
-            members=change.electorate.votes,
+            members=change.electorate.votes | dict.fromkeys(remotes, 0),
+            remotes=remotes,
         )
     assert state is not None, "a log begins with its founding"
     after = msgspec.structs.replace(state, version=at, entry=digest(entry))
@@ -82,7 +85,13 @@ def advance(state: Checkpoint | None, entry: Entry) -> Checkpoint:
             members = _kept(members_of(state), state.electorate, cib)
             is_agent, is_tool = bool(change.agent), change.is_by_tool
             by_agents = with_writers(state.by_agents, state.cib, edits, is_agent=is_agent, is_tool=is_tool)
-            return msgspec.structs.replace(after, cib=cib, commits=commits, members=members, by_agents=by_agents)
+            remotes = tuple(name for name in state.remotes if name in members)
+            return msgspec.structs.replace(
+                after, cib=cib, commits=commits, members=members, remotes=remotes, by_agents=by_agents
+            )
+        case Admission(node=node):
+            members = {**members_of(state), node: 0}
+            return msgspec.structs.replace(after, members=members, remotes=(*state.remotes, node))
         case ElectorateChange():
             return _reformed(after, change)
         case Departure(node=node, incarnation=incarnation):

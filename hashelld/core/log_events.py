@@ -67,6 +67,7 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     "log.founded": (Level.INFO, "a new cluster was created"),
     "log.history-lost": (Level.ERROR, "changes that this node had acknowledged and the DC lacks were set aside"),
     "log.fault": (Level.ERROR, "this node's log differs from the DC's at the same version"),
+    "log.admission": (Level.INFO, "a remote node has stored the log, and is added to the cluster"),
     "log.electorate": (Level.INFO, "votes or modes of the quorum changed"),
     "request.done": (Level.INFO, "a request was carried out"),
     "request.refused": (Level.WARNING, "a request was refused by access rights"),

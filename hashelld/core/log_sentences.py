@@ -36,6 +36,7 @@ SENTENCES: Final = {
     "claim.failed": "{peer} could not be fenced, so resources stay as they are: {reason}.",
     "claim.unqualified": "{peer} is lost and no ping node answers: this node does not take over.",
     "log.founded": "A new cluster was created.",
+    "log.admission": "The remote node {peer} is added to the cluster.",
     "log.electorate": "The votes are now {votes}: {reason}.",
     "request.done": "{user} on {at}: {what}.",
     "commit.acknowledged": "{user} on {at} committed {version}: {what}.",

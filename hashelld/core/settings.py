@@ -119,6 +119,8 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     timings_digest: str = ""
     """Digest of the timings: a node with other timings cannot join."""
     founding: Electorate
+    remotes: tuple[NodeId, ...] = ()
+    """The nodes that the file calls remote. They are not in `founding`. Once there is a log, that counts."""
     keepalive_ms: Millis = 100
     warntime_ms: Millis = 300
     deadtime_ms: Millis = 600
@@ -152,18 +154,26 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
         assert self.node in self.founding.votes or self.founding.votes
 
     @property
+    def names(self) -> tuple[NodeId, ...]:
+        """All nodes of the file."""
+        return (*self.founding.votes, *self.remotes)
+
+    @property
     def again_ms(self) -> Millis:
         """After this time, a message without an answer is sent again.
 
         With long timers, a large cluster waits longer: the answers to repeats could come faster than a DC reads them.
         """
-        return min(self.deadtime_ms, AGAIN_MAX_MS * pace_factor(len(self.founding.votes)))
+        return min(self.deadtime_ms, AGAIN_MAX_MS * pace_factor(len(self.names)))
 
     @property
     def takeover_ms(self) -> Millis:
         """How long to wait for a lost node that is not fenced; computed if the file says `auto`."""
-        if self.takeover_delay_ms is not None:
-            return self.takeover_delay_ms
+        return self.computed_takeover_ms if self.takeover_delay_ms is None else self.takeover_delay_ms
+
+    @property
+    def computed_takeover_ms(self) -> Millis:
+        """What `takeover_delay = "auto"` stands for."""
         asked_ms = self.ping.timeout_ms if self.ping is not None else 0
         return self.ended_ms or AUTO_TAKEOVER_FACTOR * self.deadtime_ms + self.lapse_ms + asked_ms
 

@@ -64,7 +64,7 @@ class NodeState:
         self.remembered = dict(stored.remembered)
         self.log = Log(stored.checkpoint, stored.entries, stored.acknowledged)
         self.may_vote = stored.may_vote and not self.log.is_empty
-        self.membership = Membership(settings, tuple(n for n in settings.founding.votes if n != self.node), now)
+        self.membership = Membership(settings, tuple(n for n in settings.names if n != self.node), now)
         self.off_nodes = OffNodes(self.log, self.membership, self.incarnation_of, settings.deadtime_ms)
         self.absences = Absences(self.log, self.incarnation_of)
         self.ping_nodes = PingNodes(settings.ping, now)
@@ -133,6 +133,19 @@ class NodeState:
         """Does this node vote, but run nothing?"""
         return node == self.electorate.network_arbiter
 
+    @property
+    def remotes(self) -> tuple[NodeId, ...]:
+        """The members that have no vote and are never DC; before the cluster is created, those of the file."""
+        return self.log.tail.remotes if self.log.tail is not None else self.settings.remotes
+
+    def is_remote(self, node: NodeId) -> bool:
+        """Is it a remote node, or configured to become one? A full member is none, whatever its type says."""
+        tail = self.log.tail
+        if tail is None or node in members_of(tail):
+            return node in self.remotes
+        configured = tail.cib.node(node)
+        return configured is not None and configured.is_remote
+
     def missing(self, feature: str, ignored: AbstractSet[str] = frozenset()) -> str:
         """Why a feature of `OF_ALL_NODES` is refused, with the names of the nodes; empty if it is not.
 
@@ -176,12 +189,12 @@ class NodeState:
     def members(self) -> AbstractSet[NodeId]:
         """Every node that was added and not deleted, as far as this is acknowledged: no other node can run anything."""
         applied = self.log.applied
-        return self.electorate.votes.keys() if applied is None else members_of(applied).keys()
+        return {*self.electorate.votes, *self.remotes} if applied is None else members_of(applied).keys()
 
     @property
     def configured(self) -> tuple[NodeId, ...]:
         """Every node that the log names, or the file while there is no log; and this one."""
-        names = self.log.names or tuple(self.settings.founding.votes)
+        names = self.log.names or self.settings.names
         return names if self.node in names else (*names, self.node)
 
     def has_quorum(self, names: frozenset[NodeId]) -> bool:

@@ -1,8 +1,14 @@
 """A node in the configuration."""
 
+from typing import Final
+
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import AttributeSet, Unknown
 from hashelld.model.written import Arranged
+
+
+REMOTE: Final = "remote"
+"""The `kind` of a remote node."""
 
 
 class Node(Arranged, frozen=True, omit_defaults=True, kw_only=True, tag="node"):
@@ -19,3 +25,8 @@ class Node(Arranged, frozen=True, omit_defaults=True, kw_only=True, tag="node"):
     attributes: tuple[AttributeSet, ...] = ()
     utilization: tuple[AttributeSet, ...] = ()
     unknown: Unknown | None = None
+
+    @property
+    def is_remote(self) -> bool:
+        """Is it written as `node NAME:remote`?"""
+        return self.kind == REMOTE

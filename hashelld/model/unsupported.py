@@ -51,7 +51,7 @@ class Unsupported(msgspec.Struct, frozen=True, kw_only=True):
 
 
 _KEEP: Final = "keep Pacemaker for it, and use hashell as its shell"
-_JOIN: Final = "run hashelld on that machine as a node with votes = 0"
+_JOIN: Final = "run hashelld on that machine as a remote node (cluster add --remote)"
 _SERVICES: Final = frozenset({"systemd", "lsb", "service"})
 
 CONNECTION: Final = Unsupported(
@@ -70,16 +70,10 @@ GUEST: Final = Unsupported(
     reason="hashelld runs this guest, but nothing inside it",
     advice=f"remove remote-node, or {_JOIN}",
 )
-REMOTE_NODE: Final = Unsupported(
-    handling=Handling.WARNED,
-    reason="hashelld runs nothing on a remote node",
-    advice=f"delete the node, or remove its type and {_JOIN}",
-)
 TABLE: Final = (
     CONNECTION,
     BUNDLE,
     GUEST,
-    REMOTE_NODE,
     Unsupported(
         handling=Handling.REFUSED,
         agents=("nagios", "upstart"),

@@ -31,7 +31,7 @@ _UP: Final = frozenset({"start", "migrate_from", "monitor"})
 
 def all_probes(cib: Cib, node: NodeId, now_ms: int) -> tuple[Action, ...]:
     """The probes that a DC would order on a node of which nothing is known."""
-    blank = NodeView(node=node, online=True, status=NodeStatus(node=node))
+    blank = _alone(cib, NodeStatus(node=node))
     view = ClusterView(cib=_with_properties(cib, (_STOP_ALL, *_ALONE)), nodes=(blank,), now_ms=now_ms, dc=node)
     return tuple(
         msgspec.structs.replace(action, after=(), reason="no quorum")
@@ -101,6 +101,13 @@ def as_without_dc(view: ClusterView) -> ClusterView:
     return msgspec.structs.replace(view, cib=_with_properties(view.cib, (("no-quorum-policy", "freeze"),)))
 
 
+def _alone(cib: Cib, status: NodeStatus) -> NodeView:
+    """The view of the node itself. Rules may choose the parameters of its agents by its kind."""
+    configured = cib.node(status.node)
+    is_remote = configured is not None and configured.is_remote
+    return NodeView(node=status.node, online=True, is_remote_member=is_remote, status=status)
+
+
 def _with_properties(cib: Cib, wanted: tuple[tuple[str, str], ...]) -> Cib:
     """With an additional set in front of all others, so that its values count."""
     pairs = tuple(NvPair(name, value) for name, value in wanted)
@@ -112,7 +119,7 @@ def _down(cib: Cib, status: NodeStatus, node: NodeId, wanted: tuple[str, str], *
         ActionResult(resource=resource, operation="promote" if role is Role.PROMOTED else "start", call=call)
         for call, (resource, role) in enumerate(active(status).items(), start=1)
     )
-    alone = NodeView(node=node, online=True, status=NodeStatus(node=node, operations=running))
+    alone = _alone(cib, NodeStatus(node=node, operations=running))
     view = ClusterView(cib=_with_properties(cib, (wanted, *_ALONE)), nodes=(alone,), has_quorum=has_quorum, dc=node)
     return _only_down(plan(view))
 

@@ -173,7 +173,8 @@ class _Nodes:
     def _put_off(self, node: NodeId, status: NodeStatus) -> None:
         self._books.pop(node, None)
         is_remote = node not in self._before or self._before[node].is_remote
-        self._after[node] = NodeView(node=node, is_remote=is_remote, status=status)
+        is_member = node in self._before and self._before[node].is_remote_member
+        self._after[node] = NodeView(node=node, is_remote=is_remote, is_remote_member=is_member, status=status)
 
     def view(self) -> ClusterView:
         """The cluster afterwards."""

@@ -123,11 +123,14 @@ def moment(view: ClusterView, now_ms: int) -> ClusterView:
 
 
 def _with_node(view: ClusterView, changed: NodeView) -> ClusterView:
+    before, configured = view.node(changed.node), view.cib.node(changed.node)
+    is_drafted = before is None and configured is not None and configured.is_remote and view.is_of_hashelld
+    if is_drafted or (before is not None and before.is_remote_member):
+        changed = msgspec.structs.replace(changed, is_remote_member=True)
     nodes = tuple(changed if node.node == changed.node else node for node in view.nodes)
-    is_known = view.node(changed.node) is not None
     is_reported = not view.reported or changed.node in view.reported
     return msgspec.structs.replace(
         view,
-        nodes=nodes if is_known else (*nodes, changed),
+        nodes=nodes if before is not None else (*nodes, changed),
         reported=view.reported if is_reported else (*view.reported, changed.node),
     )

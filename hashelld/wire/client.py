@@ -263,6 +263,8 @@ class QuorumStatus(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     """What is wrong with the quorum disk, as the answering node sees it. Empty if it is fine or there is none."""
     changing: bool = False
     """The newest electorate is not yet acknowledged, so the votes of the previous one are needed too."""
+    remotes: tuple[NodeId, ...] = ()
+    """The members that are remote nodes. They are not among the `voters`, and are never DC."""
 
 
 NODE_LEVEL: Final = "node"

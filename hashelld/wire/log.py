@@ -140,6 +140,12 @@ class Return(msgspec.Struct, frozen=True, tag="return"):
     incarnation: Incarnation
 
 
+class Admission(msgspec.Struct, frozen=True, tag="admission"):
+    """A remote node is a member from now on, until a commit deletes it. The electorate stays as it is."""
+
+    node: NodeId
+
+
 class Confirmation(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="confirmation"):
     """A fencing device or the administrator confirmed that a node is off. This is valid only for this incarnation."""
 
@@ -186,7 +192,18 @@ class Operation(msgspec.Struct, frozen=True, tag="operation"):
     text: str
 
 
-Change = Barrier | Founding | Commit | ElectorateChange | Departure | Return | Confirmation | PathChange | Operation
+Change = (
+    Barrier
+    | Founding
+    | Commit
+    | ElectorateChange
+    | Departure
+    | Return
+    | Confirmation
+    | PathChange
+    | Operation
+    | Admission
+)
 
 
 class Entry(msgspec.Struct, frozen=True, kw_only=True):
@@ -230,6 +247,8 @@ class Checkpoint(msgspec.Struct, frozen=True, kw_only=True):
     """Commits about whose outcome shells can still ask, by id."""
     members: dict[NodeId, int] = {}
     """All nodes that were added and not deleted, with their latest votes. No other node can run resources."""
+    remotes: tuple[NodeId, ...] = ()
+    """Those of the members that are remote nodes: they are in no electorate."""
     forced: tuple[Version, ...] = ()
     """The first entry of each force-start. Entries that others acknowledged from that serial on are lost."""
     by_agents: dict[str, bool] = {}

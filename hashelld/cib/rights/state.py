@@ -58,7 +58,9 @@ def _seen(view: NodeView, rights: Rights) -> NodeView | None:
     if is_own:
         return replace(view, status=seen)
     is_empty = not (seen.operations or seen.failures or seen.attributes or seen.agents)
-    return None if is_empty else NodeView(node=view.node, is_remote=view.is_remote, status=seen)
+    if is_empty:
+        return None
+    return NodeView(node=view.node, is_remote=view.is_remote, is_remote_member=view.is_remote_member, status=seen)
 
 
 class _Reader:

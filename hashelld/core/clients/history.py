@@ -17,6 +17,7 @@ from hashelld.model.wording import listed
 from hashelld.wire.client import HistoryEntry
 from hashelld.wire.codec import fitting
 from hashelld.wire.log import (
+    Admission,
     Author,
     Barrier,
     Change,
@@ -79,6 +80,7 @@ def _words(change: Change) -> str:
             return ""
 
 
+_OF_A_NODE: Final = {Departure: "left cleanly", Return: "is back", Admission: "was added as a remote node"}
 _PATHS: Final[dict[PathState | None, str]] = {
     PathState.UNCERTAIN: "may be cut off by",
     PathState.CUT: "is cut off by",
@@ -105,10 +107,8 @@ def _history_entry(entry: Entry) -> HistoryEntry:
             text = "cluster founded by " + " ".join(sorted(change.electorate.votes))
         case ElectorateChange():
             text = f"electorate {' '.join(sorted(change.electorate.votes))}: {change.reason}"
-        case Departure():
-            text = f"{change.node} left cleanly"
-        case Return():
-            text = f"{change.node} is back"
+        case Departure() | Return() | Admission():
+            text = f"{change.node} {_OF_A_NODE[type(change)]}"
         case Confirmation():
             text = f"{change.node} is confirmed off by {change.by}"
         case PathChange():

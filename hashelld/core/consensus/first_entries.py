@@ -17,6 +17,7 @@ from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.consensus.two_node import Confirmed
 from hashelld.core.log import LOST_STORES, MAINTENANCE
 from hashelld.core.state import NodeState
+from hashelld.model.node import REMOTE
 from hashelld.model.node import Node as ConfiguredNode
 from hashelld.wire.log import DISK, ElectorateChange, Founding
 
@@ -25,11 +26,13 @@ def founding_by(state: NodeState, disk: QuorumDiskVote) -> Founding:
     """The entry that creates the cluster: the electorate of the file, with the quorum disk that is there now.
 
     The cluster's id contains the random token of this incarnation, so that two clusters of the same name refuse each
-    other's messages. The arbiter runs nothing, and so is not a node of the configuration.
+    other's messages. The arbiter runs nothing, and so is not a node of the configuration. Remote nodes are members
+    at once, heard or not: like any node, they may run what another cluster manager has left there.
     """
     settings = state.settings
     founding = settings.founding
     nodes = tuple(ConfiguredNode(id=name) for name in founding.votes if name != founding.network_arbiter)
+    nodes += tuple(ConfiguredNode(id=name, kind=REMOTE) for name in settings.remotes)
     cluster = f"{settings.cluster_name}-{state.incarnation.token}"
     if settings.disk is not None:
         founding = msgspec.structs.replace(founding, arbiter=DISK + disk.uuid)

@@ -153,6 +153,9 @@ class ForcedStart:
         others = sorted(voters - {state.node})
         if dc is not None:
             return Refused("invalid", f"the DC {dc} has a quorum: force-start is not needed")
+        if state.is_remote(state.node):
+            text = f"{state.node} is a remote node, which is never DC"
+            return Refused("invalid", text, (f"run this on a full node: {' '.join(sorted(state.electorate.votes))}",))
         if state.log.is_empty:
             text = "this node's store is empty: it has no configuration to continue with"
             advice = (

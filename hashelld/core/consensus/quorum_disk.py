@@ -46,7 +46,7 @@ class QuorumDiskVote:
 
     def __init__(self, state: NodeState) -> None:
         self._state = state
-        self._settings = state.settings.disk
+        self._settings = None if state.node in state.settings.remotes else state.settings.disk
         self.uuid = ""
         """Uuid of the disk that was read; empty if none was read yet."""
         self.likely = NO_VOTE
@@ -428,7 +428,7 @@ class QuorumDiskVote:
 
     def _tell_missing(self) -> None:
         notices, arbiter = self._state.notices, self._state.electorate.arbiter
-        if arbiter is not None and arbiter.startswith(DISK):
+        if arbiter is not None and arbiter.startswith(DISK) and not self._state.is_remote(self._state.node):
             text = f"the quorum disk {arbiter.removeprefix(DISK)} has a vote, but hashelld.toml on this node names none"
             notices[NOTICE] = text
         else:

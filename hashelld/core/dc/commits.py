@@ -35,6 +35,7 @@ from hashelld.core.fencing.watchdog_options import watchdog_flaw
 from hashelld.core.log import members_of
 from hashelld.core.planning import Job
 from hashelld.core.properties import unsafe_reasons
+from hashelld.core.quorum.remotes import added_remotes, changed_kind, too_early
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Millis, Version
 from hashelld.model.unplannable import Unplannable
@@ -274,7 +275,7 @@ class Commits:
         return flaw or self._misplaced(tail.cib, after) or _unsound(tail.cib, after, author, is_forced=request.force)
 
     def _misplaced(self, before: Cib, after: Cib) -> Refused | None:
-        """Refuse to add the arbiter as a node, or to delete a node that may still run something.
+        """Refuse to add the arbiter as a node, to change a member's kind, or to delete a node that may run something.
 
         No DC plans for a deleted node or fences it. So it must have left cleanly or be confirmed off; that it is
         assumed to be off is not enough.
@@ -298,7 +299,7 @@ class Commits:
                 fence = f"first: node fence {node}, or, when it is off, node fence {node} --confirm"
                 advice = f"first: cluster stop {node}" if is_here else fence
                 return Refused("invalid", f"the node {node} cannot be deleted: {why}", (advice,))
-        return None
+        return changed_kind(tail, before, after) or too_early(state, added_remotes(before, after))
 
 
 def _without_room(author: Author, waiting: Collection[Author]) -> Refused | None:

@@ -15,6 +15,8 @@ from __future__ import annotations
 
 from enum import Enum
 
+from msgspec.structs import replace
+
 from hashelld.cib.maintenance import is_in_maintenance, may_leave_running, why_kept
 from hashelld.cib.properties import properties
 from hashelld.cib.view import ClusterView, NodeView
@@ -36,6 +38,7 @@ from hashelld.model.history import NodeStatus
 from hashelld.model.ids import Incarnation, Millis, NodeId, Version
 from hashelld.takeover.votes import is_quorum
 from hashelld.wire.log import (
+    Admission,
     Change,
     Commit,
     Confirmation,
@@ -273,7 +276,7 @@ class ClusterNodes:
         hearing = set()
         for peer in state.membership.heard:
             content = state.membership.content(peer)
-            if peer != target and content is not None and target in content.hears:
+            if peer != target and content is not None and target in content.hears and not state.is_remote(peer):
                 hearing.add(peer)
         if not hearing:
             return None
@@ -330,9 +333,14 @@ class ClusterNodes:
         """When a lost node counts as off without fencing.
 
         The delay begins no earlier than this DC's election: under the DC before, the node may have been part of a
-        quorum, with no reason to stop its resources.
+        quorum, with no reason to stop its resources. A pair has no delay by default, because a lost peer does not stop;
+        a remote node does, and gets the time for it.
         """
-        return max(self.took_ms, self.lost_since_ms(node)) + self._state.settings.takeover_ms
+        state, settings = self._state, self._state.settings
+        delay_ms = settings.takeover_ms
+        if not delay_ms and state.electorate.two_node and state.is_remote(node):
+            delay_ms = settings.computed_takeover_ms
+        return max(self.took_ms, self.lost_since_ms(node)) + delay_ms
 
     def lost_since_ms(self, node: NodeId) -> Millis:
         """When a lost node became lost; for a node that is no known peer, when this node became DC."""
@@ -446,6 +454,7 @@ class ClusterNodes:
         state = self._state
         self._planned_for = frozenset(state.members)
         views = [self._node_view(now, node, own, is_leaving=is_leaving) for node in self.places]
+        views = [replace(one, is_remote_member=True) if state.is_remote(one.node) else one for one in views]
         views = with_locks(state, views, wall_ms)
         nodes = tuple(map(self.fabric_paths.shown, self.arrivals.shown(views, state.log.cib)))
         return ClusterView(
@@ -496,7 +505,7 @@ def _replan_reason(change: Change) -> str:
             reason = f"{node} is back"
         case PathChange(node=node):
             reason = f"the access of {node} was cut off"
-        case ElectorateChange():
+        case ElectorateChange() | Admission():
             reason = "a node was added"
         case _:
             reason = "an entry of the log was acknowledged"

@@ -2,7 +2,7 @@
 
 - A change is ordered only after this DC's barrier and the change before it are acknowledged (hashelld-safety(7), Both
   electorates agree to a change).
-- A node is added only when it has joined and stored the whole log.
+- A node is added only when it has joined and stored the whole log. A remote node is added without a vote.
 - A voter that has lost stored data is removed, and added again by a second entry. Refilling its store is not enough: a
   vote that it has forgotten may still be on its way (hashelld-safety(7), A store that forgot does not vote).
 - A voter that is deleted or gone loses its vote only when it counts as off. With last_man_standing, a node that leaves
@@ -16,11 +16,12 @@ from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.log import members_of
 from hashelld.core.quorum.electorate import with_joined
+from hashelld.core.quorum.remotes import hindrance
 from hashelld.core.state import NodeState
 from hashelld.model.ids import NO_VERSION, Millis, NodeId, Version
 from hashelld.model.wording import stated
 from hashelld.takeover.votes import is_joint_quorum, is_shrinking, without
-from hashelld.wire.log import Electorate, ElectorateChange
+from hashelld.wire.log import Admission, Electorate, ElectorateChange
 
 
 class Voters:
@@ -91,7 +92,13 @@ class Voters:
         for node in self._nodes.configured:
             if node in electorate.votes or not self._nodes.is_joined(node) or self._is_leaving(node):
                 continue
+            if node in tail.remotes or hindrance(state, node):
+                continue
             if self._nodes.replication.matched(node) == state.log.version.serial and not self._nodes.is_deleted(node):
+                if state.is_remote(node):
+                    state.note("log.admission", peer=node)
+                    self._nodes.replication.order(Admission(node), wall_ms)
+                    return True
                 votes = members_of(tail).get(node, state.settings.founding.votes.get(node, 1))
                 after = with_joined(electorate, node, votes)
                 # Its copy has to count already: without it, the others may be no quorum of the new electorate.

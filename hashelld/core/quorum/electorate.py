@@ -61,18 +61,21 @@ def _said(value: object) -> str:
             return str(value)
 
 
-def disagreements(file: Electorate, state: Checkpoint) -> Iterator[str]:
+def disagreements(file: Electorate, state: Checkpoint, remotes: tuple[NodeId, ...] = ()) -> Iterator[str]:
     """Where the hashelld.toml of this node differs from the log, which counts.
 
-    A node that lost its vote for a while gets it back: this is not a difference to the file.
+    A node that lost its vote for a while gets it back: this is not a difference to the file. `remotes` are the file's
+    remote nodes.
     """
     configured = _names(state.cib)
     members = members_of(state)
     for node in sorted(members.keys() | configured):
-        if node not in file.votes:
+        if node not in file.votes and node not in remotes:
             yield f"hashelld.toml on this node does not name {node}, so this node cannot reach it"
     for name, votes in sorted(file.votes.items()):
-        if name not in members and name not in configured:
+        if name in state.remotes or (name not in members and state.cib.node(name) is not None):
+            continue  # `told_of_remotes` and `awaited` tell of these.
+        if name not in members:
             yield (
                 f"hashelld.toml on this node names {name}, which is not in the cluster (to add it: "
                 f"configure node {name})"

@@ -12,6 +12,7 @@ from hashelld.core.clients.connections import Origin
 from hashelld.core.dc.locks import release
 from hashelld.core.effects import CutOff, TellLog
 from hashelld.core.events import ClientAsked
+from hashelld.core.quorum.remotes import put_remotes, too_early
 from hashelld.core.requests.agent_commands import AgentCommands
 from hashelld.core.requests.chosen_fencing import objection
 from hashelld.core.requests.queries import Queries
@@ -136,12 +137,20 @@ class Requests:
             self._forward(event, request.node, request)
         elif isinstance(request, FenceNode) and machines.role.dc is None and (why := objection(machines, request)):
             machines.clients.reply(event.client, event.ticket, Refused("invalid", why))  # The DC may be an older one.
+        elif isinstance(request, MakeCommit) and (early := self._too_early(request)):
+            machines.clients.reply(event.client, event.ticket, early)
         elif machines.role.dc is not None:
             self._decide(now, machines.role.dc, event.author, request, Origin(event.ticket, client=event.client))
         elif machines.role.heard is not None:
             self._forward(event, machines.role.heard, request)
         else:
             machines.clients.reply(event.client, event.ticket, self._without_dc(event.author, request))
+
+    def _too_early(self, request: MakeCommit) -> Refused | None:
+        """Why a commit is not sent to another node. An older DC would take a remote node, and give it a vote."""
+        state, role = self._machines.state, self._machines.role
+        is_sent = role.dc is None and role.heard is not None
+        return too_early(state, put_remotes(state.log.cib, request.edits)) if is_sent else None
 
     def pass_on(self) -> None:
         """This node was to be fenced while it was DC, and has handed over: ask the new DC."""

@@ -19,6 +19,7 @@ from hashelld.core.fencing.watchdog_options import remarks
 from hashelld.core.membership.presence import Presence
 from hashelld.core.properties import self_fence_ms, unsafe_reasons
 from hashelld.core.quorum.electorate import awaited, disagreements, is_pair_without_mode
+from hashelld.core.quorum.remotes import told_of_remotes
 from hashelld.core.requests.chosen_fencing import older_peers
 from hashelld.core.requests.lost_stores import notices_of_stores, without_vote
 from hashelld.core.requests.setup import setup_of
@@ -102,6 +103,7 @@ def status_of(machines: Machines, now: Millis) -> StatusIs:
             pings=state.ping_nodes.answering(now),
             disk=state.notices.get(DISK_NOTICE, ""),
             changing=not (state.log.is_empty or state.log.is_settled),
+            remotes=state.remotes,
         ),
         links=tuple(_link(machines, now, peer) for peer in state.membership.peers),
         nodes=nodes,
@@ -184,7 +186,8 @@ def _told_of_nodes(machines: Machines) -> Iterator[str]:
     applied = machines.state.log.applied
     if applied is not None:
         yield from awaited(applied)
-        yield from disagreements(machines.state.settings.founding, applied)
+        yield from disagreements(machines.state.settings.founding, applied, machines.state.settings.remotes)
+        yield from told_of_remotes(machines.state, applied)
         if properties(applied.cib).no_quorum_policy == "ignore" and is_pair_without_mode(applied.electorate):
             yield (
                 "no-quorum-policy=ignore keeps running what runs, but does not take over from a lost node;"

@@ -39,7 +39,8 @@ def _own(machines: Machines, told: NodeView | None) -> NodeView:
     """This node, with the results of its own agents, even if others consider it lost."""
     status = machines.lrm.status()
     if told is None:
-        return NodeView(node=machines.state.node, pending=True, status=status)
+        node = machines.state.node
+        return NodeView(node=node, pending=True, is_remote_member=machines.state.is_remote(node), status=status)
     is_pending = told.pending or not told.online
     return msgspec.structs.replace(told, unclean=False, pending=is_pending, status=status)
 

@@ -202,15 +202,12 @@ class _Fencer:
         delay_ms = self._situation.settings.priority_fencing_delay_ms
         if delay_ms <= 0:
             return
-        members = [other for other in self._situation.nodes if not other.is_remote]
+        members = [other for other in self._situation.nodes if other.is_full]
         stakes = self._stakes()
         found = [stakes.get(member.index, 0) for member in members]
         is_minority = sum(member.is_online for member in members) <= len(members) // 2
         is_delayed = (
-            not node.is_remote
-            and not node.is_online
-            and is_minority
-            and min(found) < max(found) == stakes.get(node.index, 0)
+            node.is_full and not node.is_online and is_minority and min(found) < max(found) == stakes.get(node.index, 0)
         )
         fence.meta["priority-fencing-delay"] = str(delay_ms // 1000 if is_delayed else 0)
 

@@ -129,7 +129,7 @@ class Prober:
             at = node.index
             if not (is_free or is_discovered(top, item, at)):
                 continue
-            if node.is_remote and not self._is_asked_remotely(top, item, node):
+            if not node.is_full and not self._is_asked_remotely(top, item, node):
                 continue
             probe = add(ActionKind.RESOURCE, item, at, "monitor", RUNNABLE)
             probe.op = op

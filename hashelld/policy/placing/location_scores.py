@@ -65,7 +65,7 @@ def _add_base_scores(situation: Situation) -> None:
 
 def _close_remote_nodes(situation: Situation) -> None:
     """Keep fencing devices, connections and guests on cluster nodes, and a bundle's nodes for its own resource."""
-    remote = [node.index for node in situation.nodes if node.connection is not None]
+    remote = [node.index for node in situation.nodes if node.connection is not None or node.is_remote_member]
     if not remote:
         return
     bundles = {node: _bundle_of(situation.nodes[node].connection) for node in remote}

@@ -295,7 +295,7 @@ def is_closed(item: Item, node: Node) -> bool:
     The nodes of a bundle are for its own resource only; guests and connections run on cluster nodes only.
     """
     if node.connection is None:
-        return item.is_isolated
+        return item.is_isolated or (node.is_remote_member and item.is_device)
     if node.connection.top.kind is Kind.BUNDLE:
         return item.bundle_host != node.index
     is_guest = not item.is_bundle_container and any(filler.is_remote_connection for filler in item.fillers)

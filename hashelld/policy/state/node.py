@@ -25,6 +25,7 @@ class Node:
         "is_online",
         "is_pending",
         "is_remote",
+        "is_remote_member",
         "is_standby",
         "is_standby_on_fail",
         "is_unclean",
@@ -56,6 +57,8 @@ class Node:
         self.is_leaving = view is not None and view.is_leaving and view.online
         self.is_unseen = view is None
         self.is_remote = view is not None and view.is_remote
+        self.is_remote_member = view is not None and view.is_remote_member
+        """A remote node of hashelld. It needs no connection, and its state is that of a member: not `is_remote`."""
         self.is_guest = False
         """It is a remote node whose host is a resource of the cluster (a container or a virtual machine)."""
         self.connection: Item | None = None
@@ -79,6 +82,11 @@ class Node:
     def guest(self) -> Item | None:
         """The container or virtual machine that it is, or that is behind a removed connection to it."""
         return None if self.connection is None else self.connection.container
+
+    @property
+    def is_full(self) -> bool:
+        """Is it a full node of the cluster, and no remote node of any kind?"""
+        return not (self.is_remote or self.is_remote_member)
 
     def is_cut_from(self, item: Item) -> bool:
         """Is it known that the item can do no harm on this lost node?"""

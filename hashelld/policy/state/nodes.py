@@ -45,8 +45,9 @@ def _add(
     is_dc = situation.view.dc == name
     # A node that runs hashelld is a member, whatever its type says: otherwise its history would not be read.
     is_typed = configured is not None and configured.kind == "remote" and not situation.view.is_of_hashelld
-    is_remote = is_typed or (view is not None and view.is_remote)
-    builtin = builtin_attributes(name, number, is_dc=is_dc, is_remote=is_remote, cluster_name=cluster)
+    is_member = view is not None and view.is_remote_member
+    is_remote = (is_typed and not is_member) or (view is not None and view.is_remote)
+    builtin = builtin_attributes(name, number, is_dc=is_dc, is_remote=is_remote or is_member, cluster_name=cluster)
     given: dict[str, str] = {}
     capacity: dict[str, str] = {}
     if configured is not None:

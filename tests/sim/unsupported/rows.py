@@ -12,7 +12,7 @@ from hashell.views.as_json import plain
 from hashelld.cib.edit import Put
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import Clone
-from hashelld.model.unsupported import BUNDLE, GUEST, REMOTE_NODE, TABLE, Unsupported
+from hashelld.model.unsupported import BUNDLE, GUEST, TABLE, Unsupported
 from tests.build import configuration
 from tests.sim.checks.witness import SimClient
 from tests.sim.options.trial import REST_MS, Trial
@@ -24,7 +24,6 @@ _WHERE_STOPPED = " op monitor interval=2s role=Stopped on-fail=fence"
 _FORMS = {
     BUNDLE: (BUNDLE_TEXT, INSIDE),
     GUEST: ("primitive it VirtualDomain params config=/a.xml meta remote-node=guest",),
-    REMOTE_NODE: ("node it:remote",),
 }
 
 

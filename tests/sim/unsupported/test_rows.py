@@ -12,7 +12,7 @@ from hashell.errors import Failed, Refused
 from hashell.run import run_line
 from hashelld.cib.edit import Put
 from hashelld.cib.verify.ignored import beyond_hashelld
-from hashelld.model.unsupported import BUNDLE, CONNECTION, GUEST, REMOTE_NODE, Handling, Unsupported
+from hashelld.model.unsupported import BUNDLE, CONNECTION, GUEST, Handling, Unsupported
 from tests.build import configuration
 from tests.sim.options.trial import REST_MS, WATCHED, Trial, web
 from tests.sim.unsupported.rows import INSIDE, examples, force, session_on, told
@@ -53,7 +53,7 @@ def test_every_row_is_harmless_and_explained(row: Unsupported, text: str) -> Non
     assert (trial.fenced(), trial.changes("web"), trial.places("web")) == ([], "", "n2")
     is_called = any(call.resource != "web" for call in trial.calls)
     assert is_called == (not row.is_never_run and text.startswith("primitive") and "stonith:" not in text)
-    for line in ("verify", "status", "cluster health", "check", *(("resource why it",) * (row is not REMOTE_NODE))):
+    for line in ("verify", "status", "cluster health", "check", "resource why it"):
         assert row.reason in told(trial, line), line
     assert row.text in answered(LiveCluster(session_on(trial)), "crm_mon", ("-1",)).out
     assert "OFFLINE" not in told(trial, "status")
@@ -218,8 +218,13 @@ def test_a_guest_runs_and_nothing_inside_it() -> None:
     assert GUEST.advice in told(trial, "resource why vm")
 
 
-def test_a_member_with_the_type_remote_stays_a_member() -> None:
-    trial = Trial(web(WATCHED))
-    trial.watch()
-    trial.configure("node n2:remote")
-    assert (trial.changes("web"), trial.fenced()) == ("", [])
+def test_a_remote_node_without_a_daemon_is_harmless_and_explained() -> None:
+    trial = bringing(REMOTE, "node it:remote")
+    for host in trial.world.hosts.values():
+        host.crash_daemon(restart_after_ms=100)
+    trial.world.run(MINUTE_MS // 2)
+    trial.configure("primitive more Dummy")
+    assert (trial.fenced(), trial.changes("web"), bool(trial.places("more"))) == ([], "", True)
+    for line in ("status", "cluster health", "check"):
+        assert "cluster add --remote it" in told(trial, line), line
+    assert "OFFLINE" not in told(trial, "status")
