@@ -68,6 +68,7 @@ def to_settings(config: DaemonConfig, uid: int | None = None) -> Settings:
         restart_grace_ms=config.restart_grace_ms,
         takeover_delay_ms=config.takeover_delay_ms,
         watchdog=config.watchdog,
+        needs_sbd=config.uses_sbd and not config.own.is_arbiter,
         ping=config.ping,
         ocf_root=config.ocf_root,
         own_ocf_root=str(Path(__file__).resolve().parents[1] / "agents" / "ocf"),

@@ -35,7 +35,7 @@ from hashelld.config.tables import (
 )
 from hashelld.config.timers import DEFAULT_TIMERS, RESTART_GRACE_MS, TIMER_SETS
 from hashelld.config.values import DaemonConfig, NodeEntry
-from hashelld.core.settings import OFF, PingSettings, Watchdog
+from hashelld.core.settings import OFF, SBD_MODE, PingSettings, Watchdog
 from hashelld.model.address import is_address
 from hashelld.model.duration import parse_duration
 from hashelld.model.ids import Millis, NodeId, is_id
@@ -120,6 +120,7 @@ class Reader:
             founding=founding,
             takeover_delay_ms=self._takeover_delay(quorum),
             watchdog=self._watchdog(watchdog, cluster),
+            uses_sbd=watchdog.mode == SBD_MODE,
             ping=self._ping(quorum, entries),
             disk=disk,
             environment=agents.environment,
@@ -339,7 +340,7 @@ class Reader:
         budget_ms = self._duration("watchdog", "stop_budget", table.stop_budget)
         device, mode = self._absolute(table.device), table.mode
         watchdog = Watchdog(mode=mode, device=device, timeout_ms=timeout_ms, stop_budget_ms=budget_ms)
-        return None if mode == OFF else watchdog
+        return None if mode in (OFF, SBD_MODE) else watchdog
 
     def _ping(self, quorum: QuorumTable, entries: tuple[NodeEntry, ...]) -> PingSettings | None:
         table = self._table("quorum.ping", 0, quorum.ping, PingTable) if quorum.ping is not None else None

@@ -40,6 +40,9 @@ class DaemonConfig(msgspec.Struct, frozen=True, kw_only=True):
     takeover_delay_ms: Millis | None
     """None means that the daemon computes it."""
     watchdog: Watchdog | None
+    """The watchdog that the daemon feeds; None in the modes off and sbd."""
+    uses_sbd: bool = False
+    """`[watchdog] mode = "sbd"`. An arbiter needs no sbd even then."""
     ping: PingSettings | None = None
     disk: DiskSettings | None = None
     environment: dict[str, str]

@@ -15,8 +15,8 @@ from hashelld.wire.log import Electorate
 from hashelld.wire.sector import INTERVAL_MS, TKO
 
 
-DEVICE, SUPERVISOR, OFF = MODES = ("device", "supervisor", "off")
-"""A watchdog of the kernel; a parent process that kills the daemon and its resources; none."""
+DEVICE, SUPERVISOR, SBD_MODE, OFF = MODES = ("device", "supervisor", "sbd", "off")
+"""A watchdog of the kernel; a parent process that kills the daemon and its resources; one that sbd owns; none."""
 NOWAYOUT_S: Final = 120
 NOWAYOUT: Final = (
     f"the watchdog cannot be stopped (nowayout): it resets the machine within {NOWAYOUT_S} s after the daemon has"
@@ -141,6 +141,8 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     environment: dict[str, str] = {}
     """Added to the environment of every agent ([agents] environment in hashelld.toml)."""
     watchdog: Watchdog | None = None
+    needs_sbd: bool = False
+    """The node joins only when sbd runs. sbd owns the watchdog, so `watchdog` is None."""
     plan_batch_max: int = 30
     """At most so many resource actions are under way at once."""
     features: frozenset[str] = FEATURES

@@ -42,6 +42,11 @@ DIGESTS_SECURE: Final = "#digests-secure"
 Each device has an entry of the form `DEVICE:AGENT:DIGEST,`.
 """
 PROVIDES: Final = "provides"
+SBD_AGENT: Final = "fence_sbd"
+SBD_PLUGIN: Final = "external/sbd"
+SBD_DEVICE: Final = "SBD_DEVICE"
+"""The variable with the disks of sbd."""
+_DISKS_PARAMETERS: Final = {SBD_AGENT: "devices", SBD_PLUGIN: "sbd_device"}
 
 # Parameters for the cluster, not for the agent. A configured `action` would override the action that the cluster asks
 # for, and an agent that gets no valid action power-cycles the node.
@@ -56,6 +61,16 @@ def told_to_device(parameters: Mapping[str, str]) -> dict[str, str]:
         for name, value in parameters.items()
         if name not in _OWN_NAMES and not name.startswith(_OWN_PREFIXES)
     }
+
+
+def disks_parameter(agent_type: str, parameters: Mapping[str, str]) -> str:
+    """The parameter that names the disks of a device that writes poison pills; empty for any other device."""
+    return _DISKS_PARAMETERS.get(parameters.get("plugin", "") if agent_type == "fence_legacy" else agent_type, "")
+
+
+def disks_in(text: str) -> tuple[str, ...]:
+    """The disks of a list. sbd and its plug-in divide it with `;`, and fence_sbd with `,`."""
+    return tuple(dict.fromkeys(filter(None, map(str.strip, text.replace(",", ";").split(";")))))
 
 
 def is_unfencing(provides: str | None) -> bool:

@@ -298,7 +298,7 @@ class WatchdogStatus(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=Tr
     """The watchdog. It resets the answering node if the daemon hangs or resources do not stop after losing quorum."""
 
     mode: str = "off"
-    """device, supervisor, or off."""
+    """device, supervisor, sbd, or off. With the last two, hashelld feeds no watchdog, and `timeout_ms` is 0."""
     timeout_ms: int = 0
     stop_budget_ms: int = 0
     is_armed: bool = False
@@ -362,6 +362,8 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     """The peers whose hashelld lacks the agents Address and Process; None if the answering daemon lacks them."""
     refusals: dict[str, str] = {}
     """For each feature of `OF_ALL_NODES` that the answering daemon has: why it is refused; empty if it is not."""
+    pills: dict[NodeId, str] = {}
+    """Why a pill does not count for a node; empty if its sbd reads it. Without nodes that are off or unknown."""
     notices: tuple[str, ...] = ()
     """Warnings: `history lost`, a hashelld.toml that disagrees with the electorate, missing privileges…"""
     watchdog: WatchdogStatus | None = None

@@ -39,6 +39,10 @@ class BeatContent(msgspec.Struct, frozen=True, array_like=True):
     """What the daemon understands (`wire.features`), apart from the two that have a field above."""
     is_founded: bool | None = None
     """The founding that `cluster` names is acknowledged, and cannot be replaced any more. None: an older daemon."""
+    reads_pill: bool | None = None
+    """Its sbd reads what the poison-pill devices write. None: there is no such device, or it is an older daemon."""
+    unread: tuple[int, ...] = ()
+    """The nodes that it last knew not to read pills, by `core.fencing.pills.mark_of`: names would not fit."""
 
     def is_foreign_to(self, cluster: str) -> bool:
         """Does the sender certainly belong to another cluster than this one? An empty id is no cluster."""
