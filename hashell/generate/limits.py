@@ -126,6 +126,13 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
         Limit("hashelld.core.attributes.own.ATTRIBUTES_BYTES_MAX", "Transient attributes of all nodes",
               "Each node has an equal share, and refuses what goes past it.", Unit.BYTES),
     ),
+    "Tickets": (
+        Limit("hashelld.core.tickets.changes.TICKETS_MAX", "Tickets with a state", "The next is refused."),
+        Limit("hashelld.core.tickets.changes.NAME_LENGTH_MAX", "A ticket's name", "The change is refused.",
+              Unit.CHARACTERS),
+        Limit("hashelld.core.tickets.changes.ATTRIBUTES_LENGTH_MAX", "The attributes of a ticket, with their names",
+              "The change is refused.", Unit.CHARACTERS),
+    ),
     "Connections": (
         Limit("hashell.client.zmtp.MESSAGE_BYTES_MAX", "A message to `hashell`", "The command fails.", Unit.BYTES),
         Limit("hashelld.config.limits.CLIENTS_MAX", "Shells and agents of root, on one node", "The next is refused."),

@@ -16,9 +16,16 @@ from hashelld.answers.crm_mon_history import (
     records_on,
 )
 from hashelld.answers.crm_mon_resources import bracketed, in_brackets, lines_on, resource_lines
-from hashelld.answers.crm_mon_xml import DC_VERSION, bans_of, disabled_and_blocked, health_of, shown_attributes
+from hashelld.answers.crm_mon_xml import (
+    DC_VERSION,
+    bans_of,
+    disabled_and_blocked,
+    health_of,
+    shown_attributes,
+    tickets_of,
+)
 from hashelld.answers.fence_history import ended_line, pending_line
-from hashelld.answers.times import moment
+from hashelld.answers.times import last_granted, moment
 from hashelld.cib.numbers import node_numbers
 from hashelld.cib.unsupported import unsupported_findings
 from hashelld.model.ids import NodeId
@@ -181,8 +188,9 @@ def _failures(situation: Situation, display: Display) -> Iterator[str]:
 
 
 def _tickets(situation: Situation) -> Iterator[str]:
-    for name, ticket in situation.view.tickets.items():
-        yield f"* {name}: {'granted' if ticket.is_granted else 'revoked'}{' [standby]' * ticket.is_standby}"
+    for name, ticket in tickets_of(situation).items():
+        since = f' last-granted="{time}"' if (time := last_granted(ticket)) else ""
+        yield f"* {name}: {'granted' if ticket.is_granted else 'revoked'}{' [standby]' * ticket.is_standby}{since}"
 
 
 def _bans(situation: Situation, display: Display, names: dict[NodeId, str]) -> Iterator[str]:

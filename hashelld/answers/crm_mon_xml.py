@@ -13,10 +13,11 @@ from hashelld.answers.crm_mon_display import Display
 from hashelld.answers.crm_mon_history import failures_element, history_element
 from hashelld.answers.fence_history import fence_element
 from hashelld.answers.roles import is_monitoring, shown_role
-from hashelld.answers.times import moment
+from hashelld.answers.times import last_granted, moment
 from hashelld.cib.numbers import node_numbers
 from hashelld.cib.view import TicketState
 from hashelld.cib.xml.tree import Element, writable
+from hashelld.model.constraint import TicketConstraint
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import Agent
 from hashelld.model.score import parse_score
@@ -61,7 +62,7 @@ def as_xml(situation: Situation, display: Display) -> list[Element]:
         found.append(failures_element(situation, display))
     found.append(fence_element(display.fencing.of(display.nodes)))
     if display.has("tickets"):
-        found.append(Element("tickets", {}, children=[_ticket(*one) for one in situation.view.tickets.items()]))
+        found.append(Element("tickets", {}, children=[_ticket(*one) for one in tickets_of(situation).items()]))
     if display.has("bans"):
         found.append(Element("bans", {}, children=[_ban(one) for one in bans_of(situation, display)]))
     return [one for one in found if one.children or one.tag in ("nodes", "resources")]
@@ -229,7 +230,15 @@ def _attributes(node: Node) -> Element:
 
 def _ticket(name: str, ticket: TicketState) -> Element:
     status = "granted" if ticket.is_granted else "revoked"
-    return _element("ticket", {"id": name, "status": status, "standby": ticket.is_standby})
+    since = {"last-granted": time} if (time := last_granted(ticket)) else {}
+    return _element("ticket", {"id": name, "status": status, "standby": ticket.is_standby, **since})
+
+
+def tickets_of(situation: Situation) -> dict[str, TicketState]:
+    """The tickets that have a state, and those that only constraints name."""
+    known, constraints = situation.view.tickets, situation.cib.constraints
+    named = (one.ticket for one in constraints if isinstance(one, TicketConstraint))
+    return known | {name: TicketState() for name in named if name not in known}
 
 
 def _ban(ban: Ban) -> Element:

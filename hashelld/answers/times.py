@@ -4,10 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from datetime import UTC, datetime
+from typing import Final
 
 import msgspec
 
+from hashelld.cib.view import TicketState
+from hashelld.model.number import is_number
 from hashelld.wire.log import Author
+
+
+_SECONDS_DIGITS: Final = 11
+"""More would lie beyond the years that can be printed."""
 
 
 class LastChange(msgspec.Struct, frozen=True):
@@ -25,6 +32,12 @@ def last_change(entries: Iterable[tuple[int, Author | None]]) -> LastChange:
         if author is not None:
             return LastChange(moment(at_ms), author.user, "hashell", author.node or "")
     return LastChange()
+
+
+def last_granted(ticket: TicketState) -> str:
+    """When a ticket was granted last; empty if that is not known."""
+    text = ticket.attributes.get("last-granted", "")
+    return moment(1000 * int(text)) if is_number(text) and len(text) <= _SECONDS_DIGITS else ""
 
 
 def moment(ms: int) -> str:

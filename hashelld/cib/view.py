@@ -54,6 +54,13 @@ EXPIRED: Final = "expired"
 """A grant was not renewed in time."""
 REBOOTED: Final = "rebooted"
 """Every node has booted since a grant, or is gone."""
+UNCONFIRMED: Final = "unconfirmed"
+"""This node has booted since a grant, and no other node has told it yet that the grant still counts."""
+_LAPSES: Final = {
+    EXPIRED: "has expired",
+    REBOOTED: "is void since the site has rebooted",
+    UNCONFIRMED: "is not confirmed since this node has booted",
+}
 
 
 class TicketState(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
@@ -64,9 +71,15 @@ class TicketState(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True)
     attributes: dict[str, str] = {}
     """Such as `last-granted` and booth's `owner`, `term` and `expires`. Times are in seconds since 1970."""
     lapse: str = ""
-    """On hashelld, why the last grant has ended although nobody revoked it: `EXPIRED` or `REBOOTED`."""
+    """On hashelld, why the last grant does not count although nobody revoked it: one of the three words above."""
     ends_ms: int | None = None
     """On hashelld, when the grant ends by itself unless it is renewed (wall-clock milliseconds); None: never."""
+
+    def told(self, name: str) -> str:
+        """The state of the ticket with this name, for people."""
+        if self.is_granted:
+            return f"ticket {name} is {'in standby' if self.is_standby else 'granted'}"
+        return f"ticket {name} {_LAPSES.get(self.lapse, 'is not granted')}"
 
 
 class Expected(msgspec.Struct, frozen=True, order=True):

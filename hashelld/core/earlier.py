@@ -1,6 +1,7 @@
-"""Entries that the history keeps although agents' commits have pushed them out of the log.
+"""Entries that the history keeps although agents' commits or renewals of tickets have pushed them out of the log.
 
-An agent may commit in every monitor. Without this, users could go back no further than a few minutes.
+An agent may commit in every monitor, and booth renews a ticket for ever. Without this, users could go back no further
+than a few minutes.
 """
 
 from __future__ import annotations
@@ -13,7 +14,7 @@ import msgspec
 
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.edit import Edit, Put, apply
-from hashelld.wire.log import Barrier, Checkpoint, Commit, Earlier, Entry, Founding
+from hashelld.wire.log import Barrier, Checkpoint, Commit, Earlier, Entry, Founding, TicketChange
 
 
 BYTES_MAX: Final = 2 << 20
@@ -26,11 +27,20 @@ def is_of_agent(entry: Entry) -> bool:
     return isinstance(entry.change, Commit) and bool(entry.change.agent)
 
 
+def is_renewal(entry: Entry) -> bool:
+    """Does it only repeat the state of a ticket, with a later time?"""
+    return isinstance(entry.change, TicketChange) and not entry.change.text
+
+
+def is_told(entry: Entry) -> bool:
+    """Does it belong into the history?"""
+    return not isinstance(entry.change, Barrier) and not is_renewal(entry)
+
+
 def extended(base: Checkpoint | None, dropped: Iterable[Entry], room: int) -> Earlier | None:
     """What is kept when the entries after a base are dropped: the newest `room` that are not agents', and all after."""
     known = Earlier(Cib(), ()) if base is None else base.earlier or Earlier(base.cib, ())
-    told = (entry for entry in (*known.entries, *dropped) if not isinstance(entry.change, Barrier))
-    entries = list(_folded(told))
+    entries = list(_folded(filter(is_told, (*known.entries, *dropped))))
     first, size = len(entries), 0
     while first > 0 and room > 0 and (size := size + len(msgspec.msgpack.encode(entries[first - 1]))) <= BYTES_MAX:
         first -= 1

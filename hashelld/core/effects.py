@@ -15,7 +15,7 @@ from hashelld.wire.access_tokens import AccessToken, TokenIs
 from hashelld.wire.attributes import KeptAttributes
 from hashelld.wire.client import Answer
 from hashelld.wire.log import Checkpoint, Entry
-from hashelld.wire.peer import BeatContent, Envelope
+from hashelld.wire.peer import BeatContent, Envelope, Lease
 from hashelld.wire.sector import Sector
 
 
@@ -89,12 +89,20 @@ class Stored(msgspec.Struct, frozen=True, kw_only=True):
     """The last `KeepDevices` since this machine booted."""
     attributes: KeptAttributes | None = None
     """The last `KeepAttributes` of the daemon before this one, if the machine has not booted since."""
+    leases: tuple[Lease, ...] = ()
+    """The same for `KeepLeases`."""
 
 
 class KeepAttributes(msgspec.Struct, frozen=True):
     """Keep this for the next daemon, until a reboot; None: keep nothing. It is done before any answer is sent."""
 
     kept: KeptAttributes | None
+
+
+class KeepLeases(msgspec.Struct, frozen=True):
+    """Keep these leases of tickets for the next daemon, until a reboot; nothing waits for it."""
+
+    leases: tuple[Lease, ...]
 
 
 class KeepDevices(msgspec.Struct, frozen=True):
@@ -290,6 +298,7 @@ Effect = (
     | KeepTokens
     | KeepDevices
     | KeepAttributes
+    | KeepLeases
     | RunAgent
     | KillAgent
     | Watch

@@ -6,6 +6,7 @@ of them: at its base, at the newest acknowledged entry (applied), and at its tai
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Final
 
 import msgspec
@@ -14,7 +15,7 @@ from hashelld.cib.agents_values import with_writers
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
-from hashelld.core.earlier import documents, extended, is_of_agent
+from hashelld.core.earlier import documents, extended, is_of_agent, is_renewal
 from hashelld.model.ids import NO_VERSION, NodeId, Version
 from hashelld.wire.log import (
     Admission,
@@ -33,6 +34,8 @@ from hashelld.wire.log import (
     PathChange,
     PathState,
     Return,
+    Ticket,
+    TicketChange,
 )
 
 
@@ -56,7 +59,7 @@ MAINTENANCE: Final = "maintenance"
 assert KEPT_ENTRIES < COMPACT_AT
 
 
-def advance(state: Checkpoint | None, entry: Entry) -> Checkpoint:
+def advance(state: Checkpoint | None, entry: Entry) -> Checkpoint:  # noqa: C901 - a case for each change
     """The state after one more entry."""
     change = entry.change
     at = entry.version
@@ -104,6 +107,13 @@ def advance(state: Checkpoint | None, entry: Entry) -> Checkpoint:
             return msgspec.structs.replace(after, off=off, off_by=off_by)
         case PathChange():
             return _with_path(after, change)
+        case TicketChange():
+            return _with_ticket(after, change)
+
+
+def _with_ticket(state: Checkpoint, change: TicketChange) -> Checkpoint:
+    tickets = {**(state.tickets or {}), change.name: change.ticket}
+    return msgspec.structs.replace(state, tickets={name: one for name, one in tickets.items() if one is not None})
 
 
 def _with_path(state: Checkpoint, change: PathChange) -> Checkpoint:
@@ -190,6 +200,11 @@ class Log:
         return self.applied.cib if self.applied is not None else Cib()
 
     @property
+    def tickets(self) -> Mapping[str, Ticket]:
+        """The applied tickets."""
+        return {} if self.applied is None else self.applied.tickets or {}
+
+    @property
     def names(self) -> tuple[NodeId, ...]:
         """Every node of the configuration or the electorate, and of the previous electorate while that still counts."""
         applied, tail, names = self._names
@@ -245,6 +260,14 @@ class Log:
         earlier = () if self.base is None or self.base.earlier is None else self.base.earlier.entries
         return [*earlier, *(entry for entry in self.entries if entry.version <= self.acknowledged)]
 
+    @property
+    def newest_news(self) -> Version:
+        """The newest acknowledged version that is more than the renewal of a ticket."""
+        for at in range(self.acknowledged.serial - self.base_serial - 1, -1, -1):
+            if not is_renewal(self.entries[at]):
+                return self.entries[at].version
+        return NO_VERSION if self.base is None else self.base.version
+
     def entries_after(self, serial: int) -> tuple[Entry, ...]:
         """All entries after this serial, which must not lie before the base."""
         assert serial >= self.base_serial
@@ -296,7 +319,7 @@ class Log:
         if acknowledged < COMPACT_AT:
             return None
         cut = acknowledged - KEPT_ENTRIES
-        room = sum(map(is_of_agent, self.entries[cut:acknowledged]))
+        room = sum(is_of_agent(entry) or is_renewal(entry) for entry in self.entries[cut:acknowledged])
         earlier = extended(self.base, self.entries[:cut], room)
         self.base = msgspec.structs.replace(self._states[cut - 1], earlier=earlier)
         del self.entries[:cut]

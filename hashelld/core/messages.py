@@ -127,7 +127,7 @@ class Messages:
             case Appended():
                 dc.nodes.replication.on_appended(now, peer, body)
             case Join() | Status() | Report() | PictureMissed():
-                self._on_news_of_member(dc, event.envelope)
+                self._on_news_of_member(now, dc, event.envelope)
             case OrderResult(call=call, result=result):
                 self._machines.state.send(peer, ResultHeard(call))
                 dc.on_result(peer, call, result)
@@ -138,13 +138,13 @@ class Messages:
             case _:
                 pass
 
-    def _on_news_of_member(self, dc: Dc, envelope: Envelope) -> None:
+    def _on_news_of_member(self, now: Millis, dc: Dc, envelope: Envelope) -> None:
         peer, body = envelope.sender, envelope.body
         match body:
             case Join() | Status() if body.status.node != peer:
                 pass  # Every node reports for itself.
             case Join() if envelope.epoch == dc.nodes.replication.epoch:
-                dc.on_join(peer, body)
+                dc.on_join(now, peer, body)
             case Status():
                 dc.on_status(peer, body)
             case Report(change=change) if dc.nodes.is_joined(peer):
@@ -162,6 +162,7 @@ class Messages:
         match body:
             case Append():
                 self._yield_to(now, epoch)
+                self._machines.state.leases.take(now, body.leases)
                 self._role.on_acknowledged(now, self._machines.member_replication.on_append(peer, epoch, body))
             case Install():
                 self._yield_to(now, epoch)

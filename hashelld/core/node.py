@@ -211,6 +211,7 @@ class Node:
             self.no_quorum.deadline(now),
             self.self_fencing.deadline(now),
             state.ping_nodes.deadline(),
+            state.leases.deadline(now),
             machines.disk.deadline(),
         ]
         if self.role.dc is not None:
@@ -497,7 +498,7 @@ class Node:
             self._beat = content
             state.emit(SetBeat(content))
         seen = (self.role.summary, self.machines.tokens.revoked, state.incidents.digest)
-        self.machines.clients.tell(now, seen, state.log.acknowledged)
+        self.machines.clients.tell(now, (seen, state.leases.planned(now)), state.log.newest_news)
 
 
 def _earliest(moment: Millis, other: Millis | None) -> Millis:

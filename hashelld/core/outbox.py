@@ -12,6 +12,7 @@ from hashelld.core.effects import (
     Effect,
     KeepAttributes,
     KeepDevices,
+    KeepLeases,
     KeepTokens,
     KillAgent,
     Persist,
@@ -41,6 +42,7 @@ _FREE: Final = (
     KeepTokens,
     KeepDevices,
     KeepAttributes,
+    KeepLeases,
 )
 _UNSTORED: Final = Refused(
     "lost",

@@ -21,6 +21,7 @@ from hashelld.core.planning import UNBOUNDED, Planning
 from hashelld.core.quorum.ping_nodes import PingNodes, Reach
 from hashelld.core.quorum.upgrades import in_use
 from hashelld.core.settings import Settings
+from hashelld.core.tickets.leases import Leases
 from hashelld.model.ids import NO_EPOCH, NO_INCARNATION, NO_VERSION, Epoch, Incarnation, Millis, NodeId, Version
 from hashelld.takeover.votes import holds_most, is_joint_quorum, is_quorum
 from hashelld.wire.client import Answer
@@ -51,8 +52,7 @@ class NodeState:
         self.draw, self.planning = draw, planning
         self.started_ms = now
         self.wall_offset_ms = 0
-        self.promised = stored.promised
-        self.voted = stored.voted
+        self.promised, self.voted = stored.promised, stored.voted
         self.epoch = Epoch(stored.promised, NodeId(""))
         """The promised epoch: the number, and the DC that was accepted in it (none, as long as none was heard)."""
         self.highest = stored.promised
@@ -67,6 +67,7 @@ class NodeState:
         self.membership = Membership(settings, tuple(n for n in settings.names if n != self.node), now)
         self.off_nodes = OffNodes(self.log, self.membership, self.incarnation_of, settings.deadtime_ms)
         self.absences = Absences(self.log, self.incarnation_of)
+        self.leases = Leases(self.log, stored.leases, self.emit)
         self.ping_nodes = PingNodes(settings.ping, now)
         self.notices: dict[str, str] = {}
         self.incidents = Incidents(stored.incidents)

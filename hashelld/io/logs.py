@@ -56,6 +56,10 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
         Level.WARNING,
         "the transient attributes cannot be noted: if the daemon restarts, what depends on them may stop or move",
     ),
+    "io.leases-unnoted": (
+        Level.WARNING,
+        "the grants of tickets cannot be noted: if all daemons restart at once, they are void",
+    ),
     "io.no-announce": (
         Level.WARNING,
         "the system does not allow raw sockets: moved addresses are not announced by ARP",

@@ -23,6 +23,7 @@ from hashelld.core.effects import (
     Exit,
     KeepAttributes,
     KeepDevices,
+    KeepLeases,
     KeepTokens,
     KillAgent,
     Note,
@@ -48,8 +49,10 @@ from hashelld.io.agents.signs import Signs
 from hashelld.io.agents.state_folder import (
     SYSTEM,
     inherit_attributes,
+    inherit_leases,
     keep_attributes,
     keep_devices,
+    keep_leases,
     open_state_folder,
     started_devices,
 )
@@ -117,7 +120,9 @@ class World:
             _end_orphans(self.journal)
             stored, folder = self.store.load(), self._state_folder
             attributes = inherit_attributes(folder, stored.previous_counter, stored.incarnation.counter)
-            self.stored = msgspec.structs.replace(stored, devices=started_devices(folder), attributes=attributes)
+            leases = inherit_leases(folder, stored.previous_counter, stored.incarnation.counter)
+            devices = started_devices(folder)
+            self.stored = msgspec.structs.replace(stored, devices=devices, attributes=attributes, leases=leases)
             self._open_agents(opened)
             self.pings = opened.enter_context(closing(Pinger()))
             self.qdisk = QuorumDisk(config.disk.path) if config.disk is not None else None
@@ -238,6 +243,8 @@ class World:
                 self._keep_devices(effect)
             case KeepAttributes():
                 self._keep_attributes(effect)
+            case KeepLeases():
+                self._keep_leases(effect)
             case RunAgent():
                 self._run_agent(effect)
             case KillAgent():
@@ -342,6 +349,12 @@ class World:
             keep_attributes(self._state_folder, self.stored.incarnation.counter, effect.kept)
         except OSError as failure:
             self.note("io.attributes-unnoted", folder=str(self._state_folder), reason=failure.strerror)
+
+    def _keep_leases(self, effect: KeepLeases) -> None:
+        try:
+            keep_leases(self._state_folder, self.stored.incarnation.counter, effect.leases)
+        except OSError as failure:
+            self.note("io.leases-unnoted", folder=str(self._state_folder), reason=failure.strerror)
 
     def _run_agent(self, effect: RunAgent) -> None:
         if self.config.stand_in:

@@ -125,12 +125,6 @@ TABLE: Final = (
         advice=f"if it uses that one, {_KEEP}",
     ),
     Unsupported(
-        handling=Handling.BLOCKED,
-        agents=("ocf:pacemaker:booth-site",),
-        reason="hashelld cannot run a site of booth, because it cannot grant tickets",
-        advice=_KEEP,
-    ),
-    Unsupported(
         handling=Handling.WARNED,
         agents=("stonith:fence_watchdog",),
         reason="this device fails whenever hashelld calls it, because only Pacemaker's fencer gives it a meaning",

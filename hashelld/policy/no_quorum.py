@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from typing import Final
 
 import msgspec
@@ -9,7 +10,7 @@ import msgspec
 from hashelld.cib.document import DEFAULT_SETS, PROPERTY, Cib, Properties
 from hashelld.cib.properties import NoQuorum
 from hashelld.cib.resources import parents_of
-from hashelld.cib.view import ClusterView, NodeView
+from hashelld.cib.view import ClusterView, NodeView, TicketState
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import ActionResult, NodeStatus, Role
 from hashelld.model.ids import NodeId, ResourceId, without_number
@@ -20,6 +21,7 @@ from hashelld.policy.history.observation import call_order
 from hashelld.policy.history.report import active
 from hashelld.policy.plan import plan
 from hashelld.policy.settings import settings_of
+from hashelld.policy.state.ticket_needs import needs_of
 
 
 _ALONE: Final = (("stonith-enabled", "false"), ("stop-orphan-resources", "true"))
@@ -56,6 +58,31 @@ def demote_everything(cib: Cib, status: NodeStatus, node: NodeId) -> Transition:
     requires=nothing (Pacemaker's no_quorum_demote).
     """
     return _down(cib, status, node, ("no-quorum-policy", "demote"), has_quorum=False)
+
+
+def without_tickets(cib: Cib, status: NodeStatus, node: NodeId, lacking: Collection[str], *, stops: bool) -> Transition:
+    """Stop or demote only what needs one of these tickets, and what has to go down before it.
+
+    A node cannot fence by itself, so it stops for loss-policy=fence. With `stops`, it also does for `demote`.
+    """
+    operations: dict[str, set[str]] = {}
+    for need in needs_of(cib):
+        if need.ticket in lacking and need.loss_policy != "freeze":
+            only_demotes = need.is_for_promotion and need.loss_policy in ("demote", "fence") and not stops
+            operations.setdefault(need.primitive, set()).update({"demote"} if only_demotes else _DOWN)
+    actions, wanted = stop_everything(cib, status, node).actions, set[int]()
+    for index, action in reversed(list(enumerate(actions))):
+        if index in wanted or action.operation in operations.get(without_number(action.resource or ""), ()):
+            wanted.update((index, *action.after))
+    places = {index: at for at, index in enumerate(sorted(wanted))}
+    return Transition(
+        tuple(
+            msgspec.structs.replace(
+                actions[index], after=tuple(places[first] for first in actions[index].after), reason="no ticket"
+            )
+            for index in places
+        )
+    )
 
 
 def independent_of(transition: Transition, resources: frozenset[ResourceId]) -> Transition:
@@ -121,7 +148,9 @@ def _down(cib: Cib, status: NodeStatus, node: NodeId, wanted: tuple[str, str], *
     )
     alone = _alone(cib, NodeStatus(node=node, operations=running))
     view = ClusterView(cib=_with_properties(cib, (wanted, *_ALONE)), nodes=(alone,), has_quorum=has_quorum, dc=node)
-    return _only_down(plan(view))
+    # Without its ticket, loss-policy=freeze would keep a resource running, and others would stop more than is asked.
+    tickets = {need.ticket: TicketState(is_granted=True) for need in needs_of(cib)}
+    return _only_down(plan(msgspec.structs.replace(view, tickets=tickets)))
 
 
 def _only_down(transition: Transition) -> Transition:

@@ -442,6 +442,8 @@ class Done(msgspec.Struct, frozen=True, omit_defaults=True, tag="done"):
     """A `Cleanup` was carried out as the refresh that it asked for."""
     released: tuple[ResourceId, ...] = ()
     """The resources whose shutdown locks a `Cleanup` has ended. Their node is offline, so nothing was probed."""
+    version: Version | None = None
+    """The entry of the log that has changed a ticket. The answering node's status shows the change."""
 
 
 class Refused(msgspec.Struct, frozen=True, omit_defaults=True, tag="refused"):

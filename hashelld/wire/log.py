@@ -192,6 +192,28 @@ class Operation(msgspec.Struct, frozen=True, tag="operation"):
     text: str
 
 
+class Ticket(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
+    """What the log says of a ticket. Whether a grant counts also depends on its lease (`core.tickets.leases`)."""
+
+    grant: Version | None = None
+    """The entry that has granted or renewed it last; None if it is not granted."""
+    is_standby: bool = False
+    attributes: dict[str, str] = {}
+    lapse: str = ""
+    """Why the last grant has ended, if nobody revoked it: `EXPIRED` or `REBOOTED` of `cib.view`."""
+
+
+class TicketChange(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="ticket"):
+    """The new state of a ticket; None: it is forgotten."""
+
+    name: str
+    ticket: Ticket | None = None
+    text: str = ""
+    """What has changed, for people. Empty for a renewal, which the history leaves out."""
+    author: Author | None = None
+    """None if a grant has ended by itself."""
+
+
 Change = (
     Barrier
     | Founding
@@ -203,7 +225,11 @@ Change = (
     | PathChange
     | Operation
     | Admission
+    | TicketChange
 )
+
+NEWER_CHANGES: Final = (Admission, TicketChange)
+"""The kinds that the first releases cannot decode (`io.stored.tables`)."""
 
 
 class Entry(msgspec.Struct, frozen=True, kw_only=True):
@@ -253,5 +279,7 @@ class Checkpoint(msgspec.Struct, frozen=True, kw_only=True):
     """The first entry of each force-start. Entries that others acknowledged from that serial on are lost."""
     by_agents: dict[str, bool] = {}
     """Whether an agent has written a value last (`cib.agents_values`)."""
+    tickets: dict[str, Ticket] | None = None
+    """None until the first entry about a ticket."""
     earlier: Earlier | None = None
     """Only that of a log's base counts (`core.earlier`)."""

@@ -111,6 +111,14 @@ class VoteAnswer(msgspec.Struct, frozen=True, array_like=True, tag="voted"):
     acknowledged: Version = NO_VERSION
 
 
+class Lease(msgspec.Struct, frozen=True, array_like=True):
+    """That the grant of a ticket in this entry still counts, and for how long (`core.tickets.leases`)."""
+
+    grant: Version
+    ms: Number | None
+    """In a message, the time that is left; for the next daemon, the end by the boot clock. None: it has no end."""
+
+
 class Append(msgspec.Struct, frozen=True, array_like=True, tag="append"):
     """Log entries that follow `previous` (given by version and digest). Without entries, it only reports progress."""
 
@@ -119,6 +127,7 @@ class Append(msgspec.Struct, frozen=True, array_like=True, tag="append"):
     entries: tuple[Entry, ...]
     acknowledged: Version
     """The newest entry that is known to be acknowledged."""
+    leases: tuple[Lease, ...] = ()
 
 
 class Install(msgspec.Struct, frozen=True, array_like=True, tag="install"):
@@ -183,6 +192,7 @@ class Join(msgspec.Struct, frozen=True, array_like=True, tag="join"):
     """The orders of this epoch that had begun. Their results will follow."""
     absences: tuple[Absence, ...] = ()
     """What earlier DCs have told this node. A DC whose daemon has just started does not know it."""
+    leases: tuple[Lease, ...] = ()
 
 
 class Order(msgspec.Struct, frozen=True, array_like=True, tag="order"):

@@ -57,7 +57,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("clients", "fencing", "message_checks"),
         ("statuses",),
         ("state",),
-        ("off_nodes", "absences"),
+        ("off_nodes", "absences", "tickets"),
         ("quorum", "membership", "incidents", "log_events", "log_sentences", "properties", "outbox"),
         ("events", "effects", "settings", "log", "transition", "planning"),
         ("earlier", "load"),

@@ -142,6 +142,11 @@ def may_set_attribute(rights: Rights, node: NodeId, name: str) -> bool:
     return access_of(rights, _attribute(_node_state(node), name)) is Access.WRITE
 
 
+def ticket_access(rights: Rights, name: str) -> Access:
+    """What the account may do with the state of a ticket."""
+    return access_of(rights, (*_STATUS, Element("tickets", {}), Element("ticket_state", {"id": name})))
+
+
 def may_fence(cib: Cib, rights: Rights, node: NodeId) -> bool:
     """May the account fence a node or confirm that it is off? Requires write access to its configuration and state."""
     entry = written_node(Naming(()), cib.node(node) or Node(id=node))

@@ -16,8 +16,8 @@ from hashelld.cib.document import Cib, key_of
 from hashelld.cib.lang.diagnostic import Diagnostic
 from hashelld.cib.properties import enforces_acls
 from hashelld.cib.rights.reading import visible
-from hashelld.cib.rights.rules import UNLIMITED, Account, Rights, rights_of
-from hashelld.cib.rights.state import may_clean_up, may_fence, may_set_attribute
+from hashelld.cib.rights.rules import UNLIMITED, Access, Account, Rights, rights_of
+from hashelld.cib.rights.state import may_clean_up, may_fence, may_set_attribute, ticket_access
 from hashelld.cib.rights.writing import permitted
 from hashelld.core.clients.acl_filter import AclFilter
 from hashelld.core.state import NodeState
@@ -79,7 +79,7 @@ PERMISSIONS: Final[dict[type, Permission]] = {
     Acknowledge: Permission.OPERATE,
     FenceNode: Permission.OPERATE,
     SetAttribute: Permission.OPERATE,
-    SetTicket: Permission.UNLIMITED,
+    SetTicket: Permission.OPERATE,
     AgentAsk: Permission.UNLIMITED,
     Isolate: Permission.UNLIMITED,
     GetLog: Permission.UNLIMITED,
@@ -176,6 +176,10 @@ def _operation_refusal(cib: Cib, rights: Rights, request: Request) -> Refused | 
             if may_set_attribute(rights, node, name):
                 return None
             what = f"the attribute {name} in the status of {node}"
+        case SetTicket(ticket=ticket):
+            if ticket_access(rights, ticket) is Access.WRITE:
+                return None
+            what = f"the state of the ticket {ticket[:80]!r}"
         case FenceNode(node=node):
             if may_fence(cib, rights, node):
                 return None

@@ -11,9 +11,9 @@ from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib, Object, key_of
 from hashelld.cib.edit import Edit, Put
 from hashelld.cib.rights.reading import visible
-from hashelld.cib.rights.rules import Rights
-from hashelld.cib.rights.state import reads_cluster, visible_nodes
-from hashelld.cib.view import NodeView
+from hashelld.cib.rights.rules import Access, Rights
+from hashelld.cib.rights.state import reads_cluster, ticket_access, visible_nodes
+from hashelld.cib.view import ClusterView, NodeView
 from hashelld.core.state import NodeState
 from hashelld.model.resource import Bundle, Clone, Group
 from hashelld.wire.client import HIDDEN_QUORUM, Answer, CibIs, Conflict, HistoryEntry, HistoryIs, StatusIs
@@ -81,7 +81,18 @@ class AclFilter:
             daemon_version=status.daemon_version,
             may_change=status.may_change,
             is_restricted=True,
+            refusals=status.refusals if is_open else dict.fromkeys(status.refusals, ""),
+            view=self._view(status.view, is_open=is_open),
         )
+
+    def _view(self, view: ClusterView | None, *, is_open: bool) -> ClusterView | None:
+        """Only the tickets that the user may read."""
+        known = {} if view is None else view.tickets
+        tickets = {name: one for name, one in known.items() if ticket_access(self.rights, name) >= Access.READ}
+        if view is None or not tickets:
+            return None
+        hidden = msgspec.structs.replace(view, has_quorum=False, dc=None)
+        return msgspec.structs.replace(view if is_open else hidden, tickets=tickets, has_watchdog=None)
 
     def _history(self, entries: Iterable[HistoryEntry]) -> Iterable[HistoryEntry]:
         for entry in entries:
@@ -89,7 +100,7 @@ class AclFilter:
                 seen = self._commit(entry)
                 if seen is not None:
                     yield self._without_hidden_agent(seen)
-            elif self._reads_status if entry.author is not None else reads_cluster(self.rights):
+            elif self._reads_status if entry.author or entry.kind == "ticket" else reads_cluster(self.rights):
                 yield entry
 
     def _without_hidden_agent(self, entry: HistoryEntry) -> HistoryEntry:

@@ -24,6 +24,7 @@ from hashelld.wire.client import (
     CibIs,
     Cleanup,
     Committed,
+    Done,
     FenceNode,
     ForceStart,
     GetCib,
@@ -90,8 +91,8 @@ class Clients:
         self._subscribers: dict[bytes, int] = {}
         """The ticket of each connection's newest subscription. Shells subscribe again after a silence."""
         self._forwarded: dict[int, _Forwarded] = {}
-        self._early: list[tuple[bytes, int, Committed]] = []
-        """Commits that are acknowledged, but that this node's log does not contain yet."""
+        self._early: list[tuple[bytes, int, Committed | Done]] = []
+        """Changes that are acknowledged, but that this node's log does not contain yet."""
         self._ticket = crc32(str(state.incarnation).encode()) << 20
         """Each daemon of this node counts from another number: it may get answers to requests of the one before it."""
         self._told: tuple[object, object] = ("", "")
@@ -146,8 +147,6 @@ class Clients:
             case Subscribe():
                 self._subscribers[client] = ticket
                 return Changed("status")
-            case SetTicket():
-                return Refused("unsupported", "hashelld does not manage tickets: resources that need one stay stopped")
             case (
                 GetStatus()
                 | GetLog()
@@ -160,7 +159,7 @@ class Clients:
                 | RevokeToken()
             ):
                 return None
-            case MakeCommit() | Cleanup() | FenceNode() | SetAttribute() | ChangeQuorum() | ForceStart():
+            case MakeCommit() | Cleanup() | FenceNode() | SetAttribute() | SetTicket() | ChangeQuorum() | ForceStart():
                 return None
 
     def _configuration(self, serial: int | None) -> CibIs:
@@ -201,10 +200,13 @@ class Clients:
         if found is None or found.dc != peer:
             return
         del self._forwarded[ticket]
-        if isinstance(answer, Committed) and answer.version > self._state.log.acknowledged:
+        if isinstance(answer, Committed | Done) and self._is_early(answer):
             self._early.append((found.client, found.ticket, answer))
         else:
             self.reply(found.client, found.ticket, answer)
+
+    def _is_early(self, answer: Committed | Done) -> bool:
+        return answer.version is not None and answer.version > self._state.log.acknowledged
 
     def on_dc(self, dc: NodeId | None) -> None:
         """There is a new DC: the outcome of what was forwarded to the old one is unknown."""
@@ -219,7 +221,7 @@ class Clients:
     def _tell_early(self, *, is_waiting: bool) -> None:
         early, self._early = self._early, []
         for client, ticket, answer in early:
-            if is_waiting and answer.version > self._state.log.acknowledged:
+            if is_waiting and self._is_early(answer):
                 self._early.append((client, ticket, answer))
             else:
                 self.reply(client, ticket, answer)

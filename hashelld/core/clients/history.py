@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put
 from hashelld.cib.summary import Summaries
-from hashelld.core.earlier import is_of_agent
+from hashelld.core.earlier import is_of_agent, is_told
 from hashelld.core.log import BY_ADMIN, TAKEOVER_DELAY
 from hashelld.core.state import NodeState
 from hashelld.model.secrecy.texts import masked_command
@@ -31,6 +31,7 @@ from hashelld.wire.log import (
     PathChange,
     PathState,
     Return,
+    TicketChange,
 )
 
 
@@ -41,7 +42,7 @@ HISTORY_BYTES_MAX: Final = 32 << 20
 def history(state: NodeState, limit: int, *, with_agents: bool = False) -> tuple[HistoryEntry, ...]:
     """The newest acknowledged entries that people care about, newest last. Agents' commits do not count for `limit`."""
     log = state.log
-    found = [entry for entry in log.past() if not isinstance(entry.change, Barrier)]
+    found = list(filter(is_told, log.past()))
     counted = [at for at, entry in enumerate(found) if not is_of_agent(entry)][-limit:]
     is_cut = len(counted) == limit or not with_agents
     shown = found[counted[0] if counted else len(found) :] if is_cut else found
@@ -59,7 +60,7 @@ def history(state: NodeState, limit: int, *, with_agents: bool = False) -> tuple
 
 def author_of(change: Change) -> Author | None:
     """Who asked for a change; None for what the cluster does by itself."""
-    return change.author if isinstance(change, Commit | ElectorateChange | Operation) else None
+    return change.author if isinstance(change, Commit | ElectorateChange | Operation | TicketChange) else None
 
 
 def _words(change: Change) -> str:
@@ -113,11 +114,11 @@ def _history_entry(entry: Entry) -> HistoryEntry:
             text = f"{change.node} is confirmed off by {change.by}"
         case PathChange():
             text = _path_text(change)
-        case Operation():
+        case Operation() | TicketChange():
             text = change.text
         case Barrier():
             text = f"{entry.version.epoch.node} became DC"
-    kind, author = type(change).__name__.lower(), author_of(change)
+    kind, author = "ticket" if isinstance(change, TicketChange) else type(change).__name__.lower(), author_of(change)
     # Earlier releases stored some commands with their secrets.
     text, author = masked_command(text), author and replace(author, command=masked_command(author.command))
     return HistoryEntry(version=entry.version, at_ms=entry.at_ms, kind=kind, text=text, author=author, edits=edits)

@@ -42,8 +42,8 @@ from hashelld.wire.peer import Append, Appended, Install
 
 _OBJECTS_AT_ONCE: Final = 10_000
 _AT_ONCE_MIN: Final = 4
-_ROOM_BYTES: Final = ENVELOPE_BYTES_MAX - 4096
-"""What a message holds besides its envelope."""
+_ROOM_BYTES: Final = ENVELOPE_BYTES_MAX - (128 << 10)
+"""What a message holds besides its envelope and the leases of tickets."""
 
 
 class _Progress:
@@ -212,7 +212,7 @@ class DcReplication:
             # A part may end before the peer's base, and would get no answer.
             self._install(peer, log.applied)
         else:
-            state.send(peer, Append(version, entry_digest, entries[:count], log.acknowledged))
+            state.send(peer, Append(version, entry_digest, entries[:count], log.acknowledged, state.leases.told(now)))
 
     def _install(self, peer: NodeId, checkpoint: Checkpoint) -> None:
         """Send a checkpoint. If it does not fit into a message, send the newest one, without the history before it."""

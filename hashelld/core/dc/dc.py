@@ -22,6 +22,7 @@ from hashelld.core.dc.pictures.sender import PictureSender
 from hashelld.core.dc.quorum_changes import QuorumChanges
 from hashelld.core.dc.recorder import Recorder
 from hashelld.core.dc.summary import Phase
+from hashelld.core.dc.tickets.office import TicketOffice
 from hashelld.core.dc.voters import Voters
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.log import LEFT, LOST_STORES, MAINTENANCE
@@ -51,6 +52,7 @@ class Dc:
         self.nodes = ClusterNodes(state, disk, fencer.agents, now)
         self.voters = Voters(state, disk, self.nodes)
         self.quorum_changes = QuorumChanges(state, self.nodes, self.voters)
+        self.tickets = TicketOffice(state, self.nodes)
         self.controller = Controller(state, self.nodes, self.voters, lrm, fencer, moves)
         self.commits = Commits(state, self.nodes.replication, self.controller.attempts)
         self.recorder = Recorder(state, fencer.history, self.controller.orders, self.controller.dc_fencing)
@@ -90,10 +92,11 @@ class Dc:
         elif change.before is Presence.LOST:  # It is in the same incarnation.
             self.controller.on_returned(now, change.peer)
 
-    def on_join(self, peer: NodeId, message: Join) -> None:
+    def on_join(self, now: Millis, peer: NodeId, message: Join) -> None:
         """A node joined this epoch."""
         if self.controller.takes_join(peer, message):
             self.nodes.on_join(peer, message)
+            self.tickets.on_join(now, peer, message.leases)
             self.pictures.on_join(peer)
             self.recorder.on_join(peer, self.nodes.statuses[peer].table)
 
@@ -134,12 +137,13 @@ class Dc:
         """An entry is acknowledged."""
         self.recorder.on_acknowledged(now, entry)
         self._answers += self.commits.on_acknowledged(entry) + self.quorum_changes.on_acknowledged(entry)
+        self._answers += self.tickets.on_acknowledged(entry)
         self.controller.on_acknowledged(entry)
 
     def end(self) -> list[tuple[Origin, Answer]]:
         """This node is no longer DC: the outcome of what shells wait for is unknown."""
         self.controller.attempts.end()
-        return self.commits.end() + self.quorum_changes.end()
+        return self.commits.end() + self.quorum_changes.end() + self.tickets.end()
 
     # -- work
 
@@ -158,6 +162,7 @@ class Dc:
         self.nodes.confirm_without_fencing(now, wall_ms)
         self.voters.on_time(now, wall_ms)
         self.quorum_changes.follow_policy(wall_ms)
+        self.tickets.on_time(now)
         self.controller.on_time(now, is_leaving=is_leaving)
         self._answers += self.commits.on_time(now)
         self._replicate(now)  # After the steps above, so that the entries that they ordered are sent in this round.
@@ -189,6 +194,7 @@ class Dc:
         moments = [self.nodes.deadline(now), self.voters.deadline(now), self.controller.deadline(now)]
         moments.append(self.pictures.deadline())
         moments.append(self.commits.deadline(now))
+        moments.append(self.tickets.deadline(now))
         return min((m for m in moments if m is not None), default=None)
 
     def _replicate(self, now: Millis) -> None:

@@ -48,6 +48,7 @@ from hashelld.wire.log import (
     PathChange,
     PathState,
     Return,
+    TicketChange,
 )
 from hashelld.wire.peer import Join, JoinRequest, LeaveGranted, LeftRunning
 
@@ -383,6 +384,8 @@ class ClusterNodes:
             self.fence_requests.pop(change.node, None)
             self._end_leave(change.node)
         self.rejoins.on_acknowledged(change)
+        if isinstance(change, TicketChange):
+            return  # `TicketOffice` knows whether it matters.
         # Votes do not decide what runs where, unless they add a node. Entries about access, other than a confirmed cut,
         # are steps of a fencing or an unfencing, and must not abort the transition that waits for it.
         is_moot = (isinstance(change, ElectorateChange) and self._planned_for.issuperset(change.electorate.votes)) or (
@@ -464,6 +467,7 @@ class ClusterNodes:
             may_start=self.replication.has_barrier and not any(n.pending for n in nodes),
             now_ms=wall_ms,
             dc=state.node,
+            tickets=state.leases.planned(now),
             has_watchdog=self.has_watchdog,
             can_unfence=True,
             fabric=self._agents.fabric,

@@ -162,6 +162,13 @@ class Outages:
             if not (service.up or service.assumed_off or service.gap):
                 del self.services[name]
 
+    def excuse(self, name: str, at_ms: int) -> None:
+        """A service is not wanted here for now, whatever the configuration says."""
+        for incident in self._lasting(OUTAGE, name):
+            self._incident_log.write(replace(incident, ended_ms=max(at_ms, incident.at_ms), outcome=STOPPED))
+        if name in self.services and self.services.data[name].gap is not None:
+            self.services[name].gap = None
+
     # -- records
 
     def _lasting(self, kind: str, name: str) -> tuple[Incident, ...]:

@@ -27,9 +27,11 @@ from hashelld.core.dc.services import Change, Ignoring, Nature, Service, change_
 from hashelld.core.fencing.history import Ended, History
 from hashelld.core.log import BY_ADMIN, LEFT, TAKEOVER_DELAY
 from hashelld.core.membership.presence import Presence
+from hashelld.core.quorum.upgrades import in_use
 from hashelld.core.state import NodeState
 from hashelld.core.statuses.held import Changed
 from hashelld.core.statuses.table import StatusTable
+from hashelld.core.tickets.changes import told_lapse
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import Millis, NodeId, without_number
 from hashelld.model.incident import (
@@ -51,7 +53,9 @@ from hashelld.model.incident import (
     Incident,
 )
 from hashelld.policy.state.findings import failure_text
-from hashelld.wire.log import Commit, Confirmation, Departure, Entry
+from hashelld.policy.state.ticket_needs import needs_of
+from hashelld.wire.features import TICKETS
+from hashelld.wire.log import Commit, Confirmation, Departure, Entry, Ticket, TicketChange
 from hashelld.wire.undecodable import UNDECODABLE
 
 
@@ -162,6 +166,11 @@ class Recorder:
                 for incident in self.incident_log.lasting(FAILURE):
                     if nature_of(self._state.log.cib, without_number(incident.resource)).is_stopped:
                         self.incident_log.write(replace(incident, ended_ms=wall_ms, outcome=STOPPED))
+            case TicketChange(text=text, author=author) if text:
+                if author is None:
+                    self._causes.on_lost()
+                else:
+                    self._causes.on_configured()
             case _:
                 pass
 
@@ -186,8 +195,20 @@ class Recorder:
         for ended in self._history.take_unrecorded():
             self._on_fenced(ended)
         self._judge_orders()
+        if has_all:
+            self._follow_tickets(wall_ms)
         if is_idle and has_all and self._causes != _NO_CAUSES and not self._is_under_way():
             self._causes = Causes()
+
+    def _follow_tickets(self, wall_ms: int) -> None:
+        """A service that has stopped because a grant has ended is missed. One whose ticket was taken away is not."""
+        tickets = self._state.log.tickets
+        for need in needs_of(self._state.log.cib):
+            ticket = tickets.get(need.ticket, Ticket())
+            if ticket.is_standby or not (ticket.grant or ticket.lapse):
+                self._outages.excuse(need.primitive, wall_ms)
+            elif ticket.lapse:
+                self._outages.prolong({need.primitive}, told_lapse(need.ticket, ticket.lapse))
 
     # -- causes
 

@@ -114,7 +114,8 @@ class Member:
 
     def _report(self, now: Millis, peer: NodeId) -> None:
         state, status = self._state, self._reports.for_join(now)
-        state.send(peer, Join(status, self._void, self._lrm.begun(state.epoch), state.absences.all()))
+        begun = self._lrm.begun(state.epoch)
+        state.send(peer, Join(status, self._void, begun, state.absences.all(), state.leases.told(now)))
 
     def on_own_office(self, epoch: Epoch) -> None:
         """This node is DC: it joins itself."""
@@ -123,12 +124,12 @@ class Member:
         self.joined = epoch
         self._stop_all.end()
 
-    def stop_alone(self, now: Millis, *, only_demote: bool = False) -> None:
+    def stop_alone(self, now: Millis, *, only_demote: bool = False, lacking: frozenset[str] = frozenset()) -> None:
         """Stop or demote everything without a DC. One that is heard again must ask this node to join before its orders
         count: they would interfere with the stops.
         """
         self.joined = NO_EPOCH
-        self._stop_all.begin(now, only_demote=only_demote)
+        self._stop_all.begin(now, only_demote=only_demote, lacking=lacking)
 
     # -- orders
 

@@ -7,6 +7,7 @@ A stop that fails keeps only what its resource needs from being stopped.
 from __future__ import annotations
 
 from collections import deque
+from functools import partial
 from typing import Final
 
 import msgspec
@@ -25,7 +26,14 @@ from hashelld.model.history import ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import Epoch, Millis, NodeId, ResourceId
 from hashelld.policy.graph import Transition
 from hashelld.policy.history.report import active
-from hashelld.policy.no_quorum import demote_everything, in_reverse, independent_of, left_alone, stop_everything
+from hashelld.policy.no_quorum import (
+    demote_everything,
+    in_reverse,
+    independent_of,
+    left_alone,
+    stop_everything,
+    without_tickets,
+)
 
 
 RETRY_MS: Final = 5_000
@@ -50,6 +58,7 @@ class StopAll:
         """When the probes of these resources are done, the remaining stops are planned."""
         self._retry_ms: Millis | None = None
         self._only_demotes = False
+        self._lacking: frozenset[str] = frozenset()
         self._is_planning = False
         """`begin` was called, and waits for a plan."""
         self._has_failed = False
@@ -88,17 +97,21 @@ class StopAll:
         actions = (*self._lrm.active_actions(), *self._lrm.in_flight())
         return any(action.agent is None or action.agent.standard != "stonith" for action in actions)
 
-    def begin(self, now: Millis, *, only_demote: bool = False) -> None:
+    def begin(self, now: Millis, *, only_demote: bool = False, lacking: frozenset[str] = frozenset()) -> None:
         """Stop everything that is active, unless this is under way already.
 
         With `only_demote`, promoted instances are demoted and everything else keeps running (no-quorum-policy=demote).
-        An instance that cannot be demoted is stopped.
+        An instance that cannot be demoted is stopped. With `lacking`, what needs these tickets goes down, after the
+        demotions if there are any, and the rest keeps running.
         """
-        is_stricter = self._only_demotes and not only_demote
+        is_partial = self._only_demotes or bool(self._lacking)
+        is_stricter = is_partial and (only_demote, lacking) != (self._only_demotes, self._lacking)
+        if is_stricter and self._lacking:
+            self._execution = None  # The other stops must not wait for these.
         is_resting = self._retry_ms is not None and now < self._retry_ms and not is_stricter
         if self._execution is not None or is_resting:
             return
-        self._only_demotes = only_demote
+        self._only_demotes, self._lacking = only_demote, lacking
         self._lrm.drop_queued()
         self._forget_orders()
         self._is_planning, self._retry_ms = True, None
@@ -106,7 +119,10 @@ class StopAll:
         if probes is None:
             return
         unknown = self._probes.under_way().union(map(resource_of, probes))
-        down = self._down("stops", unknown, only_demote=only_demote, at_once=False)
+        is_for_tickets = bool(lacking) and not only_demote
+        down = Transition() if is_for_tickets else self._down("stops", unknown, only_demote=only_demote, at_once=False)
+        if down is not None and lacking and not down.actions:
+            down = self._for_tickets(unknown)
         if down is None:
             return
         self._is_planning, self._retry_ms = False, now + RETRY_MS
@@ -120,7 +136,7 @@ class StopAll:
     def on_work_ended(self, now: Millis) -> None:
         """The plan may be ready for which `begin` waits."""
         if self._is_planning:
-            self.begin(now, only_demote=self._only_demotes)
+            self.begin(now, only_demote=self._only_demotes, lacking=self._lacking)
 
     def is_owing(self, *, only_demote: bool) -> bool:
         """Is there anything left to stop or demote?"""
@@ -143,6 +159,15 @@ class StopAll:
         if self.plans.has_failed:
             transition = independent_of(transition, left_alone(state.log.cib, status))
         return in_reverse(transition, status) if self.plans.is_blind else transition
+
+    def _for_tickets(self, unknown: frozenset[ResourceId]) -> Transition | None:
+        state, status, lacking, stops = self._state, self._status(unknown), self._lacking, self._has_failed
+        key = (lacking, stops, tuple(active(status).items()))
+        work = partial(without_tickets, status=status, node=state.node, lacking=lacking, stops=stops)
+        down = self.plans.ask("tickets", key, work)
+        if down is not None and independent_of(down, unknown).actions:
+            state.note("ticket.alone", tickets=" ".join(sorted(lacking)))
+        return down
 
     def _status(self, unknown: frozenset[ResourceId]) -> NodeStatus:
         """The lrm's status, with everything that is running or promoted: the history alone does not say it after a
@@ -181,6 +206,7 @@ class StopAll:
         """A DC is heard: it decides from here on."""
         self._execution, self._retry_ms = None, None
         self._only_demotes = self._has_failed = self.has_failed_stop = self._is_planning = False
+        self._lacking = frozenset()
         self.plans.end()
         self._undemotable.clear()
         self._forget_orders()

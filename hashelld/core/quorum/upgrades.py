@@ -9,12 +9,13 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Final
 
-from hashelld.wire.features import REMOTE_NODES
+from hashelld.wire.features import REMOTE_NODES, TICKETS
 from hashelld.wire.log import Checkpoint
 
 
 USED_BY: Final[Mapping[str, Callable[[Checkpoint], bool]]] = {
     REMOTE_NODES: lambda state: bool(state.remotes),
+    TICKETS: lambda state: state.tickets is not None,
 }
 """For each feature that leaves something in the log: whether the log has it, so that an older daemon would go wrong."""
 

@@ -21,17 +21,17 @@ from hashelld.answers.roles import with_first_monitors
 from hashelld.answers.snapshot import Snapshot
 from hashelld.answers.times import LastChange, last_change
 from hashelld.cib.document import Cib
-from hashelld.cib.view import ClusterView
 from hashelld.core.clients.acl import rights_for
 from hashelld.core.clients.history import author_of
 from hashelld.core.dc.summary import last_summary
 from hashelld.core.events import ClientAsked
-from hashelld.core.fencing.watchdog import counts_on_watchdogs
 from hashelld.core.lrm.queues import OrderKey
+from hashelld.core.requests.status import view_of
 from hashelld.core.requests.unknown import is_told, nodes_of
 from hashelld.model.ids import Millis
 from hashelld.model.unplannable import Unplannable
 from hashelld.wire.client import AgentAsk, AgentTold
+from hashelld.wire.log import TicketChange
 
 
 if TYPE_CHECKING:
@@ -168,15 +168,8 @@ class Queries:
         """The snapshot of the present state: the last one, unless the state has changed or its time is over."""
         machines, state, last = self._machines, self._machines.state, self._snapshot
         ordered = last_summary(machines.role.summary).under_way if is_told(machines) else ()
-        view = ClusterView(
-            cib=state.log.cib,
-            nodes=with_first_monitors(nodes_of(machines), ordered),
-            has_quorum=machines.role.heard is not None,
-            now_ms=wall_ms,
-            dc=machines.role.heard,
-            has_watchdog=counts_on_watchdogs(state.log.cib, state.settings, state.electorate),
-            can_unfence=True,
-        )
+        nodes = with_first_monitors(nodes_of(machines), ordered)
+        view = view_of(machines, wall_ms - state.wall_offset_ms, state.log.cib, nodes)
         serial = state.log.acknowledged.serial
         if last is not None and last.serial == serial and last.holds_for(view):
             return last
@@ -185,7 +178,7 @@ class Queries:
 
     def _last_change(self) -> LastChange:
         log = self._machines.state.log
-        entries = (entry for entry in reversed(log.entries) if entry.version <= log.acknowledged)
+        entries = (entry for entry in reversed(log.past()) if not isinstance(entry.change, TicketChange))
         return last_change((entry.at_ms, author_of(entry.change)) for entry in entries)
 
 

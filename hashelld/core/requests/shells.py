@@ -10,6 +10,7 @@ from hashelld.core.attributes.own import counted_up, flaw_of
 from hashelld.core.clients.acl import primitives_of
 from hashelld.core.clients.connections import Origin
 from hashelld.core.dc.locks import release
+from hashelld.core.dc.tickets.office import refusal as ticket_refusal
 from hashelld.core.effects import CutOff, TellLog
 from hashelld.core.events import ClientAsked
 from hashelld.core.quorum.remotes import put_remotes, too_early
@@ -139,6 +140,8 @@ class Requests:
             machines.clients.reply(event.client, event.ticket, Refused("invalid", why))  # The DC may be an older one.
         elif isinstance(request, MakeCommit) and (early := self._too_early(request)):
             machines.clients.reply(event.client, event.ticket, early)
+        elif isinstance(request, SetTicket) and (refused := self._not_for_dc(request)):
+            machines.clients.reply(event.client, event.ticket, refused)
         elif machines.role.dc is not None:
             self._decide(now, machines.role.dc, event.author, request, Origin(event.ticket, client=event.client))
         elif machines.role.heard is not None:
@@ -184,6 +187,14 @@ class Requests:
                 return refused
             case _:
                 return self._machines.clients.answer_locally(event.client, event.ticket, request)
+
+    def _not_for_dc(self, request: SetTicket) -> Refused | None:
+        """Why the change of a ticket is not even tried. booth ignores that, so it is logged."""
+        state = self._machines.state
+        refused = _NO_QUORUM if self._machines.role.heard is None else ticket_refusal(state, request)
+        if refused is not None:
+            state.note("ticket.refused", ticket=request.ticket[:80], reason=refused.text)
+        return refused
 
     def _not_forwarded(self, request: SetAttribute) -> Refused | None:
         """Why a change is not sent to its node. That may have an older daemon, which takes any value."""
@@ -258,6 +269,8 @@ class Requests:
                 answer = self._clean_up(now, dc, author, request)
             case FenceNode():
                 answer = self._fence(now, dc, author, request)
+            case SetTicket():
+                answer = dc.tickets.on_request(now, author, request, origin)
             case ChangeQuorum():
                 answer = dc.quorum_changes.on_request(
                     now + self._machines.state.wall_offset_ms, author, request, origin
@@ -269,7 +282,6 @@ class Requests:
                 | AskCommit()
                 | Subscribe()
                 | SetAttribute()
-                | SetTicket()
                 | AgentAsk()
                 | GetLog()
                 | Isolate()

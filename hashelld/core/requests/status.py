@@ -11,7 +11,7 @@ import msgspec
 from hashelld import __version__
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
-from hashelld.cib.view import NodeView
+from hashelld.cib.view import ClusterView, NodeView
 from hashelld.core.consensus.quorum_disk import NOTICE as DISK_NOTICE
 from hashelld.core.dc.summary import NO_SUMMARY, Phase, Summary, last_summary
 from hashelld.core.fencing.watchdog import counts_on_watchdogs
@@ -140,6 +140,22 @@ def status_of(machines: Machines, now: Millis) -> StatusIs:
         wall_ms=now + state.wall_offset_ms,
         daemon_version=__version__,
         setup=setup_of(machines),
+        view=view_of(machines, now, Cib(), ()) if state.log.tickets else None,
+    )
+
+
+def view_of(machines: Machines, now: Millis, cib: Cib, nodes: tuple[NodeView, ...]) -> ClusterView:
+    """The input of a plan, as this node sees it, with this configuration and these nodes."""
+    state = machines.state
+    return ClusterView(
+        cib=cib,
+        nodes=nodes,
+        has_quorum=machines.role.heard is not None,
+        now_ms=now + state.wall_offset_ms,
+        dc=machines.role.heard,
+        tickets=state.leases.shown(now, state.wall_offset_ms),
+        has_watchdog=counts_on_watchdogs(state.log.cib, state.settings, state.electorate),
+        can_unfence=True,
     )
 
 

@@ -5,6 +5,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from hashelld.cib.properties import properties
+from hashelld.model.ids import without_number
+from hashelld.policy.state.ticket_needs import needs_of
 
 
 if TYPE_CHECKING:
@@ -57,14 +59,33 @@ class NoQuorum:
             self.is_applied = True
             if not state.log.is_empty:
                 state.note("quorum.lost", policy=policy)
-        if self.is_applied and policy not in ("freeze", "ignore") and self._may_run_anything(now):
-            machines.member.stop_alone(now, only_demote=policy == "demote" and not state.is_leaving)
+        is_keeping = policy in ("freeze", "ignore")
+        if self.is_applied and not is_keeping:
+            only_demote = policy == "demote" and not state.is_leaving
+            if machines.stop_all.is_needed() or self._is_unsure(now):
+                lacking = self._lacking(now) if only_demote else frozenset()
+                machines.member.stop_alone(now, only_demote=only_demote, lacking=lacking)
+        elif (is_keeping or machines.claim.freezes) and not state.is_leaving and (lacking := self._lacking(now)):
+            machines.member.stop_alone(now, lacking=lacking)
 
-    def _may_run_anything(self, now: Millis) -> bool:
-        """Is anything active, or unknown? A daemon that has just started first gives the others time to elect a DC."""
+    def _lacking(self, now: Millis) -> frozenset[str]:
+        """The tickets that resources may be running without, once an election has had its time.
+
+        Resources that are kept without quorum would otherwise run on beside those of the ticket's next owner.
+        """
+        machines, state = self._machines, self._machines.state
+        missed_ms = machines.role.missed_ms
+        if not state.log.tickets or missed_ms is None or now < missed_ms + state.settings.deadtime_ms:
+            return frozenset()
+        held = state.leases.usable(now)
+        needs = [need for need in needs_of(state.log.cib) if need.ticket not in held]
+        here = set(map(without_number, machines.lrm.active()))
+        is_due = any(need.primitive in here for need in needs) or (needs and self._is_unsure(now))
+        return frozenset(need.ticket for need in needs if is_due)
+
+    def _is_unsure(self, now: Millis) -> bool:
+        """Is anything unknown? A daemon that has just started first gives the others time to elect a DC."""
         machines, settings = self._machines, self._machines.state.settings
-        if machines.stop_all.is_needed():
-            return True
         patience_ms = settings.initdead_ms + settings.deadtime_ms + settings.restart_grace_ms
         is_starting = not machines.lrm.table.results.items and now < machines.state.started_ms + patience_ms
         return not is_starting and machines.stop_all.is_unsure(now)

@@ -8,13 +8,14 @@ from __future__ import annotations
 import os
 import shutil
 from pathlib import Path
-from typing import Final
+from typing import Final, TypeVar
 
 import msgspec
 
 from hashelld.config.reading import content_of, text_in
 from hashelld.model.ids import ResourceId
 from hashelld.wire.attributes import KeptAttributes
+from hashelld.wire.peer import Lease
 from hashelld.wire.undecodable import UNDECODABLE
 
 
@@ -23,9 +24,12 @@ SYSTEM: Final = Path("/run/resource-agents")
 _MARK: Final = ".boot"
 _DEVICES: Final = "hashelld.devices"
 _ATTRIBUTES: Final = "hashelld.attributes"
+_LEASES: Final = "hashelld.leases"
 _BOOT_ID: Final = Path("/proc/sys/kernel/random/boot_id")
 _OLD: Final = ("*.state", "*.pid", "iface-*", "pingd-*", "*_tomcatstate")
 """What agents left in the daemon's state directory, which earlier versions gave them as this folder."""
+
+_Kept = TypeVar("_Kept")
 
 
 def open_state_folder(state: Path, folder: Path, boot: str | None = None) -> None:
@@ -60,23 +64,42 @@ def keep_devices(folder: Path, started: frozenset[ResourceId]) -> None:
 
 
 def inherit_attributes(folder: Path, previous: int, counter: int) -> KeptAttributes | None:
+    """The transient attributes that the daemon with the previous counter has kept."""
+    return _inherit(folder / _ATTRIBUTES, previous, counter, tuple[int, KeptAttributes])
+
+
+def keep_attributes(folder: Path, counter: int, kept: KeptAttributes | None) -> None:
+    """Note the transient attributes, or that there are none. After an `OSError`, no older values are left."""
+    _keep(folder / _ATTRIBUTES, counter, kept)
+
+
+def inherit_leases(folder: Path, previous: int, counter: int) -> tuple[Lease, ...]:
+    """The leases of tickets that the daemon with the previous counter has kept."""
+    return _inherit(folder / _LEASES, previous, counter, tuple[int, tuple[Lease, ...]]) or ()
+
+
+def keep_leases(folder: Path, counter: int, leases: tuple[Lease, ...]) -> None:
+    """Note the leases of tickets. After an `OSError`, no older ones are left."""
+    _keep(folder / _LEASES, counter, leases or None)
+
+
+def _inherit(file: Path, previous: int, counter: int, kind: type[tuple[int, _Kept]]) -> _Kept | None:
     """What the daemon with the previous counter has kept. It becomes the new one's, even if its start fails.
 
     What an earlier one kept is out of date: a daemon of an older release has run since, or the store was replaced.
     """
     try:
-        noted, kept = msgspec.json.decode(content_of(folder / _ATTRIBUTES), type=tuple[int, KeptAttributes])
+        noted, kept = msgspec.json.decode(content_of(file), type=kind)
         if noted != previous:
             return None
-        keep_attributes(folder, counter, kept)
+        _keep(file, counter, kept)
     except (OSError, *UNDECODABLE):
         return None
     return kept
 
 
-def keep_attributes(folder: Path, counter: int, kept: KeptAttributes | None) -> None:
-    """Note the transient attributes, or that there are none. After an `OSError`, no older values are left."""
-    file, fresh = folder / _ATTRIBUTES, folder / f"{_ATTRIBUTES}.new"
+def _keep(file: Path, counter: int, kept: object) -> None:
+    fresh = file.with_name(f"{file.name}.new")
     if kept is None:
         file.unlink(missing_ok=True)
         return

@@ -17,12 +17,13 @@ import msgspec
 from hashelld.cib.digest import digest
 from hashelld.config.limits import ASIDE_ROWS_MAX
 from hashelld.core.effects import KeepTokens, Persist, Record, Remembered, Stored
+from hashelld.core.quorum.upgrades import in_use
 from hashelld.io.stored.files import Damaged
 from hashelld.io.stored.mark import Position
 from hashelld.model.ids import NO_INCARNATION, Incarnation, NodeId, Version
 from hashelld.model.incident import Incident
 from hashelld.wire.access_tokens import AccessToken
-from hashelld.wire.log import Checkpoint, Entry
+from hashelld.wire.log import NEWER_CHANGES, Checkpoint, Entry
 
 
 _COLUMNS: Final = {
@@ -34,6 +35,9 @@ _COLUMNS: Final = {
 }
 _SEAL: Final = "seal"
 _SET_ASIDE: Final = "set_aside"
+_NEWER: Final = "this_store_needs_a_newer_hashelld"
+"""A function that the first releases lack. Their check of a table that uses it fails, so they do not start, and leave
+the store as it is. Otherwise they would take an entry that they cannot decode for damage, and start without a log."""
 
 _Value = TypeVar("_Value")
 
@@ -51,6 +55,7 @@ class Tables:
 
     def __init__(self, database: sqlite3.Connection) -> None:
         self.database = database
+        database.create_function(_NEWER, 1, bool, deterministic=True)
         self.position = Position()
         self._sums: dict[str, bytes] = {}
         """Of all facts but the seal."""
@@ -215,6 +220,8 @@ class Tables:
         self.database.executemany("delete from tokens where hash = ?", [(name,) for name in job.ended])
 
     def _put_log(self, job: Persist) -> None:
+        if in_use(job.checkpoint) or any(isinstance(entry.change, NEWER_CHANGES) for entry in job.entries):
+            self.database.execute(f"create table if not exists newer (mark check ({_NEWER}(mark)))")
         for entry in job.entries:
             name, body = f"entry {entry.version.serial}", msgspec.msgpack.encode(entry)
             self.database.execute(

@@ -46,8 +46,7 @@ def _lack(situation: Situation, item: Item, constraint: TicketConstraint, stage:
         policy = "stop"
     if policy == "fence" and not situation.settings.has_fencing:
         policy = "stop"
-    word = "in standby" if state.is_granted else "not granted"
-    reason = f"ticket {constraint.ticket} is {word}"
+    reason = state.told(constraint.ticket)
     if state.is_granted or not item.active:
         if stage is not Stage.PROMOTED or policy == "stop":
             ban(situation, item, reason)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from hashelld.cib.properties import NoQuorum
+from hashelld.cib.view import TicketState
 from hashelld.model.score import INFINITY, format_score
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.situation import Situation
@@ -53,10 +54,9 @@ def why_none_promoted(situation: Situation, clone: Item, item: Item) -> str:
     if Stage.UNPROMOTED in {clone.target, item.target}:
         return "target-role is Unpromoted"
     for name, stage in clone.tickets:
-        state = situation.view.tickets.get(name)
-        is_granted = state is not None and state.is_granted
-        if stage is Stage.PROMOTED and (state is None or not is_granted or state.is_standby):
-            return f"ticket {name} is {'in standby' if is_granted else 'not granted'}"
+        state = situation.view.tickets.get(name, TicketState())
+        if stage is Stage.PROMOTED and (not state.is_granted or state.is_standby):
+            return state.told(name)
     has_right = situation.view.has_quorum or situation.settings.no_quorum is NoQuorum.IGNORE
     return "" if has_right else "no quorum"
 

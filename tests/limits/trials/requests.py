@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from hashelld.wire.access_tokens import MakeToken
-from hashelld.wire.client import Refused, Request, SetAttribute
+from hashelld.wire.client import Refused, Request, SetAttribute, SetTicket
 from tests.core.alone import N1, ROOT, Alone
 from tests.limits.trial import trial
 
@@ -38,6 +38,21 @@ def attribute_bytes(amount: int, _folder: Path) -> str:
     share = -(-amount // 32)
     node = Alone(absent=[f"n{at}" for at in range(2, 33)])
     return asked((attribute(f"a{at}", min(4_000, share - at)) for at in range(0, share, 4_000)), node)
+
+
+@trial("hashelld.core.tickets.changes.TICKETS_MAX", place="tickets")
+def tickets(amount: int, _folder: Path) -> str:
+    return asked(SetTicket(ticket=f"site{at}", is_granted=True) for at in range(amount))
+
+
+@trial("hashelld.core.tickets.changes.NAME_LENGTH_MAX", place="ticket")
+def ticket_name(amount: int, _folder: Path) -> str:
+    return asked([SetTicket(ticket="t" * amount, is_granted=True)])
+
+
+@trial("hashelld.core.tickets.changes.ATTRIBUTES_LENGTH_MAX", place="ticket")
+def ticket_attributes(amount: int, _folder: Path) -> str:
+    return asked([SetTicket(ticket="site", attributes={"a": "x" * (amount - 1)})])
 
 
 @trial("hashelld.core.clients.access_tokens.TOKENS_MAX", place="access tokens")

@@ -15,6 +15,7 @@ from hashelld.core.effects import (
     Exit,
     KeepAttributes,
     KeepDevices,
+    KeepLeases,
     KillAgent,
     Note,
     Persist,
@@ -79,6 +80,7 @@ class Daemon:
         self._timeline = world.timeline
         token = f"{self._timeline.random.getrandbits(32):08x}"
         stored = msgspec.structs.replace(host.disk.load(token), devices=host.agents.devices, attributes=host.kept)
+        stored = msgspec.structs.replace(stored, leases=host.leases)
         self.incarnation: Incarnation = stored.incarnation
         self.heartbeats = Heartbeats(settings.node, self.incarnation)
         self.content: BeatContent | None = None
@@ -230,6 +232,8 @@ class Daemon:
                 host.agents.devices = started
             case KeepAttributes(kept=kept):
                 host.kept = kept
+            case KeepLeases(leases=leases):
+                host.leases = leases
             case DiskRound():
                 assert world.qdisk is not None
                 world.qdisk.begin(host.name, effect, self.take)

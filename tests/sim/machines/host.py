@@ -11,6 +11,7 @@ from hashelld.core.lrm.member import Goodbye
 from hashelld.core.settings import Settings
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.attributes import KeptAttributes
+from hashelld.wire.peer import Lease
 from tests.sim.machines.agents import Agents
 from tests.sim.machines.daemon import WALL_MS, Daemon
 from tests.sim.machines.disk import Disk, Trouble
@@ -35,6 +36,8 @@ class Host:
         self.daemon: Daemon | None = None
         self.kept: KeptAttributes | None = None
         """The transient attributes that a daemon has noted since the boot."""
+        self.leases: tuple[Lease, ...] = ()
+        """The same for the leases of tickets."""
         self.boots = 0
         self.was_killed = False
         """Its last daemon did not end by itself."""
@@ -139,7 +142,7 @@ class Host:
         self.is_powered = False
         self.watchdog.power_off()
         self.agents.power_off()
-        self.kept = None
+        self.kept, self.leases = None, ()
         self._end_daemon()
         self.disk.power_cut()
         self.is_paused = self.is_stuck = False

@@ -1,0 +1,1 @@
+"""The DC's part in tickets."""

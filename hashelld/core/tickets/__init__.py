@@ -1,0 +1,1 @@
+"""Tickets: what a request changes in the log, and whether a grant still counts."""

@@ -1,0 +1,48 @@
+"""Which primitives need which tickets, and what they give up without them. This needs no plan."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import msgspec
+
+from hashelld.cib.document import Cib
+from hashelld.cib.resources import members_of
+from hashelld.model.constraint import TicketConstraint
+from hashelld.model.resource import Primitive, Tag, Template
+from hashelld.policy.state.stages import STAGES, Stage
+
+
+class Need(msgspec.Struct, frozen=True):
+    """A primitive needs a ticket."""
+
+    primitive: str
+    ticket: str
+    is_for_promotion: bool
+    loss_policy: str
+
+
+def needs_of(cib: Cib) -> tuple[Need, ...]:
+    """What all ticket constraints say, with containers, tags and templates replaced by their primitives."""
+    return cib.derived(_needs)
+
+
+def _needs(cib: Cib) -> tuple[Need, ...]:
+    found = []
+    for one in (one for one in cib.constraints if isinstance(one, TicketConstraint)):
+        named = [(member, each.role) for each in one.sets for member in each.members]
+        named += [] if one.resource is None else [(one.resource, one.role)]
+        policy = (one.loss_policy or "stop").strip().lower()
+        for name, role in named:
+            is_for_promotion = STAGES.get((role or "").strip().lower()) is Stage.PROMOTED
+            found += [Need(each, one.ticket, is_for_promotion, policy) for each in _primitives(cib, name)]
+    return tuple(found)
+
+
+def _primitives(cib: Cib, name: str) -> Iterator[str]:
+    item = cib.find(name)
+    if isinstance(item, Template):
+        yield from (one.id for one in cib.resources if isinstance(one, Primitive) and one.template == name)
+        return
+    for each in item.members if isinstance(item, Tag) else (name,):
+        yield from (one for one in (each, *members_of(cib, each)) if isinstance(cib.find(one), Primitive))
