@@ -27,7 +27,6 @@ from hashelld.core.dc.services import Change, Ignoring, Nature, Service, change_
 from hashelld.core.fencing.history import Ended, History
 from hashelld.core.log import BY_ADMIN, LEFT, TAKEOVER_DELAY
 from hashelld.core.membership.presence import Presence
-from hashelld.core.quorum.upgrades import in_use
 from hashelld.core.state import NodeState
 from hashelld.core.statuses.held import Changed
 from hashelld.core.statuses.table import StatusTable
@@ -54,7 +53,6 @@ from hashelld.model.incident import (
 )
 from hashelld.policy.state.findings import failure_text
 from hashelld.policy.state.ticket_needs import needs_of
-from hashelld.wire.features import TICKETS
 from hashelld.wire.log import Commit, Confirmation, Departure, Entry, Ticket, TicketChange
 from hashelld.wire.undecodable import UNDECODABLE
 

@@ -6,7 +6,7 @@ import pytest
 
 from hashelld.cib.view import EXPIRED
 from hashelld.core.log import COMPACT_AT
-from hashelld.model.incident import OUTAGE, STOPPED
+from hashelld.model.incident import STOPPED
 from hashelld.wire.client import AgentAsk, AgentTold, CibIs, GetCib, Refused, SetTicket
 from hashelld.wire.features import TICKETS
 from tests.sim.configuration import mark
@@ -211,12 +211,12 @@ def test_an_expiry_is_an_outage_until_booth_says_that_the_ticket_is_elsewhere() 
     world = owner(for_s=10)
     stops(world, within_ms=12_000)
     world.run(2_000)
-    (outage,) = (one for one in status_of(world, "n1").incidents if one.kind == OUTAGE)
+    (outage,) = (one for one in status_of(world, "n1").incidents if one.resource == GUARDED)
     assert (outage.reason, outage.is_planned, outage.is_over) == ("ticket site has expired", False, False)
     assert shown(world).lapse == EXPIRED
     renew(world, 1, is_granted=False)
     world.run(2_000)
-    assert [one.outcome for one in status_of(world, "n1").incidents if one.kind == OUTAGE] == [STOPPED]
+    assert [one.outcome for one in status_of(world, "n1").incidents if one.resource == GUARDED] == [STOPPED]
 
 
 def test_the_time_at_the_other_site_is_no_outage() -> None:
@@ -225,4 +225,4 @@ def test_the_time_at_the_other_site_is_no_outage() -> None:
     world.run(20_000)
     grant(world)
     runs(world)
-    assert not [one for one in status_of(world, "n1").incidents if one.kind == OUTAGE]
+    assert not [one for one in status_of(world, "n1").incidents if one.resource == GUARDED]
