@@ -17,7 +17,7 @@ from hashelld.cib.properties import WATCHDOG_TIMEOUT, enforces_acls, properties
 from hashelld.cib.resources import fencing_devices
 from hashelld.model.duration import format_duration
 from hashelld.takeover.coverage import Coverage
-from hashelld.takeover.electorate import NotPossible, changed
+from hashelld.takeover.electorate import NotPossible, changed, check_remotes
 from hashelld.wire import client as wire
 
 
@@ -129,6 +129,7 @@ def _of_hashelld(session: Session, status: wire.StatusIs, request: wire.Request)
     match request:
         case wire.ChangeQuorum() if status.setup is not None:
             try:
+                check_remotes(request, status.quorum.remotes)
                 changed(status.setup.electorate, request, heard)
             except NotPossible as refusal:
                 yield str(refusal)

@@ -127,24 +127,28 @@ def _node_lines(situation: Situation, nodes: list[Node], names: dict[NodeId, str
     if display.is_by_node or display.has_details:
         for node in nodes:
             state = _state(situation, node)
-            features = f", feature set {FEATURE_SET}" if display.has_details and node.is_online else ""
-            line = f"* Node {names[node.id]}: {'online' if state == 'Online' else state}{features}"
+            features = f", feature set {FEATURE_SET}" if display.has_details and node.is_online and node.is_full else ""
+            line = f"* {_kind(node)}Node {names[node.id]}: {'online' if state == 'Online' else state}{features}"
             if not display.is_by_node:
                 yield line
             elif node.is_online or node.is_unclean or not display.is_brief:
                 below = [f"    {one}" for one in lines_on(situation, node, display)]
                 yield from (f"{line}:", "  * Resources:", *below) if below or not display.is_brief else ()
         return
-    usual: dict[str, list[str]] = {"Online": [], "OFFLINE": []}
+    usual: dict[str, list[str]] = {"Online": [], "OFFLINE": [], "RemoteOnline": [], "RemoteOFFLINE": []}
     for node in nodes:
         state = _state(situation, node)
         if state in usual:
-            usual[state].append(node.id)
+            usual[_kind(node) + state].append(node.id)
         else:
-            yield f"* Node {node.id}: {state}"
+            yield f"* {_kind(node)}Node {node.id}: {state}"
     for state, found in usual.items():
         if found:
             yield f"* {state}: {bracketed(found)}"
+
+
+def _kind(node: Node) -> str:
+    return "Remote" if node.is_remote_member else ""
 
 
 def _state(situation: Situation, node: Node) -> str:

@@ -492,6 +492,7 @@ class Node:
             shares_attributes=ATTRIBUTES in state.settings.features,
             chooses_fencing=CHOSEN_FENCING in state.settings.features,
             features=self._features,
+            is_deciding=self.no_quorum.is_deciding,
             is_founded=bool(state.cluster),
         )
         if content != self._beat:

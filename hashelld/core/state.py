@@ -172,8 +172,8 @@ class NodeState:
 
     @property
     def unheard(self) -> frozenset[NodeId]:
-        """The other nodes that are not heard, even if they are off by the log: they may have continued alone."""
-        return frozenset({*self.electorate.votes, *self.members} - self.membership.heard - {self.node})
+        """The other full nodes that are not heard, even if they are off by the log: they may have continued alone."""
+        return frozenset({*self.electorate.votes, *self.members} - self.membership.heard - {self.node, *self.remotes})
 
     def met_ms(self, now: Millis) -> Millis:
         """While a cluster starts: when the connected nodes met, before they elected a DC. Later: now."""
@@ -249,8 +249,11 @@ class NodeState:
     def is_forgetful(self, peer: NodeId) -> bool:
         """Has the peer lost stored data: is its store empty, set aside, or older than remembered?
 
-        A daemon that lacks a feature which the log uses is no better: it would lose that part of each entry.
+        A daemon that lacks a feature which the log uses is no better: it would lose that part of each entry. Nothing
+        depends on the store of a remote node, and no entry would give it a vote back.
         """
+        if peer in self.remotes:
+            return bool(self.needs_upgrade(peer))
         if peer in self._forgetful or self.needs_upgrade(peer):
             return True
         content = self.membership.content(peer)
@@ -264,7 +267,7 @@ class NodeState:
     def on_new_incarnation(self, peer: NodeId) -> None:
         """Compare the store of a peer whose daemon was restarted with what this node remembers of the peer."""
         content, known = self.membership.content(peer), self.remembered.get(peer)
-        if content is None or known is None:
+        if content is None or known is None or peer in self.remotes:
             return
         heard = self.membership.incarnation(peer)
         is_older = heard != known.incarnation and heard.counter <= known.incarnation.counter

@@ -89,12 +89,21 @@ class Coverage:
         reported = () if status is None else (node.node for node in status.nodes if not node.is_remote)
         self.nodes = tuple(node for node in dict.fromkeys((*configured, *reported)) if node != self._arbiter)
         """The nodes that run resources, and so have to be fenced."""
+        remotes = () if status is None else (node.node for node in status.nodes if node.is_remote_member)
+        drafted = () if status is None or status.setup is None else (one.id for one in cib.nodes if one.is_remote)
+        self._remotes = {*remotes, *(name for name in drafted if name not in self.nodes)}
+        """Those of them that are remote nodes of hashelld: they call no device, and are no part of a pair."""
+        self.nodes += tuple(sorted(self._remotes.difference(self.nodes)))
 
     def unfenceable(self) -> tuple[Cover, ...]:
-        """The nodes that nothing can fence. There are none if fencing is off, or if there is only one node."""
-        if not properties(self._cib).has_fencing or len(self.nodes) < 2:
-            return ()
-        return tuple(cover for cover in map(self.of, self.nodes) if cover.means is Means.NONE)
+        """The nodes that nothing can fence. There are none if fencing is off.
+
+        The only full node is not among them: no other node could take over from it.
+        """
+        is_alone = len(self.nodes) - len(self._remotes) < 2
+        targets = (node for node in self.nodes if node in self._remotes or not is_alone)
+        covers = map(self.of, targets) if properties(self._cib).has_fencing else ()
+        return tuple(cover for cover in covers if cover.means is Means.NONE)
 
     def strangers(self) -> tuple[Stranger, ...]:
         """The names in host lists and host maps that are no nodes."""
@@ -116,7 +125,7 @@ class Coverage:
 
     def of(self, target: NodeId, broken: frozenset[str] = frozenset(), off: frozenset[NodeId] = frozenset()) -> Cover:
         """How a node would be fenced if the `broken` devices fail, and the nodes that are `off` cannot call any."""
-        callers = [node for node in self.nodes if node != target and node not in off] or [NodeId("")]
+        callers = [node for node in self.nodes if node not in (target, *off, *self._remotes)] or [NodeId("")]
         configured = self._levels(target, callers)
         callable_ = [level for level in configured if not self._uncallable(level, callers)]
         levels = tuple(level for level in callable_ if not any(device.id in broken for device in level))
@@ -163,7 +172,8 @@ class Coverage:
         )
         differ = any(reach is not None and reach.is_guess for reach in reaches)
         asked = (Caller(node, self._abilities) for node in (callers if differ else callers[:1]))
-        return min((levels_for(self._cib, target, caller, has_to_end=self._is_pair) for caller in asked), key=len)
+        has_to_end = self._is_pair and target not in self._remotes
+        return min((levels_for(self._cib, target, caller, has_to_end=has_to_end) for caller in asked), key=len)
 
     def _uncallable(self, level: Level, callers: list[NodeId]) -> str:
         """A device of the level that none of these nodes may call; empty if there is none."""

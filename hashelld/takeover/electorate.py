@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from collections.abc import Set as AbstractSet
 from typing import Final
 
@@ -63,6 +63,14 @@ def changed(
         joining = f" without {' '.join(sorted(uncounted))}, whose vote is not confirmed as stored yet: try again"
         raise NotPossible(told + joining * bool(uncounted))
     return after
+
+
+def check_remotes(wish: ChangeQuorum, remotes: Collection[NodeId]) -> None:
+    """`NotPossible` if a remote node would get a part in a quorum."""
+    for name in (*wish.votes, *(wish.tie_order or ()), wish.arbiter):
+        if name in remotes:
+            advice = f"to make it a full node: cluster remove {name}, then cluster add {name}"
+            raise NotPossible(f"{name} is a remote node: it has no vote, and breaks no tie; {advice}")
 
 
 def _with_arbiters(electorate: Electorate, wish: ChangeQuorum) -> Electorate:

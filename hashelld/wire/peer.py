@@ -43,6 +43,8 @@ class BeatContent(msgspec.Struct, frozen=True, array_like=True):
     """Its sbd reads what the poison-pill devices write. None: there is no such device, or it is an older daemon."""
     unread: tuple[int, ...] = ()
     """The nodes that it last knew not to read pills, by `core.fencing.pills.mark_of`: names would not fit."""
+    is_deciding: bool = False
+    """It hears no DC, but may become one by a claim or with the quorum disk. Said only if there are remote nodes."""
 
     def is_foreign_to(self, cluster: str) -> bool:
         """Does the sender certainly belong to another cluster than this one? An empty id is no cluster."""

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from hashelld.cib.document import Cib, Object, Properties
 from hashelld.cib.edit import Edit, Put
 from hashelld.model.ids import NodeId, ResourceId
-from hashelld.model.node import Node
+from hashelld.model.node import REMOTE, Node
 from hashelld.model.resource import Agent, AttributeSet, Group, NvPair, Operation, Primitive, Template, value_of
 from tests.sim.machines.agents import FABRIC
 
@@ -63,12 +63,17 @@ def mark(name: str) -> Put:
     return Put(Template(id=ResourceId(name), agent=MARK_AGENT))
 
 
+def node_entry(node: NodeId, remotes: Iterable[NodeId]) -> Put:
+    """The edit that adds a node."""
+    return Put(Node(id=node, kind=REMOTE if node in remotes else None))
+
+
 def with_attribute(cib: Cib, node: NodeId, name: str, value: str | None) -> Put:
     """A node with a permanent attribute set or removed."""
     known = cib.node(node) or Node(id=node)
     kept = tuple(p for s in known.attributes for p in s.pairs if p.name != name)
     pairs = kept if value is None else (*kept, NvPair(name, value))
-    return Put(Node(id=node, number=known.number, attributes=(AttributeSet(pairs),) if pairs else ()))
+    return Put(Node(id=node, number=known.number, kind=known.kind, attributes=(AttributeSet(pairs),) if pairs else ()))
 
 
 def with_target_role(cib: Cib, resource: str, role: str | None) -> Put | None:

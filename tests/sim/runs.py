@@ -105,9 +105,7 @@ def run_seed(
         return judged(world, (seed, nodes, mode), lambda: replans.play(world, disturbed_ms), guard)
     deeds: list[tuple[int, Millis, str]] = []
     has_reforms = is_reformed(seed) and not is_hostile if has_reforms is None else has_reforms
-    act = partial(
-        _play, world, disturbed_ms, deeds, left_out=diet.deeds, has_reforms=has_reforms, is_hostile=is_hostile
-    )
+    act = partial(play, world, disturbed_ms, deeds, left_out=diet.deeds, has_reforms=has_reforms, is_hostile=is_hostile)
     verdict = judged(world, (seed, nodes, mode), act, guard)
     return msgspec.structs.replace(verdict, deeds=tuple(deeds))
 
@@ -151,7 +149,7 @@ def _too_long(number: int, frame: FrameType | None) -> None:
     raise Violation(0, f"a run takes more than {CPU_MAX_S} s of CPU: something spins\n{where}")
 
 
-def _play(
+def play(
     world: SimWorld,
     disturbed_ms: Millis,
     deeds: list[tuple[int, Millis, str]],
@@ -160,6 +158,7 @@ def _play(
     has_reforms: bool = False,
     is_hostile: bool = False,
 ) -> None:
+    """Boot, configure, disturb, heal and converge. `deeds` gets the disturbances."""
     FailCounts(world)
     world.boot()
     configure(world)

@@ -62,6 +62,7 @@ class SimWorld:
         stonith: bool = True,
         watchdog: Watchdog | None = None,
         founders: int | None = None,
+        remotes: int = 0,
         file_digests: dict[str, str] | None = None,
         timers: dict[str, Millis] | None = None,
         verbose: bool = False,
@@ -70,7 +71,9 @@ class SimWorld:
         self.timeline = Timeline(seed, verbose=verbose)
         self.faults = faults
         self.names = tuple(NodeId(f"n{number}") for number in range(1, nodes + 1))
-        self.founding = founding(self.names[:founders], mode)
+        self.remotes = self.names[nodes - remotes :]
+        """The last machines are remote nodes."""
+        self.founding = founding(self.names[: nodes - remotes][:founders], mode)
         self.arbiter = self.founding.network_arbiter
         self.pings = ping_settings(mode)
         self.gatewayless: dict[NodeId, Millis] = {}
@@ -120,7 +123,8 @@ class SimWorld:
         settings = Settings(
             node=name, cluster_name="sim", file_digest=file_digest, founding=founding, disk=disk, ping=self.pings
         )
-        settings = msgspec.structs.replace(settings, **self._timers)
+        remotes = tuple(one for one in self.remotes if one not in self.outsiders)
+        settings = msgspec.structs.replace(settings, remotes=remotes, **self._timers)
         if self.watchdog is None:
             return settings
         return msgspec.structs.replace(settings, watchdog=self.watchdog, takeover_delay_ms=None)

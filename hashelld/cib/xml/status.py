@@ -22,6 +22,8 @@ from hashelld.model.resource import Agent, Bundle, Primitive, Template, value_of
 
 _REMOTE: Final = Agent("ocf", "pacemaker", "remote")
 _REMOTE_NODE: Final = "remote-node"
+REMOTE_MEMBER: Final = "hashelld_remote"
+"""Marks the state of a remote node of hashelld, which is written like that of a member."""
 _DIGITS_MAX: Final = 12
 _TICKET_NAMES: Final = frozenset({ID, "granted", "standby"})
 
@@ -90,13 +92,14 @@ def _nodes(cib: Cib, states: dict[NodeId, Element], now_ms: int) -> tuple[NodeVi
     made = _made_by_resources(cib)
     configured = [node.id for node in cib.nodes]
     connected = _connected(cib, statuses)
-    remote = {*(node.id for node in cib.nodes if node.kind == "remote"), *made, *connected}
+    members = {name for name, state in states.items() if state.get(REMOTE_MEMBER) == "true"}
+    remote = {*(node.id for node in cib.nodes if node.is_remote), *made, *connected} - members
     idle = {node.id for node in cib.nodes if node.kind == "ping"}
     properties = unconditional_properties(cib)
     views: list[NodeView] = []
     for name in dict.fromkeys([*configured, *made, *connected]):
         status_of = statuses.get(name) or NodeStatus(node=name)
-        view = NodeView(node=name, is_remote=name in remote, status=status_of)
+        view = NodeView(node=name, is_remote=name in remote, is_remote_member=name in members, status=status_of)
         is_judged = name not in remote and name not in idle
         views.append(_judged(view, states.get(name), properties if is_judged else None, now_ms // 1000))
     return tuple(views)

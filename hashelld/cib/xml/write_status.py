@@ -15,6 +15,7 @@ from hashelld.cib.view import ClusterView, NodeView, TicketState
 from hashelld.cib.xml.naming import ID
 from hashelld.cib.xml.scores import written_score
 from hashelld.cib.xml.sets import PARAMS, UTILIZATION
+from hashelld.cib.xml.status import REMOTE_MEMBER
 from hashelld.cib.xml.tree import Element, filled, writable
 from hashelld.cib.xml.write import SCHEMA, configuration
 from hashelld.model.history import ActionResult, FailureCount, NodeStatus, OpStatus, fail_count_name
@@ -91,7 +92,9 @@ def _state(view: NodeView, number: str, now_ms: int) -> Element:
         attributes |= {"remote_node": "true", "node_fenced": str(int(view.was_fenced))}
         attributes["node_in_maintenance"] = str(int(view.was_in_maintenance))
     else:
-        attributes |= _presence(view)
+        attributes |= _presence(view) | (
+            {"remote_node": "true", REMOTE_MEMBER: "true"} if view.is_remote_member else {}
+        )
     lrm = Element("lrm", {ID: number}, children=[Element("lrm_resources", {}, children=_resources(view.status))])
     return Element("node_state", attributes, children=[_transient(view, number, now_ms), lrm])
 

@@ -49,6 +49,7 @@ class Dc:
     ) -> None:
         self._state = state
         self._lrm = lrm
+        self._quorum_disk = disk
         self.nodes = ClusterNodes(state, disk, fencer.agents, now)
         self.voters = Voters(state, disk, self.nodes)
         self.quorum_changes = QuorumChanges(state, self.nodes, self.voters)
@@ -214,7 +215,10 @@ class Dc:
             return
         state = self._state
         view = self.nodes.view(now, now + state.wall_offset_ms, self._lrm.status(), is_leaving=state.is_leaving)
-        summary = msgspec.msgpack.encode(self.controller.summary(now))
+        told = self.controller.summary(now)
+        if state.remotes and self._quorum_disk.is_answering:
+            told = msgspec.structs.replace(told, is_disk_answering=True)
+        summary = msgspec.msgpack.encode(told)
         self.pictures.send(now, view.nodes, summary, list(filter(self.nodes.is_joined, self.nodes.configured)))
 
     def _table_of(self, status: NodeStatus) -> StatusTable | None:

@@ -16,7 +16,7 @@ from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.dc.voters import Voters
 from hashelld.core.quorum.electorate import is_pair_without_mode, told_change
 from hashelld.core.state import NodeState
-from hashelld.takeover.electorate import NotPossible, changed
+from hashelld.takeover.electorate import NotPossible, changed, check_remotes
 from hashelld.wire.client import Answer, ChangeQuorum, Done, Refused
 from hashelld.wire.log import Author, ElectorateChange, Entry
 
@@ -48,6 +48,7 @@ class QuorumChanges:
             return Refused("busy", text, ("try again; cluster quorum shows which node is missing",))
         before, sound = self._state.electorate, self._voters.sound
         try:
+            check_remotes(request, self._state.remotes)
             after = changed(before, request, sound, before.votes.keys() & self._state.membership.heard - sound)
         except NotPossible as refusal:
             return Refused("invalid", f"{refusal}; nothing was changed")

@@ -58,6 +58,8 @@ class Summary(msgspec.Struct, frozen=True):
     newest_order: int | None = None
     """The number of the newest order: the state of the nodes contains all that led to it. None from an older DC."""
     unplanned: Unplanned | None = None
+    is_disk_answering: bool = False
+    """The DC reads the quorum disk. Said only if there are remote nodes, which cannot see that themselves."""
 
 
 NO_SUMMARY: Final = Summary("", NO_VERSION, (), 0, (), ())

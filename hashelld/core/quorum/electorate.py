@@ -88,11 +88,11 @@ def disagreements(file: Electorate, state: Checkpoint, remotes: tuple[NodeId, ..
             yield f"hashelld.toml on this node says {mode} {_said(said)}, but in the cluster it is {_said(counts)}"
 
 
-def awaited(state: Checkpoint) -> Iterator[str]:
-    """Configured nodes that were not added yet."""
+def awaited(state: Checkpoint, remotes: tuple[NodeId, ...] = ()) -> Iterator[str]:
+    """Configured full nodes that were not added yet, unless the file has them among its `remotes`."""
     members = members_of(state)
     for name in sorted(_names(state.cib)):
-        if name not in members:
+        if name not in members and name not in remotes:
             yield f"{name} is configured, and is added once its daemon is heard and has stored the log"
 
 

@@ -107,6 +107,8 @@ class AgentCommands:
         # PAF sets a score for each member, and waits until it can read it. An arbiter has no attributes.
         present = {self._own, *(one for one in state.membership.heard if self._cib.node(one) is not None)}
         numbers = node_numbers(self._cib, self._own, *sorted(present))
+        # As in Pacemaker, the lists of members leave out remote nodes.
+        full = {name: number for name, number in numbers.items() if not state.is_remote(name)}
         match fact:
             case Fact.NAME:
                 return [self._own]
@@ -115,13 +117,13 @@ class AgentCommands:
             case Fact.NAME_OF:
                 return [name for name, known in numbers.items() if known == number]
             case Fact.LIST:
-                return [f"{at} {name} {'member' if name in present else 'lost'}" for name, at in numbers.items()]
+                return [f"{at} {name} {'member' if name in present else 'lost'}" for name, at in full.items()]
             case Fact.MEMBERS:
-                return ["".join(f"{name} " for name in sorted(present))]
+                return ["".join(f"{name} " for name in sorted(present & full.keys()))]
             case Fact.QUORUM:
                 return [str(int(self._machines.role.heard is not None))]
             case Fact.MAP:
-                return _cluster_map(self._machines.state.settings.cluster_name, numbers, number)
+                return _cluster_map(self._machines.state.settings.cluster_name, full, number)
 
     # Changes.
 

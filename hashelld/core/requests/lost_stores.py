@@ -28,7 +28,7 @@ def without_vote(state: NodeState) -> frozenset[NodeId]:
 def notices_of_stores(machines: Machines) -> Iterator[str]:
     """That this node's store was damaged, until it votes again; and the way out, if lost data prevents a DC."""
     state = machines.state
-    if state.damaged_file and not state.may_vote and not state.is_store_broken:
+    if state.damaged_file and not state.may_vote and not state.is_store_broken and not state.is_remote(state.node):
         yield (
             f"the store of {state.node} was damaged and is kept as {state.damaged_file}: this node does not vote until "
             "it has the log of a DC"
@@ -46,12 +46,12 @@ def notices_of_stores(machines: Machines) -> Iterator[str]:
 
 def _way_out(state: NodeState, sound: frozenset[NodeId]) -> str:
     """How to go on with the newest log. A node that lost data can be forced only while no sound voter is connected."""
-    versions = _versions(state)
-    best = max(sorted(versions), key=lambda name: (versions[name], name in sound))
-    if versions[best] == NO_VERSION:
+    versions = {name: version for name, version in _versions(state).items() if not state.is_remote(name)}
+    best = max(sorted(versions), key=lambda name: (versions[name], name in sound), default=None)
+    if best is None or versions[best] == NO_VERSION:
         return _MANUAL
     force = f"run {_FORCE} on {best}, which goes on with version {versions[best]}"
-    others = " ".join(sorted(sound))
+    others = " ".join(sorted(sound & versions.keys()))
     if best in sound or not others:
         return force
     return f"stop hashelld on {others}, {force}, and start hashelld on {others} again"

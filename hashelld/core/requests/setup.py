@@ -6,12 +6,20 @@ from typing import TYPE_CHECKING
 
 from hashelld.core.consensus.election import FIRST_DELAY_MS, RETRY_MIN_MS
 from hashelld.core.consensus.quorum_disk import STILL_ROUNDS
+from hashelld.core.dc.summary import last_summary
 from hashelld.model.abilities import briefly
 from hashelld.wire.setup import Setup, Timers
 
 
 if TYPE_CHECKING:
     from hashelld.core.machines import Machines
+
+
+def is_disk_answering(machines: Machines) -> bool:
+    """Does the quorum disk answer? A remote node does not read it, and says what its DC reports."""
+    if machines.state.is_remote(machines.state.node) and machines.role.heard is not None:
+        return last_summary(machines.role.summary).is_disk_answering
+    return machines.disk.is_answering
 
 
 def setup_of(machines: Machines) -> Setup:
@@ -28,7 +36,7 @@ def setup_of(machines: Machines) -> Setup:
     return Setup(
         electorate=state.electorate,
         timers=timers,
-        is_arbiter_heard=machines.disk.is_answering or arbiter in {state.node, *state.membership.heard},
+        is_arbiter_heard=is_disk_answering(machines) or arbiter in {state.node, *state.membership.heard},
         links=state.membership.links,
         pings={} if settings.ping is None else settings.ping.targets,
         pings_required=0 if settings.ping is None else settings.ping.require,

@@ -22,7 +22,7 @@ from hashelld.core.quorum.electorate import awaited, disagreements, is_pair_with
 from hashelld.core.quorum.remotes import told_of_remotes
 from hashelld.core.requests.chosen_fencing import older_peers
 from hashelld.core.requests.lost_stores import notices_of_stores, without_vote
-from hashelld.core.requests.setup import setup_of
+from hashelld.core.requests.setup import is_disk_answering, setup_of
 from hashelld.core.requests.unknown import nodes_of, unknown_of
 from hashelld.core.requests.work import blocked_of, replanning_of, under_way_of, unplanned_of, waiting_takeovers
 from hashelld.model.duration import format_duration
@@ -133,6 +133,7 @@ def status_of(machines: Machines, now: Millis) -> StatusIs:
             *_vain(picture, summary.fenced),
             *_told_of_nodes(machines),
             *_waits_for(machines),
+            *_unled(machines),
             *_foreign(machines),
         ),
         watchdog=_watchdog(machines),
@@ -201,7 +202,7 @@ def _told_of_nodes(machines: Machines) -> Iterator[str]:
     """Which nodes are still to be added, and what hashelld.toml on this node says that has no effect."""
     applied = machines.state.log.applied
     if applied is not None:
-        yield from awaited(applied)
+        yield from awaited(applied, machines.state.settings.remotes)
         yield from disagreements(machines.state.settings.founding, applied, machines.state.settings.remotes)
         yield from told_of_remotes(machines.state, applied)
         if properties(applied.cib).no_quorum_policy == "ignore" and is_pair_without_mode(applied.electorate):
@@ -214,7 +215,8 @@ def _told_of_nodes(machines: Machines) -> Iterator[str]:
 def _waits_for(machines: Machines) -> Iterator[str]:
     """Which nodes a starting cluster waits for, and until when."""
     state, role, settings = machines.state, machines.role, machines.state.settings
-    missing = {name for name in state.unheard if state.membership.presence(name) is Presence.NEVER}
+    others = state.unheard.union(() if role.heard is None else state.remotes) - {state.node}
+    missing = {name for name in others if state.membership.presence(name) is Presence.NEVER}
     if role.heard is not None:
         missing &= {view.node for view in role.picture if view.pending}
     if not missing:
@@ -229,6 +231,18 @@ def _waits_for(machines: Machines) -> Iterator[str]:
         yield (
             f"{waiting}: without it there is no quorum, and nothing starts here; if it does not come back, and is off:"
             " cluster quorum force-start"
+        )
+
+
+def _unled(machines: Machines) -> Iterator[str]:
+    """That resources run on a remote node which hears no node that could be DC, as after a shutdown of all others."""
+    state = machines.state
+    is_alone = state.node in state.remotes and state.membership.near <= {*state.remotes}
+    if is_alone and machines.stop_all.is_needed():
+        policy = properties(state.log.cib).no_quorum_policy
+        yield (
+            f"{state.node} is a remote node and hears no full node: nothing recovers the resources that still run here"
+            f" (no-quorum-policy={policy}); start a full node, or stop hashelld here"
         )
 
 
@@ -261,7 +275,8 @@ def _disk_here(machines: Machines) -> AbstractSet[NodeId]:
         return disk.held if machines.role.dc is not None else disk.likely
     arbiter = state.electorate.arbiter
     is_needed = not state.has_quorum(frozenset({state.node, *state.membership.heard}))
-    return frozenset({NodeId(arbiter)}) if arbiter is not None and (disk.is_answering or is_needed) else NOBODY
+    is_here = is_needed or is_disk_answering(machines)
+    return frozenset({NodeId(arbiter)}) if arbiter is not None and is_here else NOBODY
 
 
 def _cut_off(nodes: tuple[NodeView, ...]) -> Iterator[str]:

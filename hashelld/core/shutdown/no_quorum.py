@@ -20,6 +20,22 @@ class NoQuorum:
     def __init__(self, machines: Machines) -> None:
         self._machines = machines
         self.is_applied = False
+        self.held_ms: Millis = 0
+        """On a remote node: when a voter was last heard to be deciding whether it becomes DC."""
+
+    @property
+    def is_deciding(self) -> bool:
+        """Should remote nodes wait with this one? They can neither follow a claim nor read the quorum disk."""
+        machines, missed_ms = self._machines, self._machines.role.missed_ms
+        if not machines.state.remotes or missed_ms is None or machines.role.dc is not None or self.is_applied:
+            return False
+        return machines.claim.freezes or self._is_disk_awaited(missed_ms)
+
+    @property
+    def is_beside_pair(self) -> bool:
+        """Is this a remote node whose resources keep running for as long as a node of the pair claims?"""
+        state = self._machines.state
+        return state.electorate.two_node and state.node in state.remotes
 
     def deadline(self, now: Millis) -> Millis | None:
         """When to apply the policy, and then when to check again what is still active.
@@ -37,15 +53,34 @@ class NoQuorum:
         Restart_grace later if enough nodes for a quorum are connected, or are just restarting: they are about to elect
         a DC. If a quorum disk may give its vote to this side, it has as long to decide as its votes last.
         """
-        state, disk = self._machines.state, self._machines.disk
+        state = self._machines.state
         missed_ms = self._machines.role.missed_ms
         if missed_ms is None or self.is_applied:
             return None
         near, due_ms = frozenset({state.node, *state.membership.near}), missed_ms + state.settings.deadtime_ms
+        held_ms = self._held_for_ms(missed_ms)
         if state.has_quorum(near):
-            return due_ms + state.settings.restart_grace_ms
-        is_disk_awaited = state.has_quorum(near | disk.name) and disk.is_undecided(missed_ms)
-        return due_ms + (state.settings.lapse_ms if is_disk_awaited else 0)
+            return due_ms + max(state.settings.restart_grace_ms, held_ms)
+        return due_ms + (state.settings.lapse_ms if self._is_disk_awaited(missed_ms) else held_ms)
+
+    def _is_disk_awaited(self, missed_ms: Millis) -> bool:
+        state, disk = self._machines.state, self._machines.disk
+        return state.has_quorum(state.membership.near | {state.node} | disk.name) and disk.is_undecided(missed_ms)
+
+    def _held_for_ms(self, missed_ms: Millis) -> Millis:
+        """How much longer a remote node waits (hashelld-safety(7), A remote node waits with the node that it hears).
+
+        For the quorum disk no longer than a voter would, because `takeover_delay` allows for no more.
+        """
+        held_ms = max(0, self.held_ms - missed_ms)
+        return held_ms if self.is_beside_pair else min(held_ms, self._machines.state.settings.lapse_ms)
+
+    def _is_held(self) -> bool:
+        state = self._machines.state
+        if state.node not in state.remotes or self.is_applied:
+            return False
+        contents = map(state.membership.content, state.membership.heard & state.electorate.votes.keys())
+        return any(content is not None and content.is_deciding for content in contents)
 
     def end(self) -> None:
         """A DC is heard."""
@@ -54,6 +89,8 @@ class NoQuorum:
     def on_time(self, now: Millis) -> None:
         """No DC is heard: apply the policy when it is time."""
         machines, state = self._machines, self._machines.state
+        if self._is_held():
+            self.held_ms = now
         policy, due_ms = properties(state.log.cib).no_quorum_policy, self._due_ms()
         if due_ms is not None and now >= due_ms and not machines.claim.freezes:
             self.is_applied = True

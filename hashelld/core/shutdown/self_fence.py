@@ -40,7 +40,8 @@ class SelfFencing:
         """Is this node certain to run nothing some time (`Settings.ended_ms`) after it has lost its quorum?"""
         if not self._state.is_armed:
             return False  # Without a watchdog, the configuration need not be searched at every turn.
-        return stops_without_quorum(self._state.log.cib) and not self._machines.claim.is_possible
+        may_freeze = self._machines.claim.is_possible or self._no_quorum.is_beside_pair
+        return stops_without_quorum(self._state.log.cib) and not may_freeze
 
     def on_time(self, now: Millis) -> None:
         """Keep the watchdog quiet, or let it reset this node."""
@@ -76,7 +77,9 @@ class SelfFencing:
     def _end_ms(self) -> Millis:
         settings = self._state.settings
         assert settings.watchdog is not None
-        return self._quorate_ms + settings.deadtime_ms + settings.watchdog.stop_budget_ms
+        # Beside a pair, nobody counts on this watchdog, and the time to stop begins when the claim is heard no more.
+        since_ms = max(self._quorate_ms, self._no_quorum.held_ms if self._no_quorum.is_beside_pair else 0)
+        return since_ms + settings.deadtime_ms + settings.watchdog.stop_budget_ms
 
     def _overdue(self, now: Millis) -> str:
         machines, cib = self._machines, self._state.log.cib

@@ -10,7 +10,7 @@ from hashelld.core.membership.heartbeats import RECENT
 from hashelld.core.membership.presence import LOSSY_STILL_FACTOR, message_patience_ms
 from hashelld.model.ids import NO_VERSION, Epoch, Millis, NodeId, Version
 from hashelld.wire.client import CibIs
-from hashelld.wire.log import Entry
+from hashelld.wire.log import ElectorateChange, Entry, Founding
 from hashelld.wire.peer import Append, Appended, BeatContent, Envelope, Install, Join, JoinRequest, Order, VoteAnswer
 from tests.sim.checks.copies import ARBITER, Copies
 from tests.sim.checks.violation import Violation
@@ -91,6 +91,8 @@ class Checkers:
     def _claim_office(self, node: NodeId, epoch: Epoch) -> None:
         if epoch.node != node:
             raise Violation(1, f"{node} acts as DC in epoch {epoch}, which is not its own")
+        if node in self._world.remotes:
+            raise Violation("R1", f"{node} is a remote node, and acts as DC in epoch {epoch}")
         if self._world.is_unsafe:
             return
         holder = self._dc_of.setdefault(epoch.number, node)
@@ -112,8 +114,15 @@ class Checkers:
             log.clear()
         for entry in write.entries:
             log[entry.version.serial] = entry
+            self._gives_no_remote_a_vote(entry)
         if write.acknowledged is not None:
             self._acknowledge(host.name, write.acknowledged)
+
+    def _gives_no_remote_a_vote(self, entry: Entry) -> None:
+        """Commits and starts are judged by the stored electorates. So a remote node that is in none never counts."""
+        change = entry.change
+        if isinstance(change, Founding | ElectorateChange) and change.electorate.votes.keys() & self._world.remotes:
+            raise Violation("R2", f"a remote node is in the electorate {change.electorate}")
 
     def _acknowledge(self, node: NodeId, version: Version) -> None:
         before = self._highest.get(node)
@@ -243,6 +252,8 @@ class Checkers:
         world, now = self._world, self._world.timeline.now
         self.fencings.append((now, machine, target, action))
         victim, fencer = world.hosts.get(target), world.hosts[machine]
+        if machine in world.remotes and action != "on":
+            raise Violation("R1", f"{machine} is a remote node, and fences {target}")
         if target == world.arbiter:
             raise Violation(6, f"{machine} fences the arbiter")
         if self._is_cut_off(machine, target):

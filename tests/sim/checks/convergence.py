@@ -5,16 +5,15 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from hashelld.cib.document import Cib
-from hashelld.cib.edit import Edit, Put
+from hashelld.cib.edit import Edit
 from hashelld.model.ids import Millis, NodeId
-from hashelld.model.node import Node
 from hashelld.model.resource import value_of
 from hashelld.wire.client import CibIs, Cleanup, GetCib, GetStatus, StatusIs
 from tests.sim.checks.apart import is_torn
 from tests.sim.checks.record import wrong_record
 from tests.sim.checks.simulated import SimWhereabouts
 from tests.sim.checks.violation import Violation
-from tests.sim.configuration import wanted, with_attribute, with_target_role
+from tests.sim.configuration import node_entry, wanted, with_attribute, with_target_role
 
 
 if TYPE_CHECKING:
@@ -89,7 +88,7 @@ def tidy_up(world: SimWorld, node: NodeId) -> None:
     edits.extend(edit for name in stopped if (edit := with_target_role(cib, name, None)) is not None)
     configured = {found.id for found in cib.nodes}
     nowhere = {*configured, *world.outsiders, world.arbiter}
-    edits.extend(Put(Node(id=name)) for name in world.names if name not in nowhere)
+    edits.extend(node_entry(name, world.remotes) for name in world.names if name not in nowhere)
     if edits:
         world.commit(node, *edits)
 

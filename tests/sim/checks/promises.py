@@ -260,7 +260,7 @@ class Promises:
         for host in self._world.hosts.values():
             content = host.disk.content
             electorate = content.electorate
-            if electorate is not None and electorate.two_node and node not in electorate.votes:
+            if electorate is not None and electorate.two_node and node not in (*electorate.votes, *self._world.remotes):
                 return True
             said = [e.change for e in content.entries if isinstance(e.change, Confirmation)]
             if any(c.node == node and c.incarnation == incarnation for c in said):
@@ -337,6 +337,9 @@ class Promises:
     def _must_stop(self, host: Host) -> bool:
         electorate = host.disk.content.electorate
         is_pair = electorate is None or electorate.two_node  # A node of a pair freezes while it claims.
+        if host.name in self._world.remotes:  # It waits with a claim only while it hears one.
+            world, full = self._world, set(self._world.names).difference(self._world.remotes)
+            is_pair = is_pair and any(world.ground.throughout(world.timeline.now, host.name, one, 0) for one in full)
         is_stopping = properties(self.cib).no_quorum_policy == "stop" and not self._managed_ms
         is_stopping = is_stopping and not is_in_maintenance(self._world.daemon(host.name).node.state.log.cib, host.name)
         return is_stopping and not is_pair and not host.agents.has_failed_stop and self._is_able(host)

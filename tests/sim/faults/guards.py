@@ -51,6 +51,7 @@ from tests.sim.checks.checkers import Checkers
 from tests.sim.checks.promises import Promises
 from tests.sim.machines.disk import Disk
 from tests.sim.machines.qdisk import QuorumDisk, Round
+from tests.sim.reach.remote import unguarded as remote
 
 
 class Guard(Enum):
@@ -98,6 +99,14 @@ class Guard(Enum):
     """A restarted daemon has forgotten which fencing devices are started."""
     KEPT_ATTRIBUTES = "kept-attributes"
     """A restarted daemon has forgotten its transient attributes."""
+    REMOTE_NEVER_DC = "remote-never-dc"
+    """A remote node is in the electorate, with no votes."""
+    REMOTE_ACCOUNTED = "remote-accounted"
+    """A DC takes a remote node that it does not hear for off."""
+    REMOTE_WAITS = "remote-waits"
+    """A remote node applies no-quorum-policy while a full node claims, or waits for the quorum disk."""
+    REMOTE_STOPS = "remote-stops"
+    """A remote node waits with every full node that it hears, also with one that has a DC."""
     OWN_CLUSTER = "own-cluster"
     """The heartbeats of a node of another cluster count like any others."""
     HELD_WRITES = "held-writes"
@@ -292,6 +301,10 @@ REPLACED: Final[dict[Guard, tuple[Replacement, ...]]] = {
     Guard.AWAIT_JOIN: ((ClusterNodes, "view", _view_without_waiting),),
     Guard.DC_BY_JOIN: ((Node, "_on_joined", _silent), (NoQuorum, "_due_ms", _due_at_once)),
     Guard.PAST_MIGRATION: ((Migrating, "_is_own", property(_never)),),
+    Guard.REMOTE_NEVER_DC: remote.NEVER_DC,
+    Guard.REMOTE_ACCOUNTED: remote.ACCOUNTED,
+    Guard.REMOTE_WAITS: ((NoQuorum, "is_deciding", property(_never)),),
+    Guard.REMOTE_STOPS: ((NoQuorum, "is_deciding", property(lambda _: True)),),
     Guard.OWN_CLUSTER: ((BeatContent, "is_foreign_to", lambda *_: False),),
     Guard.KEPT_DEVICES: ((StartedDevices, "__contains__", _never),),
     Guard.KEPT_ATTRIBUTES: ((Attributes, "restore", _silent),),

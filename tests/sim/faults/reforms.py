@@ -6,12 +6,12 @@ from collections.abc import Callable
 from random import Random
 from typing import TYPE_CHECKING, Final
 
-from hashelld.cib.edit import Delete, Put
+from hashelld.cib.edit import Delete
 from hashelld.core.events import Terminate
 from hashelld.model.ids import Millis, NodeId
-from hashelld.model.node import Node
 from hashelld.wire.client import ChangeQuorum
 from hashelld.wire.log import HIGHEST, LOWEST
+from tests.sim.configuration import node_entry
 from tests.sim.machines.clients import Commission
 from tests.sim.modes import WINDOW_MS
 
@@ -36,7 +36,7 @@ class Reformer:
             (2, self._tie_breaker),
             (1, self._wait_for_all),
             (2, self._last_man_standing),
-            (3, self._two_node if len(world.names) == 2 and world.has_stonith else self._votes),
+            (3, self._two_node if len(world.names) - len(world.remotes) == 2 and world.has_stonith else self._votes),
             (3, self._take_out),
         )
         self._plan()
@@ -78,7 +78,8 @@ class Reformer:
     def _two_node(self) -> None:
         is_on = self._random.random() < 0.6
         if is_on:
-            self._ask(ChangeQuorum(tie_order=(), last_man_standing=False, votes=dict.fromkeys(self._world.names, 1)))
+            votes = {name: 1 for name in self._world.names if name not in self._world.remotes}
+            self._ask(ChangeQuorum(tie_order=(), last_man_standing=False, votes=votes))
         self._ask(ChangeQuorum(two_node=is_on))
 
     def _take_out(self) -> None:
@@ -108,4 +109,4 @@ class Reformer:
         host.is_wanted = True
         host.boot()
         host.start_daemon()
-        Commission(self._world, f"in{self._count}", (Put(Node(id=name)),))
+        Commission(self._world, f"in{self._count}", (node_entry(name, self._world.remotes),))

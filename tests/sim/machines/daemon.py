@@ -88,7 +88,7 @@ class Daemon:
         self.socket: list[tuple[Millis, Beat]] = []
         self.is_gone = False
         self.began_ms = self._timeline.now
-        self._named = tuple(peer for peer in world.peers_of(host.name) if peer in settings.founding.votes)
+        self._named = tuple(peer for peer in world.peers_of(host.name) if peer in settings.names)
         """The nodes that it sends heartbeats to."""
         self._outbox = Outbox()
         self._heard: dict[NodeId, HeardBeat] = {}

@@ -5,6 +5,9 @@ from __future__ import annotations
 from typing import Final
 
 from tests.sim.reach.play import Play
+from tests.sim.reach.remote.runs import REMOTE
 
 
-PLAYS: Final[dict[str, Play]] = {}
+PLAYS: Final[dict[str, Play]] = {
+    "remote": REMOTE,
+}
