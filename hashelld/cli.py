@@ -16,6 +16,7 @@ from hashelld.config.problems import ConfigError, Problem
 from hashelld.config.values import DaemonConfig
 from hashelld.core.settings import NOWAYOUT, SUPERVISOR
 from hashelld.io import keys
+from hashelld.io.agents.sbd import SbdWatch
 from hashelld.io.clients import SocketTaken
 from hashelld.io.daemon import FORMS, LEVELS, run_node
 from hashelld.io.keys import KeyFileError
@@ -100,6 +101,9 @@ def _unit(options: argparse.Namespace) -> int:
 def _watchdog_summary(config: DaemonConfig) -> str:
     """What stops this node if its daemon hangs, and what is missing for that."""
     found = config.watchdog
+    if to_settings(config).needs_sbd:
+        runs = "it runs" if SbdWatch().look(()).process else "it does not run now, and the node joins only when it does"
+        return f"watchdog: sbd owns it; {runs}"
     if found is None:
         return "no watchdog: if the daemon hangs, or cannot stop its resources after losing quorum, they keep running"
     after_ms = to_settings(config).ended_ms or 0

@@ -35,6 +35,7 @@ PACKAGES = {
     "fish": "fish",
     "fence_*": "fence-agents",
     "ifconfig": "net-tools",
+    "sbd": "sbd",
     "ipmitool": "ipmitool",
     "ipmi_sim": "openipmi",
     "crm": "crmsh",

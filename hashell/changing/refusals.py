@@ -18,7 +18,10 @@ from hashelld.cib.resources import fencing_devices
 from hashelld.model.duration import format_duration
 from hashelld.takeover.coverage import Coverage
 from hashelld.takeover.electorate import NotPossible, changed, check_remotes
+from hashelld.takeover.pills import plugin_refusal
+from hashelld.takeover.watchdog import OWNED_BY_SBD
 from hashelld.wire import client as wire
+from hashelld.wire.features import SBD
 
 
 _NEED_QUORUM: Final = (wire.Cleanup, wire.ChangeQuorum)
@@ -61,6 +64,7 @@ def _reasons(session: Session, intent: Intent) -> Iterator[Reason]:
     after = edited(before, intent.edits)
     yield from _of_rights(session, before, intent)
     yield from _of_nodes(status, before, after)
+    yield from _of_pills(status, before, after)
     yield from _of_watchdog(status, before, after, is_forced=session.options.force)
     for request in intent.requests:
         yield from _of_hashelld(session, status, request)
@@ -105,6 +109,11 @@ def _of_nodes(status: wire.StatusIs, before: Cib, after: Cib) -> Iterator[Reason
             yield f"the node {node} cannot be deleted: it is not confirmed to be off\n  first: node fence {node}"
 
 
+def _of_pills(status: wire.StatusIs, before: Cib, after: Cib) -> Iterator[Reason]:
+    if refusal := plugin_refusal(before, after, status.missing(SBD)):
+        yield refusal
+
+
 def _of_watchdog(status: wire.StatusIs, before: Cib, after: Cib, *, is_forced: bool) -> Iterator[Reason]:
     """The DC judges by its own hashelld.toml; this is by that of the node that answers."""
     values, wanted_ms = properties(after).values, properties(after).watchdog_timeout_ms
@@ -112,8 +121,9 @@ def _of_watchdog(status: wire.StatusIs, before: Cib, after: Cib, *, is_forced: b
     if status.watchdog is None or wanted_ms <= 0 or value == properties(before).values.given(WATCHDOG_TIMEOUT):
         return
     setting = f"{values.name_in_use(WATCHDOG_TIMEOUT)}={value}"
-    if status.watchdog.mode == "off" and not is_forced:
-        text = f"{setting}, but hashelld.toml has no [watchdog]: nothing would reset a lost node"
+    if not status.watchdog.timeout_ms and not is_forced:
+        why = "hashelld.toml has no [watchdog]" if status.watchdog.mode == "off" else OWNED_BY_SBD
+        text = f"{setting}, but {why}: nothing would reset a lost node"
         yield wire.Refused("objection", text)
     elif wanted_ms < 2 * status.watchdog.timeout_ms:
         timeout = format_duration(status.watchdog.timeout_ms)
@@ -161,6 +171,8 @@ def _of_fencing(
             "fencing is disabled (stonith-enabled=false): configure a device and enable fencing, or "
             f"power off {node} by hand and confirm it: node fence {node} --confirm"
         )
+    elif status.pills.get(node) and (cover := Coverage(session.applied().cib, status).of(node)).is_unread:
+        yield f"{cover.text}; {cover.advice}"
 
 
 def _of_pacemaker(session: Session, status: wire.StatusIs, intent: Intent) -> Iterator[Reason]:

@@ -9,7 +9,7 @@ from typing import Final
 from hashell.client.port import AgentCall
 from hashelld.agents.fence import STONITH, input_of
 from hashelld.agents.kinds import AgentRefused, checked_environment
-from hashelld.model.device import told_to_device
+from hashelld.model.device import SBD_PLUGIN, disks_parameter, disks_text, told_to_device
 from hashelld.model.resource import Agent
 from hashelld.model.secret import Parameters
 
@@ -32,13 +32,26 @@ def device_call(
         verb = parameters.get("pcmk_monitor_action", "monitor")
     else:
         return None
-    passed = told_to_device(parameters)
+    passed = passed_to(agent, parameters)
     if any(set(value) & set("\n\r") for value in passed.values()):
         return None  # The agent, or a program that a plug-in calls, would read a second line as another option.
     try:
         return _call(path, agent, verb, passed, environment)
     except AgentRefused:
         return None
+
+
+def passed_to(agent: Agent, parameters: Mapping[str, str]) -> dict[str, str]:
+    """The parameters for a device's agent. A pill device without disks gets those of sbd's file, as from hashelld.
+
+    external/sbd is told to leave out its check of stonith-timeout, which needs crm_attribute and changes the property.
+    """
+    passed, name = told_to_device(parameters), disks_parameter(agent.type, parameters)
+    if name and not passed.get(name):
+        from hashelld.config.sbd_file import default_disks
+
+        passed |= {name: disks_text(name, disks)} if (disks := default_disks()) else {}
+    return passed | ({"timeout_bypass": "yes"} if agent.type == SBD_PLUGIN else {})
 
 
 def _call(path: Path, agent: Agent, verb: str, passed: dict[str, str], environment: dict[str, str]) -> AgentCall | None:

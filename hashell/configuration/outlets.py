@@ -6,7 +6,7 @@ from typing import Final
 
 import msgspec
 
-from hashell.client.device_calls import plugin_call
+from hashell.client.device_calls import passed_to, plugin_call
 from hashell.client.port import AgentCall, Ended
 from hashell.configuration.agents import cause_of, made_of
 from hashell.errors import Refused
@@ -16,7 +16,6 @@ from hashelld.agents.kinds import AgentRefused, file_name
 from hashelld.agents.outlet import host_map, listed_in, plug_of, target_lines
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import fencing_devices
-from hashelld.model.device import told_to_device
 from hashelld.model.resource import Agent
 
 
@@ -81,7 +80,7 @@ def call_of(agent: Agent, parameters: dict[str, str], action: str, node: str) ->
 
 def _checked_call(agent: Agent, parameters: dict[str, str], action: str, node: str) -> AgentCall:
     name = file_name(agent.type.removeprefix(EXTERNAL), "fencing agent")
-    passed, plug = told_to_device(parameters), plug_of(parameters, node)
+    passed, plug = passed_to(agent, parameters), plug_of(parameters, node)
     verb = parameters.get(f"pcmk_{action}_action", action)
     environment = {"PATH": _PATH, "LC_ALL": "C"}
     if agent.type.startswith("fence_"):

@@ -69,7 +69,10 @@ def settings(facts: Facts) -> Iterator[Finding]:
         everything = facts.within(facts.services)
         yield Finding(WARNING, "maintenance", "PAUSED", text, resources=everything, command="maintenance off")
     for text in facts.status.quorum.unsafe:
-        yield Finding(WARNING, "unsafe", "UNSAFE", text, advice="configure fencing, or accept that data may be lost")
+        advice = "configure fencing, or accept that data may be lost"
+        if any(why and why in text for why in facts.status.pills.values()):
+            advice = "until then, the resources of that node do not start elsewhere if it is lost"
+        yield Finding(WARNING, "unsafe", "UNSAFE", text, advice=advice)
     # Some notices repeat what has a finding of its own here; they are meant for shells of earlier releases.
     unclean = [name for name, state in facts.states.items() if state == "UNCLEAN"]
     told = tuple(text for name in unclean for text in (f"fencing of {name} failed (", f"{name} is lost and may still "))

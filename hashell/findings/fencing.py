@@ -60,7 +60,8 @@ def devices(facts: Facts) -> Iterator[Finding]:
     from hashelld.takeover.coverage import Coverage
 
     coverage = Coverage(cib, facts.status)
-    for cover in coverage.unfenceable():
+    told = set(coverage.unsafe()) & set(facts.status.quorum.unsafe)
+    for cover in (one for one in coverage.unfenceable() if not (one.is_unread and told)):
         text = f"{cover.text}. If it is lost, its resources do not start elsewhere; {cover.advice}"
         there = tuple(one.resource for one in facts.instances if cover.node in one.nodes)
         yield Finding(

@@ -18,13 +18,22 @@ from hashelld.agents.kinds import (
     base_environment,
     checked_environment,
     file_name,
+    shim_environment,
     tail,
 )
 from hashelld.agents.outlet import target_lines, without_advice
 from hashelld.agents.shims import CLUSTER_MAP
 from hashelld.model.abilities import Abilities
 from hashelld.model.action import Action
-from hashelld.model.device import ASKS_CLUSTER, HEURISTICS, USELESS_PLUGINS, told_to_device
+from hashelld.model.device import (
+    ASKS_CLUSTER,
+    HEURISTICS,
+    SBD_AGENT,
+    USELESS_PLUGINS,
+    disks_in,
+    disks_parameter,
+    told_to_device,
+)
 from hashelld.model.history import OCF_ERR_CONFIGURED, OCF_ERR_GENERIC, OCF_ERR_INSTALLED, OCF_OK
 from hashelld.model.ids import Millis, NodeId
 from hashelld.model.names import DEVICE_PARAMETER
@@ -120,6 +129,14 @@ def does_switch_off(parameters: Mapping[str, str], operation: str) -> bool:
     return _verb(parameters, operation) == "off"
 
 
+def has_not_waited(agent: Agent, output: str) -> bool:
+    """Has fence_sbd reported an `off` although it has not delivered a pill and waited for msgwait?
+
+    It only looks whether the slot has a pill. That may be from an attempt that was killed a moment ago.
+    """
+    return agent.type == SBD_AGENT and ("Already OFF" in output or "failed with return code" in output)
+
+
 def _verb(parameters: Mapping[str, str], operation: str) -> str:
     return parameters.get(f"pcmk_{operation}_action", operation)
 
@@ -150,17 +167,24 @@ def _call(
     asking = parameters.get(ASKS_CLUSTER)
     if asking and around.shims_dir:
         options.setdefault(asking, f"{around.shims_dir}/{CLUSTER_MAP}")
-    environment = base_environment(node, around)
+    environment = base_environment(node, around) | shim_environment(around)
+    glue = {"PATH": f"{around.shims_dir}:{GLUE_PATH}" if around.shims_dir else GLUE_PATH}
+    lacking = disks_parameter(agent.type, parameters)
+    lacking = "" if disks_in(options.get(lacking, "")) else lacking
+    if agent.type == SBD_AGENT:
+        # With `onoff`, it succeeds at once if an earlier pill is still there, whether msgwait has passed or not.
+        options |= {"method": "cycle"} if "method" in options else {}
+        # As under Pacemaker: otherwise it gives up after its `power_timeout`, which may be shorter than msgwait.
+        environment["PCMK_service"] = "pacemaker-fenced"
     if agent.type.startswith(EXTERNAL):
         name = file_name(agent.type.removeprefix(EXTERNAL), "fencing plug-in")
         word = _EXTERNAL_VERBS.get(verb, verb)
         return Invocation(
             argv=(f"{EXTERNAL_DIR}/{name}", word, *((plug or target,) if target else ())),
-            environment=checked_environment(
-                environment | options | {"HA_LOGTAG": f"{EXTERNAL}{name}", "PATH": GLUE_PATH}
-            ),
+            environment=checked_environment(environment | options | glue | {"HA_LOGTAG": f"{EXTERNAL}{name}"}),
             parameters=Parameters(variables=frozenset(options)),
             timeout_ms=timeout_ms,
+            disks_parameter=lacking,
         )
     if not agent.type.startswith("fence_"):
         words = _COMPILED_VERBS.get(verb)
@@ -170,9 +194,10 @@ def _call(
             )
         return Invocation(
             argv=(STONITH, "-t", agent.type, "-E", *words, *((plug_argument(plug or target),) if target else ())),
-            environment=checked_environment(environment | options | {"PATH": GLUE_PATH}),
+            environment=checked_environment(environment | options | glue),
             parameters=Parameters(variables=frozenset(options)),
             timeout_ms=timeout_ms,
+            disks_parameter=lacking,
         )
     stdin, referring = input_of(verb, options, target_lines(parameters, target, plug) if target else {})
     return Invocation(
@@ -181,6 +206,7 @@ def _call(
         stdin=stdin,
         parameters=referring,
         timeout_ms=timeout_ms,
+        disks_parameter=lacking,
     )
 
 

@@ -61,6 +61,8 @@ class Invocation(msgspec.Struct, frozen=True, kw_only=True):
     stdin: str = ""
     parameters: Parameters = Parameters()
     timeout_ms: Millis
+    disks_parameter: str | None = None
+    """For fencing agents, which are told the disks of sbd's file: the parameter that lacks them, or empty."""
 
 
 class AgentRefused(Exception):

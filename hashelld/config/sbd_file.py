@@ -11,7 +11,7 @@ import msgspec
 from hashelld.config.limits import CONFIG_BYTES_MAX
 from hashelld.config.reading import content_of
 from hashelld.model.device import SBD_DEVICE, disks_in
-from hashelld.model.text import LINES, text_of
+from hashelld.model.text import LINES, TextRefused, text_of
 
 
 SBD_FILES: Final = ("/etc/default/sbd", "/etc/sysconfig/sbd")
@@ -52,6 +52,15 @@ def read_sbd_file(paths: Sequence[str] = SBD_FILES) -> SbdFile | None:
         if found[-1].disks:
             return found[-1]
     return found[0] if found else None
+
+
+def default_disks() -> tuple[str, ...]:
+    """The disks of this machine's file; none if it cannot be read."""
+    try:
+        found = read_sbd_file()
+    except (OSError, TextRefused):
+        return ()
+    return () if found is None else tuple(filter(str.isprintable, found.disks))
 
 
 def parse_sbd_file(data: bytes, path: str = "") -> SbdFile:

@@ -157,6 +157,8 @@ class RunAgent(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     may_be_root: bool = False
     """On a machine without hacluster, an unprivileged agent runs as root instead of nobody."""
     urgency: Urgency = Urgency.USUAL
+    disks_parameter: str | None = None
+    """See `Invocation`."""
 
     @classmethod
     def of(cls, called: Invocation, run: int, label: str, urgency: Urgency = Urgency.USUAL) -> RunAgent:
@@ -170,6 +172,7 @@ class RunAgent(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
             timeout_ms=called.timeout_ms,
             label=label,
             urgency=urgency,
+            disks_parameter=called.disks_parameter,
         )
 
 
@@ -218,6 +221,12 @@ class Announce(msgspec.Struct, frozen=True):
 
     addresses: tuple[tuple[str, str], ...]
     """(address, interface or empty)."""
+
+
+class LookAtSbd(msgspec.Struct, frozen=True):
+    """Report `SbdSeen` at once. `disks` are the paths that the configuration names."""
+
+    disks: tuple[str, ...]
 
 
 class CutOff(msgspec.Struct, frozen=True):
@@ -305,6 +314,7 @@ Effect = (
     | Ping
     | DiskRound
     | Announce
+    | LookAtSbd
     | CutOff
     | Reply
     | SignIn

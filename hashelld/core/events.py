@@ -115,6 +115,21 @@ class PingAnswered(msgspec.Struct, frozen=True):
     """When the request was sent."""
 
 
+class SbdSeen(msgspec.Struct, frozen=True, kw_only=True):
+    """What the sbd of this machine does, as the answer to `LookAtSbd`."""
+
+    process: str = ""
+    """Differs for each start of sbd; empty if it does not run."""
+    default_disks: tuple[str, ...] = ()
+    """The disks of sbd's own file."""
+    places: dict[str, str] = {}
+    """Which disk each path leads to."""
+    slots: dict[str, str] = {}
+    """The disks that it has watched since its start, each with the name of its slot there; empty if that is unknown."""
+    ended: frozenset[str] = frozenset()
+    """Those of them that it does not watch now."""
+
+
 class ClientAsked(msgspec.Struct, frozen=True):
     """A request of a shell. `client` names the connection; `author` is the user, according to the kernel."""
 
@@ -178,6 +193,7 @@ Event = (
     | SignGone
     | LinkBack
     | PingAnswered
+    | SbdSeen
     | ClientAsked
     | ClientGone
     | ClockSet

@@ -43,6 +43,10 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
         "there were more events than the alert agents could tell: the oldest were dropped",
     ),
     "lifeline.armed": (Level.INFO, "the watchdog is armed: it resets this node if the daemon hangs"),
+    "sbd.awaited": (Level.ERROR, 'sbd does not run, but the watchdog mode is "sbd": this node joins when sbd runs'),
+    "sbd.exposed": (Level.ERROR, "lost nodes may not know that this node reads no poison pill: it stops its resources"),
+    "sbd.reads": (Level.INFO, "sbd reads poison pills: this node can be fenced with them"),
+    "sbd.unread": (Level.ERROR, "no sbd reads poison pills on this node: it cannot be fenced with them"),
     "disk.problem": (
         Level.WARNING,
         "this node does not count the quorum disk's vote: the disk does not answer, or belongs to another cluster",

@@ -19,6 +19,7 @@ from hashelld.core.dc.moves import Moves
 from hashelld.core.dc.role import DcRole
 from hashelld.core.effects import Stored
 from hashelld.core.fencing.fencer import Fencer
+from hashelld.core.fencing.pills import Pills
 from hashelld.core.fencing.watchdog import WatchdogFencing
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.member import Member
@@ -48,7 +49,10 @@ class Machines:
         self.force = ForcedStart(state, self.election, self.clients)
         self.member_replication = MemberReplication(state)
         self.lrm = Lrm(settings, lambda: next(runs), read, stored.devices)
-        self.fencer = Fencer(settings, lambda: next(runs), lambda high_ms: draw(0, high_ms), WatchdogFencing(state))
+        self.pills = Pills(state)
+        self.fencer = Fencer(
+            settings, lambda: next(runs), lambda high_ms: draw(0, high_ms), WatchdogFencing(state), self._unread
+        )
         self.alerts = Alerts(state, lambda: next(runs))
         self.claim = TwoNodeClaim(state, self.fencer, self._claim_delay_ms)
         self.stop_all = StopAll(state, self.lrm)
@@ -56,6 +60,9 @@ class Machines:
         self.role = DcRole(now, state, disk, self.election, self.arbiter, self.clients)
         self.attributes = SharedAttributes(state, self.lrm, self.member, self.role, stored.attributes)
         self.moves = Moves(state, self._last_node)
+
+    def _unread(self, node: NodeId) -> str:
+        return self.pills.objection(node)
 
     def _last_node(self, name: str) -> NodeId | None:
         return None if self.role.dc is None else self.role.dc.recorder.last_node(name)

@@ -33,6 +33,7 @@ from hashelld.core.events import (
     Persisted,
     PingAnswered,
     PortRefused,
+    SbdSeen,
     SignGone,
     StoreFailed,
     Terminate,
@@ -212,11 +213,12 @@ class Node:
             self.self_fencing.deadline(now),
             state.ping_nodes.deadline(),
             state.leases.deadline(now),
-            machines.disk.deadline(),
+            None if machines.pills.is_awaited else machines.disk.deadline(),
+            machines.pills.deadline(),
         ]
         if self.role.dc is not None:
             moments.append(self.role.dc.deadline(now))
-        else:
+        elif not machines.pills.is_awaited:
             moments += [machines.election.deadline(now), machines.claim.deadline(now)]
         return max(min(moment for moment in moments if moment is not None), now + 1)
 
@@ -225,6 +227,10 @@ class Node:
     def _take(self, now: Millis, event: Event) -> None:  # noqa: C901, PLR0912, PLR0915 - a case for each event
         machines, state = self.machines, self.state
         match event:
+            case BeatsHeard() | MessageHeard() if machines.pills.is_awaited:
+                pass
+            case SbdSeen():
+                machines.pills.on_seen(now, event)
             case BeatsHeard(beats=beats):
                 for beat in beats:
                     self._on_beat(now, beat)
@@ -376,6 +382,7 @@ class Node:
         wall_ms = now + state.wall_offset_ms
         self._on_lrm(now, machines.lrm.on_deadline(now, wall_ms))
         state.emit(*machines.fencer.agents.look(state.log.cib))
+        machines.pills.on_time(now)
         self._on_stonith(now, machines.fencer.on_deadline(now, self._objection))
         self.role.judge(now)
         self._listen(now)
@@ -392,7 +399,8 @@ class Node:
         self.leaving.go_on(now)
         self.self_fencing.on_time(now)
         state.emit(*state.ping_nodes.on_time(now))
-        machines.disk.go_on(now)
+        if not machines.pills.is_awaited:
+            machines.disk.go_on(now)
         machines.attributes.keep(is_serving=machines.stop_all.is_serving)
         self._alert(now)
         self._say(now)
@@ -432,7 +440,7 @@ class Node:
             machines.claim.on_time(now)
             return
         machines.claim.on_time(now)
-        if machines.force.go_on(now):
+        if machines.pills.is_awaited or machines.force.go_on(now):
             pass
         elif machines.claim.confirmed is None:
             if machines.election.is_alone:
@@ -494,8 +502,10 @@ class Node:
             features=self._features,
             is_deciding=self.no_quorum.is_deciding,
             is_founded=bool(state.cluster),
+            reads_pill=self.machines.pills.reads,
+            unread=self.machines.pills.unread,
         )
-        if content != self._beat:
+        if content != self._beat and not self.machines.pills.is_awaited:
             self._beat = content
             state.emit(SetBeat(content))
         seen = (self.role.summary, self.machines.tokens.revoked, state.incidents.digest)

@@ -26,6 +26,7 @@ from hashelld.core.effects import (
     KeepLeases,
     KeepTokens,
     KillAgent,
+    LookAtSbd,
     Note,
     Persist,
     Ping,
@@ -44,6 +45,7 @@ from hashelld.io import keys
 from hashelld.io.addresses.announce import announce
 from hashelld.io.addresses.runs import Addresses
 from hashelld.io.agents.open_files import OpenFiles
+from hashelld.io.agents.sbd import SbdWatch, with_disks
 from hashelld.io.agents.shims import write_shims
 from hashelld.io.agents.signs import Signs
 from hashelld.io.agents.state_folder import (
@@ -97,6 +99,7 @@ class World:
         self.exit: Exit | None = None
         self._failed_at_once: list[Event] = []
         self._is_announcing = True
+        self._sbd = SbdWatch()
         self._cut_off_until_ms: Millis = 0
         self._files = OpenFiles(has_fast_beats=config.deadtime_ms < _FAST_BELOW_MS)
         self._files.raise_limit()
@@ -221,7 +224,7 @@ class World:
         self._unwritten = now
 
     def carry_out(self, effects: list[Effect]) -> list[Event]:
-        """Carry out effects in order. Returns events for those that failed at once."""
+        """Carry out effects in order. Returns events for those that failed or ended at once."""
         for effect in effects:
             if self.exit is not None:
                 break
@@ -261,6 +264,8 @@ class World:
                 self._cut_off(_FOR_EVER_MS if self.failure else until_ms)
             case Ping():
                 self.pings.ask(self.clock.now(), effect.addresses)
+            case LookAtSbd(disks=disks):
+                self._failed_at_once.append(self._sbd.look(disks))
             case Reply():
                 self.clients.send(effect.client, effect.ticket, effect.answer)
             case SignIn():
@@ -361,7 +366,7 @@ class World:
             effect = _stood_in(effect, self.config)
         elif self.addresses.takes(self.clock.now(), effect):
             return
-        failed = self.processes.spawn(self.clock.now(), effect)
+        failed = self.processes.spawn(self.clock.now(), with_disks(effect))
         if failed is not None:
             self._failed_at_once.append(failed)
 

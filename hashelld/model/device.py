@@ -73,6 +73,11 @@ def disks_in(text: str) -> tuple[str, ...]:
     return tuple(dict.fromkeys(filter(None, map(str.strip, text.replace(",", ";").split(";")))))
 
 
+def disks_text(parameter: str, disks: tuple[str, ...]) -> str:
+    """These disks as the value of a `disks_parameter`."""
+    return ("," if parameter == _DISKS_PARAMETERS[SBD_AGENT] else ";").join(disks)
+
+
 def is_unfencing(provides: str | None) -> bool:
     """Does the meta attribute `provides` of a device say that nodes must be unfenced through it?"""
     return (provides or "").strip().lower() == "unfencing"

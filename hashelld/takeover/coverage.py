@@ -21,8 +21,9 @@ from hashelld.model.abilities import Abilities
 from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.model.resource import Agent
 from hashelld.model.wording import listed, stated
-from hashelld.takeover.devices import Level, configured_devices, levels_for, path_devices, protecting
+from hashelld.takeover.devices import Level, configured_devices, levels_for, path_devices, protecting, why_unread
 from hashelld.takeover.hosts import Caller, assume, named_hosts, reach_of
+from hashelld.takeover.pills import START_SBD
 from hashelld.takeover.topology import chosen_levels
 from hashelld.takeover.watchdog import fenced_after_ms, stops_without_quorum
 from hashelld.wire.client import StatusIs
@@ -53,6 +54,8 @@ class Cover(msgspec.Struct, frozen=True, kw_only=True):
     why: str = ""
     """Why nothing can fence it."""
     advice: str = ""
+    is_unread: bool = False
+    """It has only devices that write poison pills, and does not read them."""
 
     @property
     def text(self) -> str:
@@ -84,6 +87,7 @@ class Coverage:
         self._is_pair = status is not None and status.quorum.two_node and not self._is_pacemaker
         self._arbiter = None if status is None else status.quorum.arbiter
         self._agents = {} if status is None or status.setup is None else status.setup.agents
+        self._pills = {} if status is None else status.pills
         self._hosts: dict[ResourceId, frozenset[NodeId]] | None = None
         configured = (node.id for node in cib.nodes if node.kind in (None, "member"))
         reported = () if status is None else (node.node for node in status.nodes if not node.is_remote)
@@ -104,6 +108,14 @@ class Coverage:
         targets = (node for node in self.nodes if node in self._remotes or not is_alone)
         covers = map(self.of, targets) if properties(self._cib).has_fencing else ()
         return tuple(cover for cover in covers if cover.means is Means.NONE)
+
+    def unsafe(self) -> tuple[str, ...]:
+        """For `QuorumStatus.unsafe`: the nodes whose devices would report success without fencing them."""
+        return tuple(f"{cover.text}; {cover.advice}" for cover in self.unfenceable() if cover.is_unread)
+
+    def unread(self, node: NodeId) -> str:
+        """Why a poison pill does not count for a node; empty if it does."""
+        return self._pills.get(node, "")
 
     def strangers(self) -> tuple[Stranger, ...]:
         """The names in host lists and host maps that are no nodes."""
@@ -140,6 +152,8 @@ class Coverage:
         elif configured:
             device = self._uncallable(configured[0], callers)
             why, advice = f"{device} may not run on any other node that is online", f"allow {device} on another node"
+        elif why := why_unread(self._cib, target, self._caller(callers[0]), has_to_end=False):
+            return Cover(node=target, means=Means.NONE, why=why, advice=START_SBD, is_unread=True)
         else:
             why, advice = self._why_none(target, callers[0])
         return Cover(node=target, means=Means.NONE, why=why, advice=advice)
@@ -158,6 +172,9 @@ class Coverage:
             self._hosts = _allowed_nodes(self._cib, self._status)
         return node in self._hosts.get(device, (node,))
 
+    def _caller(self, node: NodeId) -> Caller:
+        return Caller(node, self._abilities, self.unread)
+
     def _abilities(self, agent: Agent) -> Abilities:
         return self._agents.get(agent.type) or assume(agent)
 
@@ -171,7 +188,7 @@ class Coverage:
             for one in configured_devices(self._cib)
         )
         differ = any(reach is not None and reach.is_guess for reach in reaches)
-        asked = (Caller(node, self._abilities) for node in (callers if differ else callers[:1]))
+        asked = map(self._caller, callers if differ else callers[:1])
         has_to_end = self._is_pair and target not in self._remotes
         return min((levels_for(self._cib, target, caller, has_to_end=has_to_end) for caller in asked), key=len)
 
@@ -194,7 +211,7 @@ class Coverage:
         """Why no level is left for a node, and what to do."""
         cib, devices = self._cib, configured_devices(self._cib)
         mine = [one for one in devices if reach_of(one.agent, self._abilities(one.agent), one.parameters, target)]
-        if self._is_pair and levels_for(cib, target, Caller(caller, self._abilities)):
+        if self._is_pair and levels_for(cib, target, self._caller(caller)):
             return "its devices only cut off its storage, which is not enough with two_node", _ADD_POWER
         if chosen_levels(cib, target) is not None:
             why = "each of its fencing levels has a device that is missing, stopped, or for other nodes"

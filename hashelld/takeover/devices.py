@@ -9,6 +9,7 @@
   node).
 - Without levels, a device that resources name as their own fences no node: it cuts the node off from these only.
 - A level needs a device that really fences. An agent that only tests a condition succeeds with the target running.
+- A device that writes a poison pill is not used for a node that does not read it. It would report success, too.
 """
 
 from __future__ import annotations
@@ -24,7 +25,7 @@ from hashelld.cib.document import RSC_DEFAULTS, Cib, Object, Properties
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import is_device
 from hashelld.model.abilities import Abilities
-from hashelld.model.device import ASKS_CLUSTER, FENCING_DEVICE, PROVIDES, is_unfencing
+from hashelld.model.device import ASKS_CLUSTER, FENCING_DEVICE, PROVIDES, disks_parameter, is_unfencing
 from hashelld.model.duration import parse_duration
 from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.model.number import saturated
@@ -94,6 +95,11 @@ class Device(msgspec.Struct, frozen=True, kw_only=True):
     def can(self, operation: str) -> bool:
         """Can it do this to its target?"""
         return can_do(self.abilities, self.parameters, operation)
+
+    @property
+    def is_pill(self) -> bool:
+        """Does it only write a poison pill, which the target has to read?"""
+        return bool(disks_parameter(self.agent.type, self.parameters))
 
     @property
     def tells_status(self) -> bool:
@@ -172,7 +178,16 @@ def levels_for(cib: Cib, target: NodeId, caller: Caller = _ANY, *, has_to_end: b
         levels = [(device,) for _, device in sorted(candidates, key=lambda pair: -pair[0]) if device.id not in unusable]
     else:
         levels = [tuple(by_name[n] for n in names) for names in chosen if all(n in by_name for n in names)]
+    levels = [level for level in levels if not (any(device.is_pill for device in level) and caller.unread(target))]
     return tuple(level for level in levels if any(_does(device, has_to_end=has_to_end) for device in level))
+
+
+def why_unread(cib: Cib, target: NodeId, caller: Caller, *, has_to_end: bool) -> str:
+    """Why pills do not count for a node that has no level left, if it would have one otherwise; else empty."""
+    why = caller.unread(target)
+    return (
+        why if why and levels_for(cib, target, Caller(caller.node, caller.abilities_of), has_to_end=has_to_end) else ""
+    )
 
 
 def _does(device: Device, *, has_to_end: bool) -> bool:
@@ -308,6 +323,8 @@ def _delay(text: str, target: NodeId) -> Millis:
 
 def why_none(cib: Cib, target: NodeId, caller: Caller = _ANY, *, has_to_end: bool) -> str:
     """Why a request cannot even begin."""
+    if unread := why_unread(cib, target, caller, has_to_end=has_to_end):
+        return f"{unread}: start sbd there, or switch it off and confirm that by hand"
     if has_to_end and levels_for(cib, target, caller):
         return (
             f"the fencing devices of {target} only cut off its storage: add one that powers it off, "

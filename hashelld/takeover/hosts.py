@@ -66,6 +66,8 @@ class Caller(msgspec.Struct, frozen=True):
 
     node: NodeId = NodeId("")
     abilities_of: AbilitiesOf = assume
+    unread: Callable[[NodeId], str] = lambda _: ""
+    """Why a poison pill does not count for a node; empty if it does."""
 
 
 def reach_of(agent: Agent, abilities: Abilities, parameters: Mapping[str, str], target: NodeId) -> Reach | None:

@@ -10,9 +10,9 @@ from typing import Final
 
 from hashelld.cib.document import Cib
 from hashelld.model.device import SBD_PLUGIN, disks_in, disks_parameter
-from hashelld.model.ids import ResourceId
 from hashelld.model.resource import Agent
 from hashelld.takeover.devices import Configured, configured_devices
+from hashelld.wire.client import Refused
 
 
 START_SBD: Final = "start sbd there with the disks of the device (hashelld-fencing(7), SBD), or add another device"
@@ -37,7 +37,10 @@ def disks_of(device: Configured, default: tuple[str, ...] = ()) -> tuple[str, ..
     return disks_in(device.parameters.get(disks_parameter(device.agent.type, device.parameters), "")) or default
 
 
-def added_plugins(before: Cib, after: Cib) -> tuple[ResourceId, ...]:
-    """The devices of a commit that a daemon without the feature SBD cannot run."""
+def plugin_refusal(before: Cib, after: Cib, missing: str) -> Refused | None:
+    """Refuse a commit that adds an `external/sbd` which older daemons could not run. `missing` names their nodes."""
     known = {one.id for one in pill_devices(before) if one.agent.type == SBD_PLUGIN}
-    return tuple(one.id for one in pill_devices(after) if one.agent.type == SBD_PLUGIN and one.id not in known)
+    added = [one.id for one in pill_devices(after) if one.agent.type == SBD_PLUGIN and one.id not in known]
+    if not added or not missing:
+        return None
+    return Refused("older-nodes", f"{added[0]} is stonith:{SBD_PLUGIN}, and {missing}; nothing was changed")

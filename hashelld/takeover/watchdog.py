@@ -9,6 +9,7 @@ from hashelld.cib.properties import properties
 from hashelld.model.ids import Millis
 
 
+OWNED_BY_SBD: Final = 'with [watchdog] mode = "sbd" only sbd uses the watchdog'
 AT_ONCE: Final = frozenset({"suicide", "fence"})
 """With these policies, a watchdog and fencing, a node that is cut off resets itself, and does not wait for stops."""
 STOPPING: Final = frozenset({"stop", *AT_ONCE})

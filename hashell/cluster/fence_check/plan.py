@@ -43,7 +43,8 @@ class Plan:
         if self.is_pacemaker:
             levels = self._covers[target].levels
             return tuple(tuple(self._as_described(device, target) for device in level) for level in levels)
-        return levels_for(self.cib, target, Caller(caller, self._abilities), has_to_end=self._is_pair)
+        calling = Caller(caller, self._abilities, self.coverage.unread)
+        return levels_for(self.cib, target, calling, has_to_end=self._is_pair)
 
     def _questions(self, caller: NodeId) -> tuple[Question, ...]:
         found: dict[tuple[NodeId, str], Device] = {}

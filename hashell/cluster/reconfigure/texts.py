@@ -163,6 +163,8 @@ def _settings(config: DaemonConfig) -> dict[str, str]:
         found["quorum.ping.timeout"] = format_duration(ping.timeout_ms)
     if (disk := config.disk) is not None:
         found |= {"quorum.disk.interval": format_duration(disk.interval_ms), "quorum.disk.tko": str(disk.tko)}
+    if config.uses_sbd:
+        found["watchdog.mode"] = "sbd"
     if (watchdog := config.watchdog) is not None:
         found |= {"watchdog.mode": watchdog.mode, "watchdog.device": watchdog.device}
         found["watchdog.timeout"] = format_duration(watchdog.timeout_ms)

@@ -59,7 +59,7 @@ def quorum_rows(status: StatusIs) -> tuple[tuple[str, str], ...]:
 
 def _watchdog_text(watchdog: WatchdogStatus | None) -> str:
     if watchdog is None or not watchdog.timeout_ms:
-        return ""
+        return "sbd owns it" if watchdog is not None and watchdog.mode == "sbd" else ""
     if watchdog.ended:
         return f"ENDS THIS NODE: {watchdog.ended}"
     spans = f"{format_duration(watchdog.timeout_ms)}, {format_duration(watchdog.stop_budget_ms)} to stop without quorum"

@@ -13,7 +13,9 @@ from hashell.outcomes import Candidate, Outcome, Table
 from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import fencing_devices
+from hashelld.model.ids import NodeId
 from hashelld.policy import whatif
+from hashelld.takeover.pills import pill_devices
 
 
 def _devices(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
@@ -53,6 +55,7 @@ def node_power(session: Session, node: NodeRef, action: Action, *devices: Device
     chosen = devices or _chosen(session, cib, node, action)
     named = " ".join(chosen)
     if action == "off":
+        _refuse_unread_pills(session, cib, node, chosen)
         session.intend(
             f"switch {node} off with {named}",
             events=(lambda view: whatif.node_failed(view, node),),
@@ -65,6 +68,13 @@ def node_power(session: Session, node: NodeRef, action: Action, *devices: Device
     if failed:
         raise Refused("\n".join(failed))
     return Table(columns=("device", "node", "state"), rows=tuple((one.device, node, one.state) for one in answers))
+
+
+def _refuse_unread_pills(session: Session, cib: Cib, node: str, chosen: tuple[str, ...]) -> None:
+    """Such a device would say that the node is off while it runs on."""
+    pills = [one.id for one in pill_devices(cib) if one.id in chosen]
+    if pills and (why := session.status().pills.get(NodeId(node))):
+        raise Refused(f"{pills[0]} cannot switch {node} off: {why}. Start sbd there, or name another device.")
 
 
 def _chosen(session: Session, cib: Cib, node: str, action: str) -> tuple[str, ...]:

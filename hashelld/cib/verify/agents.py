@@ -14,7 +14,7 @@ from hashelld.cib.lang.diagnostic import Diagnostic, Severity, suggest
 from hashelld.cib.lang.quoting import format_agent
 from hashelld.cib.resources import is_promotable
 from hashelld.cib.verify.devices import check_devices
-from hashelld.model.device import NULL, SUICIDE
+from hashelld.model.device import NULL, SUICIDE, disks_parameter
 from hashelld.model.duration import parse_duration
 from hashelld.model.floating import ADDRESS, IPADDR2
 from hashelld.model.metadata import Metadata, Parameter, how_to_ask
@@ -156,7 +156,7 @@ def _check_missing(
     if any(s.id_ref is not None or any(p.id_ref is not None for p in s.pairs) for s in sets):
         return  # The missing parameter may be in the set to which this one refers.
     for parameter in metadata.parameters:
-        is_filled_in = agent.standard == "stonith" and parameter.name in _FILLED_IN
+        is_filled_in = agent.standard == "stonith" and parameter.name in (*_FILLED_IN, disks_parameter(agent.type, {}))
         is_given = parameter.name in given or (bool(parameter.obsoletes) and parameter.obsoletes in given)
         is_given = is_given or any(p.obsoletes == parameter.name and p.name in given for p in metadata.parameters)
         if parameter.required and not is_given and not is_filled_in and not parameter.default:

@@ -39,7 +39,9 @@ from hashelld.core.quorum.remotes import added_remotes, changed_kind, too_early
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Millis, Version
 from hashelld.model.unplannable import Unplannable
+from hashelld.takeover.pills import plugin_refusal
 from hashelld.wire.client import Answer, Committed, Conflict, MakeCommit, Refused
+from hashelld.wire.features import SBD
 from hashelld.wire.log import BY_TOOL, Author, Commit, Entry
 
 
@@ -272,6 +274,7 @@ class Commits:
             texts = told_objections(tail.cib, after, author, found)
             return Refused("invalid", texts[0], texts)
         flaw = watchdog_flaw(tail.cib, after, self._state.settings, is_forced=request.force)
+        flaw = flaw or plugin_refusal(tail.cib, after, self._state.missing(SBD))
         return flaw or self._misplaced(tail.cib, after) or _unsound(tail.cib, after, author, is_forced=request.force)
 
     def _misplaced(self, before: Cib, after: Cib) -> Refused | None:

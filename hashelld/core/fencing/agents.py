@@ -15,6 +15,7 @@ from hashelld.agents.kinds import AgentRefused
 from hashelld.cib.document import Cib
 from hashelld.core.effects import RunAgent, Urgency
 from hashelld.core.events import AgentEnded
+from hashelld.core.fencing.requests import Objection
 from hashelld.core.settings import Settings
 from hashelld.model.abilities import Abilities, abilities_of
 from hashelld.model.device import FABRIC
@@ -29,7 +30,8 @@ READ_TIMEOUT_MS: Final = 5_000
 class FenceAgents:
     """The abilities of the configured agents. Give it the configuration, and the results of its runs."""
 
-    def __init__(self, settings: Settings, next_run: Callable[[], int]) -> None:
+    def __init__(self, settings: Settings, next_run: Callable[[], int], unread: Objection) -> None:
+        self._unread = unread
         self._settings = settings
         self._next_run = next_run
         self._known: dict[str, Abilities] = {}
@@ -52,7 +54,7 @@ class FenceAgents:
     @property
     def caller(self) -> Caller:
         """This node, as it calls devices."""
-        return Caller(self._settings.node, self.of)
+        return Caller(self._settings.node, self.of, self._unread)
 
     @property
     def fabric(self) -> frozenset[str]:

@@ -7,6 +7,7 @@ The DC uses it, and so does a node of a pair that claims to continue alone (hash
 - A level succeeds only if all of its devices do. An `off` or `reboot` that times out has failed.
 - A device that has switched its target off is asked for the target's state, if it can tell. If it says "on", the
   attempt has failed.
+- A poison pill has failed if its target said at any time during the call that it reads none.
 - A request is for one incarnation of the target, and its result names it. If `cancel` reports a later one, an agent
   that is acting against the target is killed: it would hit a node that may be running resources again.
 - One request at a time is carried out for a target, so that one does not switch on what another has switched off. A
@@ -20,7 +21,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import TypeAlias
 
-from hashelld.agents.fence import STATUS_ON, does_switch_off
+from hashelld.agents.fence import STATUS_ON, does_switch_off, has_not_waited
 from hashelld.agents.kinds import AgentRefused
 from hashelld.cib.document import Cib
 from hashelld.core.effects import Effect, KillAgent, Note, RunAgent, Urgency
@@ -61,7 +62,9 @@ class Fencer:
         next_run: Callable[[], int],
         draw: Draw,
         watchdog_fencing: WatchdogFencing | None = None,
+        unread: Objection = lambda _: "",
     ) -> None:
+        self._unread = unread
         self._settings = settings
         self._watchdog_fencing = watchdog_fencing
         self._next_run = next_run
@@ -75,7 +78,7 @@ class Fencer:
         self._queue: list[Request] = []
         """Requests whose next agent is due, and waits until its device has room."""
         self._questions = Questions()
-        self.agents = FenceAgents(settings, next_run)
+        self.agents = FenceAgents(settings, next_run, unread)
         self.history = History(settings.node)
 
     def request(
@@ -166,6 +169,8 @@ class Fencer:
             self.history.add(now, done, began_ms)
             out.append(done)
         for request in self._requests.values():
+            if request.run is not None and request.is_pill:
+                request.unread = request.unread or self._unread(request.target)
             if request.due is not None and request.due <= now:
                 self._queue.append(request)
                 request.due = None
@@ -274,7 +279,7 @@ class Fencer:
 
     def _delay(self, now: Millis, request: Request) -> list[StonithOutput]:
         """The device can fence the target: call it, after its delay unless the call switches the target on."""
-        request.stage, request.tries = Stage.ACTING, 0
+        request.stage, request.tries, request.is_resent = Stage.ACTING, 0, False
         device, delay = request.device, 0
         if request.current.operation != "on":
             delay = device.delay_base_ms + self._draw(device.delay_max_ms - device.delay_base_ms)
@@ -313,6 +318,9 @@ class Fencer:
         why = "" if request.is_harmless else BACK if request.is_withdrawn else objection(request.target)
         if why:
             return self._stop(now, request, why)
+        request.unread = self._unread(request.target) if request.is_pill else ""
+        if request.unread:
+            return [self._device_failed(request, request.unread), *self._next_level(now, request)]
         try:
             called = request.invocation(self._settings)
         except AgentRefused as refusal:
@@ -336,6 +344,13 @@ class Fencer:
     def _on_act(self, now: Millis, request: Request, event: AgentEnded) -> list[StonithOutput]:
         """A device has answered `off`, `reboot` or `on`."""
         device, step = request.device, request.current
+        if event.rc == 0 and request.is_pill:
+            if unread := request.unread or self._unread(request.target):
+                return [self._device_failed(request, unread), *self._next_level(now, request)]
+            if not request.is_resent and has_not_waited(device.agent, event.stdout + event.stderr):
+                request.is_resent = True
+                self._queue.insert(0, request)
+                return []
         if event.rc == 0:
             if does_switch_off(device.parameters, step.operation) and device.tells_status:
                 request.stage = Stage.VERIFYING

@@ -112,6 +112,10 @@ class Request:
     never get a result.
     """
     failure: str = ""
+    unread: str = ""
+    """Why the pill of the call under way may not be read. It stays set, because a new sbd erases a pill that waits."""
+    is_resent: bool = False
+    """The call under way sends a reset, because `off` has not waited for its pill to be read."""
 
     @property
     def current(self) -> Step:
@@ -132,6 +136,11 @@ class Request:
     def is_harmless(self) -> bool:
         """Does the next agent only verify, or restore power? Then it runs even if the node must not be fenced now."""
         return self.stage is Stage.VERIFYING or self.current.is_afterwards
+
+    @property
+    def is_pill(self) -> bool:
+        """Is its next agent, or the one under way, to write a poison pill?"""
+        return self.stage is Stage.ACTING and self.current.operation != "on" and self.device.is_pill
 
     @property
     def key(self) -> Key:
@@ -186,9 +195,10 @@ class Request:
             return listing(device.agent, device.parameters, settings.node, settings, timeout_ms)
         if self.stage is Stage.VERIFYING:
             timeout_ms = min(timeout_ms, VERIFY_TIMEOUT_MS)
+        is_reset = self.is_resent and self.stage is Stage.ACTING
         return fencing(
             device.agent,
-            device.parameters,
+            device.parameters | ({f"pcmk_{operation}_action": "reboot"} if is_reset else {}),
             operation,
             self.target,
             device.plug,

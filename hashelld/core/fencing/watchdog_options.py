@@ -17,7 +17,7 @@ from hashelld.core.settings import Settings
 from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.ids import Millis
 from hashelld.model.resource import Primitive
-from hashelld.takeover.watchdog import AT_ONCE, STOPPING
+from hashelld.takeover.watchdog import AT_ONCE, OWNED_BY_SBD, STOPPING
 from hashelld.wire.client import Refused
 
 
@@ -31,7 +31,7 @@ def watchdog_flaw(before: Cib, after: Cib, settings: Settings, *, is_forced: boo
     if wanted_ms <= 0 or value == properties(before).values.given(WATCHDOG_TIMEOUT):
         return None
     if settings.watchdog is None:
-        text = f"{name}={value}, but hashelld.toml has no [watchdog]: nothing would reset a lost node"
+        text = f"{name}={value}, but {_why_none(settings)}: nothing would reset a lost node"
         return None if is_forced else Refused("objection", text, (text,))
     if wanted_ms < 2 * settings.watchdog.timeout_ms:
         timeout = format_duration(settings.watchdog.timeout_ms)
@@ -45,7 +45,7 @@ def remarks(cib: Cib, settings: Settings, *, is_pair: bool) -> Iterator[str]:
     policy, watchdog = properties(cib).no_quorum_policy, settings.watchdog
     if watchdog is None:
         if policy in AT_ONCE:
-            yield f"no-quorum-policy={policy} only stops resources: hashelld.toml has no [watchdog]"
+            yield f"no-quorum-policy={policy} only stops resources: {_why_none(settings)}"
     elif policy in STOPPING:
         yield from _slow_stops(cib, watchdog.stop_budget_ms)
     name, wanted_ms = properties(cib).values.name_in_use(WATCHDOG_TIMEOUT), properties(cib).watchdog_timeout_ms
@@ -53,7 +53,7 @@ def remarks(cib: Cib, settings: Settings, *, is_pair: bool) -> Iterator[str]:
         return
     span_ms = self_fence_ms(cib, settings)
     if watchdog is None:
-        yield f"{name} has no effect: hashelld.toml has no [watchdog]"
+        yield f"{name} has no effect: {_why_none(settings)}"
     elif span_ms is None:
         least = format_duration(2 * watchdog.timeout_ms)
         yield f"{name} has no effect: it is below {least}, twice the timeout of [watchdog]"
@@ -64,6 +64,10 @@ def remarks(cib: Cib, settings: Settings, *, is_pair: bool) -> Iterator[str]:
     elif span_ms > wanted_ms > 0:
         needed = f"{span_ms / 1000:g}s, which it may need to stop or be ended"
         yield f"a lost node counts as fenced after {needed}: {name} is shorter"
+
+
+def _why_none(settings: Settings) -> str:
+    return OWNED_BY_SBD if settings.needs_sbd else "hashelld.toml has no [watchdog]"
 
 
 def _slow_stops(cib: Cib, budget_ms: Millis) -> Iterator[str]:

@@ -5,9 +5,12 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from hashelld.cib.properties import properties
+from hashelld.core.fencing.watchdog import counts_on_watchdogs
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import listed
-from hashelld.takeover.devices import levels_for
+from hashelld.takeover.devices import levels_for, why_unread
+from hashelld.takeover.pills import START_SBD
+from hashelld.takeover.topology import chosen_levels
 from hashelld.wire.client import FENCE_OPERATIONS, FenceNode
 from hashelld.wire.features import CHOSEN_FENCING
 
@@ -22,6 +25,8 @@ def objection(machines: Machines, request: FenceNode) -> str:
     An older daemon drops the operation, and any peer can become DC before the node is fenced. So all have to know it.
     """
     state, node, operation = machines.state, request.node, request.operation
+    if not request.confirm and (unread := _unread(machines, node)):
+        return f"no device can fence {node}: {unread}; {START_SBD}"
     if not operation or request.confirm:
         return ""
     if operation not in FENCE_OPERATIONS:
@@ -36,6 +41,17 @@ def objection(machines: Machines, request: FenceNode) -> str:
     if not levels_for(state.log.cib, node, machines.fencer.agents.caller):
         return f"no fencing device can switch {node} off"
     return ""
+
+
+def _unread(machines: Machines, node: NodeId) -> str:
+    """Why a node cannot be fenced that has only poison pills. A request would leave it unclean for no purpose."""
+    state, cib = machines.state, machines.state.log.cib
+    if node not in state.members or not machines.pills.objection(node):
+        return ""
+    has_watchdog = counts_on_watchdogs(cib, state.settings, state.electorate) and chosen_levels(cib, node) is None
+    if has_watchdog or state.off_nodes.is_off(node) or levels_for(cib, node, machines.fencer.agents.caller):
+        return ""
+    return why_unread(cib, node, machines.fencer.agents.caller, has_to_end=False)
 
 
 def older_peers(machines: Machines) -> tuple[NodeId, ...]:

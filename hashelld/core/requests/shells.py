@@ -13,6 +13,7 @@ from hashelld.core.dc.locks import release
 from hashelld.core.dc.tickets.office import refusal as ticket_refusal
 from hashelld.core.effects import CutOff, TellLog
 from hashelld.core.events import ClientAsked
+from hashelld.core.fencing.pills import AWAITED, unsent_plugin
 from hashelld.core.quorum.remotes import put_remotes, too_early
 from hashelld.core.requests.agent_commands import AgentCommands
 from hashelld.core.requests.chosen_fencing import objection
@@ -153,7 +154,9 @@ class Requests:
         """Why a commit is not sent to another node. An older DC would take a remote node, and give it a vote."""
         state, role = self._machines.state, self._machines.role
         is_sent = role.dc is None and role.heard is not None
-        return too_early(state, put_remotes(state.log.cib, request.edits)) if is_sent else None
+        if not is_sent:
+            return None
+        return too_early(state, put_remotes(state.log.cib, request.edits)) or unsent_plugin(state, request.edits)
 
     def pass_on(self) -> None:
         """This node was to be fenced while it was DC, and has handed over: ask the new DC."""
@@ -179,8 +182,7 @@ class Requests:
             case Acknowledge():
                 return self._acknowledge(now, event.author, request)
             case ForceStart():
-                origin = Origin(event.ticket, event.client)
-                return self._machines.force.on_request(now, event.author, request, origin, self._machines.role.heard)
+                return self._force_start(now, event, request)
             case SetAttribute(node=owner) if owner == self._machines.state.node:
                 return self._set_attribute(now, event.author, request)
             case SetAttribute() if refused := self._not_forwarded(request):
@@ -195,6 +197,12 @@ class Requests:
         if refused is not None:
             state.note("ticket.refused", ticket=request.ticket[:80], reason=refused.text)
         return refused
+
+    def _force_start(self, now: Millis, event: ClientAsked, request: ForceStart) -> Answer | None:
+        if self._machines.pills.is_awaited:
+            return Refused("invalid", AWAITED)
+        origin = Origin(event.ticket, event.client)
+        return self._machines.force.on_request(now, event.author, request, origin, self._machines.role.heard)
 
     def _not_forwarded(self, request: SetAttribute) -> Refused | None:
         """Why a change is not sent to its node. That may have an older daemon, which takes any value."""

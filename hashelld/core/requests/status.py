@@ -25,11 +25,13 @@ from hashelld.core.requests.lost_stores import notices_of_stores, without_vote
 from hashelld.core.requests.setup import is_disk_answering, setup_of
 from hashelld.core.requests.unknown import nodes_of, unknown_of
 from hashelld.core.requests.work import blocked_of, replanning_of, under_way_of, unplanned_of, waiting_takeovers
+from hashelld.core.settings import SBD_MODE
 from hashelld.model.duration import format_duration
 from hashelld.model.floating import address_parameter
 from hashelld.model.ids import NO_INCARNATION, Millis, NodeId, ResourceId
 from hashelld.model.resource import Primitive, value_of
 from hashelld.model.wording import listed
+from hashelld.takeover.coverage import Coverage
 from hashelld.takeover.votes import NOBODY, Verdict, judge, quorum_status
 from hashelld.wire.client import Fenced, LinkStatus, StatusIs, WatchdogStatus
 from hashelld.wire.drops import Dropped
@@ -82,14 +84,21 @@ def summary_of(machines: Machines) -> Summary:
 
 def status_of(machines: Machines, now: Millis) -> StatusIs:
     """The answer to `GetStatus`."""
-    state, picture = machines.state, machines.role.picture
+    status = _status(machines, now)
+    if not any(status.pills.values()):
+        return status
+    unsafe = (*status.quorum.unsafe, *Coverage(machines.state.log.cib, status).unsafe())
+    return msgspec.structs.replace(status, quorum=msgspec.structs.replace(status.quorum, unsafe=unsafe))
+
+
+def _status(machines: Machines, now: Millis) -> StatusIs:
+    state = machines.state
     summary, nodes = summary_of(machines), nodes_of(machines)
     electorate = state.electorate
     has_quorum = machines.role.heard is not None
     cib, settings = state.log.cib, state.settings
     fenced = summary.fenced or machines.fencer.history.told(state.wall_offset_ms)
     unsafe = (*_survived(machines, fenced), *unsafe_reasons(cib, two_node=electorate.two_node, settings=settings))
-    asked_in_vain = remarks(cib, settings, is_pair=electorate.two_node)
     quorum = quorum_status(electorate, _verdict(machines), has_quorum=has_quorum, unsafe=unsafe)
     return StatusIs(
         cluster=state.settings.cluster_name,
@@ -124,24 +133,31 @@ def status_of(machines: Machines, now: Millis) -> StatusIs:
         older_agents=older_peers(machines),
         without_address=_without_address(machines),
         refusals={name: state.missing(name) for name in OF_ALL_NODES if name in state.settings.features},
-        notices=(
-            *state.notices.values(),
-            *notices_of_stores(machines),
-            *state.ping_nodes.notices(now),
-            *asked_in_vain,
-            *_cut_off(picture),
-            *_vain(picture, summary.fenced),
-            *_told_of_nodes(machines),
-            *_waits_for(machines),
-            *_unled(machines),
-            *_foreign(machines),
-        ),
+        pills=machines.pills.known(),
+        notices=_notices(machines, now, summary),
         watchdog=_watchdog(machines),
         drops=drops_of(machines),
         wall_ms=now + state.wall_offset_ms,
         daemon_version=__version__,
         setup=setup_of(machines),
         view=view_of(machines, now, Cib(), ()) if state.log.tickets else None,
+    )
+
+
+def _notices(machines: Machines, now: Millis, summary: Summary) -> tuple[str, ...]:
+    state, picture = machines.state, machines.role.picture
+    return (
+        *state.notices.values(),
+        *machines.pills.notices(),
+        *notices_of_stores(machines),
+        *state.ping_nodes.notices(now),
+        *remarks(state.log.cib, state.settings, is_pair=state.electorate.two_node),
+        *_cut_off(picture),
+        *_vain(picture, summary.fenced),
+        *_told_of_nodes(machines),
+        *_waits_for(machines),
+        *_unled(machines),
+        *_foreign(machines),
     )
 
 
@@ -163,7 +179,7 @@ def view_of(machines: Machines, now: Millis, cib: Cib, nodes: tuple[NodeView, ..
 def _watchdog(machines: Machines) -> WatchdogStatus:
     state, watchdog = machines.state, machines.state.settings.watchdog
     if watchdog is None:
-        return WatchdogStatus()
+        return WatchdogStatus(mode=SBD_MODE) if state.settings.needs_sbd else WatchdogStatus()
     cib = state.log.cib
     is_counted_on = counts_on_watchdogs(cib, state.settings, state.electorate)
     return WatchdogStatus(
@@ -219,7 +235,7 @@ def _waits_for(machines: Machines) -> Iterator[str]:
     missing = {name for name in others if state.membership.presence(name) is Presence.NEVER}
     if role.heard is not None:
         missing &= {view.node for view in role.picture if view.pending}
-    if not missing:
+    if not missing or machines.pills.is_awaited:
         return
     waiting = f"waiting for {' '.join(sorted(missing))}, not heard since this node started"
     if role.heard is not None:

@@ -15,11 +15,15 @@ if TYPE_CHECKING:
 
 
 class NoQuorum:
-    """The policy on one node. A node that may continue alone freezes instead, whatever the policy says."""
+    """The policy on one node. A node that may continue alone freezes instead, whatever the policy says.
+
+    A node stops its resources in any case if others may count a poison pill for it that it would not read.
+    """
 
     def __init__(self, machines: Machines) -> None:
         self._machines = machines
         self.is_applied = False
+        self._is_exposed = False
         self.held_ms: Millis = 0
         """On a remote node: when a voter was last heard to be deciding whether it becomes DC."""
 
@@ -84,7 +88,7 @@ class NoQuorum:
 
     def end(self) -> None:
         """A DC is heard."""
-        self.is_applied = False
+        self.is_applied = self._is_exposed = False
 
     def on_time(self, now: Millis) -> None:
         """No DC is heard: apply the policy when it is time."""
@@ -92,7 +96,13 @@ class NoQuorum:
         if self._is_held():
             self.held_ms = now
         policy, due_ms = properties(state.log.cib).no_quorum_policy, self._due_ms()
-        if due_ms is not None and now >= due_ms and not machines.claim.freezes:
+        is_due = due_ms is not None and now >= due_ms
+        if (is_due or self.is_applied) and not self._is_exposed:
+            self._is_exposed = machines.claim.confirmed is None and machines.pills.is_exposed
+            if self._is_exposed:
+                state.note("sbd.exposed")
+        policy = "stop" if self._is_exposed else policy
+        if is_due and (self._is_exposed or not machines.claim.freezes):
             self.is_applied = True
             if not state.log.is_empty:
                 state.note("quorum.lost", policy=policy)

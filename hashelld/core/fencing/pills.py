@@ -1,0 +1,226 @@
+"""Which nodes read poison pills (hashelld-safety(7), A pill counts only for a node that reads it).
+
+- A node looks at its own sbd every second while a pill device is configured, and says the result in its beats.
+- Beats also name the nodes that their sender knows not to read. So a daemon that has restarted learns of them, and a
+  node learns whether its peers have noticed that its own sbd has ended.
+- A node whose own sbd does not read takes that as a sign that others do not either, unless they have said so since.
+"""
+
+from __future__ import annotations
+
+import zlib
+from collections.abc import Iterator
+from typing import Final
+
+from hashelld.agents.outlet import plug_of
+from hashelld.cib.edit import Edit, EditRefused, Put, apply
+from hashelld.cib.properties import properties
+from hashelld.core.effects import LookAtSbd
+from hashelld.core.events import SbdSeen
+from hashelld.core.state import NodeState
+from hashelld.model.device import SBD_DEVICE, SBD_PLUGIN, disks_in
+from hashelld.model.ids import Millis, NodeId
+from hashelld.model.resource import Primitive, Template
+from hashelld.model.wording import listed
+from hashelld.takeover.devices import Configured, levels_for
+from hashelld.takeover.hosts import assume, reach_of
+from hashelld.takeover.pills import disks_of, pill_devices, plugin_refusal
+from hashelld.wire.client import Refused
+from hashelld.wire.features import SBD
+
+
+LOOK_MS: Final = 1_000
+CONFIRM_MS: Final = 200
+"""A second look comes so soon when sbd seems gone. The reset of a machine may end sbd just before it ends this daemon,
+and a last beat that said so would void the pill that has worked.
+"""
+AWAITED: Final = (
+    'sbd does not run on this node, and hashelld.toml has [watchdog] mode = "sbd": the node joins as soon as sbd runs;'
+    " see: systemctl status sbd"
+)
+
+
+def mark_of(node: NodeId) -> int:
+    """What stands for a node in `BeatContent.unread`."""
+    return zlib.crc32(node.encode())
+
+
+class Pills:
+    """What this node knows of its own sbd, and of those of its peers."""
+
+    def __init__(self, state: NodeState) -> None:
+        self._state = state
+        self.is_awaited = state.settings.needs_sbd
+        """sbd has not run since this daemon started, so the node takes no part in the cluster."""
+        self._flaw: str | None = None
+        """Why its own sbd does not read pills; empty if it does. None: no device writes any."""
+        self._devices: tuple[Configured, ...] = ()
+        self._due_ms: Millis = 0
+        self._process = ""
+        self._is_doubted = False
+        self._told: frozenset[NodeId] = frozenset()
+        """Nodes that were never heard here, and that do not read pills according to a peer."""
+
+    @property
+    def reads(self) -> bool | None:
+        """`BeatContent.reads_pill`."""
+        return None if self._flaw is None else not self._flaw
+
+    @property
+    def unread(self) -> tuple[int, ...]:
+        """`BeatContent.unread`."""
+        contents = ((peer, self._state.membership.content(peer)) for peer in self._state.membership.peers)
+        known = (peer for peer, said in contents if (peer in self._told if said is None else said.reads_pill is False))
+        return tuple(map(mark_of, known)) if self._devices else ()
+
+    def on_time(self, now: Millis) -> None:
+        """Look at sbd if that is due, or if the devices have changed."""
+        state = self._state
+        devices = pill_devices(state.log.cib)
+        if devices is not self._devices and devices != self._devices:
+            self._due_ms, self._flaw = now, self._flaw if devices else None
+        self._devices = devices
+        if devices:
+            unheard = (peer for peer in state.membership.peers if state.membership.content(peer) is None)
+            self._told = frozenset(peer for peer in unheard if peer in self._told or self._witness(peer))
+        if self.deadline() is not None and now >= self._due_ms:
+            self._due_ms = now + LOOK_MS
+            named = (disk for device in devices for disk in disks_of(device, self._given_disks))
+            state.emit(LookAtSbd(tuple(dict.fromkeys(named))))
+
+    def deadline(self) -> Millis | None:
+        """When the next look is due."""
+        is_fenced = not self._state.is_arbiter(self._state.node)
+        return self._due_ms if self.is_awaited or (self._devices and is_fenced) else None
+
+    @property
+    def _given_disks(self) -> tuple[str, ...]:
+        return disks_in(self._state.settings.environment.get(SBD_DEVICE, ""))
+
+    def on_seen(self, now: Millis, seen: SbdSeen) -> None:
+        """The world has looked at sbd."""
+        state = self._state
+        if self.is_awaited and seen.process:
+            self.is_awaited = False
+            state.notices.pop(SBD, None)
+        elif self.is_awaited and SBD not in state.notices:
+            state.notices[SBD] = AWAITED
+            state.note("sbd.awaited")
+        if not self._devices:
+            return
+        flaw = self._flaw_of(seen)
+        if self.reads and not flaw and seen.process != self._process:
+            flaw = "sbd has just been restarted, which erases a pill that waits"
+        elif self.reads and flaw and not self._is_doubted:
+            self._is_doubted, self._due_ms = True, now + CONFIRM_MS
+            return
+        if flaw and flaw != self._flaw:
+            state.note("sbd.unread", reason=flaw)
+        elif flaw != self._flaw:
+            state.note("sbd.reads")
+        self._flaw, self._process, self._is_doubted = flaw, seen.process, False
+
+    def _flaw_of(self, seen: SbdSeen) -> str:
+        """Why a pill of one of the devices for this node would not be read."""
+        if not seen.process:
+            return "sbd does not run"
+        node = self._state.node
+        mine = [one for one in self._devices if reach_of(one.agent, assume(one.agent), one.parameters, node)]
+        used = [one for one in mine if not one.is_stopped] or mine
+        default = self._given_disks or seen.default_disks
+        flaws = (_flaw(one.id, disks_of(one, default), plug_of(one.parameters, node), seen) for one in used)
+        return next(filter(None, flaws), "")
+
+    def objection(self, target: NodeId) -> str:
+        """Why a pill does not count for a node; empty if it does."""
+        state, said = self._state, self._state.membership.content(target)
+        if target == state.node:
+            return f"{target} reads no poison pill ({self._flaw})" if self._flaw else ""
+        if said is not None and said.reads_pill is False:
+            return f"{target} last reported that it reads no poison pill"
+        if state.membership.is_heard(target):
+            return ""
+        if self._witness(target) or (said is None and target in self._told):
+            return f"{target} last reported to another node that it reads no poison pill"
+        if said is not None and not said.has(SBD):
+            return ""
+        if said is not None and said.reads_pill is None:
+            return f"{target} was lost before it could report whether it reads poison pills"
+        if self._flaw and not self._knows(target):
+            return f"{state.node} reads no poison pill, and {target} has not reported since that it does"
+        return ""
+
+    def _witness(self, target: NodeId) -> bool:
+        """Does a connected peer know that the target reads no pills?"""
+        contents = map(self._state.membership.content, self._state.membership.heard)
+        return any(said is not None and mark_of(target) in said.unread for said in contents)
+
+    def _knows(self, peer: NodeId) -> bool:
+        """Has the peer confirmed that this node reads no pills?"""
+        said = self._state.membership.content(peer)
+        return said is not None and mark_of(self._state.node) in said.unread
+
+    @property
+    def is_exposed(self) -> bool:
+        """May a node that is not heard count a pill for this one, which would not be read?"""
+        state, cib = self._state, self._state.log.cib
+        if not self._flaw or not properties(cib).has_fencing:
+            return False
+        lost = (peer for peer in state.membership.peers if peer in state.unheard and not state.off_nodes.is_off(peer))
+        if all(self._knows(peer) or state.is_arbiter(peer) or state.is_remote(peer) for peer in lost):
+            return False
+        return any(device.is_pill for level in levels_for(cib, state.node) for device in level)
+
+    def known(self) -> dict[NodeId, str]:
+        """`StatusIs.pills`."""
+        state, found = self._state, {}
+        for node in sorted(state.members) if self._devices else ():
+            said = state.membership.content(node)
+            reads = self.reads if node == state.node else said is not None and said.reads_pill
+            if ((why := self.objection(node)) or reads) and not state.off_nodes.is_off(node):
+                found[node] = why
+        return found
+
+    def notices(self) -> Iterator[str]:
+        """Which daemons would count a pill that nobody reads."""
+        state, peers = self._state, self._state.membership
+        older = [one for one in peers.lacking(SBD) if peers.is_heard(one) and not state.is_arbiter(one)]
+        if older and SBD in state.settings.features and any(not one.is_stopped for one in self._devices):
+            yield (
+                f"an older hashelld on {listed(older)} counts a poison pill even if no sbd reads it, and does not tell"
+                " whether its own sbd runs: make sure that sbd runs on all nodes, and upgrade it"
+            )
+
+
+def _flaw(device: str, disks: tuple[str, ...], slot: str, seen: SbdSeen) -> str:
+    """Why sbd would not read a pill of this device, which is written to more than half of these disks.
+
+    A watcher ends when it loses its disk, or has read a pill. If sbd has just the disks of the device, it then resets
+    the node or reads the pill on another one. So they all count, or a node that loses its storage could not be fenced.
+    """
+    if not disks:
+        return f"{device} names no disk, and sbd's file on this node does not either"
+    places = [seen.places.get(disk, disk) for disk in disks]
+    counted = seen.slots.keys() - (() if seen.slots.keys() == set(places) else seen.ended)
+    watched = [place for place in places if place in counted]
+    others = [seen.slots[place] for place in watched if seen.slots[place].lower() not in ("", slot.lower())]
+    if 2 * (len(watched) - len(others)) > len(places):
+        return ""
+    if others:
+        return (
+            f"sbd reads the slot of {others[0]}, but {device} writes to that of {slot}: give sbd the option -n {slot}"
+        )
+    missing = [disk for disk, place in zip(disks, places, strict=True) if place not in counted]
+    return f"sbd does not watch {listed(missing)}, to which {device} writes"
+
+
+def unsent_plugin(state: NodeState, edits: tuple[Edit, ...]) -> Refused | None:
+    """`plugin_refusal` for edits that go to another DC, which may be an older one."""
+    cib, put = state.log.cib, (edit.object for edit in edits if isinstance(edit, Put))
+    agents = (one.agent for one in (*put, *cib.resources) if isinstance(one, Primitive | Template))
+    if not state.missing(SBD) or not any(agent is not None and agent.type == SBD_PLUGIN for agent in agents):
+        return None
+    try:
+        return plugin_refusal(cib, apply(cib, edits), state.missing(SBD))
+    except EditRefused:
+        return None  # The DC says what is wrong.
