@@ -107,6 +107,8 @@ class Guard(Enum):
     """A remote node applies no-quorum-policy while a full node claims, or waits for the quorum disk."""
     REMOTE_STOPS = "remote-stops"
     """A remote node waits with every full node that it hears, also with one that has a DC."""
+    OLDER_DAEMONS = "older-daemons"
+    """A daemon that lacks a feature which the log uses takes part like any other."""
     OWN_CLUSTER = "own-cluster"
     """The heartbeats of a node of another cluster count like any others."""
     HELD_WRITES = "held-writes"
@@ -305,6 +307,7 @@ REPLACED: Final[dict[Guard, tuple[Replacement, ...]]] = {
     Guard.REMOTE_ACCOUNTED: remote.ACCOUNTED,
     Guard.REMOTE_WAITS: ((NoQuorum, "is_deciding", property(_never)),),
     Guard.REMOTE_STOPS: ((NoQuorum, "is_deciding", property(lambda _: True)),),
+    Guard.OLDER_DAEMONS: ((NodeState, "needs_upgrade", lambda *_: frozenset()),),
     Guard.OWN_CLUSTER: ((BeatContent, "is_foreign_to", lambda *_: False),),
     Guard.KEPT_DEVICES: ((StartedDevices, "__contains__", _never),),
     Guard.KEPT_ATTRIBUTES: ((Attributes, "restore", _silent),),
