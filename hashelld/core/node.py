@@ -504,6 +504,8 @@ class Node:
             is_founded=bool(state.cluster),
             reads_pill=self.machines.pills.reads,
             unread=self.machines.pills.unread,
+            is_arbiter=state.is_marked_arbiter(state.node),
+            disk_trial=self.machines.disk.trial,
         )
         if content != self._beat and not self.machines.pills.is_awaited:
             self._beat = content

@@ -131,8 +131,22 @@ class NodeState:
         return self.log.tail.electorate if self.log.tail is not None else self.settings.founding
 
     def is_arbiter(self, node: NodeId) -> bool:
-        """Does this node vote, but run nothing?"""
-        return node == self.electorate.network_arbiter
+        """Is it the arbiter? One that is being removed still is. For this node, the file is enough."""
+        tail = self.log.tail
+        if tail is not None and not self.log.is_settled and node == tail.previous_electorate.network_arbiter:
+            return True
+        return node == self.electorate.network_arbiter or (node == self.node and self.is_marked_arbiter(node))
+
+    def is_marked_arbiter(self, node: NodeId) -> bool:
+        """Does the node's own hashelld.toml say `arbiter = true` of it, whatever the log says?"""
+        if node == self.node:
+            return node == self.settings.founding.network_arbiter
+        content = self.membership.content(node)
+        return content is not None and content.is_arbiter
+
+    def is_spare_arbiter(self, node: NodeId) -> bool:
+        """Is it an arbiter by its file, but not by the log? It only stores the log, and joins no DC."""
+        return self.is_marked_arbiter(node) and node != self.electorate.network_arbiter
 
     @property
     def remotes(self) -> tuple[NodeId, ...]:

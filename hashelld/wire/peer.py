@@ -45,6 +45,10 @@ class BeatContent(msgspec.Struct, frozen=True, array_like=True):
     """The nodes that it last knew not to read pills, by `core.fencing.pills.mark_of`: names would not fit."""
     is_deciding: bool = False
     """It hears no DC, but may become one by a claim or with the quorum disk. Said only if there are remote nodes."""
+    is_arbiter: bool = False
+    """Its hashelld.toml says `arbiter = true` of this node, so it runs nothing, with or without a vote."""
+    disk_trial: tuple[int, ...] = ()
+    """Interval and tko, while the node writes and reads a quorum disk that has no vote."""
 
     def is_foreign_to(self, cluster: str) -> bool:
         """Does the sender certainly belong to another cluster than this one? An empty id is no cluster."""

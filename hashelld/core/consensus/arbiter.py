@@ -1,7 +1,7 @@
 """The network arbiter: a node that votes and stores the log, but runs nothing (hashelld-arbitration(7), ARBITER).
 
-- A node is the arbiter from the creation of the cluster, or never. Nobody waits for the arbiter and nobody fences it,
-  which is safe only because no DC has ever started a resource there.
+- Nobody waits for the arbiter and nobody fences it, which is safe only because nothing runs there. So a node of the
+  cluster cannot become the arbiter, and a daemon whose file makes it one never joins as anything else.
 - It votes by the same rules as every node, and keeps the log for that: without the log, it could vote for a candidate
   that lacks an acknowledged commit.
 - It is the last choice for DC. If it is elected, it hands the role over once another node has the whole log and hears
@@ -22,11 +22,15 @@ if TYPE_CHECKING:
 
 PATIENCE_FACTOR: Final = 20
 """If its successor does not take over, an arbiter stays DC for so many deadtimes before it tries to hand over again."""
+_IS_MEMBER: Final = (
+    "hashelld.toml says that this node is an arbiter, but its store has it as a member: remove arbiter = true; or "
+    "delete the node from the cluster, and then empty its state directory"
+)
 
 
-def rank(state: NodeState, node: NodeId) -> tuple[bool, NodeId]:
-    """Sort key: the arbiter is the last to which the DC role is handed over."""
-    return state.is_arbiter(node), node
+def rank(state: NodeState, node: NodeId) -> tuple[bool, bool, NodeId]:
+    """Sort key: the arbiter is the last voter to which the DC role is handed over."""
+    return node not in state.electorate.votes, state.is_arbiter(node), node
 
 
 class Arbiter:
@@ -45,23 +49,12 @@ class Arbiter:
         return self._state.is_arbiter(self._state.node)
 
     def check(self) -> None:
-        """Compare the arbiter in hashelld.toml with the one in the log, which is the one that counts.
-
-        If the file turns this node into the arbiter, the daemon refuses to start: resources may be running here. Any
-        other difference is only reported.
-        """
+        """Refuse to start if hashelld.toml turns a member into the arbiter: resources may be running here."""
         state = self._state
-        wanted, known = state.settings.founding.network_arbiter, state.electorate.network_arbiter
-        if wanted == known:
-            return
-        if wanted == state.node:
-            reason = "hashelld.toml says that this node is an arbiter, but the cluster was created with it as a member"
-            state.emit(Exit(1, reason))
-            return
-        text = (
-            f"hashelld.toml names {wanted or 'no node'} as arbiter, but the cluster was created with {known or 'none'}"
-        )
-        state.notices["arbiter"] = f"{text}: the file is ignored"
+        if state.is_spare_arbiter(state.node) and state.node in {*state.members, *state.electorate.votes}:
+            applied = state.log.applied
+            if applied is None or applied.electorate.network_arbiter != state.node:  # Or its removal is under way.
+                state.emit(Exit(1, _IS_MEMBER))
 
     def plans_after_ms(self, now: Millis) -> Millis:
         """When a new DC may make its first plan. An arbiter waits, so that a successor can catch up and act instead."""

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import msgspec
 
-from hashelld.model.ids import NO_VERSION, Millis, Version
+from hashelld.model.ids import NO_VERSION, Incarnation, Millis, NodeId, Version
 from hashelld.wire.sector import Sector
 
 
@@ -19,6 +19,8 @@ class _Seen(msgspec.Struct):
     mark: tuple[int, str]
     """The sector's counter, and the token of the incarnation that wrote it."""
     moved_ms: Millis
+    after_ms: Millis | None = None
+    """The write came after this moment, at which a round began that found another mark; None: that is not known."""
 
 
 class Sectors:
@@ -60,8 +62,8 @@ class Sectors:
         """
         return max((sector.vouched for sector in self.found if sector is not None), default=NO_VERSION)
 
-    def look(self, now: Millis, *, is_gap: bool) -> None:
-        """Note which sectors have changed since the last round.
+    def look(self, now: Millis, last_ms: Millis | None) -> None:
+        """Note which sectors have changed since the last round, which began at `last_ms`; None after a gap.
 
         A sector that is seen for the first time, or after a gap in the rounds, counts as just changed: a DC counts as
         gone only after this node has watched its sector stand still.
@@ -69,12 +71,19 @@ class Sectors:
         for place, sector in self._others():
             mark = (sector.counter, sector.incarnation.token)
             seen = self._seen.get(place)
-            if seen is None or seen.mark != mark or is_gap:
+            if seen is None or last_ms is None:
                 self._seen[place] = _Seen(mark, now)
+            elif seen.mark != mark:
+                self._seen[place] = _Seen(mark, now, last_ms)
 
     def forget_moves(self) -> None:
         """Forget when the sectors changed: this node was not running, or reads another disk now."""
         self._seen.clear()
+
+    def has_moved(self, node: NodeId, incarnation: Incarnation, moment: Millis) -> bool:
+        """Is the sector of another node that of this incarnation, and was it written after this moment?"""
+        places = (at for at, sector in self._others() if (sector.node, sector.incarnation) == (node, incarnation))
+        return any(at in self._seen and (self._seen[at].after_ms or 0) > moment for at in places)
 
     def dc_moved_ms(self) -> Millis | None:
         """When the sector of another node that says it is a DC with a quorum changed last; None: there is none."""

@@ -163,6 +163,8 @@ class ForcedStart:
             )
             after_damage = "run this on a node that has one, or see hashell-troubleshooting(7), The store is damaged"
             return Refused("invalid", text, (after_damage if state.was_set_aside else advice,))
+        if state.is_spare_arbiter(state.node):
+            return Refused("invalid", f"{state.node} is an arbiter without a vote: run this on a node of the cluster")
         if self._wish is not None:
             return Refused("busy", "a force-start is already under way on this node")
         if state.is_leaving:

@@ -13,6 +13,7 @@ candidate *bids* for the vote by writing its number. A DC has the disk *vouch* f
 - A round decides nothing if the sector of another node is unreadable: it may hold the promise or version that matters.
 - A DC loses the vote `lapse_ms` after its last good round began. If its disk hangs, it cannot see that another node has
   got the vote.
+- While no disk has a vote, the rounds are a *trial* of the disk that hashelld.toml names. No quorum counts it.
 """
 
 from __future__ import annotations
@@ -69,6 +70,8 @@ class QuorumDiskVote:
         """
         self._confirmed = 0
         """The counter of this node's newest sector that was read back."""
+        self._has_written = False
+        """The last good round has written, too."""
         self._read_ms: Millis | None = None
         """When the last good round began; None after a fault or a gap."""
         self._sectors = Sectors(self._settings.place if self._settings is not None else 0)
@@ -101,6 +104,23 @@ class QuorumDiskVote:
     def is_answering(self) -> bool:
         """Did a round succeed recently?"""
         return self._read_ms is not None and not self._problem
+
+    @property
+    def trial(self) -> tuple[int, ...]:
+        """Interval and tko, if the disk has no vote, and this node has read back what it wrote there; else empty."""
+        settings = self._settings
+        if settings is None or not (self.is_answering and self._has_written) or self._electorate_disks():
+            return ()
+        return settings.interval_ms, settings.tko
+
+    @property
+    def why_unused(self) -> str:
+        """Why there is no `trial`."""
+        return "its hashelld.toml names none" if self._settings is None else self._problem or "it was not written yet"
+
+    def is_written_by(self, peer: NodeId, since_ms: Millis) -> bool:
+        """Has this node seen the present daemon of a peer write its sector after this moment?"""
+        return self._sectors.has_moved(peer, self._state.membership.incarnation(peer), since_ms)
 
     @property
     def allows_founding(self) -> bool:
@@ -216,6 +236,7 @@ class QuorumDiskVote:
         if self._said is None and not self._learn(own):
             self._fault("this node's own sector is unreadable, so what it confirmed before is unknown")
             return
+        self._has_written = written is not None
         if written is not None:
             self._confirmed = written.counter
         unreadable = self._sectors.unreadable
@@ -237,14 +258,23 @@ class QuorumDiskVote:
         """
         uuid, header = read.header.uuid, read.header
         wanted = self._electorate_disks()
-        if not wanted:
-            return "hashelld.toml names it, but the running cluster has not given it a vote"
-        if DISK + uuid not in wanted:
+        if not wanted and self._is_foreign(read.sectors):
+            return "another cluster has written to it; if that one does not use it any more, create it anew"
+        if wanted and DISK + uuid not in wanted:
             expected = " or ".join(sorted(name.removeprefix(DISK) for name in wanted))
             return f"it is another disk: its uuid is {uuid}, the electorate's is {expected}"
         if header.cluster and header.cluster != self._state.settings.cluster_name:
             return f"it was created for the cluster '{header.cluster}'"
         return "" if place < len(read.sectors) else f"it has places for {header.places} nodes only"
+
+    def _is_foreign(self, sectors: tuple[Sector | None, ...]) -> bool:
+        tail = self._state.log.tail
+        return tail is not None and any(one is not None and one.cluster not in ("", tail.cluster) for one in sectors)
+
+    def _may_write(self) -> bool:
+        """To a disk with a vote, or to one on trial that the last round has found free of other clusters."""
+        wanted = self._electorate_disks()
+        return DISK + self.uuid in wanted if wanted else not self._problem
 
     def _electorate_disks(self) -> frozenset[str]:
         """The quorum disks that have a vote; before the cluster is created, the one that its first nodes see."""
@@ -295,8 +325,8 @@ class QuorumDiskVote:
         """Note which nodes still write, and the highest number that the next bid has to exceed."""
         assert self._settings is not None
         is_gap = self._read_ms is None or now - self._read_ms > 2 * STALE_ROUNDS * self._settings.interval_ms
+        self._sectors.look(now, None if is_gap else self._read_ms)
         self._read_ms = began_ms
-        self._sectors.look(now, is_gap=is_gap)
         if self._has_vote:
             self._state.highest = max(self._state.highest, self._sectors.promised())
 
@@ -372,7 +402,7 @@ class QuorumDiskVote:
         store, and this node would seem to have lost data.
         """
         state, said = self._state, self._said
-        if said is None or DISK + self.uuid not in self._electorate_disks() or said.node not in ("", state.node):
+        if said is None or not self._may_write() or said.node not in ("", state.node):
             return None
         promised = said.promised
         if self._bid is not None and state.is_promise_stored and state.promised == self._bid:
@@ -415,6 +445,10 @@ class QuorumDiskVote:
 
     @property
     def _has_vote(self) -> bool:
+        """In the newest electorate, or in the previous one while that still counts?"""
+        log = self._state.log
+        if log.tail is not None and not log.is_settled and arbiter_of(log.tail.previous_electorate) in self._named:
+            return True
         return arbiter_of(self._state.electorate) in self._named
 
     def _fault(self, problem: str) -> None:
@@ -429,8 +463,10 @@ class QuorumDiskVote:
     def _tell_missing(self) -> None:
         notices, arbiter = self._state.notices, self._state.electorate.arbiter
         if arbiter is not None and arbiter.startswith(DISK) and not self._state.is_remote(self._state.node):
-            text = f"the quorum disk {arbiter.removeprefix(DISK)} has a vote, but hashelld.toml on this node names none"
-            notices[NOTICE] = text
+            notices[NOTICE] = (
+                f"the quorum disk {arbiter.removeprefix(DISK)} has a vote, but hashelld.toml on this node names none: "
+                "add [quorum.disk], or run: cluster quorum set disk off"
+            )
         else:
             notices.pop(NOTICE, None)
 
@@ -440,7 +476,12 @@ class QuorumDiskVote:
         if self._problem:
             self._state.note("disk.answers", uuid=self.uuid)
         self._problem = ""
-        if (header.interval_ms, header.tko) == (settings.interval_ms, settings.tko):
+        if not self._electorate_disks():
+            notices[NOTICE] = (
+                f"hashelld.toml on this node names the quorum disk {settings.path}, which has no vote: remove "
+                f"[quorum.disk], or run: cluster quorum set disk {settings.path}"
+            )
+        elif (header.interval_ms, header.tko) == (settings.interval_ms, settings.tko):
             notices.pop(NOTICE, None)
         else:
             made = f"interval {format_duration(header.interval_ms)} and tko {header.tko}"

@@ -127,6 +127,10 @@ class DcReplication:
         progress = self._progress.get(node)
         return progress.matched if progress is not None else None
 
+    def has_stored(self, peer: NodeId, version: Version) -> bool:
+        """Has the present incarnation of a peer reported this log as stored, up to this version?"""
+        return (self._fresh(peer).matched or 0) >= version.serial
+
     def holders(self, serial: int) -> frozenset[NodeId]:
         """The nodes whose copies of all entries up to this serial count, and the quorum disk if it vouches for them."""
         state = self._state
@@ -457,8 +461,13 @@ class MemberReplication:
             state.persist(Persist(token=0, may_vote=True))
 
     def _is_from_before_damage(self, addition: Version) -> bool:
-        """An addition does not make up for entries and votes that this node's store has lost after it."""
-        return bool(self._state.damaged_file) and addition <= (self._first_acknowledged or NO_VERSION)
+        """An addition does not make up for entries and votes that this node's store has lost after it.
+
+        Nor does a new arbiter get the vote that the log has once given to another one of the same name.
+        """
+        state = self._state
+        is_new = bool(state.damaged_file) or state.is_marked_arbiter(state.node)
+        return is_new and addition <= (self._first_acknowledged or NO_VERSION)
 
 
 def _last(message: Append) -> Version:

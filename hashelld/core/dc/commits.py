@@ -287,11 +287,14 @@ class Commits:
         assert tail is not None
         deleted = {node.id for node in before.nodes}.difference(node.id for node in after.nodes)
         added = {node.id for node in after.nodes}.difference(node.id for node in before.nodes)
-        if state.electorate.network_arbiter in added:
-            name = state.electorate.network_arbiter
-            return Refused(
-                "invalid", f"{name} is the arbiter: it votes and runs nothing, so it is not a node to configure"
-            )
+        for name in sorted(added):
+            if state.is_arbiter(name):
+                return Refused(
+                    "invalid", f"{name} is the arbiter: it votes and runs nothing, so it is not a node to configure"
+                )
+            if name == state.settings.founding.network_arbiter or state.is_marked_arbiter(name):
+                advice = "to make it a node: remove arbiter = true on every node, and restart the daemons one by one"
+                return Refused("invalid", f"{name} is an arbiter in hashelld.toml, so it runs nothing", (advice,))
         for node in sorted(deleted):
             is_member = node in members_of(tail)
             if node == state.node or (

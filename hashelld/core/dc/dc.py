@@ -52,7 +52,7 @@ class Dc:
         self._quorum_disk = disk
         self.nodes = ClusterNodes(state, disk, fencer.agents, now)
         self.voters = Voters(state, disk, self.nodes)
-        self.quorum_changes = QuorumChanges(state, self.nodes, self.voters)
+        self.quorum_changes = QuorumChanges(state, disk, self.nodes, self.voters)
         self.tickets = TicketOffice(state, self.nodes)
         self.controller = Controller(state, self.nodes, self.voters, lrm, fencer, moves)
         self.commits = Commits(state, self.nodes.replication, self.controller.attempts)
@@ -163,6 +163,7 @@ class Dc:
         self.nodes.confirm_without_fencing(now, wall_ms)
         self.voters.on_time(now, wall_ms)
         self.quorum_changes.follow_policy(wall_ms)
+        self._answers += self.quorum_changes.on_time(now)
         self.tickets.on_time(now)
         self.controller.on_time(now, is_leaving=is_leaving)
         self._answers += self.commits.on_time(now)
@@ -194,7 +195,7 @@ class Dc:
         """When there is work because time has passed."""
         moments = [self.nodes.deadline(now), self.voters.deadline(now), self.controller.deadline(now)]
         moments.append(self.pictures.deadline())
-        moments.append(self.commits.deadline(now))
+        moments += [self.commits.deadline(now), self.quorum_changes.deadline(now)]
         moments.append(self.tickets.deadline(now))
         return min((m for m in moments if m is not None), default=None)
 
@@ -203,7 +204,8 @@ class Dc:
         news = (state.log.version, state.log.acknowledged)
         is_news = news != self._told
         self._told = news
-        for peer in self.nodes.configured:
+        spares = sorted(filter(state.is_spare_arbiter, state.membership.heard))
+        for peer in dict.fromkeys((*self.nodes.configured, *spares)):
             if peer == state.node or not state.membership.is_heard(peer) or state.needs_upgrade(peer):
                 continue
             if is_news or self.nodes.replication.is_due(now, peer):

@@ -14,6 +14,7 @@
 from __future__ import annotations
 
 from enum import Enum
+from itertools import filterfalse
 
 from msgspec.structs import replace
 
@@ -162,8 +163,7 @@ class ClusterNodes:
     @property
     def places(self) -> tuple[NodeId, ...]:
         """The configured nodes except the arbiter: those that may run resources, and so are awaited and fenced."""
-        arbiter = self._state.electorate.network_arbiter
-        return tuple(node for node in self.configured if node != arbiter) if arbiter is not None else self.configured
+        return tuple(filterfalse(self._state.is_arbiter, self.configured))
 
     def is_joined(self, node: NodeId) -> bool:
         """Is the peer heard, and has it promised this epoch and reported its state since its last restart?"""
@@ -212,7 +212,7 @@ class ClusterNodes:
         for node in self.configured:
             if node == state.node or self.is_joined(node) or not state.membership.is_heard(node):
                 continue
-            if state.needs_upgrade(node):
+            if state.needs_upgrade(node) or state.is_spare_arbiter(node):
                 continue
             if not self._has_our_timings(node) or state.off_nodes.is_off(node) or self.is_deleted(node):
                 continue
@@ -388,9 +388,9 @@ class ClusterNodes:
             return  # `TicketOffice` knows whether it matters.
         # Votes do not decide what runs where, unless they add a node. Entries about access, other than a confirmed cut,
         # are steps of a fencing or an unfencing, and must not abort the transition that waits for it.
-        is_moot = (isinstance(change, ElectorateChange) and self._planned_for.issuperset(change.electorate.votes)) or (
-            isinstance(change, PathChange) and change.state is not PathState.CUT
-        )
+        is_moot = isinstance(change, PathChange) and change.state is not PathState.CUT
+        if isinstance(change, ElectorateChange):
+            is_moot = change.electorate.votes.keys() <= {*self._planned_for, change.electorate.network_arbiter}
         if not is_moot and (needs_probes or not is_expected):
             self.replan(_replan_reason(change))
 

@@ -4,28 +4,62 @@
   change).
 - The administrator is told of success only when the entry is acknowledged. If the DC's epoch ends before, the answer is
   that the outcome is unknown.
+- A request about an arbiter or a quorum disk waits, for a limited time, until that is ready (`quorum.new_arbiters`).
+  It is judged anew each time, because the cluster may change meanwhile.
 - `no-quorum-policy=ignore` never replaces a quorum. Setting it in a cluster of two without an arbiter switches
   `two_node` on, by an entry like any other (hashelld-safety(7), No policy replaces a quorum).
 """
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from typing import Final, NamedTuple
+
+from msgspec.structs import replace
+
 from hashelld.cib.properties import properties
 from hashelld.core.clients.connections import Origin
+from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.dc.voters import Voters
-from hashelld.core.quorum.electorate import is_pair_without_mode, told_change
+from hashelld.core.quorum.electorate import is_pair_without_mode, told_change, told_consequence
+from hashelld.core.quorum.new_arbiters import arbiter_awaits, disk_awaits, refusal_of_dc
 from hashelld.core.state import NodeState
+from hashelld.model.ids import Millis, Version
 from hashelld.takeover.electorate import NotPossible, changed, check_remotes
 from hashelld.wire.client import Answer, ChangeQuorum, Done, Refused
-from hashelld.wire.log import Author, ElectorateChange, Entry
+from hashelld.wire.log import Author, Electorate, ElectorateChange, Entry
+
+
+READY_MS: Final = 10_000
+"""A request waits so long for a new arbiter, and for a disk `_ROUNDS` of its intervals longer."""
+_ROUNDS: Final = 4
+_LOOK_MS: Final = 100
+_BUSY: Final = Refused(
+    "busy",
+    "another change of votes or modes is not complete yet; nothing was changed",
+    ("try again; cluster quorum shows which node is missing",),
+)
+
+
+class _Wish(NamedTuple):
+    """A request for which no entry is ordered yet."""
+
+    author: Author
+    request: ChangeQuorum
+    origin: Origin
+    asked_ms: Millis
+    version: Version
+    """The newest acknowledged version at that time."""
 
 
 class QuorumChanges:
     """Orders the changes, and answers those who asked for them."""
 
-    def __init__(self, state: NodeState, cluster_nodes: ClusterNodes, voters: Voters) -> None:
+    def __init__(self, state: NodeState, disk: QuorumDiskVote, cluster_nodes: ClusterNodes, voters: Voters) -> None:
         self._state = state
+        self._disk = disk
+        self._wish: _Wish | None = None
         self._nodes = cluster_nodes
         self._voters = voters
         self._waiting: dict[int, tuple[Origin, str]] = {}
@@ -39,24 +73,73 @@ class QuorumChanges:
         self._is_pair_asked = False
         """The policy became `ignore`, and `two_node` waits until all voters are connected with intact stores."""
 
-    def on_request(self, wall_ms: int, author: Author, request: ChangeQuorum, origin: Origin) -> Answer | None:
+    def on_request(self, now: Millis, author: Author, request: ChangeQuorum, origin: Origin) -> Answer | None:
         """An answer at once, or None: the answer comes when quorums of both electorates have stored the entry."""
         if not self._nodes.replication.has_barrier:
             return Refused("no-dc", "the DC is not ready yet; nothing was changed, try again")
+        if not self._voters.may_change or self._wish is not None:
+            return _BUSY
+        return self._go_on(now, _Wish(author, request, origin, now, self._state.log.acknowledged))
+
+    def on_time(self, now: Millis) -> list[tuple[Origin, Answer]]:
+        """Go on with the request that waits; returns its answer if it is refused."""
+        wish, self._wish = self._wish, None
+        answer = None if wish is None else self._go_on(now, wish)
+        return [] if wish is None or answer is None else [(wish.origin, answer)]
+
+    def deadline(self, now: Millis) -> Millis | None:
+        """When to look again whether a request still has to wait."""
+        return None if self._wish is None else now + _LOOK_MS
+
+    def _go_on(self, now: Millis, wish: _Wish) -> Answer | None:
+        """Refuse the request, order its entry, or let it wait."""
+        state, request = self._state, wish.request
         if not self._voters.may_change:
-            text = "another change of votes or modes is not complete yet; nothing was changed"
-            return Refused("busy", text, ("try again; cluster quorum shows which node is missing",))
-        before, sound = self._state.electorate, self._voters.sound
+            return _BUSY
+        if refused := refusal_of_dc(state, request):
+            return refused
+        if request.disk:
+            request = replace(request, disk=self._disk.uuid or request.disk)  # Without a uuid, it is not ready.
+        before, sound = state.electorate, self._voters.sound
         try:
-            check_remotes(request, self._state.remotes)
-            after = changed(before, request, sound, before.votes.keys() & self._state.membership.heard - sound)
+            check_remotes(request, state.remotes)
+            after = changed(before, request, sound, before.votes.keys() & state.membership.heard - sound)
         except NotPossible as refusal:
             return Refused("invalid", f"{refusal}; nothing was changed")
-        description = told_change(before, after)
-        if not description:
+        if not told_change(before, after):
             return Done("the votes and modes have these values already")
+        awaited = next(self._awaited(wish, after), "") if request.is_about_arbiters else ""
+        if not awaited:
+            self._order(now, wish, after)
+        elif now < wish.asked_ms + self._patience_ms(request):
+            self._wish = wish
+        else:
+            return Refused("busy", f"{awaited}; nothing was changed")
+        return None
+
+    def _patience_ms(self, request: ChangeQuorum) -> Millis:
+        settings = self._state.settings
+        rounds_ms = _ROUNDS * settings.disk.interval_ms if request.disk and settings.disk is not None else 0
+        return max(READY_MS, settings.warntime_ms) + rounds_ms
+
+    def _awaited(self, wish: _Wish, after: Electorate) -> Iterator[str]:
+        """What is missing. The voters have to be heard anew: a pair cannot complete the change with a dead node."""
+        state, before, new = self._state, self._state.electorate, after.network_arbiter
+        if new is not None and new != before.network_arbiter:
+            yield from arbiter_awaits(state, self._nodes.replication, new, wish.version)
+        if after.arbiter is not None and after.arbiter != before.arbiter:
+            yield from disk_awaits(state, self._disk, wish.asked_ms, wish.version)
+        for node in sorted(state.membership.heard & after.votes.keys()):
+            if (state.membership.heard_ms(node) or 0) <= wish.asked_ms:
+                yield f"{node} does not answer"
+
+    def _order(self, now: Millis, wish: _Wish, after: Electorate) -> None:
+        before, author = self._state.electorate, wish.author
+        description = told_change(before, after)
         self._is_pair_asked = False
         change = ElectorateChange(after, description, author=author.signature())
+        for node in after.votes.keys() - before.votes.keys():
+            self._state.readmitted(node)  # A new arbiter may have the name of an earlier one.
         self._state.note(
             "request.done",
             user=author.user,
@@ -65,9 +148,9 @@ class QuorumChanges:
             at=author.node,
             what=f"quorum: {description}",
         )
-        version = self._voters.order(change, wall_ms)
-        self.expect(version.serial, origin, description)
-        return None
+        version = self._voters.order(change, now + self._state.wall_offset_ms)
+        consequence = told_consequence(before, after)
+        self.expect(version.serial, wish.origin, f"{description}; {consequence}" if consequence else description)
 
     def follow_policy(self, wall_ms: int) -> None:
         """Switch two_node on when no-quorum-policy=ignore is set, so that either of two nodes can continue alone.
@@ -104,4 +187,6 @@ class QuorumChanges:
         text = "the DC was replaced before the change was complete; it is unknown whether votes and modes were changed"
         answers: list[tuple[Origin, Answer]] = [(origin, Refused("lost", text)) for origin, _ in self._waiting.values()]
         self._waiting.clear()
+        if self._wish is not None:
+            answers.append((self._wish.origin, Refused("no-dc", "the DC was replaced; nothing was changed, try again")))
         return answers

@@ -85,7 +85,7 @@ class Member:
     def on_join_request(self, now: Millis, peer: NodeId, epoch: Epoch, void: int) -> None:
         """Promise the epoch, drop what has not begun, and report; after a loss of history, stop everything first."""
         state = self._state
-        if epoch < state.epoch:
+        if epoch < state.epoch or state.is_spare_arbiter(state.node):
             return
         state.accept(epoch)
         self._void = void
@@ -136,6 +136,8 @@ class Member:
     def on_order(self, now: Millis, peer: NodeId, epoch: Epoch, call: int, action: Action) -> None:
         """Carry out an order of the joined epoch; orders of other epochs are ignored."""
         if epoch != self.joined or peer != self.dc or action.node != self._state.node:
+            return
+        if self._state.is_marked_arbiter(action.node):  # An older DC does not know what this node's file says.
             return
         answered = self._results.get(call)
         if answered is not None:

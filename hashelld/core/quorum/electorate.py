@@ -11,7 +11,7 @@ from hashelld.core.log import members_of
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import counted
-from hashelld.wire.log import Checkpoint, Electorate
+from hashelld.wire.log import DISK, Checkpoint, Electorate
 
 
 def with_joined(electorate: Electorate, node: NodeId, votes: int) -> Electorate:
@@ -30,12 +30,35 @@ def is_pair_without_mode(electorate: Electorate) -> bool:
 
 def told_change(before: Electorate, after: Electorate) -> str:
     """What is different, in the words of hashelld.toml."""
-    found = [
-        f"{name} has {counted(votes, 'vote')}" for name, votes in after.votes.items() if before.votes.get(name) != votes
+    found = list(_told_arbiters(before, after))
+    moved = {before.network_arbiter} ^ {after.network_arbiter}
+    votes = {name: count for name, count in after.votes.items() if name not in moved}
+    found += [
+        f"{name} has {counted(count, 'vote')}" for name, count in votes.items() if before.votes.get(name) != count
     ]
-    found += [f"{name} has no vote any more" for name in before.votes if name not in after.votes]
+    found += [f"{name} has no vote any more" for name in before.votes if name not in votes and name not in moved]
     found += [f"{name} {_said(new)}" for name, old, new in _modes(before, after) if old != new]
     return ", ".join(found)
+
+
+def _told_arbiters(before: Electorate, after: Electorate) -> Iterator[str]:
+    old, new = before.network_arbiter, after.network_arbiter
+    if old != new:
+        yield f"{new} is the arbiter" if new else f"{old} is not the arbiter any more"
+    if before.arbiter != after.arbiter:
+        uuid = (after.arbiter or before.arbiter or "").removeprefix(DISK)
+        yield f"the quorum disk {uuid} is {'added' if after.arbiter else 'removed'}"
+
+
+def told_consequence(before: Electorate, after: Electorate) -> str:
+    """What an administrator may not expect of adding or removing an arbiter or a disk; empty if there is nothing."""
+    if not any(_told_arbiters(before, after)):
+        return ""
+    if is_pair_without_mode(after):
+        return "warning: neither node can continue without the other now; for that, run: cluster quorum set two_node on"
+    has_one = after.arbiter is not None or after.network_arbiter is not None
+    is_odd = sum(count for name, count in after.votes.items() if name != after.network_arbiter) % 2
+    return "it has no vote while the nodes' votes are odd" if has_one and is_odd else ""
 
 
 def _modes(one: Electorate, other: Electorate) -> tuple[tuple[str, object, object], ...]:
@@ -69,23 +92,44 @@ def disagreements(file: Electorate, state: Checkpoint, remotes: tuple[NodeId, ..
     """
     configured = _names(state.cib)
     members = members_of(state)
-    for node in sorted(members.keys() | configured):
+    arbiters = {file.network_arbiter, state.electorate.network_arbiter}
+    yield from _other_arbiter(file, state)
+    for node in sorted((members.keys() | configured) - arbiters):
         if node not in file.votes and node not in remotes:
             yield f"hashelld.toml on this node does not name {node}, so this node cannot reach it"
     for name, votes in sorted(file.votes.items()):
-        if name in state.remotes or (name not in members and state.cib.node(name) is not None):
-            continue  # `told_of_remotes` and `awaited` tell of these.
+        if name in arbiters or name in state.remotes or (name not in members and state.cib.node(name) is not None):
+            continue  # `_other_arbiter`, `told_of_remotes` and `awaited` tell of these.
         if name not in members:
             yield (
                 f"hashelld.toml on this node names {name}, which is not in the cluster (to add it: "
                 f"configure node {name})"
             )
-        elif members.get(name, votes) != votes and name != state.electorate.network_arbiter:
+        elif members.get(name, votes) != votes:
             given = counted(votes, "vote")
             yield f"hashelld.toml on this node gives {name} {given}, but in the cluster it has {members[name]}"
     for mode, said, counts in _modes(file, state.electorate):
         if said != counts:
             yield f"hashelld.toml on this node says {mode} {_said(said)}, but in the cluster it is {_said(counts)}"
+
+
+def _other_arbiter(file: Electorate, state: Checkpoint) -> Iterator[str]:
+    named, known = file.network_arbiter, state.electorate.network_arbiter
+    if named == known:
+        return
+    if known is not None:
+        lack = "lacks arbiter = true for it" if known in file.votes else "does not name it"
+        yield (
+            f"{known} is the arbiter, but hashelld.toml on this node {lack}: correct the file, or run: "
+            "cluster quorum set arbiter off"
+        )
+    if named is None:
+        return
+    marked = f"hashelld.toml on this node names {named} as arbiter"
+    if state.cib.node(named) is not None:
+        yield f"{marked}, but it is a node of the cluster: remove arbiter = true"
+    else:
+        yield f"{marked}, but it has no vote: remove it from the file, or run: cluster quorum set arbiter {named}"
 
 
 def awaited(state: Checkpoint, remotes: tuple[NodeId, ...] = ()) -> Iterator[str]:

@@ -26,17 +26,18 @@ def setup_of(machines: Machines) -> Setup:
     """The part `setup` of the status."""
     state, settings = machines.state, machines.state.settings
     arbiter = state.electorate.network_arbiter
+    has_disk = state.electorate.arbiter is not None or state.log.is_empty
     timers = Timers(
         deadtime_ms=settings.deadtime_ms,
         takeover_ms=settings.takeover_ms,
         election_ms=FIRST_DELAY_MS + RETRY_MIN_MS,
         ended_ms=settings.ended_ms,
-        disk_ms=0 if settings.disk is None else (STILL_ROUNDS + 1) * settings.disk.interval_ms,
+        disk_ms=0 if settings.disk is None or not has_disk else (STILL_ROUNDS + 1) * settings.disk.interval_ms,
     )
     return Setup(
         electorate=state.electorate,
         timers=timers,
-        is_arbiter_heard=is_disk_answering(machines) or arbiter in {state.node, *state.membership.heard},
+        is_arbiter_heard=(has_disk and is_disk_answering(machines)) or arbiter in {state.node, *state.membership.heard},
         links=state.membership.links,
         pings={} if settings.ping is None else settings.ping.targets,
         pings_required=0 if settings.ping is None else settings.ping.require,

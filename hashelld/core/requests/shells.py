@@ -14,6 +14,7 @@ from hashelld.core.dc.tickets.office import refusal as ticket_refusal
 from hashelld.core.effects import CutOff, TellLog
 from hashelld.core.events import ClientAsked
 from hashelld.core.fencing.pills import AWAITED, unsent_plugin
+from hashelld.core.quorum.new_arbiters import refusal_before_dc
 from hashelld.core.quorum.remotes import put_remotes, too_early
 from hashelld.core.requests.agent_commands import AgentCommands
 from hashelld.core.requests.chosen_fencing import objection
@@ -130,6 +131,8 @@ class Requests:
     def _pass(self, now: Millis, event: ClientAsked, request: Request | AgentTold) -> None:
         machines = self._machines
         answer = self._answer_here(now, event, request)
+        if isinstance(request, ChangeQuorum):
+            answer = refusal_before_dc(machines.state, request, machines.role.heard)
         if answer is not None:
             machines.clients.reply(event.client, event.ticket, answer)
             return
@@ -280,9 +283,7 @@ class Requests:
             case SetTicket():
                 answer = dc.tickets.on_request(now, author, request, origin)
             case ChangeQuorum():
-                answer = dc.quorum_changes.on_request(
-                    now + self._machines.state.wall_offset_ms, author, request, origin
-                )
+                answer = dc.quorum_changes.on_request(now, author, request, origin)
             case (
                 GetCib()
                 | GetStatus()

@@ -19,6 +19,7 @@ from hashelld.core.fencing.watchdog_options import remarks
 from hashelld.core.membership.presence import Presence
 from hashelld.core.properties import self_fence_ms, unsafe_reasons
 from hashelld.core.quorum.electorate import awaited, disagreements, is_pair_without_mode
+from hashelld.core.quorum.new_arbiters import lacks_feature
 from hashelld.core.quorum.remotes import told_of_remotes
 from hashelld.core.requests.chosen_fencing import older_peers
 from hashelld.core.requests.lost_stores import notices_of_stores, without_vote
@@ -35,7 +36,7 @@ from hashelld.takeover.coverage import Coverage
 from hashelld.takeover.votes import NOBODY, Verdict, judge, quorum_status
 from hashelld.wire.client import Fenced, LinkStatus, StatusIs, WatchdogStatus
 from hashelld.wire.drops import Dropped
-from hashelld.wire.features import ADDRESS_AND_PROCESS, OF_ALL_NODES
+from hashelld.wire.features import ADDRESS_AND_PROCESS, ARBITER_CHANGES, OF_ALL_NODES
 
 
 if TYPE_CHECKING:
@@ -132,7 +133,7 @@ def _status(machines: Machines, now: Millis) -> StatusIs:
         can_take_large_commits=True,
         older_agents=older_peers(machines),
         without_address=_without_address(machines),
-        refusals={name: state.missing(name) for name in OF_ALL_NODES if name in state.settings.features},
+        refusals={name: _refusal(machines, name) for name in OF_ALL_NODES if name in state.settings.features},
         pills=machines.pills.known(),
         notices=_notices(machines, now, summary),
         watchdog=_watchdog(machines),
@@ -174,6 +175,10 @@ def view_of(machines: Machines, now: Millis, cib: Cib, nodes: tuple[NodeView, ..
         has_watchdog=counts_on_watchdogs(state.log.cib, state.settings, state.electorate),
         can_unfence=True,
     )
+
+
+def _refusal(machines: Machines, feature: str) -> str:
+    return lacks_feature(machines.state) if feature == ARBITER_CHANGES else machines.state.missing(feature)
 
 
 def _watchdog(machines: Machines) -> WatchdogStatus:
@@ -219,6 +224,9 @@ def _told_of_nodes(machines: Machines) -> Iterator[str]:
     applied = machines.state.log.applied
     if applied is not None:
         yield from awaited(applied, machines.state.settings.remotes)
+        for name in sorted(filter(machines.state.is_spare_arbiter, machines.state.membership.heard)):
+            if applied.cib.node(name) is not None:
+                yield f"{name} cannot join: its hashelld.toml makes it an arbiter; remove arbiter = true there"
         yield from disagreements(machines.state.settings.founding, applied, machines.state.settings.remotes)
         yield from told_of_remotes(machines.state, applied)
         if properties(applied.cib).no_quorum_policy == "ignore" and is_pair_without_mode(applied.electorate):

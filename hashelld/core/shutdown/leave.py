@@ -91,7 +91,7 @@ class Leave:
         unheard_since_ms = max(self._since_ms, machines.member.joined_ms)
         is_unheard = role.heard is None and now - unheard_since_ms >= self._patience_ms()
         is_outside = machines.member.dc is None and now - self._since_ms >= 2 * state.settings.initdead_ms
-        is_blank = not state.may_vote and state.log.is_empty
+        is_blank = (not state.may_vote and state.log.is_empty) or state.is_spare_arbiter(state.node)
         # It was deleted while it was only assumed to be off: no DC plans for it, so nobody else stops its resources.
         is_deleted = state.node not in state.members and machines.stop_all.is_serving()
         if state.is_store_broken or is_unheard or is_outside or is_blank or is_deleted:

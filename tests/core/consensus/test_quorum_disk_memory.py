@@ -103,10 +103,22 @@ def test_a_disk_with_another_uuid_is_refused() -> None:
     assert "it is another disk: its uuid is u2, the electorate's is u1" in refusal(rig)
 
 
-def test_a_disk_outside_the_electorate_is_refused() -> None:
-    assert "the running cluster has not given it" in refusal(
-        Rig(electorate=msgspec.structs.replace(PAIR, arbiter=None))
-    )
+def test_a_disk_outside_the_electorate_is_tried_and_gives_no_quorum() -> None:
+    rig = Rig(electorate=msgspec.structs.replace(PAIR, arbiter=None))
+    rig.round()
+    assert not rig.disk.trial
+    rig.later()
+    assert rig.written
+    assert rig.disk.trial == (INTERVAL_MS, HEADER.tko)
+    assert not rig.state.has_quorum(rig.disk.name | {A})
+    assert "which has no vote: remove [quorum.disk], or run: cluster quorum set disk" in rig.notice
+
+
+def test_a_disk_outside_the_electorate_is_not_written_if_another_cluster_has_used_it() -> None:
+    rig = Rig(electorate=msgspec.structs.replace(PAIR, arbiter=None))
+    rig.sectors[0] = Sector(node=A, cluster="another", counter=9, stored=NEWER)
+    assert "another cluster has written to it" in refusal(rig)
+    assert rig.state.may_vote
 
 
 def test_a_disk_of_another_cluster_is_refused() -> None:

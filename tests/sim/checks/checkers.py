@@ -12,7 +12,7 @@ from hashelld.model.ids import NO_VERSION, Epoch, Millis, NodeId, Version
 from hashelld.wire.client import CibIs
 from hashelld.wire.log import ElectorateChange, Entry, Founding
 from hashelld.wire.peer import Append, Appended, BeatContent, Envelope, Install, Join, JoinRequest, Order, VoteAnswer
-from tests.sim.checks.copies import ARBITER, Copies
+from tests.sim.checks.copies import Copies
 from tests.sim.checks.violation import Violation
 from tests.sim.checks.whereabouts import check_copies, check_promoted
 from tests.sim.machines.ground import is_quorum
@@ -226,7 +226,7 @@ class Checkers:
             if within(machine, dc):
                 heard = [node for node in world.names if within(dc, node)]
                 if world.qdisk is not None and world.qdisk.was_held(dc, window + INTERVAL_MS * TKO):
-                    heard.append(ARBITER)
+                    heard.append(world.qdisk.voter)
                 settled = world.hosts[dc].disk.content.settled_electorate  # The machine's log may lag.
                 if is_quorum(heard, electorate) or (settled is not None and is_quorum(heard, settled)):
                     return True

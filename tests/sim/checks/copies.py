@@ -3,21 +3,18 @@
 from __future__ import annotations
 
 from bisect import bisect_left
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 from hashelld.core.message_checks import MESSAGE_DEADLINE_FACTOR
 from hashelld.model.ids import Millis, NodeId, Version
-from hashelld.wire.log import DISK, Commit, Electorate, ElectorateChange, Entry, Founding
+from hashelld.wire.log import Commit, Electorate, ElectorateChange, Entry, Founding
 from tests.sim.checks.violation import Violation
 from tests.sim.machines.ground import is_quorum
-from tests.sim.machines.qdisk import UUID
 
 
 if TYPE_CHECKING:
     from tests.sim.machines.host import Host
     from tests.sim.world import SimWorld
-
-ARBITER: Final = NodeId(DISK + UUID)
 
 
 class Copies:
@@ -71,7 +68,7 @@ class Copies:
         """The nodes that hold an entry now, or held it until they lost their stores at `since_ms` or later."""
         holders = [name for name in self._world.names if self._holds(name, version, since_ms, commit)]
         qdisk = self._world.qdisk
-        return [*holders, ARBITER] if qdisk is not None and qdisk.vouched >= version else holders
+        return [*holders, qdisk.voter] if qdisk is not None and qdisk.vouched >= version else holders
 
     def _holds(self, node: NodeId, version: Version, since_ms: Millis, commit: str | None) -> bool:
         lost_ms, lost = self._lost.get(node, (-1, {}))

@@ -12,6 +12,7 @@ from hashelld.core.effects import DiskRound
 from hashelld.core.events import DiskFailed, DiskRead
 from hashelld.model.ids import NO_EPOCH, NO_VERSION, Epoch, Millis, NodeId, Version
 from hashelld.wire.codec import ProtocolError
+from hashelld.wire.log import DISK
 from hashelld.wire.sector import (
     BLOCK_BYTES,
     COPIES,
@@ -133,6 +134,12 @@ class QuorumDisk:
         """The sector of a node."""
         place = self.names.index(NodeId(name))
         return decode_sector(place, bytes(self.data[offset_of(place, 0) : offset_of(place, COPIES)]))
+
+    @property
+    def voter(self) -> NodeId:
+        """Its name in an electorate."""
+        header = self._header()
+        return NodeId(DISK + (UUID if header is None else header.uuid))
 
     @property
     def vouched(self) -> Version:

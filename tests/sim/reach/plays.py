@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from typing import Final
 
+from tests.sim.reach.arbiters import play as arbiters
 from tests.sim.reach.play import Play
 from tests.sim.reach.remote.runs import REMOTE
 
 
 PLAYS: Final[dict[str, Play]] = {
     "remote": REMOTE,
+    "arbiters": arbiters.PLAY,
 }
