@@ -41,6 +41,14 @@ def refuse_impossible(session: Session, intent: Intent) -> None:
         raise error_of(answer, request, session.applied().cib)
 
 
+def refuse_plugin(session: Session, intent: Intent) -> None:
+    """Raise `Refused` for an `external/sbd` that some node could not run. An older daemon would take it."""
+    client, before = session.client, session.applied().cib
+    if client.has_cluster and client.software.lower() != PACEMAKER and not session.status().is_restricted:
+        for refusal in _of_pills(session.status(), before, edited(before, intent.edits)):
+            raise error_of(refusal, _trial(session, intent), before)
+
+
 def _reasons(session: Session, intent: Intent) -> Iterator[Reason]:
     client = session.client
     if not client.has_cluster:
@@ -109,7 +117,7 @@ def _of_nodes(status: wire.StatusIs, before: Cib, after: Cib) -> Iterator[Reason
             yield f"the node {node} cannot be deleted: it is not confirmed to be off\n  first: node fence {node}"
 
 
-def _of_pills(status: wire.StatusIs, before: Cib, after: Cib) -> Iterator[Reason]:
+def _of_pills(status: wire.StatusIs, before: Cib, after: Cib) -> Iterator[wire.Refused]:
     if refusal := plugin_refusal(before, after, status.missing(SBD)):
         yield refusal
 

@@ -34,11 +34,13 @@ class SetBeat(msgspec.Struct, frozen=True):
     content: BeatContent
 
 
-class Remembered(msgspec.Struct, frozen=True, array_like=True):
+class Remembered(msgspec.Struct, frozen=True, array_like=True, omit_defaults=True):
     """What a node remembers of a peer: its newest incarnation, and the newest version that it had stored."""
 
     incarnation: Incarnation
     stored: Version
+    is_unread: bool = False
+    """It last said that it reads no poison pills."""
 
 
 class Persist(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):

@@ -302,8 +302,12 @@ class NodeState:
             if content is None or self.is_forgetful(peer):
                 continue
             known = self.remembered.get(peer)
-            now = Remembered(self.membership.incarnation(peer), content.stored)
-            if known is None or known.incarnation != now.incarnation or known.stored < now.stored:
+            was_unread = known is not None and known.is_unread
+            is_unread = was_unread if content.reads_pill is None else not content.reads_pill
+            now = Remembered(self.membership.incarnation(peer), content.stored, is_unread)
+            if known is not None and known.incarnation == now.incarnation and known.stored >= now.stored:
+                now = Remembered(known.incarnation, known.stored, is_unread)
+            if now != known:
                 self.remembered[peer] = now
                 is_changed = True
         return dict(self.remembered) if is_changed else None
@@ -388,7 +392,7 @@ class NodeState:
         self._effects.append(numbered)
 
     def await_disk(self) -> None:
-        """Hold back what follows until the incidents and access tokens are stored (`Record`, `KeepTokens`)."""
+        """Hold back what follows until incidents, access tokens and what is known of peers are stored."""
         self.persist(Persist(token=0))
 
     def on_persisted(self, token: int) -> None:

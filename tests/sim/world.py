@@ -11,6 +11,7 @@ from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit
 from hashelld.core.effects import Persist
+from hashelld.core.events import SbdSeen
 from hashelld.core.message_checks import MESSAGE_DEADLINE_FACTOR
 from hashelld.core.settings import DiskSettings, Settings, Watchdog
 from hashelld.model.ids import NO_VERSION, Millis, NodeId, Version
@@ -233,6 +234,11 @@ class SimWorld:
     def supervisor_ms(self) -> Millis:
         """How long the supervisor takes to restart a daemon."""
         return self.timeline.between(200, 2_500)
+
+    def sbd_of(self, name: NodeId) -> SbdSeen:
+        """What the sbd of a machine does: there is none."""
+        assert name in self.hosts
+        return SbdSeen()
 
     def stored(self, host: Host, write: Persist) -> None:
         """A write reached a machine's disk."""

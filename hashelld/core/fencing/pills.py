@@ -1,8 +1,8 @@
 """Which nodes read poison pills (hashelld-safety(7), A pill counts only for a node that reads it).
 
 - A node looks at its own sbd every second while a pill device is configured, and says the result in its beats.
-- Beats also name the nodes that their sender knows not to read. So a daemon that has restarted learns of them, and a
-  node learns whether its peers have noticed that its own sbd has ended.
+- A node stores which peers do not read, and then names them in its beats. So one that was away learns of them, and
+  each node learns whether its peers have noticed that its own sbd has ended.
 - A node whose own sbd does not read takes that as a sign that others do not either, unless they have said so since.
 """
 
@@ -58,8 +58,6 @@ class Pills:
         self._due_ms: Millis = 0
         self._process = ""
         self._is_doubted = False
-        self._told: frozenset[NodeId] = frozenset()
-        """Nodes that were never heard here, and that do not read pills according to a peer."""
 
     @property
     def reads(self) -> bool | None:
@@ -69,20 +67,30 @@ class Pills:
     @property
     def unread(self) -> tuple[int, ...]:
         """`BeatContent.unread`."""
-        contents = ((peer, self._state.membership.content(peer)) for peer in self._state.membership.peers)
-        known = (peer for peer, said in contents if (peer in self._told if said is None else said.reads_pill is False))
-        return tuple(map(mark_of, known)) if self._devices else ()
+        return tuple(map(mark_of, filter(self._has_denied, self._state.membership.peers))) if self._devices else ()
+
+    def _has_denied(self, peer: NodeId) -> bool:
+        """Has the peer last said that it reads no pills, to this daemon or to an earlier one?"""
+        said = self._state.membership.content(peer)
+        return self._is_stored(peer) if said is None else said.reads_pill is False
+
+    def _is_stored(self, peer: NodeId) -> bool:
+        known = self._state.remembered.get(peer)
+        return known is not None and known.is_unread
+
+    def _is_news(self, peer: NodeId) -> bool:
+        said = self._state.membership.content(peer)
+        return said is not None and said.reads_pill is self._is_stored(peer) and not self._state.is_forgetful(peer)
 
     def on_time(self, now: Millis) -> None:
-        """Look at sbd if that is due, or if the devices have changed."""
+        """Store what peers say of theirs, and look at sbd if that is due or the devices have changed."""
         state = self._state
-        devices = pill_devices(state.log.cib)
+        devices = pill_devices(state.log.cib) if SBD in state.settings.features else ()
         if devices is not self._devices and devices != self._devices:
             self._due_ms, self._flaw = now, self._flaw if devices else None
         self._devices = devices
-        if devices:
-            unheard = (peer for peer in state.membership.peers if state.membership.content(peer) is None)
-            self._told = frozenset(peer for peer in unheard if peer in self._told or self._witness(peer))
+        if devices and any(map(self._is_news, state.membership.heard)):
+            state.await_disk()
         if self.deadline() is not None and now >= self._due_ms:
             self._due_ms = now + LOOK_MS
             named = (disk for device in devices for disk in disks_of(device, self._given_disks))
@@ -136,11 +144,13 @@ class Pills:
         state, said = self._state, self._state.membership.content(target)
         if target == state.node:
             return f"{target} reads no poison pill ({self._flaw})" if self._flaw else ""
-        if said is not None and said.reads_pill is False:
+        if SBD not in state.settings.features:
+            return ""
+        if self._has_denied(target):
             return f"{target} last reported that it reads no poison pill"
         if state.membership.is_heard(target):
             return ""
-        if self._witness(target) or (said is None and target in self._told):
+        if self._witness(target):
             return f"{target} last reported to another node that it reads no poison pill"
         if said is not None and not said.has(SBD):
             return ""
@@ -185,7 +195,7 @@ class Pills:
         """Which daemons would count a pill that nobody reads."""
         state, peers = self._state, self._state.membership
         older = [one for one in peers.lacking(SBD) if peers.is_heard(one) and not state.is_arbiter(one)]
-        if older and SBD in state.settings.features and any(not one.is_stopped for one in self._devices):
+        if older and any(not one.is_stopped for one in self._devices):
             yield (
                 f"an older hashelld on {listed(older)} counts a poison pill even if no sbd reads it, and does not tell"
                 " whether its own sbd runs: make sure that sbd runs on all nodes, and upgrade it"

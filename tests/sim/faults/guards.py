@@ -25,6 +25,7 @@ from hashelld.core.dc.notifications import Notifications
 from hashelld.core.effects import Effect, Stored
 from hashelld.core.events import MessageHeard
 from hashelld.core.fencing.fencer import Fencer
+from hashelld.core.fencing.pills import Pills
 from hashelld.core.fencing.requests import FencingDone
 from hashelld.core.lrm.attributes import Attributes
 from hashelld.core.lrm.devices import StartedDevices
@@ -109,6 +110,8 @@ class Guard(Enum):
     """A remote node waits with every full node that it hears, also with one that has a DC."""
     OLDER_DAEMONS = "older-daemons"
     """A daemon that lacks a feature which the log uses takes part like any other."""
+    PILL_READER = "pill-reader"
+    """A poison pill counts for every node, whether its sbd runs or not."""
     OWN_CLUSTER = "own-cluster"
     """The heartbeats of a node of another cluster count like any others."""
     HELD_WRITES = "held-writes"
@@ -308,6 +311,7 @@ REPLACED: Final[dict[Guard, tuple[Replacement, ...]]] = {
     Guard.REMOTE_WAITS: ((NoQuorum, "is_deciding", property(_never)),),
     Guard.REMOTE_STOPS: ((NoQuorum, "is_deciding", property(lambda _: True)),),
     Guard.OLDER_DAEMONS: ((NodeState, "needs_upgrade", lambda *_: frozenset()),),
+    Guard.PILL_READER: ((Pills, "objection", lambda *_: ""),),
     Guard.OWN_CLUSTER: ((BeatContent, "is_foreign_to", lambda *_: False),),
     Guard.KEPT_DEVICES: ((StartedDevices, "__contains__", _never),),
     Guard.KEPT_ATTRIBUTES: ((Attributes, "restore", _silent),),

@@ -17,6 +17,7 @@ from hashelld.core.effects import (
     KeepDevices,
     KeepLeases,
     KillAgent,
+    LookAtSbd,
     Note,
     Persist,
     Ping,
@@ -244,6 +245,8 @@ class Daemon:
                 host.agents.kill(run, self.agent_ended)
             case Ping(addresses=addresses):
                 self._ping(addresses)
+            case LookAtSbd():
+                self._timeline.after(0, lambda: self.take(world.sbd_of(host.name)))
             case Reply(ticket=ticket, answer=answer):
                 world.answered(host, ticket, answer)
             case Note():

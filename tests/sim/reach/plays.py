@@ -7,9 +7,11 @@ from typing import Final
 from tests.sim.reach.arbiters import play as arbiters
 from tests.sim.reach.play import Play
 from tests.sim.reach.remote.runs import REMOTE
+from tests.sim.reach.sbd.runs import PILLS
 
 
 PLAYS: Final[dict[str, Play]] = {
     "remote": REMOTE,
     "arbiters": arbiters.PLAY,
+    "sbd": PILLS,
 }
