@@ -29,6 +29,7 @@ from hashelld.model.device import (
     ASKS_CLUSTER,
     HEURISTICS,
     SBD_AGENT,
+    SBD_PLUGIN,
     USELESS_PLUGINS,
     disks_in,
     disks_parameter,
@@ -176,6 +177,9 @@ def _call(
         options |= {"method": "cycle"} if "method" in options else {}
         # As under Pacemaker: otherwise it gives up after its `power_timeout`, which may be shorter than msgwait.
         environment["PCMK_service"] = "pacemaker-fenced"
+    if agent.type == SBD_PLUGIN and target:
+        # Its check of stonith-timeout is for its start. Now it could only prevent the fencing.
+        options.setdefault("timeout_bypass", "yes")
     if agent.type.startswith(EXTERNAL):
         name = file_name(agent.type.removeprefix(EXTERNAL), "fencing plug-in")
         word = _EXTERNAL_VERBS.get(verb, verb)

@@ -6,7 +6,7 @@ from typing import Final
 
 import msgspec
 
-from hashelld.agents.shims.requests import NO_SUCH, NOT_FOUND, FixedAnswer, Get, Place, Set, Slot
+from hashelld.agents.shims.requests import NO_SUCH, NOT_FOUND, FixedAnswer, Get, Place, Set, Slot, Style
 from hashelld.answers.resource_values import configured_resource
 from hashelld.cib.document import DEFAULT_SETS, OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Properties
 from hashelld.cib.edit import Edit, Put
@@ -23,6 +23,7 @@ _KINDS: Final = {Place.CRM_CONFIG: PROPERTY, Place.RSC_DEFAULTS: RSC_DEFAULTS, P
 _NODE_FIELDS: Final = {Place.NODES: "attributes", Place.NODE_UTILIZATION: "utilization"}
 _RESOURCE_FIELDS: Final = {Place.PARAMS: "params", Place.META: "meta", Place.UTILIZATION: "utilization"}
 _FIELDS: Final = _NODE_FIELDS | _RESOURCE_FIELDS
+_OF_SBD_PLUGIN: Final = Get(slot=Slot(place=Place.CRM_CONFIG, name="stonith-timeout"), style=Style.PLAIN, default="20s")
 _Owner = Node | Primitive | Group | Clone | Bundle
 
 
@@ -31,6 +32,16 @@ def configured_value(cib: Cib, slot: Slot, own: NodeId) -> str | None:
     if slot.place in _KINDS:
         return _property(cib, slot)
     return value_of(_sets(_owner(cib, slot, own), slot) or (), slot.name)
+
+
+def asked_value(cib: Cib, wish: Get, own: NodeId) -> str | None:
+    """The value for a query. That of external/sbd gets the timeout that is in force, in the only unit that it can read.
+
+    With `2min`, another name of the property, or the default, the plug-in would fail or change the property.
+    """
+    if wish == _OF_SBD_PLUGIN:
+        return f"{properties(cib).fencing_timeout_ms // 1_000}s"
+    return configured_value(cib, wish.slot, own)
 
 
 def printed(program: str, wish: Get, value: str | None, own: NodeId) -> FixedAnswer:

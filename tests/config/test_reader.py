@@ -279,7 +279,10 @@ def test_the_watchdog_is_off_by_default() -> None:
 @pytest.mark.parametrize(
     ("line", "text"),
     [
-        ('mode = "devcie"', "'devcie' is not a mode of a watchdog (device, supervisor, off); did you mean 'device'?"),
+        (
+            'mode = "devcie"',
+            "'devcie' is not a mode of a watchdog (device, supervisor, sbd, off); did you mean 'device'?",
+        ),
         (
             'timeout = "1s"',
             "timeout (1s) must be at least twice deadtime (600ms): a daemon that is late is not dead",
@@ -292,6 +295,12 @@ def test_the_watchdog_is_off_by_default() -> None:
 )
 def test_a_mistake_in_the_watchdog_table_is_reported_with_its_line(line: str, text: str) -> None:
     assert problems(f"[watchdog]\n{line}\n" + NODES) == [(2, text)]
+
+
+def test_the_mode_sbd_feeds_no_watchdog_and_fits_beside_a_node_without_one() -> None:
+    without, with_sbd = (to_settings(read(text + NODES)) for text in ("", '[watchdog]\nmode = "sbd"\n'))
+    assert (with_sbd.needs_sbd, with_sbd.watchdog, with_sbd.ended_ms) == (True, None, None)
+    assert (with_sbd.file_digest, with_sbd.timings_digest) == (without.file_digest, without.timings_digest)
 
 
 def test_watchdog_timings_are_equal_on_all_nodes_and_lengthen_the_takeover() -> None:

@@ -86,6 +86,7 @@ def agents_lines() -> list[Sample]:
     return [one for one in lines if one.text.split()[0] in shims.ASKED]
 
 
+SBD_FILES = given("# The disks\nID=/dev/disk\nSBD_DEVICE=\"$ID/a;${ID}/b\"\nexport SBD_OPTS='-W -n web1' # name\n")
 XPATHS = given(
     "/cib/configuration/resources//primitive[@id='web' or not(starts-with(@id, \"db\"))]/meta_attributes",
     "//nvpair[(@name='target-role' and @value!='Stopped') or contains(@id,'x')] | /cib/status//@uname",

@@ -53,11 +53,12 @@ from hashelld.cib.xml.tree import XmlImpossible, read_tree
 from hashelld.cib.xml.write import write_xml
 from hashelld.config.file import load, parse, to_settings
 from hashelld.config.problems import ConfigError
+from hashelld.config.sbd_file import parse_sbd_file
 from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.metadata import Metadata, MetadataRefused, parse_metadata
 from hashelld.model.resource import Agent
 from hashelld.model.score import format_score, parse_score
-from hashelld.model.text import COMMANDS, TOML
+from hashelld.model.text import COMMANDS, TOML, TextRefused
 from hashelld.policy.dates import parse_date
 from hashelld.wire import client as wire
 from tests.parsers import samples
@@ -258,6 +259,15 @@ def _importing(kind: str) -> Callable[[bytes, Sample], bool]:
     return take
 
 
+def _sbd_file(data: bytes, _sample: Sample) -> bool:
+    try:
+        found = parse_sbd_file(data)
+    except TextRefused:
+        return False
+    assert all(found.disks)
+    return True
+
+
 def _toml(data: bytes, _sample: Sample) -> bool:
     """The daemon reads it; the shell reads and changes it."""
     path = _file(data, "etc/hashelld.toml")
@@ -409,6 +419,7 @@ PARSERS = {
     "heartbeat": Parser(lambda: files("cases/import/heartbeat/**/*"), _importing("heartbeat")),
     "cman": Parser(lambda: files("cases/import/cman/**/*"), _importing("cman")),
     "hashelld.toml": Parser(lambda: files("cases/parsers/*.toml"), _toml),
+    "sbd": Parser(lambda: samples.SBD_FILES, _sbd_file),
     "join-token": Parser(_tokens, _token),
     "backup": Parser(_backups, _backup, 60),
     "settings": Parser(lambda: samples.SETTINGS, _settings, 60),

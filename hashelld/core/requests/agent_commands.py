@@ -19,7 +19,7 @@ from hashelld.agents.shims.requests import (
     Set,
     Tell,
 )
-from hashelld.answers.crm_attribute import OF_NODES, configured_value, edits_of, no_owner, printed
+from hashelld.answers.crm_attribute import OF_NODES, asked_value, edits_of, no_owner, printed
 from hashelld.answers.own_properties import OWN_NAMES, with_own
 from hashelld.answers.resource_values import configured_resource
 from hashelld.cib.document import Cib
@@ -94,7 +94,7 @@ class AgentCommands:
             has_dc = self._machines.role.heard is not None
             has_watchdog = counts_on_watchdogs(cib, state.settings, state.electorate)
             cib = with_own(cib, state.settings.cluster_name, has_dc=has_dc, has_watchdog=has_watchdog)
-        return _told(printed(program, wish, configured_value(cib, wish.slot, self._own), self._own))
+        return _told(printed(program, wish, asked_value(cib, wish, self._own), self._own))
 
     def _tell(self, fact: Fact, number: str) -> AgentTold:
         lines = self._lines(fact, number)

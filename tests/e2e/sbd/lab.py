@@ -22,7 +22,8 @@ from tests.needs import SYSTEM_PATH
 
 NEEDS: Final = ("root", "ip", "losetup", "sbd", "fence_sbd", "/usr/lib/stonith/plugins/external/sbd", "heartbeat:Dummy")
 TIMERS: Final = {"keepalive": "200ms", "warntime": "1s", "deadtime": "2s", "initdead": "20s", "restart_grace": "3s"}
-WATCHDOG_S, MSGWAIT_S = 3, 6
+WATCHDOG_S, MSGWAIT_S = 4, 8
+"""sbd gives up its start if it has not got its slot and read it within the watchdog's timeout."""
 LIMIT_S: Final = 60.0
 SBD_FILE: Final = "/etc/default/sbd"
 _SYSTEM: Final = ("env", f"PATH={SYSTEM_PATH}")
@@ -42,7 +43,7 @@ def sbd_disk(image: Path, msgwait_s: int = MSGWAIT_S) -> Iterator[str]:
     image.write_bytes(bytes(2 << 20))
     device = command(*_SYSTEM, "losetup", "--find", "--show", str(image)).strip()
     try:
-        command(*_SYSTEM, "sbd", "-d", device, "-1", str(WATCHDOG_S), "-4", str(msgwait_s), "create")
+        command(*_SYSTEM, "sbd", "-d", device, "-1", str(WATCHDOG_S), "-2", "1", "-4", str(msgwait_s), "create")
         yield device
     finally:
         command(*_SYSTEM, "losetup", "--detach", device)

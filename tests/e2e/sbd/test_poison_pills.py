@@ -26,7 +26,7 @@ def device(agent: str, parameters: str = "") -> str:
 
 
 def unsafe(lab: SbdLab, host: Host) -> str:
-    return "\n".join(status_of(host.shell("--json", "cluster", "quorum"))["unsafe"])
+    return "\n".join(status_of(host.shell("--json", "cluster", "quorum"))["data"]["unsafe"])
 
 
 def await_readers(lab: SbdLab) -> None:

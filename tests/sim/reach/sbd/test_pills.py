@@ -14,7 +14,7 @@ from hashelld.cib.edit import Put
 from hashelld.model.device import SBD_AGENT, SBD_PLUGIN
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import AttributeSet, NvPair
-from hashelld.wire.client import Committed, FenceNode, ForceStart, GetCib, Refused
+from hashelld.wire.client import AgentAsk, AgentTold, Committed, FenceNode, ForceStart, GetCib, Refused
 from hashelld.wire.features import SBD
 from tests.sim.checks.convergence import converge
 from tests.sim.checks.violation import Violation
@@ -274,6 +274,20 @@ def test_an_older_node_is_fenced_as_before_and_the_status_warns_of_it() -> None:
     assert not unsafe(world, "n1")
     world.host("n3").pause()
     world.until(lambda: any(one.node == "n3" for one in confirmations(world, "n1")), LONG_MS, "n3 is fenced")
+
+
+@pytest.mark.parametrize(
+    ("given", "seconds"), [({}, 60), ({"stonith_timeout": "2min"}, 120), ({"fencing_timeout": "90000ms"}, 90)]
+)
+def test_the_plugin_is_told_the_timeout_that_is_in_force_also_without_a_dc(given: dict[str, str], seconds: int) -> None:
+    world = with_pills(2)
+    world.committed("n1", properties(stonith_enabled="true", **given))
+    end_sbd(world, *world.names)
+    world.isolate("n1")
+    world.run(1_500)
+    words = ("crm_attribute", "-t", "crm_config", "-G", "-n", "stonith-timeout", "-d", "20s", "-q")
+    assert not world.dcs()
+    assert world.answer("n1", AgentAsk(words, "")) == AgentTold(out=f"{seconds}s\n")
 
 
 def plugin(world: SbdWorld, name: str = "plugin") -> Put:
