@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Final
 
 from hashelld import __version__
+from hashelld.config import instances
 from hashelld.config.file import DEFAULT_PATH, load, to_settings
 from hashelld.config.problems import ConfigError, Problem
 from hashelld.config.values import DaemonConfig
@@ -21,7 +22,7 @@ from hashelld.io.clients import SocketTaken
 from hashelld.io.daemon import FORMS, LEVELS, run_node
 from hashelld.io.keys import KeyFileError
 from hashelld.io.store import StoreUnusable
-from hashelld.io.systemd import config_exit_code, unit_text
+from hashelld.io.systemd import config_exit_code, template_text, unit_text
 from hashelld.io.watchdog import has_nowayout
 from hashelld.io.world import StartFailed
 from hashelld.model.duration import format_duration
@@ -63,12 +64,22 @@ def _run(options: argparse.Namespace) -> int:
 
 def _arbiter(options: argparse.Namespace) -> int:
     """The same as `run`, but refuses to start unless the configuration makes this node an arbiter."""
-    config = load(options.config)
+    instance = options.instance or ""
+    path = instances.config_path(instance) if instance else options.config
+    config = load(path)
     if not config.own.is_arbiter:
         arbiter = config.founding.network_arbiter
         advice = f"{arbiter} is" if arbiter else "set arbiter = true in its [[nodes]] table, on every node"
-        raise ConfigError(options.config, (Problem(0, f"this node, '{config.node}', is not an arbiter: {advice}"),))
-    return run_node(config, form=options.log, level=options.level)
+        raise ConfigError(path, (Problem(0, f"this node, '{config.node}', is not an arbiter: {advice}"),))
+    if instance and (shared := tuple(Problem(0, text) for text in instances.collisions(config, instance))):
+        raise ConfigError(path, shared)
+    return run_node(config, form=options.log, level=options.level, instance=instance)
+
+
+def _instance(name: str) -> str:
+    if not instances.is_instance(name):
+        raise argparse.ArgumentTypeError(f"{name!r} is not the name of an instance: {instances.NAME_RULE}")
+    return name
 
 
 def _keygen(options: argparse.Namespace) -> int:
@@ -94,7 +105,8 @@ def _unit(options: argparse.Namespace) -> int:
     python = Path(sys.executable).absolute()  # Do not resolve links: the interpreter of a virtual environment is one.
     beside = python.with_name("hashelld")
     program = (str(beside),) if os.access(beside, os.X_OK) else (str(python), "-P", "-m", "hashelld")
-    sys.stdout.write(unit_text(program, str(Path(options.config).absolute())))
+    config = str(Path(options.config).absolute())
+    sys.stdout.write(template_text(program) if options.template else unit_text(program, config))
     return _DONE
 
 
@@ -131,8 +143,11 @@ def _parser() -> argparse.ArgumentParser:
         "run", help="run the daemon in the foreground; SIGTERM makes the node leave cleanly"
     )
     arbiter = commands.add_parser("arbiter", help="run the daemon on a host that only votes (arbiter = true)")
+    which = arbiter.add_mutually_exclusive_group()
+    for group in (run_command, which):
+        group.add_argument("--config", default=DEFAULT_PATH, metavar="PATH", help="default: %(default)s")
+    which.add_argument("--instance", type=_instance, metavar="NAME", help="one of several: /etc/hashell/NAME.toml")
     for command in (run_command, arbiter):
-        command.add_argument("--config", default=DEFAULT_PATH, metavar="PATH", help="default: %(default)s")
         command.add_argument("--log", choices=FORMS, default=FORMS[0], help="default: %(default)s")
         command.add_argument("--level", choices=LEVELS, default="info", help="default: %(default)s")
     keygen = commands.add_parser("keygen", help="write a new cluster key that only its owner can read")
@@ -140,5 +155,7 @@ def _parser() -> argparse.ArgumentParser:
     check = commands.add_parser("check", help="check a hashelld.toml and its cluster key")
     check.add_argument("path", metavar="PATH", nargs="?", default=DEFAULT_PATH)
     unit = commands.add_parser("unit", help="print a systemd service that runs this installation of hashelld")
-    unit.add_argument("--config", default=DEFAULT_PATH, metavar="PATH", help="default: %(default)s")
+    kind = unit.add_mutually_exclusive_group()
+    kind.add_argument("--config", default=DEFAULT_PATH, metavar="PATH", help="default: %(default)s")
+    kind.add_argument("--template", action="store_true", help="print hashelld@.service, for several arbiters")
     return parser

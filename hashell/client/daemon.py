@@ -154,9 +154,14 @@ class DaemonSocket:
         other = "name another socket with --socket."
         if beside != self._config and os.path.exists(beside):  # noqa: PTH110 - pathlib would cost every command 4 ms
             return f". Start it with hashelld run --config {beside}, or {other}"
+        folder, _, name = self.path.rpartition("/")
+        if name.startswith("hashelld@"):
+            return f". Start it with systemctl start {name.removesuffix('.sock')}, or {other}"
         if os.path.exists(self._config):  # noqa: PTH110 - as above
             whose = "it" if self.path == SOCKET_DEFAULT else "this machine's daemon"
             return f". Start {whose} with hashell cluster start, or {other}"
+        if shells := "".join(f"\n  hashell --socket {path}" for path in _instances_in(folder)):
+            return f". This machine is the arbiter of clusters. To ask one of them:{shells}"
         if has_run:
             return f". Start it again, or {other}"
         return (
@@ -169,6 +174,15 @@ class DaemonSocket:
         if isinstance(request, MakeCommit):
             return TimedOut(f"hashelld did not answer the commit {request.id} {what}.")
         return Unreachable(f"hashelld at {self.path} did not answer {what}.")
+
+
+def _instances_in(folder: str) -> list[str]:
+    """The sockets of hashelld@NAME."""
+    try:
+        names = sorted(os.listdir(folder))  # noqa: PTH208 - pathlib would cost every command 4 ms
+    except OSError:
+        return []
+    return [f"{folder}/{name}" for name in names if name.startswith("hashelld@") and name.endswith(".sock")]
 
 
 def _missing_in_demo(demo: str, path: str, problem: str) -> str:

@@ -21,6 +21,7 @@ from hashell.views.layout import one_line
 from hashelld.config.limits import SOCKET_PATH_LENGTH_MAX
 from hashelld.config.toml import read_toml
 from hashelld.model.duration import format_duration
+from hashelld.model.number import is_number
 from hashelld.model.text import TextRefused
 from hashelld.model.wording import by_count, listed
 from hashelld.wire.undecodable import UNDECODABLE
@@ -134,6 +135,26 @@ def with_member(toml: str, member: Member) -> str:
     after = _text(document)
     assert names_in(after) == (*known, member.name)
     return after
+
+
+def with_third_vote(toml: str, arbiter: Member | None = None, disk: Mapping[str, object] | None = None) -> str:
+    """The text of hashelld.toml with this arbiter, or this table [quorum.disk], or neither, in place of what it has.
+
+    The modes that exclude them are removed. A text that says all this already is not changed.
+    """
+    present = arbiter_in(toml)
+    if present is not None and present != arbiter:
+        document = _parsed(toml)
+        del document["nodes"][names_in(toml).index(present.name)]
+        toml = _text(document)
+    if arbiter is not None and present != arbiter:
+        toml = with_member(toml, arbiter)
+    values: dict[Key, object] = {("quorum", "disk", key): value for key, value in (disk or {}).items()}
+    if disk is None:
+        values["quorum", "disk"] = None
+    if arbiter is not None or disk is not None:
+        values |= {("quorum", "two_node"): None, ("quorum", "auto_tie_breaker"): None}
+    return with_values(toml, values)
 
 
 def with_values(toml: str, values: Mapping[Key, object]) -> str:
@@ -276,6 +297,38 @@ def names_in(toml: str) -> tuple[str, ...]:
 def addresses_in(toml: str) -> dict[str, tuple[str, ...]]:
     """The addresses of the nodes in hashelld.toml, by name; `Refused` if it is not TOML."""
     return {str(one["name"]): tuple(map(str, _list_in(one, "addresses"))) for one in _nodes_in(toml)}
+
+
+def members_in(toml: str) -> tuple[Member, ...]:
+    """The nodes in hashelld.toml, with their addresses, their ports and which is the arbiter."""
+    return tuple(
+        Member(
+            str(one["name"]),
+            tuple(map(str, _list_in(one, "addresses"))),
+            is_arbiter=one.get("arbiter") is True,
+            port=port if isinstance(port := one.get("port"), int) else None,
+        )
+        for one in _nodes_in(toml)
+    )
+
+
+def arbiter_in(toml: str) -> Member | None:
+    """The arbiter in hashelld.toml; `Refused` if it is not TOML."""
+    return next((member for member in members_in(toml) if member.is_arbiter), None)
+
+
+def disk_in(toml: str, folder: Path = Path(DEFAULT_DIR)) -> str:
+    """The path of the quorum disk from a hashelld.toml in this folder; empty if it names none."""
+    disk = tables_in(toml).get("quorum")
+    for key in ("disk", "path"):
+        disk = disk.get(key) if isinstance(disk, dict) else None
+    return os.path.normpath(folder.absolute() / disk) if isinstance(disk, str) else ""
+
+
+def port_in(toml: str) -> int:
+    """The port of the cluster from hashelld.toml."""
+    port = _setting(toml, "cluster", "port")
+    return int(port) if is_number(port) else DEFAULT_PORT
 
 
 def command_of(toml: str, own: str) -> str:

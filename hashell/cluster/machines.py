@@ -14,13 +14,14 @@ from typing import Final
 
 from hashell.client.demo_folder import demo_of, node_of, sockets_of
 from hashell.client.port import Ended
-from hashell.cluster import config_files
-from hashell.cluster.service import UNIT, service_line
-from hashell.cluster.ssh import COMMAND_S, READ_S, scp_to, ssh_to, unreachable
+from hashell.cluster import config_files, instances
+from hashell.cluster.service import PLAIN, UNIT, Service, service_line
+from hashell.cluster.ssh import COMMAND_S, READ_S, error_of, scp_to, ssh_to, unreachable
 from hashell.errors import HashellError, Refused, Unreachable
 from hashell.files import read_file
 from hashell.session import Session
 from hashell.settings import SOCKET_DEFAULT
+from hashelld.config.instances import is_instance
 from hashelld.model.text import TOML
 
 
@@ -34,7 +35,19 @@ def machines_of(session: Session) -> Machines:
         return DemoMachines(session, demo)
     if not session.client.has_cluster:
         return NoMachines(session)
-    return Machines(session) if not socket or is_of_service(socket, _toml_in(_USUAL)) else OtherMachines(session)
+    if not socket or is_of_service(socket, _toml_in(_USUAL)):
+        return Machines(session)
+    instance = _instance_at(socket)
+    return OtherMachines(session) if instance is None else InstanceMachines(session, instance)
+
+
+def _instance_at(socket: str) -> Service | None:
+    """The service hashelld@NAME of this machine that has this socket."""
+    for service in (Service(path.stem) for path in sorted(_USUAL.glob("*.toml")) if is_instance(path.stem)):
+        named = config_files.own_socket_in(_text_in(service.config))
+        if named and os.path.realpath(_USUAL / named) == os.path.realpath(socket):
+            return service
+    return None
 
 
 def is_of_service(socket: str, toml: str) -> bool:
@@ -106,7 +119,34 @@ class Machines:
     def service(self, verb: str, node: str) -> Ended:
         """Start, stop, restart, enable or disable the daemon of a node."""
         self.require_service(verb, (node,))
-        return self.run_on(node, service_line(verb))
+        arbiter = self._arbiter()
+        if arbiter is None or arbiter.name.casefold() != node.casefold() or arbiter.name == self.own_node():
+            return self.run_on(node, service_line(verb, self._own_service() if node == self.own_node() else PLAIN))
+        try:
+            way, host = self.look_at(node, *arbiter.addresses)
+        except Refused as refusal:
+            return Ended(code=None, err=str(refusal))
+        if (service := host.service_of(self.toml())) is None:
+            return Ended(code=1, err=f"no file in {_USUAL} is that of this cluster, so its service is not known")
+        return self.run_at(way, service_line(verb, service))
+
+    def _arbiter(self) -> config_files.Member | None:
+        with suppress(Refused):
+            return config_files.arbiter_in(self.toml())
+        return None
+
+    def _own_service(self) -> Service:
+        return PLAIN
+
+    def look_at(self, *ways: str, asks_program: bool = False) -> tuple[str, instances.Host]:
+        """The first of these names and addresses that ssh reaches, and the daemons there. `Refused` says why none."""
+        read, reasons = self.reader(), []
+        for way in ways:
+            ended = read(way, instances.LOOK + instances.ASK_PROGRAM * asks_program)
+            if ended.code == 0:
+                return way, instances.read_host(ended.out)
+            reasons.append(error_of(ended).splitlines()[-1])
+        raise Refused(reasons[0])
 
     def after_stop(self) -> str:
         """Daemons were stopped. If the shell goes on through another node because of that, returns its name."""
@@ -196,6 +236,39 @@ class OtherMachines(Machines):
         """Its nodes may be processes of one machine, whose names mean other machines to ssh."""
         is_here = is_own and self.toml()
         return "" if is_here else f"the daemon at {self._session.client.socket} is not {UNIT}, so ssh is not tried"
+
+
+class InstanceMachines(Machines):
+    """The cluster of an arbiter that is one of several on this machine: hashelld@NAME.service runs it."""
+
+    __slots__ = ("_service",)
+
+    def __init__(self, session: Session, service: Service) -> None:
+        super().__init__(session)
+        self._service = service
+
+    def toml(self) -> str:
+        """The file of the instance."""
+        return _text_in(self._service.config)
+
+    def folder(self, given: str | None, *, changes: bool = False) -> Path:
+        """Only one that the user names: hashelld.toml of this machine is that of another cluster."""
+        if given is None:
+            self.require_system("This command")
+        return super().folder(given)
+
+    def require_system(self, doing: str) -> None:
+        """Refused: it would take the files of this machine for those of a node."""
+        raise Refused(
+            f"{doing} has to run on a node of the cluster, but this shell talks to its arbiter, {self._service.unit}. "
+            "Nothing was done."
+        )
+
+    def require_service(self, verb: str, nodes: tuple[str, ...]) -> None:
+        """The instance is started and stopped like any service."""
+
+    def _own_service(self) -> Service:
+        return self._service
 
 
 class NoMachines(Machines):
@@ -331,7 +404,11 @@ def _refuse_without_cluster(session: Session, doing: str) -> None:
 
 
 def _toml_in(folder: Path) -> str:
+    return _text_in(str(folder / config_files.CONFIG_NAME))
+
+
+def _text_in(path: str) -> str:
     try:
-        return read_file(str(folder / config_files.CONFIG_NAME), TOML)
+        return read_file(path, TOML)
     except Refused:
         return ""

@@ -1,4 +1,4 @@
-"""The service hashelld.service on a node: the command lines that create, start and enable it."""
+"""The service of a node, hashelld or hashelld@NAME: the command lines that create, start and enable it."""
 
 from __future__ import annotations
 
@@ -6,14 +6,46 @@ import shlex
 import sys
 from typing import Final
 
+import msgspec
+
 
 UNIT: Final = "hashelld.service"
-UNIT_FILE: Final = f"/etc/systemd/system/{UNIT}"
+TEMPLATE: Final = "hashelld@.service"
+_UNITS: Final = "/etc/systemd/system"
 
 
-def service_line(verb: str) -> str:
+class Service(msgspec.Struct, frozen=True):
+    """Which daemon of a machine is meant. Only an arbiter can be an instance."""
+
+    instance: str = ""
+    """Empty for hashelld.service."""
+
+    @property
+    def name(self) -> str:
+        """As people give it to systemctl and journalctl."""
+        return f"hashelld@{self.instance}" if self.instance else "hashelld"
+
+    @property
+    def unit(self) -> str:
+        """The same with its suffix."""
+        return f"{self.name}.service"
+
+    @property
+    def config(self) -> str:
+        """The file that the daemon reads."""
+        return f"/etc/hashell/{self.instance or 'hashelld'}.toml"
+
+    def own_file(self, name: str) -> str:
+        """The path of a file or folder that each daemon has for itself in /etc/hashell, such as cluster.key."""
+        return f"/etc/hashell/{self.instance}.{name}" if self.instance else f"/etc/hashell/{name}"
+
+
+PLAIN: Final = Service()
+
+
+def service_line(verb: str, service: Service = PLAIN) -> str:
     """The command line for `systemctl VERB`; to start or enable the service, it is created first if it is missing."""
-    return f"{_made() if verb in ('start', 'enable', 'enable --now') else ''}systemctl {verb} {UNIT}"
+    return f"{_made(service) if verb in ('start', 'enable', 'enable --now') else ''}systemctl {verb} {service.unit}"
 
 
 def programs_folder() -> str:
@@ -21,7 +53,8 @@ def programs_folder() -> str:
     return shlex.quote(sys.executable.rpartition("/")[0])
 
 
-def _made() -> str:
+def _made(service: Service) -> str:
     """Create the service if it is missing."""
-    making = f'PATH="$PATH":{programs_folder()} hashelld unit >{UNIT_FILE}.new && mv {UNIT_FILE}.new {UNIT_FILE}'
-    return f"systemctl cat {UNIT} >/dev/null 2>&1 || {{ {making} && systemctl daemon-reload; }} && "
+    file, option = (f"{_UNITS}/{TEMPLATE}", " --template") if service.instance else (f"{_UNITS}/{UNIT}", "")
+    making = f'PATH="$PATH":{programs_folder()} hashelld unit{option} >{file}.new && mv {file}.new {file}'
+    return f"systemctl cat {service.unit} >/dev/null 2>&1 || {{ {making} && systemctl daemon-reload; }} && "

@@ -11,6 +11,7 @@ from hashell.status.overview import node_lines
 from hashelld.cib.numbers import node_numbers
 from hashelld.model.ids import NodeId
 from hashelld.model.number import is_number
+from hashelld.wire.client import StatusIs
 
 
 _ONLINE = frozenset({"online", "standby", "maintenance", "arbiter"})
@@ -54,3 +55,13 @@ def cman_members(session: Session) -> tuple[Member, ...]:
     others = sorted((one for one in found if one.name not in configured), key=lambda one: one.name)
     numbered += [msgspec.structs.replace(one, number=next(free)) for one in others]
     return tuple(sorted(numbered, key=lambda one: one.number))
+
+
+def removal_words(status: StatusIs | None) -> list[str]:
+    """The command that removes the arbiter as pcs and crmsh remove a quorum device: a pair gets `two_node`."""
+    words = ["cluster", "quorum", "set", "arbiter", "off"]
+    if status is None or status.setup is None or status.setup.electorate.network_arbiter is None:
+        return words
+    electorate = status.setup.electorate
+    is_pair = [votes for name, votes in electorate.votes.items() if name != electorate.network_arbiter] == [1, 1]
+    return [*words, "two_node", "on"] if is_pair and electorate.last_man_standing_ms is None else words

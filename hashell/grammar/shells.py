@@ -52,12 +52,14 @@ _RUNNING: Final = (
     Stem("--log", "the form of the log", rest=lambda: words("logfmt", "json", "text")),
     Stem("--level", "how much is logged", rest=lambda: words("debug", "info", "warning", "error")),
 )
+_INSTANCE: Final = Stem("--instance", "one of several arbiters on this host", rest=tuple)
+_TEMPLATE: Final = Candidate("--template", "the service for several arbiters on this host")
 DAEMON_COMMANDS: Final[dict[str, tuple[str, tuple[Candidate, ...]]]] = {
     "run": ("run the daemon in the foreground", _RUNNING),
-    "arbiter": ("run the daemon on a host that only votes", _RUNNING),
+    "arbiter": ("run the daemon on a host that only votes", (*_RUNNING, _INSTANCE)),
     "keygen": ("write a new cluster key", (FILES,)),
     "check": ("check a hashelld.toml and its cluster key", (FILES,)),
-    "unit": ("print a systemd service for this installation", (_CONFIG,)),
+    "unit": ("print a systemd service for this installation", (_CONFIG, _TEMPLATE)),
 }
 """The commands of hashelld, with their options or files. The shell cannot import the daemon's parser."""
 

@@ -334,7 +334,7 @@ def _prepare(path: str) -> None:
     directory = Path(path).parent
     try:
         if not directory.exists():
-            directory.mkdir(mode=0o700, parents=True)
+            directory.mkdir(mode=0o700, parents=True, exist_ok=True)  # Another instance may start at this moment.
             _give_to_group(str(directory))
         _check_directory(directory)
         if os.path.lexists(path):

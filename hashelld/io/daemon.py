@@ -29,14 +29,16 @@ FORMS: Final = tuple(form.value for form in Form)
 LEVELS: Final = tuple(level.value for level in Level)
 
 
-def run_node(config: DaemonConfig, *, form: str, level: str, planning: BoundedPlanning | None = None) -> int:
+def run_node(
+    config: DaemonConfig, *, form: str, level: str, planning: BoundedPlanning | None = None, instance: str = ""
+) -> int:
     """Run until the node leaves, and return the exit code. For the exceptions see `loop.run`."""
     clock, found = Clock(), config.watchdog
     planning = planning or BoundedPlanning(patience_ms=patience_for(config.deadtime_ms))
     if found is not None and found.mode == DEVICE and has_nowayout(found.device):
         found = replace(found, has_nowayout=True)
         config = replace(config, watchdog=found)
-    journald = Journald() if leads_to_journal(STDERR, os.environ.get("JOURNAL_STREAM", "")) else None
+    journald = Journald(instance=instance) if leads_to_journal(STDERR, os.environ.get("JOURNAL_STREAM", "")) else None
 
     def begin(watchdog: Watchdog) -> int:
         file = LogFile(config.log_file) if config.log_file else None

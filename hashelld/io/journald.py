@@ -16,7 +16,8 @@ _PRIORITIES: Final = {Level.DEBUG: 7, Level.INFO: 6, Level.WARNING: 4, Level.ERR
 class Journald:
     """The journal, if stderr leads there. The socket is non-blocking: a line that does not fit is lost."""
 
-    def __init__(self, path: str = SOCKET) -> None:
+    def __init__(self, path: str = SOCKET, *, instance: str = "") -> None:
+        self._identifier = f"hashelld@{instance}" if instance else "hashelld"
         self._path = path
         self._socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM | socket.SOCK_CLOEXEC | socket.SOCK_NONBLOCK)
 
@@ -26,7 +27,7 @@ class Journald:
 
     def send(self, note: Note, line: str) -> None:
         """Send a line and the fields that it is made of; raises OSError."""
-        fields = {"MESSAGE": line, "PRIORITY": _PRIORITIES[note.level], "SYSLOG_IDENTIFIER": "hashelld"}
+        fields = {"MESSAGE": line, "PRIORITY": _PRIORITIES[note.level], "SYSLOG_IDENTIFIER": self._identifier}
         fields |= {"HASHELL_EVENT": note.event}
         fields |= {f"HASHELL_{_name(name)}": value for name, value in note.fields.items()}
         self._socket.sendto(b"".join(_field(name, str(value)) for name, value in fields.items()), self._path)

@@ -42,6 +42,13 @@ def unit_text(program: tuple[str, ...], config: str) -> str:
     return f"{before}ExecStart={' '.join(map(_word, program))} run --config {_word(config)}{after}"
 
 
+def template_text(program: tuple[str, ...]) -> str:
+    """The unit hashelld@.service for this program and arguments, with absolute paths."""
+    before, start, after = text_in(UNIT_FILE.with_name("hashelld@.service")).partition("ExecStart=hashelld ")
+    assert start, "the template has the line that is replaced"
+    return f"{before}ExecStart={' '.join(map(_word, program))} {after}"
+
+
 def _word(text: str) -> str:
     """Quote one word of a command line, see systemd.syntax(7) and systemd.service(5)."""
     kept = text.replace("\\", "\\\\").replace('"', '\\"').replace("%", "%%").replace("$", "$$")

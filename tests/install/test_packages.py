@@ -22,6 +22,7 @@ BROUGHT = (
     "share/zsh/site-functions/_hashell",
     "share/fish/vendor_completions.d/hashell.fish",
     "lib/systemd/system/hashelld.service",
+    "lib/systemd/system/hashelld@.service",
     "lib/systemd/system/hashell-web.service",
     "lib/systemd/system/hashell-sign-in.socket",
     "lib/sysusers.d/hashell.conf",

@@ -14,6 +14,10 @@ FORCE_START: Final = (
     "With Pacemaker, quorum is restored by lowering the expected votes, after you have powered off the missing nodes:"
     " corosync-quorumtool -e NUMBER"
 )
+QDEVICE: Final = (
+    "This is a Pacemaker cluster, whose third vote is a quorum device of corosync. Add or remove it with pcs quorum"
+    " device of the real pcs, or with crm cluster init qdevice of crmsh; see: man corosync-qdevice"
+)
 SECRETS: Final = "Pacemaker has its own secret files: cibsecret stash RESOURCE PARAMETER"
 _MEMBERS: Final = (
     f"The nodes of this cluster are in {CONFIGURATION}: edit nodelist on every node, then corosync-cfgtool -R"

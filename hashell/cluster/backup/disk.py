@@ -7,6 +7,7 @@ with a store of the old cluster never gets its vote.
 from __future__ import annotations
 
 from base64 import b64decode
+from collections.abc import Callable
 from contextlib import suppress
 from typing import Final
 
@@ -55,14 +56,19 @@ def unused_content(read: Read, place: str, config: DaemonConfig) -> bytes:
     names = {image.header.cluster, *(one.cluster.rpartition("-")[0] for one in image.sectors if one is not None)}
     if others := names - {"", config.cluster_name}:
         raise Refused(f"it belongs to the cluster {min(others)}")
-    interval_s = disk.interval_ms / 1000
-
-    def look() -> NotYet | None:
-        return NotYet() if content_at(read, place, disk.path) == content else None
-
-    if wait_until(look, _WATCHED_ROUNDS * interval_s, Clock(interval_s)) is None:
+    if is_written_to(lambda: content_at(read, place, disk.path), content, disk.interval_ms):
         raise Refused(f"a daemon still writes to it. To see which one, run: cluster qdisk dump {disk.path}")
     return content
+
+
+def is_written_to(content_now: Callable[[], bytes], content: bytes, interval_ms: int) -> bool:
+    """Watch a disk for as long as it takes a daemon with this interval to change it."""
+    interval_s = interval_ms / 1000
+
+    def look() -> NotYet | None:
+        return NotYet() if content_now() == content else None
+
+    return wait_until(look, _WATCHED_ROUNDS * interval_s, Clock(interval_s)) is None
 
 
 def creation(config: DaemonConfig, before: bytes) -> tuple[str, ...]:

@@ -12,9 +12,10 @@ from contextlib import suppress
 import msgspec
 from msgspec.structs import replace
 
-from hashell.cluster import config_files
+from hashell.cluster import config_files, instances
 from hashell.cluster.backup.contents import KEYS, RECIPES, SECRETS, WEB, Backup, File, SavedNode
 from hashell.cluster.config_files import CONFIG_NAME
+from hashell.cluster.service import PLAIN, Service
 from hashell.errors import Refused
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
@@ -38,6 +39,7 @@ class NewNode(msgspec.Struct, frozen=True, kw_only=True):
     files: dict[str, File]
     """By their paths."""
     starts_at_boot: bool
+    service: Service = PLAIN
 
 
 class Layout(msgspec.Struct, frozen=True, kw_only=True):
@@ -61,14 +63,14 @@ def config_of(content: bytes, folder: str, host: str) -> DaemonConfig:
         raise Refused(str(error)) from None
 
 
-def layout_of(backup: Backup) -> Layout:
-    """What a restore writes. `Refused` if no cluster would come of it."""
+def layout_of(backup: Backup, arbiter: Service = PLAIN) -> Layout:
+    """What a restore writes, with this service for the arbiter. `Refused` if no cluster would come of it."""
     model = _with_votes(backup, backup.made_on, backup.nodes[backup.made_on])
     nodes = {}
     notes = [] if model == backup.nodes[backup.made_on] else [f"{CONFIG_NAME} gets the votes that the cluster had."]
     for name in sorted(backup.electorate.votes):
         saved, note = _files_for(backup, name, model)
-        nodes[str(name)] = _placed(backup, name, saved)
+        nodes[str(name)] = _placed(backup, name, saved, arbiter if name == backup.electorate.network_arbiter else PLAIN)
         notes += [note] if note else []
     return Layout(nodes=nodes, configuration=_in_maintenance(backup.configuration), notes=tuple(notes))
 
@@ -163,8 +165,13 @@ def _share_keys(one: SavedNode, other: SavedNode) -> bool:
     return bool(ours and theirs) and ours[0] in theirs and theirs[0] in ours
 
 
-def _placed(backup: Backup, name: str, saved: SavedNode) -> NewNode:
-    """Keys and secrets become root's alone: the daemon takes no others."""
+def _placed(backup: Backup, name: str, saved: SavedNode, service: Service) -> NewNode:
+    """Keys and secrets become root's alone: the daemon takes no others. An instance gets paths that are its own."""
+    if service.instance:
+        text = instances.instance_text(_text(saved), name, service, len(saved.named(KEYS)))
+        saved = replace(
+            saved, files={**saved.files, CONFIG_NAME: replace(saved.files[CONFIG_NAME], content=text.encode())}
+        )
     config = config_of(saved.files[CONFIG_NAME].content, backup.folder, name)
     keys = {f"{KEYS}{number}": path for number, path in enumerate(config.keys, 1)}
     if config.node != name or config.cluster_name != backup.cluster:
@@ -176,9 +183,11 @@ def _placed(backup: Backup, name: str, saved: SavedNode) -> NewNode:
     for found, file in saved.files.items():
         if found.startswith(SECRETS):
             files[f"{config.secrets}/{found.removeprefix(SECRETS)}"] = File(content=file.content)
+        elif service.instance:
+            files |= {service.config: file} if found == CONFIG_NAME else {}
         elif found in (CONFIG_NAME, *WEB) or found.startswith(RECIPES):
             files[f"{backup.folder}/{found}"] = file
-    return NewNode(config=config, files=files, starts_at_boot=saved.starts_at_boot)
+    return NewNode(config=config, files=files, starts_at_boot=saved.starts_at_boot, service=service)
 
 
 def _in_maintenance(saved: Cib) -> Cib:

@@ -23,7 +23,7 @@ from hashell.cluster.backup.contents import Backup, File
 from hashell.cluster.backup.layout import Layout, layout_of
 from hashell.cluster.backup.new_cluster import NewCluster
 from hashell.cluster.backup.scripts import Answer, answer_of
-from hashell.cluster.backup.survey import Machine, Survey, Surveyor, belonging, obstacles
+from hashell.cluster.backup.survey import Machine, Survey, Surveyor, arbiter_service, belonging, obstacles
 from hashell.cluster.backup.words import about_agents, contents_data, contents_text, made_text
 from hashell.cluster.machines import machines_of
 from hashell.cluster.service import service_line
@@ -39,6 +39,8 @@ def restore(session: Session, backup: Backup, *, ends_maintenance: bool) -> Mess
     """Check the machines, and create the cluster. A dry run tells what the backup holds, and what was found."""
     layout = layout_of(backup)
     _require_machines(session)
+    if (arbiter := arbiter_service(backup, layout, machines_of(session).reader())).instance:
+        layout = layout_of(backup, arbiter)
     work = _Restore(session, backup, layout)
     found = work.obstacles()
     if ends_maintenance and backup.by_agents and not session.options.force:
@@ -169,13 +171,15 @@ class _Restore:
         progress = self._session.progress
         progress.heading("Set the old cluster aside")
         for name, machine in {**belonging(self._survey.former, self._backup), **self._survey.nodes}.items():
-            answer = self._on(name, "setting the store aside", scripts.setting_aside(machine.states, self._aside))
+            script = scripts.setting_aside(machine.states, self._aside, machine.service)
+            answer = self._on(name, "setting the store aside", script)
             progress.event(f"{name}: {self._note_kept(name, answer, 'its store is in') or 'has no store'}")
         progress.heading("Write the files")
         for name, node in self._layout.nodes.items():
             config = node.config
             private = config.secrets if any(path.startswith(f"{config.secrets}/") for path in node.files) else ""
-            answer = self._on(name, "writing files", scripts.writing(config.state, self._aside, private, node.files))
+            script = scripts.writing(config.state, self._aside, private, node.files, node.service)
+            answer = self._on(name, "writing files", script)
             progress.event(f"{name}: has its files{self._note_kept(name, answer, '; those before are in')}")
         if self._config.disk is not None:
             self._create_disk()
@@ -208,7 +212,11 @@ class _Restore:
         session = self._session
         session.progress.heading("Start the new cluster")
         for name, node in self._layout.nodes.items():
-            self._run(name, "starting hashelld", service_line("enable --now" if node.starts_at_boot else "start"))
+            self._run(
+                name,
+                "starting hashelld",
+                service_line("enable --now" if node.starts_at_boot else "start", node.service),
+            )
             session.progress.event(f"{name}: hashelld runs")
         if session.client.socket != self._config.socket:
             session.talk_to(connect(BackEnd(HASHELLD, self._config.socket)))

@@ -15,8 +15,8 @@ import msgspec
 
 from hashell.client.port import Ended
 from hashell.cluster.backup.contents import File
-from hashell.cluster.reconfigure.nodes import RECORD
-from hashell.cluster.service import UNIT
+from hashell.cluster.reconfigure.nodes import RECORD_NAME
+from hashell.cluster.service import PLAIN, Service
 from hashell.cluster.ssh import error_of
 from hashell.errors import Refused
 from hashelld.config.limits import CONFIG_BYTES_MAX
@@ -50,13 +50,13 @@ show_all() {{
     done
 }}
 say host "$(uname -n)"
-say boot "$(systemctl is-enabled {UNIT} 2>/dev/null)"
+say boot "$(systemctl is-enabled "$unit" 2>/dev/null)"
 """
-_IS_BUSY: Final = f"""\
-is_busy() {{
-    case $(systemctl is-active {UNIT} 2>/dev/null) in active | activating | deactivating | reloading) return 0 ;; esac
+_IS_BUSY: Final = """\
+is_busy() {
+    case $(systemctl is-active "$unit" 2>/dev/null) in active | activating | deactivating | reloading) return 0 ;; esac
     [ -d "$1" ] && ! flock -n "$1" true
-}}
+}
 """
 """A daemon locks its state directory, however it was started."""
 _PUT: Final = """\
@@ -148,10 +148,13 @@ def _call(function: str, *words: str) -> str:
     return " ".join((function, *map(quote, words)))
 
 
-def reading(files: Mapping[str, str], optional: Mapping[str, str], folders: Mapping[str, str]) -> str:
+def reading(
+    files: Mapping[str, str], optional: Mapping[str, str], folders: Mapping[str, str], service: Service = PLAIN
+) -> str:
     """Show files, files that need not exist, and all files of folders. Each is given as its name and its path."""
     kinds = (("show", files), ("show_if_any", optional), ("show_all", folders))
-    return _script(_READ, *(_call(function, *item) for function, items in kinds for item in items.items()))
+    calls = (_call(function, *item) for function, items in kinds for item in items.items())
+    return _script(f"unit={service.unit}", _READ, *calls)
 
 
 def addresses() -> str:
@@ -162,10 +165,11 @@ def addresses() -> str:
     )
 
 
-def looking(states: Iterable[str]) -> str:
+def looking(states: Iterable[str], service: Service = PLAIN) -> str:
     """Say whether a daemon runs, and what these state directories hold. The first is that of the new cluster."""
     first, *others = map(quote, states)
     return _script(
+        f"unit={service.unit}",
         _IS_BUSY,
         "command -v flock >/dev/null || fail 'the program flock is missing (package util-linux)'",
         f"for state in {' '.join((first, *others))}; do",
@@ -173,18 +177,19 @@ def looking(states: Iterable[str]) -> str:
         '    if [ -e "$state/hashelld.sqlite" ]; then say store "$state"; fi',
         "done",
         f'[ ! -f {first}/{MARK_NAME} ] || say mark "$(head -c 100 {first}/{MARK_NAME})"',
-        "for unit in pacemaker corosync; do if systemctl is-active --quiet $unit; then say rival $unit; fi; done",
+        "for rival in pacemaker corosync; do if systemctl is-active --quiet $rival; then say rival $rival; fi; done",
     )
 
 
-def setting_aside(states: Iterable[str], aside: str) -> str:
+def setting_aside(states: Iterable[str], aside: str, service: Service = PLAIN) -> str:
     """Keep the daemon from starting at boot, and move the stores into a folder of this name beside them.
 
     The lock is held meanwhile, so no daemon has the store open, or opens a half of it.
     """
     return _script(
+        f"unit={service.unit}",
         _IS_BUSY,
-        f"if systemctl is-enabled --quiet {UNIT} 2>/dev/null; then systemctl disable --quiet {UNIT}; fi",
+        'if systemctl is-enabled --quiet "$unit" 2>/dev/null; then systemctl disable --quiet "$unit"; fi',
         f"for state in {' '.join(map(quote, states))}; do",
         "    if is_busy \"$state\"; then fail 'hashelld runs'; fi",
         '    [ -d "$state" ] || continue',
@@ -199,11 +204,12 @@ def setting_aside(states: Iterable[str], aside: str) -> str:
     )
 
 
-def writing(state: str, aside: str, private: str, files: Mapping[str, File]) -> str:
+def writing(state: str, aside: str, private: str, files: Mapping[str, File], service: Service = PLAIN) -> str:
     """Write files by their paths, and keep those that they replace. `private` is a folder for root alone.
 
     The record of an unfinished `cluster reconfigure` is set aside: the next one would go on with the old files.
     """
+    record = service.own_file(RECORD_NAME)
     puts = (
         _call("put", path, f"{file.mode:o}", file.user, file.group, b64encode(file.content).decode())
         for path, file in files.items()
@@ -213,7 +219,7 @@ def writing(state: str, aside: str, private: str, files: Mapping[str, File]) -> 
         f"(umask 022 && mkdir -p -m 0711 {quote(state)})",
         *((f"(umask 022 && mkdir -p -m 0700 {quote(private)})",) if private else ()),
         f"aside={quote(f'{state}/{aside}')}",
-        f'if [ -e {RECORD} ]; then mkdir -p "$aside"; mv -t "$aside" {RECORD}; say kept "$aside"; fi',
+        f'if [ -e {record} ]; then mkdir -p "$aside"; mv -t "$aside" {record}; say kept "$aside"; fi',
         *puts,
     )
 

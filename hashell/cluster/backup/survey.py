@@ -17,9 +17,12 @@ from hashell.cluster.backup import scripts
 from hashell.cluster.backup.contents import Backup
 from hashell.cluster.backup.layout import Layout
 from hashell.cluster.backup.scripts import Read, answer_of
-from hashell.cluster.config_files import CONFIG_NAME, addresses_in, cluster_name_in, state_in
+from hashell.cluster.config_files import CONFIG_NAME, addresses_in, arbiter_in, cluster_name_in, state_in
 from hashell.cluster.init.facts import Facts, probe, read_facts
+from hashell.cluster.instances import LOOK, read_host
+from hashell.cluster.service import PLAIN, Service
 from hashell.errors import Refused
+from hashelld.config.instances import is_instance, state_path
 from hashelld.config.tables import SYSTEM_STATE, ClusterTable
 from hashelld.model.wording import listed
 
@@ -39,6 +42,7 @@ class Machine(msgspec.Struct, frozen=True, kw_only=True):
     mark: str = ""
     rivals: tuple[str, ...] = ()
     """The units of Pacemaker that run."""
+    service: Service = PLAIN
 
 
 class Survey(msgspec.Struct, frozen=True, kw_only=True):
@@ -55,16 +59,34 @@ class Survey(msgspec.Struct, frozen=True, kw_only=True):
         return all(one.mark == mark for one in nodes) and any(one.has_daemon for one in nodes)
 
 
+def arbiter_service(backup: Backup, layout: Layout, read: Read) -> Service:
+    """The service for the arbiter: the one that this cluster has on its machine, or else one that no other has."""
+    name = backup.electorate.network_arbiter
+    if name is None or name == backup.made_on:
+        return PLAIN
+    config = layout.nodes[name].config
+    looks = (read(place, LOOK) for place in (*config.own.addresses, name))
+    host = read_host(next((ended.out for ended in looks if ended.code == 0), ""))
+    if ours := host.service_of(backup.nodes[backup.made_on].files[CONFIG_NAME].content.decode(errors="replace")):
+        return ours
+    saved = Service(Path(config.state).name)
+    if is_instance(saved.instance) and config.state == state_path(saved.instance):
+        return host.new_service(backup.cluster) if saved in host.files else saved
+    return host.new_service(backup.cluster) if host.files else PLAIN
+
+
 class Surveyor:
     """Looks at the machines for one backup. `here` is the name under which `read` reaches this machine."""
 
-    __slots__ = ("_backup", "_here", "_layout", "_read")
+    __slots__ = ("_arbiters", "_backup", "_here", "_layout", "_read")
 
     def __init__(self, backup: Backup, layout: Layout, read: Read, here: str) -> None:
         self._backup = backup
         self._layout = layout
         self._read = read
         self._here = here
+        self._arbiters: dict[str, str] = {}
+        """The arbiters that the present files name, each with such a file."""
 
     def survey(self) -> Survey:
         """Look at all of them. `Refused` if this machine is none of the nodes."""
@@ -77,6 +99,8 @@ class Surveyor:
         nodes = self._all(wanted, own[0])
         named = {name: links for one in nodes.values() for name, links in self._named_by(one).items()}
         known = {name.casefold() for name in wanted}
+        for text in (one.facts.config for one in nodes.values() if self._named_by(one)):
+            self._arbiters |= {arbiter.name: text for arbiter in (arbiter_in(text),) if arbiter is not None}
         former = self._all({name: links for name, links in named.items() if name.casefold() not in known}, own[0])
         return Survey(own=own[0], nodes=nodes, former=former)
 
@@ -106,13 +130,17 @@ class Surveyor:
 
     def _looked_at(self, name: str, place: str, *, is_own: bool) -> Machine:
         node, folder = self._layout.nodes.get(name), Path(self._backup.folder)
-        probed = self._read(place, probe((), node.config.own.port if node else 0, folder / CONFIG_NAME))
+        service = self._former_service(name, place) if node is None else node.service
+        path = Path(service.config) if service.instance else folder / CONFIG_NAME
+        probed = self._read(place, probe((), node.config.own.port if node else 0, path, service.unit))
         facts = read_facts(probed.out)
         if facts.user != "0":
             raise Refused("the login has no root rights" if probed.code == 0 else probed.err.strip() or "no answer")
-        present = str(folder / (state_in(facts.config) or SYSTEM_STATE))
+        present = str(
+            folder / (state_in(facts.config) or (state_path(service.instance) if service.instance else SYSTEM_STATE))
+        )
         states = tuple(dict.fromkeys((node.config.state, present) if node else (present,)))
-        answer = answer_of(self._read(place, scripts.looking(states)))
+        answer = answer_of(self._read(place, scripts.looking(states, service)))
         return Machine(
             place=None if is_own else place,
             facts=facts,
@@ -120,7 +148,17 @@ class Surveyor:
             has_daemon=bool(answer.all("daemon")),
             has_store=bool(answer.all("store")),
             mark=answer.one("mark"),
-            rivals=tuple(answer.all("rival")),
+            rivals=() if service.instance else tuple(answer.all("rival")),
+            service=service,
+        )
+
+    def _former_service(self, name: str, place: str) -> Service:
+        """If a former arbiter has nothing of this cluster any more, an instance that does not exist stands for it."""
+        if name not in self._arbiters:
+            return PLAIN
+        host = read_host(self._read(place, LOOK).out)
+        return host.service_of(self._arbiters[name]) or (
+            host.new_service(self._backup.cluster) if host.files else PLAIN
         )
 
 

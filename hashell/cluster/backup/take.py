@@ -14,7 +14,10 @@ from hashell.cluster.backup.contents import KEYS, RECIPES, SECRETS, WEB, Backup,
 from hashell.cluster.backup.layout import config_of, layout_of
 from hashell.cluster.backup.scripts import Answer, Read, answer_of
 from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR
+from hashell.cluster.instances import LOOK, read_host
 from hashell.cluster.machines import OtherMachines, machines_of
+from hashell.cluster.service import PLAIN, Service
+from hashell.cluster.ssh import error_of
 from hashell.cluster.votes import present
 from hashell.errors import Refused
 from hashell.findings.nodes import ROLLING
@@ -59,7 +62,7 @@ def take(session: Session) -> Backup:
         except Refused as refusal:
             raise Refused(f"No backup was made. {status.node}: {refusal}") from None
         electorate, guessed = _electorate(status, applied.cib, config)
-        others, unread = _others(read, config, electorate, folder)
+        others, unread = _others(read, config, electorate, folder, machines.toml())
     cib = Cib(tuple(one for one in applied.cib.objects if not (isinstance(one, Properties) and one.id == ROLLING)))
     rolling = () if cib == applied.cib else (_ROLLING_LEFT_OUT,)
     backup = Backup(
@@ -122,7 +125,7 @@ def _electorate(status: StatusIs, cib: Cib, config: DaemonConfig) -> tuple[Elect
 
 
 def _others(
-    read: Read, config: DaemonConfig, electorate: Electorate, folder: str
+    read: Read, config: DaemonConfig, electorate: Electorate, folder: str, toml: str
 ) -> tuple[dict[str, SavedNode], list[str]]:
     """The files of the other nodes, and what could not be read."""
     addresses = {entry.name: entry.addresses for entry in config.nodes}
@@ -132,7 +135,8 @@ def _others(
         reasons = []
         for place in (name, *addresses.get(name, ())):
             try:
-                saved, _config, left_out = _files_at(read, place, name, folder)
+                service = _service_at(read, place, toml) if name == electorate.network_arbiter else PLAIN
+                saved, _config, left_out = _files_at(read, place, name, folder, service)
             except Refused as refusal:
                 reasons.append(str(refusal))
             else:
@@ -144,19 +148,30 @@ def _others(
     return nodes, [note for _, notes in found.values() for note in notes]
 
 
-def _files_at(read: Read, place: str, name: str, folder: str) -> tuple[SavedNode, DaemonConfig, list[str]]:
+def _service_at(read: Read, place: str, toml: str) -> Service:
+    """The machine of an arbiter may have the files of other clusters, which must not get into this backup."""
+    looked = read(place, LOOK)
+    service = read_host(looked.out).service_of(toml)
+    if service is None:
+        raise Refused(error_of(looked) if looked.code != 0 else f"{place} has no file of this cluster in {DEFAULT_DIR}")
+    return service
+
+
+def _files_at(
+    read: Read, place: str, name: str, folder: str, service: Service = PLAIN
+) -> tuple[SavedNode, DaemonConfig, list[str]]:
     """The files of a node, its settings, and what was left out. hashelld.toml says where the other files are."""
-    first, toml = _asked(read, place, scripts.reading({CONFIG_NAME: f"{folder}/{CONFIG_NAME}"}, {}, {}))
+    path = service.config if service.instance else f"{folder}/{CONFIG_NAME}"
+    first, toml = _asked(read, place, scripts.reading({CONFIG_NAME: path}, {}, {}, service))
     if CONFIG_NAME not in toml:
-        raise Refused(f"{folder}/{CONFIG_NAME} is too large")
+        raise Refused(f"{path} is too large")
     config = config_of(toml[CONFIG_NAME].content, folder, first.one("host"))
     if config.node != name:
         raise Refused(f"the {CONFIG_NAME} at {place} is that of {config.node}")
     keys = {f"{KEYS}{number}": path for number, path in enumerate(config.keys, 1)}
-    web = {one: f"{folder}/{one}" for one in WEB}
-    rest, files = _asked(
-        read, place, scripts.reading(keys, web, {SECRETS: config.secrets, RECIPES: f"{folder}/{RECIPES}"})
-    )
+    web = {one: f"{folder}/{one}" for one in WEB if not service.instance}
+    folders = {SECRETS: config.secrets} | ({} if service.instance else {RECIPES: f"{folder}/{RECIPES}"})
+    rest, files = _asked(read, place, scripts.reading(keys, web, folders))
     odd = sorted((*rest.others(), *(one for one in files if not is_file_name(one))))
     files = {one: file for one, file in files.items() if is_file_name(one)}
     saved = SavedNode(files=toml | files, starts_at_boot=first.one("boot") != "disabled")

@@ -53,11 +53,11 @@ class Facts(msgspec.Struct, frozen=True, kw_only=True):
     """Its hashelld.toml."""
 
 
-def probe(names: Iterable[str], port: int, config: Path) -> str:
+def probe(names: Iterable[str], port: int, config: Path, unit: str = UNIT) -> str:
     """The command line that prints the facts."""
     return _PROBE.format(
         beside=shlex.quote(sys.executable.rpartition("/")[0]),
-        unit=UNIT,
+        unit=unit,
         port=port,
         names=" ".join(map(shlex.quote, names)),
         mark=_CONFIG_MARK,

@@ -11,10 +11,12 @@ import msgspec
 
 from hashell.client.connect import BackEnd, connect
 from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Member, socket_of
+from hashell.cluster.init.arbiter import with_arbiter_placed
 from hashell.cluster.init.checks import Finding
 from hashell.cluster.init.facts import Facts
 from hashell.cluster.init.questions import Ask, ask_members, ask_name, first_address, is_agreed
 from hashell.cluster.init.steps import Plan, Steps
+from hashell.cluster.machines import machines_of
 from hashell.errors import HashellError, Refused, TimedOut
 from hashell.files import typed_line
 from hashell.outcomes import Message, Outcome
@@ -63,6 +65,9 @@ def carry_out(session: Session, plan: Plan, ask: Ask | None, *, is_agreed_to: bo
         by_hand = _reach_all(steps, plan, progress, may_ask=ask is not None)
     else:
         by_hand = dict.fromkeys((member.name for member in plan.others), "you set it up")
+    if any(member.is_arbiter and member.name not in by_hand for member in plan.others):
+        plan = with_arbiter_placed(machines_of(session), plan)
+        steps = Steps(session, plan)
     reached = [member for member in plan.members if member.name not in by_hand]
     facts = check_all(steps, reached, progress)
     token = set_up(steps, plan, facts, progress)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from pathlib import Path
 from shlex import quote
 from typing import Final
@@ -15,7 +16,7 @@ from hashell.cluster.init.checks import Finding, Wanted, findings, is_same_clust
 from hashell.cluster.init.facts import Facts, probe, read_facts
 from hashell.cluster.init.packages import install_line
 from hashell.cluster.machines import machines_of
-from hashell.cluster.service import service_line
+from hashell.cluster.service import PLAIN, Service, service_line
 from hashell.cluster.ssh import error_of, login, ssh_to
 from hashell.errors import Refused
 from hashell.files import read_file
@@ -45,6 +46,13 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     """The name of a set of timers."""
     text: str = ""
     """hashelld.toml, if it has more than the nodes."""
+    arbiter_service: Service = PLAIN
+    shares_host: bool = False
+    """The machine of the arbiter runs daemons of other clusters, so its software is left as it is."""
+
+    def service_of(self, member: Member) -> Service:
+        """The service of a node."""
+        return self.arbiter_service if member.is_arbiter else PLAIN
 
     @property
     def others(self) -> tuple[Member, ...]:
@@ -110,13 +118,16 @@ class Steps:
 
     def ask(self, member: Member) -> tuple[Facts, tuple[Finding, ...]]:
         """What a machine is like, and its problems."""
-        line = probe(self._wanted.addresses, self._plan.port, self._plan.folder / config_files.CONFIG_NAME)
+        service, port = self._plan.service_of(member), member.port or self._plan.port
+        config = Path(os.devnull) if service.instance else self._plan.folder / config_files.CONFIG_NAME
+        line = probe(self._wanted.addresses, port, config, service.unit)
         before_ms = self._now_ms()
         ended = self._run(member, "checking clock, port and service", line)
         if ended.code != 0:
             raise Refused(f"{member.name}: {_last_line(ended)}")
         facts = read_facts(ended.out)
-        return facts, tuple(findings(member.name, facts, self._wanted, (before_ms, self._now_ms())))
+        wanted = msgspec.structs.replace(self._wanted, port=port)
+        return facts, tuple(findings(member.name, facts, wanted, (before_ms, self._now_ms())))
 
     def _now_ms(self) -> int:
         printed = self._session.programs.run(("date", "+%s%3N")).out.strip()
@@ -128,7 +139,7 @@ class Steps:
 
     def add_names(self, member: Member, facts: Facts) -> None:
         """Add the names of nodes that a machine does not know to its /etc/hosts."""
-        if not facts.unknown:
+        if not facts.unknown or (member.is_arbiter and self._plan.shares_host):  # Other clusters have these names, too.
             return
         lines = "".join(f"{self._wanted.addresses[name]} {name}\n" for name in facts.unknown)
         ended = self._run(member, "adding names to /etc/hosts", "cat >>/etc/hosts", lines)
@@ -138,8 +149,8 @@ class Steps:
 
     def install(self, member: Member, facts: Facts, version: str) -> None:
         """Install the hashell of this machine, unless the node has the same version."""
-        if facts.version == version:
-            self._progress.event(f"{member.name}: {version} is installed")
+        if facts.version == version or (facts.version and member.is_arbiter and self._plan.shares_host):
+            self._progress.event(f"{member.name}: {facts.version} is installed")
             return
         line = install_line(ssh_to(member.addresses[0]))
         advice = f"Install {version} there as you did here, and run this command again."
@@ -168,17 +179,24 @@ class Steps:
     def join(self, member: Member, token: str) -> None:
         """Write a node's files from the token, which goes through standard input: others could see an argument."""
         line = f'PATH="$PATH":/usr/local/bin hashell cluster join --file - --own {quote(member.name)} --force'
-        ended = self._run(member, "joining", line, token)
+        instance = self._plan.service_of(member).instance
+        ended = self._run(member, "joining", f"{line} --instance {instance}" if instance else line, token)
         if ended.code != 0:
             raise Refused(f"{member.name}: {_last_line(ended)}")
         self._progress.event(f"{member.name}: joined (hashell cluster join)")
 
     def start(self, member: Member) -> None:
         """Start the service, now and at every boot."""
-        ended = self._run(member, "starting hashelld", service_line("enable --now"))
+        service = self._plan.service_of(member)
+        ended = self._run(member, "starting hashelld", service_line("enable --now", service))
         if ended.code != 0:
-            raise Refused(f"{member.name}: {_last_line(ended)}\nIts log: journalctl -u hashelld")
-        self._progress.event(f"{member.name}: hashelld runs (hashell cluster enable; hashell cluster start)")
+            raise Refused(f"{member.name}: {_last_line(ended)}\nIts log: journalctl -u {service.name}")
+        how = (
+            f"port {member.port or self._plan.port}"
+            if service.instance
+            else "hashell cluster enable; hashell cluster start"
+        )
+        self._progress.event(f"{member.name}: {service.name} runs ({how})")
 
 
 def _last_line(ended: Ended) -> str:

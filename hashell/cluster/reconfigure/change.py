@@ -1,7 +1,8 @@
 """Carries out a change of hashelld.toml, or takes it back. The order is what keeps resources running:
 
 - A daemon is stopped only when it knows of the maintenance. Then it leaves its resources, and disarms its watchdog.
-- All daemons end before one starts, so that none meets a peer with other timers or addresses.
+- All daemons end before one starts, so that none meets a peer with other timers or addresses. Only for another arbiter
+  or quorum disk they take turns.
 - The maintenance ends only when every node is heard. A missing one would be fenced; or, worse, taken for reset by a
   watchdog that is not armed, while its resources run.
 """
@@ -14,17 +15,20 @@ import threading
 import time
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager, suppress
+from functools import partial
 from typing import Final
 
 from hashell.cluster.reconfigure import checks
 from hashell.cluster.reconfigure.nodes import FAILED, OLD, Nodes
 from hashell.cluster.reconfigure.plan import Plan
 from hashell.cluster.reconfigure.watch import interruptions, missing, places_of, status_now
+from hashell.cluster.rejoin import missing_of
+from hashell.draft import Conflicted
 from hashell.errors import Failed, HashellError
 from hashell.intent import Intent
 from hashell.outlet.streams import safe
 from hashell.retry import Clock, NotYet, wait_until
-from hashell.session import Session
+from hashell.session import COMMIT_ATTEMPTS_MAX, Session
 from hashell.views.layout import one_line
 from hashelld.cib.change import set_property, unset_property
 from hashelld.cib.edit import Edit
@@ -33,6 +37,7 @@ from hashelld.config.file import DEFAULT_PATH
 from hashelld.model.ids import Epoch
 from hashelld.model.unplannable import Unplannable
 from hashelld.model.wording import stated
+from hashelld.wire.client import StatusIs
 
 
 STEADY_S: Final = 2.0
@@ -50,6 +55,7 @@ NOTE, HOLD, STOP, START, AWAIT, RELEASE = STEPS = (
     "End the maintenance, unless it was on before",
 )
 START_OLD, AWAIT_OLD = "Write the old files, and start all daemons", "Wait until the cluster has formed, and has probed"
+TURN: Final = "{}: write its file, restart its daemon, and wait until it has joined again"
 STEPS_BACK: Final = (NOTE, HOLD, STOP, START_OLD, AWAIT_OLD, RELEASE)
 _STOPPED: Final = (HashellError, Unplannable, OSError, KeyboardInterrupt)
 
@@ -88,8 +94,13 @@ class Change:
             try:
                 self._note()
                 self._hold()
-                self._restart(START, {OLD: self._plan.record.old, DEFAULT_PATH: self._plan.new})
-                self._await_new()
+                files = {OLD: self._plan.record.old, DEFAULT_PATH: self._plan.new}
+                if self._plan.record.is_in_turns:
+                    self._take_turns(files)
+                else:
+                    self._restart(START, files)
+                    self._await(AWAIT, tuple(self._sockets), self._within_s)
+                self._check_new()
             except _STOPPED as failure:
                 reason = _reason(failure)
                 self._tell(self._session.progress.warn, f"{reason}. Going back to the old files.")
@@ -146,7 +157,7 @@ class Change:
                     raise
             else:
                 if not properties(cib).is_in_maintenance:
-                    session.commit(set_property(cib, MAINTENANCE, "true"))
+                    self._commit(lambda: set_property(session.applied().cib, MAINTENANCE, "true"))
             _wait(look, PATIENCE_S)
             if not self._is_touched:
                 _wait(self._idle, PROBES_S)
@@ -161,14 +172,41 @@ class Change:
         with self._step(text):
             self._judge(self._nodes.start(by_node, SCRIPT_S), is_needed=is_needed)
 
+    def _take_turns(self, files: Mapping[str, Mapping[str, bytes]]) -> None:
+        """The files agree in timers and addresses, so the other daemons can run on while one restarts."""
+        self._is_touched = True
+        for node in self._sockets:
+            with self._step(TURN.format(node)):
+                before = status_now(self._session)
+                own = {path: contents[node] for path, contents in files.items()}
+                self._judge(self._nodes.start({node: own}, SCRIPT_S + self._within_s), is_needed=True)
+                _wait(partial(self._rejoined, node, before), self._within_s)
+        _wait(self._idle, PROBES_S)
+
+    def _rejoined(self, node: str, before: StatusIs) -> NotYet | None:
+        try:
+            now = status_now(self._session)
+        except HashellError as silence:
+            return NotYet(str(silence))
+        if lacking := missing_of(node, before, now):
+            return NotYet(f"{node} was restarted, but {lacking}")
+        return _unless(checks.unformed(now, self._sockets, self._sockets, self._before))
+
+    def _commit(self, edits: Callable[[], tuple[Edit, ...]]) -> None:
+        """Others may set other properties at the same moment."""
+        for _attempt in range(COMMIT_ATTEMPTS_MAX - 1):
+            with suppress(Conflicted):
+                self._session.commit(edits())
+                return
+        self._session.commit(edits())
+
     def _judge(self, failures: list[str], *, is_needed: bool) -> None:
         if failures and is_needed:
             raise Failed("; ".join(failures))
         self._has_lapses |= bool(failures)
         self.warnings += (failure for failure in failures if failure not in self.warnings)
 
-    def _await_new(self) -> None:
-        self._await(AWAIT, tuple(self._sockets), self._within_s)
+    def _check_new(self) -> None:
         _wait(lambda: _unless("; ".join(self._nodes.unheard(self._sockets))), self._within_s)
         wanted = tuple(place for place in self._before.places if place[1] not in self._plan.rebooted)
         if lost := missing(wanted, places_of(self._session)):
@@ -214,7 +252,7 @@ class Change:
     def _end_maintenance(self) -> None:
         with self._step(RELEASE):
             self._session.forget()
-            self._session.commit(self._ending())
+            self._commit(self._ending)
             self.warnings += self._nodes.forget(SCRIPT_S)
 
     def _ending(self) -> tuple[Edit, ...]:

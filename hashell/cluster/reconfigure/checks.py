@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
 from ipaddress import ip_address
 from typing import Final
 
@@ -42,7 +42,8 @@ def forbidden(old: DaemonConfig, new: DaemonConfig, members: Collection[str], li
     """Changes that another file does not make, each with the way to make it."""
     before, after = ([entry.name for entry in config.nodes] for config in (old, new))
     if added := [name for name in after if name not in before]:
-        yield f"the file adds {listed(added)}: use cluster add {added[0]}=ADDRESS"
+        option = "--arbiter " * (added[0] == new.founding.network_arbiter)
+        yield f"the file adds {listed(added)}: use cluster add {option}{added[0]}=ADDRESS"
     if removed := [name for name in members if name not in after]:
         yield f"the file lacks {listed(removed)}: use cluster remove {removed[0]} first"
     if new.cluster_name != old.cluster_name:
@@ -52,18 +53,36 @@ def forbidden(old: DaemonConfig, new: DaemonConfig, members: Collection[str], li
     for key in ("state", "socket"):
         if getattr(new, key) != getattr(old, key):
             yield f"node.{key} {_FOR_LIFE}: use cluster stop NODE, edit its file, and use cluster start NODE"
-    yield from _other_arbiter(old, new, has_same_order=before[: len(after)] == after)
+    yield from _other_arbiter(old, new, live, has_same_order=before[: len(after)] == after)
     if not added and not removed:
         yield from _other_votes(old.founding, new.founding, live or old.founding)
 
 
-def _other_arbiter(old: DaemonConfig, new: DaemonConfig, *, has_same_order: bool) -> Iterator[str]:
-    if new.founding.network_arbiter != old.founding.network_arbiter:
-        yield f"the arbiter {_FOR_LIFE}: cluster init --arbiter creates a cluster that has one"
-    if (old.disk and old.disk.path) != (new.disk and new.disk.path):
-        yield f"the quorum disk {_FOR_LIFE}: see QUORUM DISK in hashelld-quorum(7)"
+def _other_arbiter(
+    old: DaemonConfig, new: DaemonConfig, live: Electorate | None, *, has_same_order: bool
+) -> Iterator[str]:
+    """A file may drop an arbiter or a disk that the cluster has removed."""
+    is_dropped = live is not None and new.disk is None and live.arbiter is None
+    if new.founding.network_arbiter not in (old.founding.network_arbiter, (live or old.founding).network_arbiter):
+        wanted = new.founding.network_arbiter or "off"
+        yield f"the file does not change the arbiter: use cluster quorum set arbiter {wanted}"
+    if (old.disk and old.disk.path) != (new.disk and new.disk.path) and not is_dropped:
+        path = "off" if new.disk is None else new.disk.path
+        yield f"the file does not change the quorum disk: use cluster quorum set disk {path}"
     elif new.disk is not None and not has_same_order:
         yield "the order of [[nodes]] gives each node its place on the quorum disk: keep it"
+
+
+def of_third_vote(new: Mapping[str, DaemonConfig], stuck: Collection[str]) -> Iterator[str]:
+    """Why the daemons cannot be restarted with these files, which have another arbiter or quorum disk."""
+    for node in stuck:
+        yield (
+            f"hashelld on {node} waits in the kernel for the old quorum disk, and cannot be restarted: "
+            f"remove that device from {node}, or reboot it"
+        )
+    orders = {tuple(entry.name for entry in config.nodes) for config in new.values() if config.disk is not None}
+    if len(orders) > 1:
+        yield "the order of [[nodes]] gives each node its place on the disk, and differs: use cluster reconfigure FILE"
 
 
 def _other_votes(old: Electorate, new: Electorate, live: Electorate) -> Iterator[str]:

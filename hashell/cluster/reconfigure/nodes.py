@@ -10,7 +10,7 @@ import re
 import shlex
 import sys
 from base64 import b64decode, b64encode
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
@@ -19,11 +19,12 @@ import msgspec
 
 from hashell.client.port import Ended
 from hashell.cluster.at_once import on_each
-from hashell.cluster.config_files import DEFAULT_DIR, own_name_in
+from hashell.cluster.config_files import own_name_in
 from hashell.cluster.init.facts import Facts, probe, read_facts
+from hashell.cluster.instances import LOOK, read_host
 from hashell.cluster.machines import Machines
 from hashell.cluster.reconfigure.record import Record
-from hashell.cluster.service import UNIT
+from hashell.cluster.service import PLAIN, Service
 from hashell.cluster.ssh import error_of
 from hashell.errors import Refused
 from hashelld.cib.properties import MAINTENANCE
@@ -36,27 +37,32 @@ from hashelld.wire.undecodable import UNDECODABLE
 
 OLD: Final = f"{DEFAULT_PATH}.old"
 FAILED: Final = f"{DEFAULT_PATH}.failed"
-RECORD: Final = f"{DEFAULT_DIR}/reconfigure.json"
+RECORD_NAME: Final = "reconfigure.json"
 LOCK: Final = "/run/hashell-reconfigure.lock"
 _SURVEY: Final = f"""\
 echo "user=$(id -u)"
 echo "host=$(uname -n)"
 echo "boot=$(cat /proc/sys/kernel/random/boot_id)"
-echo "service=$(systemctl is-active {UNIT} 2>/dev/null)"
-systemctl show -p KillMode {UNIT} 2>/dev/null
-[ -r {LOCK} ] && command -v flock >/dev/null && ! flock -sn {LOCK} true && echo locked=yes
+echo "service=$(systemctl is-active "$unit" 2>/dev/null)"
+systemctl show -p KillMode "$unit" 2>/dev/null
+[ "$unit" = {PLAIN.unit} ] && [ -r {LOCK} ] && command -v flock >/dev/null && ! flock -sn {LOCK} true && echo locked=yes
 echo "addresses=$(ip -o address show 2>/dev/null | tr '\\n' ' ')"
-echo "config=$(head -c {CONFIG_BYTES_MAX} {DEFAULT_PATH} 2>/dev/null | base64 -w0)"
-echo "record=$(base64 -w0 {RECORD} 2>/dev/null)"
+echo "config=$(head -c {CONFIG_BYTES_MAX} "$config" 2>/dev/null | base64 -w0)"
+echo "record=$(base64 -w0 "$record" 2>/dev/null)"
 """
-_PUT: Final = f"""\
-put() {{
+_STUCK: Final = """\
+pid=$(systemctl show -p MainPID --value "$unit")
+for look in 1 2 3 4 5 6 7 8; do grep -qs '^State:.D' /proc/"$pid"/task/*/status || exit 0; sleep 0.25; done
+echo stuck
+"""
+_PUT: Final = """\
+put() {
     target=$(readlink -f "$1") && fresh=$(mktemp "$target.XXXXXX") || return
-    base64 -d >"$fresh" && {{ [ "$2" = private ] || {{ chown --reference={DEFAULT_PATH} "$fresh" &&
-        chmod --reference={DEFAULT_PATH} "$fresh"; }}; }} && sync "$fresh" && mv -f "$fresh" "$target" &&
-        sync "${{target%/*}}" && return
+    base64 -d >"$fresh" && { [ "$2" = private ] || { chown --reference="$config" "$fresh" &&
+        chmod --reference="$config" "$fresh"; }; } && sync "$fresh" && mv -f "$fresh" "$target" &&
+        sync "${target%/*}" && return
     rm -f "$fresh"; return 1
-}}
+}
 """
 """Replaces a file at once, and on the disk. Unless it is private, it gets the owner and mode of hashelld.toml."""
 _ADDRESS: Final = re.compile(r"\binet6? ([0-9a-f.:]+)")
@@ -101,7 +107,7 @@ class _Report(msgspec.Struct):
 class Nodes:
     """The machines of the cluster. ssh goes to whichever name or address of a node has answered first."""
 
-    __slots__ = ("_here", "_machines", "_read", "routes")
+    __slots__ = ("_here", "_machines", "_read", "routes", "services")
 
     def __init__(self, machines: Machines) -> None:
         self._machines = machines
@@ -109,6 +115,8 @@ class Nodes:
         self._here = machines.own_node()
         self.routes: dict[str, str] = {}
         """The nodes that were reached, and by which name or address."""
+        self.services: dict[str, Service] = {}
+        """The service of the arbiter, which may be one of several on its machine."""
 
     def survey_here(self) -> Survey:
         """Ask this machine."""
@@ -117,15 +125,26 @@ class Nodes:
             raise Refused(f"This machine cannot be examined: {error_of(ended)}")
         return read_survey(ended.out)
 
-    def survey(self, own: str, ways: Mapping[str, Iterable[str]]) -> dict[str, Survey | str]:
-        """Ask the other nodes, each by the first of its names and addresses that works. A text says why none does."""
-        self.routes[own] = self._here
-        return on_each(ways, lambda node: self._find(node, ways[node]))
+    def survey(
+        self, own: str, ways: Mapping[str, Iterable[str]], arbiter: str = "", files: Sequence[str] = ()
+    ) -> dict[str, Survey | str]:
+        """Ask the other nodes, each by the first of its names and addresses that works. A text says why none does.
 
-    def _find(self, node: str, ways: Iterable[str]) -> Survey | str:
+        `files` are this node's, and tell which service on the machine of the arbiter belongs to this cluster.
+        """
+        self.routes[own] = self._here
+        return on_each(ways, lambda node: self._find(node, ways[node], files if node == arbiter else ()))
+
+    def _find(self, node: str, ways: Iterable[str], files: Sequence[str]) -> Survey | str:
         reasons = []
         for way in dict.fromkeys(ways):
-            ended = self._read(way, _block(_SURVEY))
+            if files:
+                looked = self._read(way, LOOK)
+                if (service := read_host(looked.out).service_of(*files)) is None:
+                    reasons.append(error_of(looked) if looked.code != 0 else f"{way} has no file of this cluster")
+                    continue
+                self.services[node] = service
+            ended = self._read(way, self._block(node, _SURVEY))
             found = read_survey(ended.out)
             if ended.code == 0 and (not found.is_root or found.is_of(node)):
                 self.routes[node] = way
@@ -136,10 +155,14 @@ class Nodes:
     def edited(self, sockets: Mapping[str, str]) -> list[str]:
         """The nodes whose file was written after their daemon had read it, and had made its socket."""
         scripts = {
-            node: f"[ -S {shlex.quote(socket)} ] && [ {DEFAULT_PATH} -nt {shlex.quote(socket)} ] && echo edited; true"
+            node: f'[ -S {shlex.quote(socket)} ] && [ "$config" -nt {shlex.quote(socket)} ] && echo edited; true'
             for node, socket in sockets.items()
         }
         return [node for node, ended in self._ask(scripts).items() if "edited" in ended.out.split()]
+
+    def stuck(self) -> list[str]:
+        """The nodes whose daemon waits in the kernel for a disk. It could not end, and no other could start."""
+        return [node for node, ended in self._ask(dict.fromkeys(self.routes, _STUCK)).items() if "stuck" in ended.out]
 
     def check(self, contents: Mapping[str, bytes]) -> dict[str, Ended]:
         """What each node's own hashelld says of a file. It stands beside the real one, for its relative paths."""
@@ -178,23 +201,24 @@ class Nodes:
 
     def note(self, record: Record, limit_s: float) -> list[str]:
         """Write the record. This and the following methods return what has failed."""
-        script = f"{_PUT}put {RECORD} private {_input(msgspec.json.encode(record))}"
+        script = f'{_PUT}put "$record" private {_input(msgspec.json.encode(record))}'
         return self._change(dict.fromkeys(self.routes, script), limit_s)
 
     def forget(self, limit_s: float) -> list[str]:
         """Remove the record."""
-        return self._change(dict.fromkeys(self.routes, f"rm -f {RECORD}"), limit_s)
+        return self._change(dict.fromkeys(self.routes, 'rm -f "$record"'), limit_s)
 
     def stop(self, limit_s: float) -> list[str]:
         """Stop the daemons."""
-        return self._change(dict.fromkeys(self.routes, f"systemctl stop {UNIT}"), limit_s)
+        return self._change(dict.fromkeys(self.routes, 'systemctl stop "$unit"'), limit_s)
 
     def start(self, files: Mapping[str, Mapping[str, bytes]], limit_s: float) -> list[str]:
-        """Write each node's files, by path, and start its daemon; anew, if a reboot has started it meanwhile."""
-        starting = f"systemctl restart {UNIT} || {{ journalctl -u {UNIT} -o cat -n 20 | grep ^hashelld: | tail -n 1"
+        """Write the files of these nodes, by path, and start their daemons; anew, if they run."""
+        starting = 'systemctl restart "$unit" || { journalctl -u "$unit" -o cat -n 20 | grep ^hashelld: | tail -n 1'
         scripts = {}
-        for node in self.routes:
-            puts = (f"put {path} {_input(content, '|| exit')}" for path, content in files[node].items())
+        for node in (node for node in self.routes if node in files):
+            suffixes = {path.removeprefix(DEFAULT_PATH): content for path, content in files[node].items()}
+            puts = (f'put "$config"{suffix} {_input(content, "|| exit")}' for suffix, content in suffixes.items())
             scripts[node] = f"{_PUT}{''.join(puts)}{starting}; exit 1; }}"
         return self._change(scripts, limit_s)
 
@@ -204,12 +228,15 @@ class Nodes:
 
     def _ask(self, scripts: Mapping[str, str]) -> dict[str, Ended]:
         reached = (node for node in scripts if node in self.routes)
-        return on_each(reached, lambda node: self._read(self.routes[node], _block(scripts[node])))
+        return on_each(reached, lambda node: self._read(self.routes[node], self._block(node, scripts[node])))
+
+    def _block(self, node: str, script: str) -> str:
+        return _block(script, self.services.get(node, PLAIN))
 
     def _change(self, scripts: Mapping[str, str], limit_s: float) -> list[str]:
         def run(node: str) -> Ended:
-            way = self.routes[node]
-            return self._machines.run_at(None if way == self._here else way, "sh", _block(scripts[node]), limit_s)
+            way, block = self.routes[node], self._block(node, scripts[node])
+            return self._machines.run_at(None if way == self._here else way, "sh", block, limit_s)
 
         answers = on_each(scripts, run)
         return [f"{node}: {ended.out.strip() or error_of(ended)}" for node, ended in answers.items() if ended.code != 0]
@@ -243,9 +270,10 @@ def text_in(content: bytes, node: str) -> str:
         raise Refused(f"{node}:{DEFAULT_PATH}:{refused.line}: {refused.reason}") from None
 
 
-def _block(script: str) -> str:
+def _block(script: str, service: Service = PLAIN) -> str:
+    names = f"unit={service.unit} config={service.config} record={service.own_file(RECORD_NAME)}"
     beside = shlex.quote(sys.executable.rpartition("/")[0])
-    return f'{{\nPATH="$PATH":/usr/local/bin:/usr/sbin:/sbin:{beside}\n{script}\n}} </dev/null\n'
+    return f'{{\nPATH="$PATH":/usr/local/bin:/usr/sbin:/sbin:{beside}\n{names}\n{script}\n}} </dev/null\n'
 
 
 def _input(content: bytes, rest: str = "") -> str:

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from typing import Final
 
 import msgspec
 
-from hashell.cluster.config_files import addresses_in
+from hashell.cluster import instances
+from hashell.cluster.config_files import addresses_in, arbiter_in
 from hashell.cluster.reconfigure import checks, texts
 from hashell.cluster.reconfigure.nodes import OLD, Nodes, Survey, text_in
 from hashell.cluster.reconfigure.record import Before, Record, digest_of
@@ -44,6 +45,8 @@ class Wish(msgspec.Struct, frozen=True, kw_only=True):
     """The name of the file that has this text."""
     timers: str | None = None
     goes_back: bool = False
+    third_vote: Callable[[str], str] | None = None
+    """Changes the arbiter or the quorum disk in the text of a node's file. The arbiter itself takes no part in that."""
 
 
 class Plan(msgspec.Struct, frozen=True, kw_only=True):
@@ -89,20 +92,25 @@ class Planner:
             self._session.status()  # Without a daemon, that error is the answer.
         with suppress(HashellError):
             self._status, self._cib = self._session.status(), self._session.applied().cib
-        members = tuple(here.record.old) if here.record else checks.members_of(self._session.status())
+        members = tuple(here.record.old) if here.record else self._members()
         begun = self._survey(own, here, members)
-        old = begun.old if begun is not None else self._working_files()
+        is_in_turns = self._wish.third_vote is not None
+        if is_in_turns and begun is not None and not begun.is_in_turns:
+            _refuse("cluster reconfigure has not come to its end: run it again, or use cluster reconfigure --back")
+        old = begun.old if begun is not None else self._present() if is_in_turns else self._working_files()
         old_configs = _configs(old)
         new = old if self._wish.goes_back else self._new_files(old if begun is not None else self._present())
         configs = _configs(new)
         is_needed = begun is not None or configs != old_configs or configs != _configs(self._present())
+        is_needed = is_needed or (is_in_turns and bool(self._edited()))
         if is_needed and not self._wish.goes_back:
             self._check(old_configs, configs)
             new = self._accepted(old, new)
         if is_needed and begun is None:
             self._check_cluster(old_configs)
         known = (*self._present().values(), *old.values(), *new.values())
-        record = Record(id=os.urandom(8).hex(), old=old, known=tuple(map(digest_of, known)), before=self._before(begun))
+        digests, before = tuple(map(digest_of, known)), self._before(begun)
+        record = Record(id=os.urandom(8).hex(), old=old, known=digests, before=before, is_in_turns=is_in_turns)
         return Plan(
             record=record if begun is None else _continued(begun, record),
             new=new,
@@ -118,12 +126,19 @@ class Planner:
             notes=tuple(self._notes),
         )
 
+    def _members(self) -> tuple[str, ...]:
+        status = self._session.status()
+        left_out = status.quorum.arbiter if self._wish.third_vote is not None else None
+        return tuple(node for node in checks.members_of(status) if node != left_out)
+
     def _survey(self, own: str, here: Survey, members: tuple[str, ...]) -> Record | None:
         """Ask all machines. Returns the change that has begun, if there is one."""
         files = [text_in(here.config, own), *([text_in(here.record.old.get(own, b""), own)] if here.record else ())]
         known = [addresses_in(text) for text in (*files, self._wish.text or "")]
         ways = {node: (node, *(way for one in known for way in one.get(node, ()))) for node in members if node != own}
-        answers = {own: here, **self._nodes.survey(own, ways)}
+        arbiter = arbiter_in(files[0])
+        texts_here = (*files, self._wish.text or "")
+        answers = {own: here, **self._nodes.survey(own, ways, "" if arbiter is None else arbiter.name, texts_here)}
         self._surveys = {node: one for node in members if isinstance(one := answers[node], Survey)}
         unreached = [f"ssh does not reach {node}: {one}" for node, one in answers.items() if isinstance(one, str)]
         _refuse(
@@ -137,7 +152,7 @@ class Planner:
             return here.record
         if self._wish.goes_back:
             raise Refused(f"No change is under way. To undo the last one: cluster reconfigure {OLD}")
-        if (present := checks.members_of(self._session.status())) != members and here.record is not None:
+        if (present := self._members()) != members and here.record is not None:
             self._nodes.routes.clear()
             return self._survey(own, msgspec.structs.replace(here, record=None), present)
         return None
@@ -156,11 +171,22 @@ class Planner:
     def _present(self) -> dict[str, bytes]:
         return {node: one.config for node, one in self._surveys.items()}
 
+    def _edited(self) -> list[str]:
+        return self._nodes.edited({node: config.socket for node, config in _configs(self._present()).items()})
+
+    def _instances(self) -> list[str]:
+        return [node for node, service in self._nodes.services.items() if service.instance and node in self._surveys]
+
+    def _for_nodes(self, given: str, present: Mapping[str, str]) -> tuple[dict[str, str], list[str]]:
+        """An arbiter that is one of several on its machine keeps all that sets it apart from the others there."""
+        apart = {node: instances.like(present[node], given) for node in self._instances()}
+        found, notes = texts.for_nodes(given, {node: text for node, text in present.items() if node not in apart})
+        return {node: apart.get(node) or found[node] for node in present}, notes
+
     def _working_files(self) -> dict[str, bytes]:
         """The files to go back to. One that was edited while its daemon ran has never worked, but the others have."""
-        present = self._present()
-        edited = self._nodes.edited({node: config.socket for node, config in _configs(present).items()})
-        sound = next((node for node in present if node not in edited), None)
+        present, edited = self._present(), self._edited()
+        sound = next((node for node in present if node not in (*edited, *self._instances())), None)
         if sound is None:
             self._doubt(
                 f"{DEFAULT_PATH} was changed on every node after its daemon had started, so there is no file to go back"
@@ -168,15 +194,17 @@ class Planner:
             )
         if sound is None or not edited:
             return present
-        found = texts.for_nodes(text_in(present[sound], sound), _texts(present))[0]
+        found = self._for_nodes(text_in(present[sound], sound), _texts(present))[0]
         self._notes.append(f"The file was edited on {listed(edited)}: the way back is that of {sound}.")
         return present | {node: found[node].encode() for node in edited}
 
     def _new_files(self, base: Mapping[str, bytes]) -> dict[str, bytes]:
         wish, found = self._wish, _texts(base)
         if wish.text is not None:
-            found, kept = texts.for_nodes(wish.text, found)
+            found, kept = self._for_nodes(wish.text, found)
             self._notes += kept
+        if wish.third_vote is not None:
+            found = {node: wish.third_vote(text) for node, text in found.items()}
         if wish.timers is not None:
             found = {node: texts.with_timers(text, wish.timers) for node, text in found.items()}
         return {node: text.encode() for node, text in found.items()}
@@ -184,7 +212,12 @@ class Planner:
     def _check(self, old: Mapping[str, DaemonConfig], new: Mapping[str, DaemonConfig]) -> None:
         """Refuse what these files cannot do."""
         live = self._status.setup.electorate if self._status and self._status.setup else None
-        _refuse(*(text for node in new for text in checks.forbidden(old[node], new[node], new, live)))
+        is_in_turns = self._wish.third_vote is not None
+        if is_in_turns:
+            stuck = self._nodes.stuck() if any(config.disk for config in old.values()) else []
+            _refuse(*checks.of_third_vote(new, stuck))
+        else:
+            _refuse(*(text for node in new for text in checks.forbidden(old[node], new[node], new, live)))
         found = [text for node in new for text in checks.of_machine(node, self._surveys[node], new[node])]
         if _have_other_timings(new):
             found.append("the nodes would have different timers or watchdogs: give them all one FILE")
@@ -195,7 +228,8 @@ class Planner:
             self._notes += [f"{node}: {facts.firewall} blocks port {ports[node]}"] * bool(facts.firewall)
         cib = self._cib or Cib()
         _refuse(*found, *(text for config in new.values() for text in checks.of_addresses(config, cib)))
-        self._doubt(*(text for node in new for text in checks.of_takeover(old[node], new[node], cib)))
+        if not is_in_turns:
+            self._doubt(*(text for node in new for text in checks.of_takeover(old[node], new[node], cib)))
 
     def _accepted(self, old: Mapping[str, bytes], new: dict[str, bytes]) -> dict[str, bytes]:
         """The files in a form that every node's own hashelld takes. It has to take the old ones, too."""
@@ -247,12 +281,13 @@ class Planner:
         if status is None or cib is None or (begun is not None and properties(cib).is_in_maintenance):
             assert begun is not None
             return begun.before
+        stays = self._wish.third_vote is None  # The arbiter, or the disk.
         return Before(
             was_in_maintenance=properties(cib).is_in_maintenance,
             maintenance_value=properties(cib).values.given(MAINTENANCE),
             online=begun.before.online if begun else tuple(view.node for view in status.nodes if view.online),
-            voters=tuple(status.quorum.voters),
-            hears_arbiter=status.setup is not None and status.setup.is_arbiter_heard,
+            voters=tuple(node for node in status.quorum.voters if stays or node in self._surveys),
+            hears_arbiter=stays and status.setup is not None and status.setup.is_arbiter_heard,
             places=places_of(self._session),
             boots={node: one.boot for node, one in self._surveys.items()},
         )

@@ -32,6 +32,8 @@ class Record(msgspec.Struct, frozen=True, kw_only=True):
     known: tuple[str, ...]
     """The digests of all files that nodes may have during the change. Any other one was written by somebody else."""
     before: Before
+    is_in_turns: bool = False
+    """It changes the arbiter or the quorum disk, so the daemons restart one after the other."""
 
 
 def digest_of(content: bytes) -> str:

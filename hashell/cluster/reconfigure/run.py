@@ -32,7 +32,7 @@ def reconfigure(session: Session, wish: Wish, within_s: float) -> Message:
     here = nodes.survey_here()
     if not here.is_root:
         raise Refused("Only root can reconfigure a cluster: it writes files and restarts services on all nodes.")
-    with nullcontext() if is_dry or here.is_locked else _alone():
+    with nullcontext() if is_dry or here.is_locked else alone():
         with session.progress.waiting("checking the nodes"):
             plan = Planner(session, nodes, wish).plan(here)
         if is_dry or not plan.is_needed:
@@ -89,7 +89,7 @@ def _data(plan: Plan, *, is_changed: bool) -> dict[str, object]:
 
 
 @contextmanager
-def _alone() -> Iterator[None]:
+def alone() -> Iterator[None]:
     """Each command locks its own node before it looks at the others, so two of them cannot both go on."""
     create_file(LOCK, "")
     handle = os.open(LOCK, os.O_RDONLY | os.O_CLOEXEC)

@@ -41,6 +41,9 @@ Timers = Annotated[str, choice(*_SETS, help="how soon a node counts as lost; see
 TokenText = Annotated[str, word("what cluster init or cluster token printed")]
 BySsh = Annotated[bool, flag("set up all nodes from here by ssh, and start the cluster")]
 PrintOnly = Annotated[bool, flag("print the files, or the steps, and change nothing")]
+Instance = Annotated[
+    str, word("for an arbiter of several clusters: run hashelld@NAME, with /etc/hashell/NAME.toml", "name")
+]
 TokenFile = Annotated[str, path("read the token from a file; - is standard input", Use.READ)]
 
 
@@ -77,8 +80,8 @@ def cluster_init(
     With nodes and without --ssh, it writes hashelld.toml and a new cluster key here, and prints the token. Name every
     node with its address. This node is the one with the name of this machine (uname -n), or the one given with --own.
     Existing files are replaced only with --force. The token contains the key: keep it secret. The node given with
-    --arbiter votes but runs no resources; with it as third host, two nodes cannot tie. With --dir, the daemon also has
-    its state and its socket in that folder.
+    --arbiter votes but runs no resources; with it as third host, two nodes cannot tie. With --ssh, that host may
+    serve other clusters, too. With --dir, the daemon also has its state and its socket in that folder.
     """
     if not 1 <= port <= 65_535:
         raise Usage(f"{port} is not a port")
@@ -136,7 +139,12 @@ def cluster_token(session: Session, *, dir_: Folder | None = None) -> Outcome:
     "cluster",
     "join",
     changes=True,
-    examples=("cluster join TOKEN", "cluster join --file token.txt", "cluster join TOKEN --own node2"),
+    examples=(
+        "cluster join TOKEN",
+        "cluster join --file token.txt",
+        "cluster join TOKEN --own node2",
+        "cluster join TOKEN --own third --instance web",
+    ),
 )
 def cluster_join(
     session: Session,
@@ -145,16 +153,27 @@ def cluster_join(
     file: TokenFile | None = None,
     own: OwnName | None = None,
     dir_: Folder | None = None,
+    instance: Instance | None = None,
 ) -> Outcome:
     """Join a cluster: write hashelld.toml and the cluster key from the token that `cluster init` printed.
 
-    This node is the one with the name of this machine (uname -n), or the one given with --own.
+    This node is the one with the name of this machine (uname -n), or the one given with --own. An arbiter on a machine
+    that serves another cluster becomes an instance of its own, by default named after the cluster. It never replaces
+    the files of another cluster, also not with --force.
     """
+    if instance is not None and dir_ is not None:
+        raise Usage(f"An instance has its files in {config_files.DEFAULT_DIR}: leave out --dir.")
     if (token is None) == (file is None):
         raise Incomplete("cluster join", "either the token or a file that has it", "TOKEN | --file PATH")
     decoded = config_files.read_token(token if token is not None else read_file(file or "", LINES))
     folder = machines_of(session).new_folder(dir_)
     here = _own_name(own, config_files.names_in(decoded.toml), "--own NAME")
+    is_arbiter = config_files.command_of(decoded.toml, here) == "arbiter"
+    if instance is not None or (is_arbiter and folder == FilePath(config_files.DEFAULT_DIR)):
+        from hashell.cluster.arbiters.join import join_as_instance
+
+        if joined := join_as_instance(session, decoded, here, instance):
+            return joined
     toml = config_files.joined_config(decoded, here, folder)
     config_files.write_files(folder, toml, decoded.key, replaces=session.options.force)
     config = folder / config_files.CONFIG_NAME

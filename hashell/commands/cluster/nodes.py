@@ -2,17 +2,19 @@
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Annotated, Final
 
 from hashell.cluster import config_files
 from hashell.cluster.machines import machines_of
 from hashell.commands.cluster.init import Folder, NodeAddress, PrintOnly
+from hashell.commands.cluster.quorum import arbiter_wish, change_third_vote
 from hashell.configuration.objects import carry_out
-from hashell.errors import Refused, Usage
+from hashell.errors import HashellError, Refused, Unreachable, Usage
 from hashell.files import read_file
-from hashell.grammar.kinds import Cascade, NodeRef
+from hashell.grammar.kinds import Cascade, Kind, flag, node_candidates, number
 from hashell.grammar.registry import command
-from hashell.outcomes import Message, Outcome
+from hashell.grammar.scope import Scope
+from hashell.outcomes import Candidate, Message, Outcome
 from hashell.retry import EventClock, NotYet, wait_until
 from hashell.session import Session
 from hashelld.model.address import is_address
@@ -22,22 +24,54 @@ from hashelld.wire.client import QuorumStatus
 
 
 SETTLE_S: Final = 10.0
+AsArbiter = Annotated[bool, flag("add an arbiter: it votes, but runs no resources")]
+ArbiterPort = Annotated[
+    int, number("the port of the arbiter (default: the cluster's, or the next free one)", config_files.DEFAULT_PORT)
+]
+
+
+def _members(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
+    try:
+        arbiter = scope.status().quorum.arbiter
+    except HashellError:
+        arbiter = None
+    return [*node_candidates(scope, before), *([Candidate(arbiter, "arbiter")] if arbiter else [])]
+
+
+MemberRef = Annotated[NodeId, Kind(name="node", help="a node, or the arbiter", offer=_members, is_known_only=True)]
 
 
 @command(
     "cluster",
     "add",
     changes=True,
-    examples=("cluster add node3=10.0.0.3", "cluster add node3=10.0.0.3,10.1.0.3 --dir /etc/ha"),
+    examples=(
+        "cluster add node3=10.0.0.3",
+        "cluster add node3=10.0.0.3,10.1.0.3 --dir /etc/ha",
+        "cluster add --arbiter third=10.0.9.3",
+    ),
 )
 def cluster_add(
-    session: Session, node: NodeAddress, *, dir_: Folder | None = None, dry_run: PrintOnly = False
+    session: Session,
+    node: NodeAddress,
+    *,
+    arbiter: AsArbiter = False,
+    port: ArbiterPort | None = None,
+    dir_: Folder | None = None,
+    dry_run: PrintOnly = False,
 ) -> Outcome:
     """Add a node to this machine's hashelld.toml, and print the steps that a running cluster still needs.
 
     Run it on every node of the cluster; the daemons read the file when they start. With a third node, two_node is
     removed from the file: a running cluster leaves this mode by itself when the third node votes.
+
+    With --arbiter, run it once: it does all steps by ssh, as `cluster quorum set arbiter` does. Only with --dir, or
+    where that is not possible, it changes this machine's file and prints the steps.
     """
+    if arbiter:
+        return _add_arbiter(session, node, port, dir_)
+    if port is not None:
+        raise Usage("--port is for an arbiter: add --arbiter, or leave it out.")
     name, equals, addresses = node.partition("=")
     links = tuple(addresses.split(","))
     if not equals or not is_id(name) or not all(map(is_address, links)):
@@ -59,17 +93,42 @@ def cluster_add(
     return Message(text=text, data={"config": str(path), "node": name, "changed": not dry_run})
 
 
+def _add_arbiter(session: Session, node: str, port: int | None, folder: str | None) -> Message:
+    from hashell.cluster.arbiters.add import add_to_file
+    from hashell.cluster.arbiters.change import OutOfReach
+
+    wish, why = arbiter_wish(node, port), ""
+    if folder is None and session.client.has_cluster:
+        try:
+            return change_third_vote(session, wish)
+        except OutOfReach as refusal:
+            if not (wish.addresses and machines_of(session).toml()):
+                raise
+            why = refusal.why
+        except Unreachable:
+            if not machines_of(session).toml():
+                raise
+            why = "no daemon answers here"
+    if not wish.addresses:
+        raise Usage(f"The file needs the address of {wish.name}: cluster add --arbiter {wish.name}=ADDRESS")
+    return add_to_file(session, wish, folder, why)
+
+
 @command("cluster", "remove", aliases=("delete",), destroys=True, examples=("cluster remove node3",))
-def cluster_remove(session: Session, node: NodeRef, *, cascade: Cascade = False) -> Outcome:
+def cluster_remove(session: Session, node: MemberRef, *, cascade: Cascade = False) -> Outcome:
     """Remove a node from the cluster for good: from the configuration and from the voters.
 
     The node must have left (cluster stop NODE) or be powered off: fenced, or confirmed with node fence NODE --confirm;
     --force does not change that. The command is refused while other objects refer to the node; with --cascade they
-    are changed or deleted, too.
+    are changed or deleted, too. For an arbiter, running or dead, this is `cluster quorum set arbiter off`.
     """
     from hashell.configuration.checks import attempt
     from hashelld.cib.change import delete
 
+    if node == session.status().quorum.arbiter:
+        from hashell.cluster.arbiters.wish import ARBITER, Wish
+
+        return change_third_vote(session, Wish(kind=ARBITER, question=f"Remove the arbiter {node}?"))
     view = next((one for one in session.status().nodes if one.node == node), None)
     if view is not None and view.online:
         raise Refused(f"{node} is online. Stop it first: cluster stop {node}")

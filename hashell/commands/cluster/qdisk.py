@@ -69,9 +69,9 @@ def cluster_qdisk(
 ) -> Outcome:
     """Create or show a quorum disk: a block device or file that all nodes can access, with a vote of its own.
 
-    Its vote decides when the votes of the nodes are tied. Create it once, on one node, before the daemons start for the
-    first time, and name it in hashelld.toml of every node. If the device is not empty, you are asked before it is
-    overwritten.
+    Its vote decides when the votes of the nodes are tied. For a new cluster, create it on one node, and name it in
+    hashelld.toml of every node. For a running one, `cluster quorum set disk PATH` does all that. If the device is not
+    empty, you are asked before it is overwritten.
     """
     if action == DUMP:
         return _dump(FilePath(path))

@@ -2,25 +2,31 @@
 
 from __future__ import annotations
 
+import os
 import socket
 from collections.abc import Sequence
 from time import monotonic
-from typing import Annotated, Final
+from typing import TYPE_CHECKING, Annotated, Final
 
 import msgspec
 
 from hashell.errors import Incomplete, Usage
-from hashell.grammar.kinds import Kind, choice, node_candidates
+from hashell.grammar.kinds import Kind, choice, host_candidates, node_candidates
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session import Session
+from hashelld.model.address import is_address
 from hashelld.model.duration import format_duration, parse_duration
-from hashelld.model.ids import NodeId
+from hashelld.model.ids import NodeId, is_id
 from hashelld.model.number import is_number
 from hashelld.model.wording import counted
 from hashelld.wire.client import ChangeQuorum, Done, ForceStart, QuorumStatus, StatusIs, WatchdogStatus
 from hashelld.wire.log import HIGHEST, LOWEST
+
+
+if TYPE_CHECKING:
+    from hashell.cluster.arbiters.wish import Wish
 
 
 RESOLVE_S = 1.0
@@ -112,6 +118,8 @@ def unresolved(names: Sequence[str]) -> tuple[str, ...]:
 
 CHANGE_MS: Final = 20_000
 FORCE_MS: Final = 60_000
+_THIRD: Final = ("arbiter", "disk")
+_BY_ID: Final = "/dev/disk/by-id"
 _ON_OFF: Final = (Candidate("on"), Candidate("off"))
 _OPTIONS: Final[dict[str, tuple[Candidate, ...]]] = {
     "two_node": _ON_OFF,
@@ -119,6 +127,8 @@ _OPTIONS: Final[dict[str, tuple[Candidate, ...]]] = {
     "auto_tie_breaker": (Candidate("off"), Candidate(LOWEST), Candidate(HIGHEST)),
     "last_man_standing": _ON_OFF,
     "last_man_standing_window": (Candidate("10s"), Candidate("30s")),
+    "arbiter": (Candidate("off", "remove the arbiter"),),
+    "disk": (Candidate("off", "remove the quorum disk"),),
 }
 """The keys of [quorum] that a running cluster can change, and what each may be."""
 _HELP: Final = {
@@ -127,6 +137,8 @@ _HELP: Final = {
     "auto_tie_breaker": "if the votes are tied, the half with this node continues",
     "last_man_standing": "a node that is lost and confirmed off does not vote until it returns",
     "last_man_standing_window": "how long after the loss last_man_standing removes the vote",
+    "arbiter": "a further host that votes, but runs no resources",
+    "disk": "a shared block device or file that has a vote",
 }
 
 
@@ -142,15 +154,33 @@ def _values(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
         return nodes if len(before) % 2 else [Candidate("1"), Candidate("0"), Candidate("2")]
     if before[:1] != ("set",) or len(before) < 2:
         return []
+    if before[1] in _THIRD and len(before) > 2:
+        rest = {("off",): [Candidate("two_node", _HELP["two_node"])], ("off", "two_node"): [Candidate("on")]}
+        return rest.get(before[2:], [])
+    if before[1] in _THIRD:
+        return [*_OPTIONS[before[1]], *(_other_hosts(scope) if before[1] == "arbiter" else _disks())]
     nodes = node_candidates(scope) if before[1] == "auto_tie_breaker" else []
     return [*_OPTIONS.get(before[1], ()), *nodes]
+
+
+def _other_hosts(scope: Scope) -> list[Candidate]:
+    nodes = scope.node_names()
+    return [one for one in host_candidates(scope) if one.text.rstrip("=") not in nodes]
+
+
+def _disks() -> list[Candidate]:
+    """These names are the same on all nodes that share a disk."""
+    try:
+        return [Candidate(f"{_BY_ID}/{name}", "block device") for name in sorted(os.listdir(_BY_ID))]  # noqa: PTH208
+    except OSError:
+        return []
 
 
 QuorumAction = Annotated[
     str,
     choice(
         "votes:change how many votes nodes have",
-        "set:change a mode",
+        "set:change a mode, the arbiter or the quorum disk",
         "force-start:continue without a quorum, and accept data loss",
     ),
 ]
@@ -167,6 +197,9 @@ Value = Annotated[str, Kind(name="value", help="a number of votes, or the value 
         "cluster quorum set two_node on",
         "cluster quorum set auto_tie_breaker lowest",
         "cluster quorum set last_man_standing_window 30s",
+        "cluster quorum set arbiter third=10.0.9.3",
+        "cluster quorum set arbiter off two_node on",
+        "cluster quorum set disk /dev/disk/by-id/wwn-0x5000c500a1b2c3d4",
         "cluster quorum force-start",
     ),
     remote=True,
@@ -184,6 +217,12 @@ def cluster_quorum(
     list of nodes, of which the first that has a vote decides. A change needs a quorum of the old votes and of the new
     ones.
 
+    `set arbiter NODE[=ADDRESS]` and `set disk PATH` add an arbiter or a quorum disk, in place of the one that there is;
+    `off` removes it, also if it is dead, and `two_node on` may follow that. Run as root on a node, they do all by ssh:
+    they set up the arbiter or format the disk, change hashelld.toml on all nodes, and restart one daemon after the
+    other while the resources run on. After a failure, run the command again. Without ssh, they change the votes if you
+    have prepared the files, and otherwise print the steps. See hashelld-quorum(7).
+
     `force-start` is for a cluster that has lost its quorum for good. Before you use it, power off every node that is
     not connected. From then on, the connected nodes vote alone. Changes that only the other nodes had stored are lost;
     when these nodes come back, they take over the configuration and report "history lost".
@@ -200,6 +239,8 @@ def cluster_quorum(
             votes = _votes((option or "", *values))
             told = (f"give {node} {counted(count, 'vote')}" for node, count in votes.items())
             return _changed(session, ChangeQuorum(votes=votes), *told)
+        case _ if option in _THIRD or (option == "two_node" and len(values) > 1 and values[1] in _THIRD):
+            return change_third_vote(session, _third_vote((option or "", *values)))
         case _:
             return _changed(session, _wish(option, values), f"set {option} to {' '.join(values)}")
 
@@ -208,9 +249,56 @@ def _changed(session: Session, wish: ChangeQuorum, *deeds: str) -> Outcome:
     session.intend(*deeds, requests=(wish,))
     with session.progress.waiting("waiting until the nodes have stored the change"):
         done = session.expect(wish, Done, CHANGE_MS)
+    return _told(session, done.text)
+
+
+def _told(session: Session, done: str, warnings: tuple[str, ...] = ()) -> Message:
     session.forget()
     status = session.status()
-    return Message(text=f"{done.text}.\n{quorum_text(status)}", data={"done": done.text, **quorum_data(status)})
+    return Message(
+        text=f"{done}.\n{quorum_text(status)}", data={"done": done, **quorum_data(status)}, warnings=warnings
+    )
+
+
+def change_third_vote(session: Session, wish: Wish) -> Message:
+    """Add, replace or remove the arbiter or the quorum disk, and show the votes."""
+    from hashell.cluster.arbiters.change import change
+
+    result = change(session, wish)
+    return _told(session, result.done, result.warnings)
+
+
+def arbiter_wish(word: str, port: int | None = None) -> Wish:
+    """The arbiter that NAME or NAME=ADDRESS[,ADDRESS…] names."""
+    from hashell.cluster.arbiters.wish import ARBITER, Wish
+
+    name, equals, given = word.partition("=")
+    addresses = tuple(given.split(",")) if equals else ()
+    if not is_id(name) or name in ("on", "off") or not all(map(is_address, addresses)):
+        raise Usage(f"'{word}' is not an arbiter: write NAME or NAME=ADDRESS[,ADDRESS…]; an address is an IP address")
+    if port is not None and not 1 <= port <= 65_535:
+        raise Usage(f"{port} is not a port")
+    return Wish(kind=ARBITER, name=name, addresses=addresses, port=port)
+
+
+def _third_vote(words: tuple[str, ...]) -> Wish:
+    from hashell.cluster.arbiters.wish import DISK, Wish
+
+    given = dict(zip(words[::2], words[1::2], strict=False))
+    kind = next(word for word in words[::2] if word in _THIRD)
+    if 2 * len(given) != len(words) or given.keys() - {kind, "two_node"} or not given[kind]:
+        what = "NODE" if kind == "arbiter" else "PATH"
+        raise Incomplete(f"cluster quorum set {kind}", f"a {what.lower()}, or off", f"{what} | off [two_node on]")
+    two_node = _switch("two_node", given["two_node"]) if "two_node" in given else None
+    if given[kind] == "off":
+        return Wish(kind=kind, two_node=two_node)
+    if two_node:
+        raise Usage(f"two_node and {'an arbiter' if kind == 'arbiter' else 'a quorum disk'} exclude each other")
+    if kind != DISK:
+        return arbiter_wish(given[kind])
+    if not given[kind].startswith("/") or not given[kind].isprintable():
+        raise Usage(f"'{given[kind]}' is not an absolute path, which all nodes need for the disk; off removes the disk")
+    return Wish(kind=DISK, name=os.path.normpath(given[kind]))
 
 
 def _force_start(session: Session) -> Outcome:

@@ -49,8 +49,8 @@ def cluster_reconfigure(
     code is 1. If the command is killed, run it again on any node, or use --back.
 
     Each node keeps its name, and the settings that differ from node to node. Without a file, --timers edits the present
-    one of each node. Nodes, votes, the arbiter, the cluster's name and its key are not changed this way. See
-    hashelld-operation(7).
+    one of each node. Nodes, votes, the cluster's name and its key are not changed this way; for the arbiter and the
+    quorum disk, use `cluster quorum set`. See hashelld-operation(7).
     """
     from hashell.cluster.reconfigure.plan import Wish
     from hashell.cluster.reconfigure.run import reconfigure

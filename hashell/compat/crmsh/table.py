@@ -46,7 +46,11 @@ _WITH_STATUS: Final = {"withstatus": "a shadow always has a status"}
 _ONLY_NAMED: Final = {"force": "it limits the command to the named resource, as is always done"}
 _FOR_EVER: Final = {"forever": "that is the default"}
 _SET_UP: Final = "hashell help cluster init says how a cluster is set up"
-_STAGES: Final = "ssh csync2 corosync sbd cluster ocfs2 vgfs admin qdevice storage ssh_merge ssh_remote csync2_remote"
+_STAGES: Final = "ssh csync2 corosync sbd cluster ocfs2 vgfs admin storage ssh_merge ssh_remote csync2_remote"
+_QDEVICE: Final = "qdevice --qnetd-hostname --qdevice-port --qdevice-algo --qdevice-tie-breaker --qdevice-tls"
+_ADD_ARBITER: Final = (
+    "hashell cluster add --arbiter NAME=ADDRESS adds an arbiter, and gives that host the cluster's key"
+)
 
 ROWS: Final[dict[str, Row]] = {
     "status": Row(answers.status, takes_options=True),
@@ -62,11 +66,13 @@ ROWS: Final[dict[str, Row]] = {
     "cib delete": Row(shadows.delete, 1, answers=True),
     "cluster init": Row(
         harmless=_QUIET,
-        refused={f"-N -S -w -i -u -U -A -M -I -s -o -C -m {_STAGES}": _SET_UP},
+        refused={f"-N -S -w -i -u -U -A -M -I -s -o -C -m {_STAGES}": _SET_UP, _QDEVICE: _ADD_ARBITER},
         spelled={"-n": "--name"},
     ),
-    "cluster join": Row(harmless=_QUIET, refused={f"-w -c --cluster-node -i {_STAGES}": _SET_UP}),
-    "cluster remove": Row(harmless=_QUIET | {"-c --cluster-node": "the name of the node follows"}),
+    "cluster join": Row(harmless=_QUIET, refused={f"-w -c --cluster-node -i qdevice {_STAGES}": _SET_UP}),
+    "cluster remove": Row(
+        translation.remove, reads="--qdevice", harmless=_QUIET | {"-c --cluster-node": "the name of the node follows"}
+    ),
     "cluster crash-test": Row(refused={"-l -f": "see hashell help cluster crash-test"}),
     "configure commit": Row(harmless={"replace": "the result is the same"}, spelled={"force": "--force"}),
     "configure delete": Row(translation.delete, reads="--force -f"),

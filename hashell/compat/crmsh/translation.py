@@ -7,6 +7,7 @@ import re
 from typing import Final
 
 from hashell.compat.crmsh.declared import Call, Reply, Words
+from hashell.compat.members import removal_words
 from hashell.compat.run import Answer
 from hashell.errors import Refused
 from hashell.session import Session
@@ -65,6 +66,15 @@ def standby(_session: Session, call: Call) -> list[Words]:
     """A standby until the next reboot."""
     names = call.names[:-1] if call.names[-1:] == ["for"] and call.keywords else call.names
     return [["node", "standby", *names, *(["for", "reboot"] if "reboot" in call.keywords else [])]]
+
+
+def remove(session: Session, call: Call) -> Reply:
+    """`cluster remove --qdevice` removes the arbiter."""
+    if not call.keywords:
+        return None
+    if call.names:
+        raise Refused("cluster remove: name a node or --qdevice, not both")
+    return [removal_words(session.status())]
 
 
 def waiting(session: Session, call: Call) -> Reply:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from hashell.compat.members import removal_words
 from hashell.compat.pcs.job import Job, Own, Reply, Shown, own
 from hashell.compat.pcs.line import pairs
 from hashell.compat.pcs.refusal import PcsUsage
@@ -85,6 +86,18 @@ def quorum_update(job: Job) -> Reply:
         raise PcsUsage
     values, words = pairs(job.words), {"1": "on", "0": "off"}
     return Own(tuple(("cluster", "quorum", "set", name, words.get(value, value)) for name, value in values.items()))
+
+
+def device_remove(job: Job) -> Reply:
+    """`quorum device remove`."""
+    _at_most(job, 0)
+    return own(*removal_words(job.status()))
+
+
+def device_status(job: Job) -> Reply:
+    """`quorum device status`."""
+    _at_most(job, 0)
+    return own("cluster", "quorum")
 
 
 def unblock(job: Job) -> Reply:

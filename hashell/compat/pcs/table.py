@@ -375,12 +375,15 @@ _OTHERS: Final = (
     ("quorum config", "", "reading.membership:quorum_config", "cluster quorum"),
     ("quorum expected-votes", "VOTES", "", "cluster quorum votes NODE VOTES"),
     ("quorum unblock", "", "on_cluster:unblock", "cluster quorum force-start", "--force --yes"),
-    ("quorum device", "", "", "an arbiter, cluster init … --arbiter NODE: see hashelld-quorum(7)"),
+    ("quorum device delete|remove", "", "on_cluster:device_remove", "cluster quorum set arbiter off"),
+    ("quorum device status", "", "on_cluster:device_status", "cluster quorum"),
+    ("quorum device heuristics", "", "", "ping nodes, [quorum.ping] in hashelld.toml: see hashelld-quorum(7)"),
+    ("quorum device", "", "", "cluster add --arbiter NAME=ADDRESS, which gives that host the cluster's key"),
     ("quorum update", _VALUES, "on_cluster:quorum_update", "cluster quorum set OPTION VALUE"),
     ("quorum", "", "reading.membership:quorum_config", "cluster quorum"),
     ("host", "", "", "cluster token, and on the new node: cluster join TOKEN"),
     ("pcsd|client", "", "", "nothing, there is no second daemon"),
-    ("qdevice", "", "", "an arbiter, cluster init … --arbiter NODE: see hashelld-quorum(7)"),
+    ("qdevice", "", "", "on a node: cluster add --arbiter NAME=ADDRESS, which sets up that host, too"),
     ("booth|dr", "", "", "cluster ticket grant TICKET, by hand at one site at a time"),
 )  # fmt: skip
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import sys
+from collections.abc import Callable
 from typing import Final
 
 import msgspec
@@ -14,7 +15,7 @@ from hashell.cluster.machines import machines_of
 from hashell.cluster.ssh import error_of
 from hashell.configuration.files import from_xml
 from hashell.errors import Refused
-from hashell.migration.live.stacks import Stack
+from hashell.migration.live.stacks import Stack, hashelld_stack
 from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
 from hashelld.cib.document import Cib
@@ -59,16 +60,27 @@ class Nodes:
         """The nodes on which this software runs."""
         return tuple(member.name for member in self.members if stack.has_arbiter or not member.is_arbiter)
 
+    def stack_on(self, name: str, stack: Stack) -> Stack:
+        """The command lines of a software for a node. The arbiter may be one of several on its machine."""
+        member, machines = next(one for one in self.members if one.name == name), machines_of(self._session)
+        if not (stack.has_arbiter and member.is_arbiter) or name == self.own:
+            return stack
+        host = machines.look_at(member.addresses[0])[1]
+        service = host.service_of(machines.toml())
+        if service is None and host.files:
+            raise Refused(f"{name} has no file of this cluster, so its service is not known")
+        return stack if service is None else hashelld_stack(service)
+
     def on(self, name: str, line: str, text: str = "") -> Ended:
         """Run a line on a node."""
         member = next(member for member in self.members if member.name == name)
         return machines_of(self._session).run_on_member(member, line, text, own=self.own)
 
-    def everywhere(self, stack: Stack, line: str, text: str = "") -> None:
+    def everywhere(self, stack: Stack, line: str | Callable[[Stack], str], text: str = "") -> None:
         """Run a line on every node of this software; `Refused` names those where it failed."""
         wrong = []
         for name in self.of(stack):
-            ended = self.on(name, line, text)
+            ended = self.on(name, line if isinstance(line, str) else line(self.stack_on(name, stack)), text)
             if ended.code != 0:
                 wrong.append(f"{name}: {error_of(ended)}")
         if wrong:

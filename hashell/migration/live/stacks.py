@@ -6,8 +6,10 @@ from typing import Final
 
 import msgspec
 
-from hashell.cluster.service import UNIT, service_line
+from hashell.cluster.service import PLAIN, Service, service_line
 from hashell.settings import HASHELLD, PACEMAKER
+from hashelld.config.instances import state_path
+from hashelld.config.tables import SYSTEM_STATE
 
 
 class Stack(msgspec.Struct, frozen=True, kw_only=True):
@@ -47,17 +49,24 @@ PACEMAKER_STACK: Final = Stack(
     ),
     runs="systemctl is-active --quiet pacemaker || systemctl is-active --quiet corosync",
 )
-_STATE: Final = "/var/lib/hashell"
-HASHELLD_STACK: Final = Stack(
-    name=HASHELLD,
-    title="hashelld",
-    stop=f"systemctl disable --now {UNIT}",
-    has_arbiter=True,
-    start=(
-        # A store of an earlier cluster would bring back its configuration, and with it the right to act.
-        f"systemctl is-active --quiet {UNIT} || {{ for old in {_STATE}/hashelld.sqlite*; do"
-        f' [ ! -e "$old" ] || mv "$old" "{_STATE}/before-move-${{old##*/}}" || exit 1; done;'
-        f" {service_line('enable --now')}; }}"
-    ),
-    runs=f"systemctl is-active --quiet {UNIT}",
-)
+
+
+def hashelld_stack(service: Service) -> Stack:
+    """hashelld on a machine where it is this service."""
+    state = state_path(service.instance) if service.instance else SYSTEM_STATE
+    return Stack(
+        name=HASHELLD,
+        title="hashelld",
+        stop=f"systemctl disable --now {service.unit}",
+        has_arbiter=True,
+        start=(
+            # A store of an earlier cluster would bring back its configuration, and with it the right to act.
+            f"systemctl is-active --quiet {service.unit} || {{ for old in {state}/hashelld.sqlite*; do"
+            f' [ ! -e "$old" ] || mv "$old" "{state}/before-move-${{old##*/}}" || exit 1; done;'
+            f" {service_line('enable --now', service)}; }}"
+        ),
+        runs=f"systemctl is-active --quiet {service.unit}",
+    )
+
+
+HASHELLD_STACK: Final = hashelld_stack(PLAIN)

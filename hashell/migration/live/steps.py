@@ -109,19 +109,19 @@ class Move:
 
     def _stop(self) -> None:
         for name in self._nodes.of(self._old):
-            self._on(name, f"stopping {self._old.title}", self._old.stop)
+            self._on(name, f"stopping {self._old.title}", self._nodes.stack_on(name, self._old).stop)
             self._progress.event(f"{name}: {self._old.title} has ended, the resources run on")
         self._make_sure()
 
     def _make_sure(self) -> None:
         """The old software has ended on every node."""
-        self._nodes.everywhere(self._old, f"if {self._old.runs}; then echo '{self._old.title} still runs'; exit 1; fi")
+        self._nodes.everywhere(self._old, lambda old: f"if {old.runs}; then echo '{old.title} still runs'; exit 1; fi")
 
     def _start(self) -> None:
         self._make_sure()
         text = self._target.adapted(self._record.frozen)
         for name in self._nodes.of(self._new):
-            self._on(name, f"starting {self._new.title}", self._new.start, text)
+            self._on(name, f"starting {self._new.title}", self._nodes.stack_on(name, self._new).start, text)
             self._progress.event(f"{name}: {self._new.title} runs")
 
     def _on(self, name: str, doing: str, line: str, text: str = "") -> None:

@@ -10,8 +10,10 @@ from typing import Final, Protocol
 
 from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Member, addresses_in, command_of
 from hashell.cluster.host_names import reachable_address_of
+from hashell.cluster.init.arbiter import with_arbiter_placed
 from hashell.cluster.init.run import check_all, set_up
 from hashell.cluster.init.steps import Plan, Steps
+from hashell.cluster.machines import machines_of
 from hashell.configuration.files import as_xml, from_xml
 from hashell.errors import Refused
 from hashell.files import read_bytes, read_file
@@ -125,7 +127,8 @@ class ToHashelld:
             reason = steps.reach(member, may_ask=self._session.is_interactive)
             if reason:
                 raise Refused(f"{member.name} cannot be reached by ssh: {reason}")
-        progress = self._session.progress
+        plan = with_arbiter_placed(machines_of(self._session), plan)
+        steps, progress = Steps(self._session, plan), self._session.progress
         set_up(steps, plan, check_all(steps, list(plan.members), progress), progress)
 
     def adapted(self, text: str) -> str:

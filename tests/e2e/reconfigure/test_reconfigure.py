@@ -13,7 +13,7 @@ import pytest
 
 from hashell.cluster.config_files import addresses_in
 from hashell.cluster.reconfigure.change import AWAIT
-from hashell.cluster.reconfigure.nodes import FAILED, OLD, RECORD
+from hashell.cluster.reconfigure.nodes import FAILED, OLD, RECORD_NAME
 from hashelld.config.file import DEFAULT_PATH
 from tests.e2e.harness import environment
 from tests.e2e.hosts.client import ClientProgram, Watch
@@ -87,7 +87,7 @@ def undisturbed(lab: HashelldLab) -> Iterator[None]:
     assert [kind for kind, _ in client.seen] == ["answer"], client.seen
     assert (watch.changes, lab.fenced, changes(lab)) == ([], [], set())
     assert "maintenance" not in lab.shell("node1", "configure", "show").ok().out
-    assert set(files(lab, RECORD).values()) == {""}
+    assert set(files(lab, f"/etc/hashell/{RECORD_NAME}").values()) == {""}
 
 
 @contextmanager

@@ -1,0 +1,58 @@
+"""`cluster add --arbiter` where the whole job is not possible: as for any node, this machine's file is changed."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+
+from msgspec.structs import replace
+
+from hashell.cluster import config_files
+from hashell.cluster.arbiters import by_hand
+from hashell.cluster.arbiters.change import refuse_older
+from hashell.cluster.arbiters.wish import Wish, called, removal
+from hashell.cluster.config_files import Member
+from hashell.cluster.machines import machines_of
+from hashell.cluster.reconfigure.texts import config_of
+from hashell.errors import Refused, Unreachable
+from hashell.files import read_file
+from hashell.outcomes import Message
+from hashell.session import Session
+from hashelld.model.text import TOML
+
+
+def add_to_file(session: Session, wish: Wish, folder: str | None, why: str = "") -> Message:
+    """Name the arbiter in this machine's hashelld.toml, and print the other steps. `why` says why that is all."""
+    machines = machines_of(session)
+    path = machines.folder(folder, changes=True) / config_files.CONFIG_NAME
+    before = read_file(str(path), TOML)
+    named = config_files.arbiter_in(before)
+    member = Member(wish.name, wish.addresses, is_arbiter=True, port=wish.port)
+    if named is not None and (named.name, named.addresses) == (member.name, member.addresses) and wish.port is None:
+        member = named
+    if not _is_free(session, wish, is_own=before == machines.toml()) and (
+        named not in (None, member) or config_files.disk_in(before)
+    ):
+        old = f"the arbiter {named.name}" if named else "a quorum disk"
+        raise Refused(f"{path} names {old}, which may have a vote. Remove that first: see hashelld-quorum(7).")
+    after = config_files.with_third_vote(before, member)
+    config_of(after, next(iter(config_files.names_in(after))), str(path))
+    config_files.replace_config(path, after)  # A dry run writes no file, but tells if it could not.
+    is_dry = session.options.dry_run
+    steps = by_hand.to_add(replace(wish, port=member.port), "", is_written_here=True)
+    text = f"{path} names {wish.name} as the arbiter{' after this' if is_dry else ' now'}. It has no vote yet. Then:"
+    data = {"config": str(path), "node": wish.name, "changed": not is_dry and after != before, "votes": False}
+    return Message(text=f"{text}\n\n{steps}", data=data, warnings=(f"Only this file was changed: {why}.",) * bool(why))
+
+
+def _is_free(session: Session, wish: Wish, *, is_own: bool) -> bool:
+    """Is the cluster of the file known to have no third vote? `Refused` if it has another one, or is too old."""
+    with suppress(Unreachable):
+        if is_own and session.client.has_cluster:
+            refuse_older(session)
+            setup = session.status().setup
+            assert setup is not None
+            if setup.electorate.network_arbiter != wish.name and (first := removal(setup.electorate)) is not None:
+                off = f"cluster quorum set {'disk' if first.arbiter is None else 'arbiter'} off"
+                raise Refused(f"The cluster has {called(setup.electorate)}. Nothing was changed. First: {off}")
+            return removal(setup.electorate) is None
+    return False

@@ -1,0 +1,82 @@
+"""Gives the hashelld.toml of all nodes another arbiter or quorum disk, as `cluster reconfigure` gives them timers."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, nullcontext
+from typing import Final
+
+from msgspec.structs import replace
+
+from hashell.cluster.config_files import addresses_in
+from hashell.cluster.machines import machines_of
+from hashell.cluster.reconfigure import checks
+from hashell.cluster.reconfigure.change import Change
+from hashell.cluster.reconfigure.nodes import Nodes, Survey
+from hashell.cluster.reconfigure.plan import Plan, Planner, Wish
+from hashell.cluster.reconfigure.run import alone
+from hashell.cluster.service import UNIT
+from hashell.errors import Refused
+from hashell.session import Session
+from hashelld.config.file import DEFAULT_PATH
+from hashelld.model.wording import stated
+
+
+REJOIN_S: Final = 120.0
+Edit = Callable[[str], str]
+
+
+class Files:
+    """The files and daemons of the nodes, without those of the arbiter."""
+
+    __slots__ = ("_here", "_session", "nodes")
+
+    def __init__(self, session: Session) -> None:
+        """`Refused` says why this shell cannot change them."""
+        machines = machines_of(session)
+        machines.require_system("A change of the files")
+        if os.geteuid() != 0:
+            raise Refused("only root can change the files of the nodes")
+        if not machines.toml():
+            raise Refused(f"{DEFAULT_PATH} cannot be read here")
+        self._session = session
+        self.nodes = Nodes(machines)
+        self._here = self.nodes.survey_here()
+        status = session.status()
+        if status.node == status.quorum.arbiter:
+            raise Refused(f"this is the arbiter, {status.node}: only a node can change the files of the nodes")
+        addresses = addresses_in(machines.toml())
+        others = (node for node in checks.members_of(status) if node not in (status.node, status.quorum.arbiter))
+        found = self.nodes.survey(status.node, {node: (node, *addresses.get(node, ())) for node in others})
+        for node, survey in found.items():
+            if isinstance(survey, str):
+                raise Refused(f"ssh does not reach {node}: {survey.splitlines()[-1]}")
+        surveys = {status.node: self._here, **found}
+        if unfit := [node for node, one in surveys.items() if not (isinstance(one, Survey) and one.is_root)]:
+            raise Refused(stated(unfit, "does not let root log in"))
+        if unfit := [node for node, one in surveys.items() if isinstance(one, Survey) and not one.is_active]:
+            raise Refused(stated(unfit, f"does not run {UNIT}"))
+
+    @contextmanager
+    def locked(self) -> Iterator[None]:
+        """No other change of the files can begin meanwhile."""
+        with nullcontext() if self._session.options.dry_run else alone():
+            yield
+
+    def plan(self, edit: Edit) -> Plan:
+        """Check the change; `Refused` names all that stands in its way."""
+        self._session.forget()
+        with self._session.progress.waiting("checking the nodes"):
+            here = replace(self.nodes.survey_here(), is_locked=False)  # By this command.
+            return Planner(self._session, self.nodes, Wish(third_vote=edit)).plan(here)
+
+    def change(self, edit: Edit) -> list[str]:
+        """Write the files and restart the daemons, unless they run with such files. Returns warnings."""
+        plan = self.plan(edit)
+        if not plan.is_needed:
+            return []
+        self._session.progress.heading("Restart the daemons with new files")
+        change = Change(self._session, self.nodes, plan, REJOIN_S + 3 * plan.deadtime_ms / 1000)
+        change.forward()
+        return [*plan.notes, *change.warnings]

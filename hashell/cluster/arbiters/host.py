@@ -1,0 +1,181 @@
+"""The machine of an arbiter: an instance is set up there, or retired. The files of other clusters are not touched."""
+
+from __future__ import annotations
+
+import socket
+import time
+from pathlib import Path
+from shlex import quote
+from typing import Final
+
+from msgspec.structs import replace
+
+from hashell.cluster import config_files, instances
+from hashell.cluster.arbiters.wish import Wish
+from hashell.cluster.backup import scripts
+from hashell.cluster.config_files import DEFAULT_DIR, KEY_NAME, Member
+from hashell.cluster.init.run import check_all
+from hashell.cluster.init.steps import Plan, Steps
+from hashell.cluster.instances import Host
+from hashell.cluster.machines import machines_of
+from hashell.cluster.reconfigure.nodes import RECORD_NAME
+from hashell.cluster.reconfigure.texts import config_of
+from hashell.cluster.service import Service, service_line
+from hashell.cluster.ssh import error_of
+from hashell.errors import Refused
+from hashell.files import read_file
+from hashell.session import Session
+from hashelld import __version__
+from hashelld.config.instances import state_path
+from hashelld.config.tables import SYSTEM_STATE
+from hashelld.model.text import LINES
+from hashelld.wire.features import ARBITER_CHANGES, missing_text
+
+
+CONNECT_S: Final = 10.0
+
+
+class ArbiterHost:
+    """The machine at the addresses of an arbiter, as this cluster sees it."""
+
+    __slots__ = ("_host", "_machines", "_ours", "_session", "_toml", "_way")
+
+    def __init__(self, session: Session, member: Member, *, is_new: bool) -> None:
+        """`Refused` says why ssh does not reach it."""
+        self._session, self._machines = session, machines_of(session)
+        self._toml = self._machines.toml()
+        with session.progress.waiting(f"{member.name}: logging in by ssh"):
+            ways = (member.addresses[0], *([] if is_new else [member.name]))
+            self._way, self._host = self._machines.look_at(*ways, asks_program=is_new)
+        self._ours = self._host.service_of(self._toml)
+
+    @property
+    def node(self) -> str:
+        """The node that this cluster has on the machine; empty if it has none."""
+        return "" if self._ours is None else self._host.node_of(self._ours)
+
+    def placed(self, wish: Wish, member: Member) -> Member:
+        """The arbiter with a port that is free here; `Refused` if the machine cannot be it."""
+        host, ours, usual = self._host, self._ours, config_files.port_in(self._toml)
+        if any(view.node.casefold() == self.node.casefold() for view in self._session.status().nodes):
+            raise Refused(
+                f"{self._way} is the machine of {self.node}: an arbiter needs another one. Nothing was changed."
+            )
+        if host.is_older:
+            raise Refused(f"{missing_text(ARBITER_CHANGES, (member.name,))}; nothing was changed", code="older-nodes")
+        named = config_files.arbiter_in(self._toml)
+        is_named = named is not None and (named.name, named.addresses) == (member.name, member.addresses)
+        kept = (member.port or usual) if is_named else ours and host.port_of(ours)
+        port = wish.port or (kept if kept and not host.user_of(kept, ours) else host.free_port(usual))
+        if user := host.user_of(port, ours):
+            raise Refused(f"On {member.name}, port {port} is used by {user}; {host.free_port(port)} is free.")
+        return member if port == (member.port or usual) else replace(member, port=None if port == usual else port)
+
+    def runs(self, member: Member) -> bool:
+        """Does a daemon of this cluster listen here as this arbiter?"""
+        if self._ours is None or self.node != member.name:
+            return False
+        own, port = config_files.arbiter_in(self._host.files[self._ours]), self._host.port_of(self._ours)
+        is_same = own is not None and (own.name, own.addresses) == (member.name, member.addresses)
+        return is_same and port == self._port(member) and port in self._host.ports
+
+    def _port(self, member: Member) -> int:
+        return member.port or config_files.port_in(self._toml)
+
+    def service(self) -> Service:
+        """The instance that `set_up` makes."""
+        return self._cleared().new_service(instances.cluster_of(self._toml))
+
+    def _cleared(self) -> Host:
+        files = {service: text for service, text in self._host.files.items() if service != self._ours}
+        return replace(self._host, files=files, stores=self._host.stores - {self._ours.instance if self._ours else ""})
+
+    def _steps(self, member: Member, toml: str) -> Steps:
+        plan = Plan(
+            name=instances.cluster_of(toml),
+            members=tuple(member if one.name == member.name else one for one in config_files.members_in(toml)),
+            own=self._machines.own_node(),
+            port=config_files.port_in(toml),
+            folder=Path(DEFAULT_DIR),
+            text=toml,
+            arbiter_service=self.service(),
+            shares_host=bool(self._cleared().files),
+        )
+        return Steps(self._session, plan)
+
+    def prepare(self, member: Member, toml: str) -> None:
+        """Check the machine as `cluster init` does, and install hashell. `toml` is this node's new file."""
+        steps = self._steps(member, toml)
+        is_ours = self._ours is not None and self._host.port_of(self._ours) == self._port(member)
+        asked = replace(member, port=self._host.free_port(self._port(member))) if is_ours else member
+        facts = check_all(steps, [asked], self._session.progress)[member.name]
+        steps.install(member, facts, f"hashell {__version__}")
+
+    def set_up(self, member: Member, toml: str) -> None:
+        """Start the arbiter with an empty store, in place of what this cluster has here."""
+        steps, keys = self._steps(member, toml), config_of(toml, self._machines.own_node(), "hashelld.toml").keys
+        key = "".join(read_file(path, LINES).rstrip("\n") + "\n" for path in keys)
+        if self._ours is not None:
+            self.retire()
+        steps.join(member, config_files.make_token(toml, key))
+        steps.start(member)
+
+    def refuse_blocked(self, member: Member) -> None:
+        """Raise `Refused` unless this node reaches the port of the arbiter."""
+        reasons = []
+        for address in member.addresses:
+            try:
+                with self._session.progress.waiting(f"{member.name}: connecting to port {self._port(member)}"):
+                    socket.create_connection((address, self._port(member)), CONNECT_S).close()
+            except OSError as failure:
+                reasons.append(f"{address}: {failure.strerror or failure}")
+            else:
+                return
+        raise Refused(
+            f"hashelld runs on {member.name}, but its port {self._port(member)} cannot be reached ({reasons[0]}). "
+            "Open it for TCP and UDP, and run this command again. The votes were not changed."
+        )
+
+    def retire(self) -> None:
+        """Stop this cluster's daemon for good. An instance that hashell has made is deleted, with its copy of the key.
+
+        The files of any other may be the user's own, so they are only set aside.
+        """
+        service = self._ours
+        assert service is not None
+        node, text = self.node, self._host.files[service]
+        state = str(Path(DEFAULT_DIR, config_files.state_in(text) or SYSTEM_STATE))
+        aside = f"removed-{time.strftime('%Y%m%d-%H%M%S')}"
+        if is_made := bool(service.instance) and state == state_path(service.instance):
+            own = (service.own_file(KEY_NAME), service.own_file(RECORD_NAME), f"{service.config}.old")
+            last = f"rm -rf {quote(state)} && rm -f {' '.join(own)} {service.config}.failed {service.config}"
+        else:
+            last = f"mv {service.config} {service.config}.{aside}"
+        stopping = f"! systemctl cat {service.unit} >/dev/null 2>&1 || {service_line('disable --now', service)}"
+        with self._session.progress.waiting(f"{node}: stopping {service.name}"):
+            for line, script in ((stopping, ""), ("sh", scripts.setting_aside((state,), aside, service)), (last, "")):
+                if (ended := self._machines.run_at(self._way, line, script)).code != 0:
+                    raise Refused(f"{node}: {error_of(ended).splitlines()[-1]}")
+        files = "its files and its store are deleted" if is_made else f"its file is {service.config}.{aside} now"
+        self._session.progress.event(f"{node}: {service.name} is stopped and disabled; {files}")
+        self._host, self._ours = self._cleared(), None
+
+
+def retire(session: Session, member: Member) -> list[str]:
+    """Retire an arbiter that has lost its vote, if that is possible. Returns a warning if not."""
+    try:
+        host = ArbiterHost(session, member, is_new=False)
+        if host.node == member.name:
+            host.retire()
+    except Refused as refusal:
+        return [left_running(member.name, str(refusal))]
+    return []
+
+
+def left_running(node: str, reason: str = "") -> str:
+    """What to do about an arbiter that was not stopped."""
+    why = f" ({reason.rstrip('.')})" if reason else ""
+    return (
+        f"hashelld on {node} was not stopped{why}. It has no vote any more, but it has the cluster's key: "
+        "disable its service and delete its files, or replace the key."
+    )

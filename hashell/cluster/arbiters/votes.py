@@ -1,0 +1,65 @@
+"""The requests of a change, and the check that the new arbiter or disk votes."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from hashell.cluster.arbiters.wish import removal
+from hashell.errors import HashellError, Refused, TimedOut
+from hashell.retry import NOT_DONE, Clock, NotYet, wait_until
+from hashell.session import Session
+from hashelld.wire.client import ChangeQuorum, Done
+from hashelld.wire.log import Electorate
+
+
+ANSWER_MS: Final = 90_000
+"""The DC waits some seconds for an arbiter to store the log, or for all nodes to write to a disk."""
+HEARD_S: Final = 30.0
+
+
+def electorate_of(session: Session) -> Electorate:
+    """The votes and modes now."""
+    session.forget()
+    setup = session.status().setup
+    assert setup is not None, "a daemon that can change its arbiter reports them"
+    return setup.electorate
+
+
+def send(session: Session, request: ChangeQuorum, doing: str, patience_s: float) -> str:
+    """Send a request, and again while the cluster is not ready for it. Returns what the DC says."""
+    refusals: list[Refused] = []
+
+    def look() -> Done | NotYet:
+        try:
+            return session.expect(request, Done, ANSWER_MS)
+        except Refused as refusal:
+            if refusal.problems[0].code not in NOT_DONE:
+                raise
+            refusals[:] = [refusal]
+            return NotYet()
+
+    with session.progress.waiting(doing):
+        done = wait_until(look, patience_s, session.patience)
+    session.forget()
+    if isinstance(done, NotYet):
+        raise refusals[0]
+    return done.text
+
+
+def await_vote(session: Session, called: str) -> None:
+    """Wait until this node counts the new vote; `TimedOut` if it does not."""
+
+    def look() -> NotYet | None:
+        session.forget()
+        try:
+            status = session.status()
+        except HashellError as silence:
+            return NotYet(str(silence))
+        if status.setup is None or status.quorum.changing or removal(status.setup.electorate) is None:
+            return NotYet("the change is not complete")
+        return None if status.setup.is_arbiter_heard else NotYet(status.quorum.disk or "it is not heard")
+
+    with session.progress.waiting(f"checking that {called} votes"):
+        lacking = wait_until(look, HEARD_S, Clock())
+    if lacking is not None:
+        raise TimedOut(f"The cluster has {called}, but cannot count on it: {lacking.reason}. See: cluster quorum")
