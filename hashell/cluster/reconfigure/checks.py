@@ -65,10 +65,10 @@ def _other_arbiter(
     is_dropped = live is not None and new.disk is None and live.arbiter is None
     if new.founding.network_arbiter not in (old.founding.network_arbiter, (live or old.founding).network_arbiter):
         wanted = new.founding.network_arbiter or "off"
-        yield f"the file does not change the arbiter: use cluster quorum set arbiter {wanted}"
+        yield f"the arbiter cannot be changed by a file: use cluster quorum set arbiter {wanted}"
     if (old.disk and old.disk.path) != (new.disk and new.disk.path) and not is_dropped:
         path = "off" if new.disk is None else new.disk.path
-        yield f"the file does not change the quorum disk: use cluster quorum set disk {path}"
+        yield f"the quorum disk cannot be changed by a file: use cluster quorum set disk {path}"
     elif new.disk is not None and not has_same_order:
         yield "the order of [[nodes]] gives each node its place on the quorum disk: keep it"
 
