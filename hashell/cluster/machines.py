@@ -98,6 +98,10 @@ class Machines:
         """The folder of this node's hashelld.toml and key, unless the user has named one. `changes`: to write there."""
         return _USUAL if given is None else Path(given)
 
+    def config_to_change(self, folder: str | None) -> Path:
+        """This node's hashelld.toml, or the one in the folder that the user has named."""
+        return self.folder(folder, changes=True) / config_files.CONFIG_NAME
+
     def new_folder(self, given: str | None) -> Path:
         """The folder for the files of a new cluster."""
         return _USUAL if given is None else Path(given).absolute()
@@ -256,6 +260,10 @@ class InstanceMachines(Machines):
         if given is None:
             self.require_system("This command")
         return super().folder(given)
+
+    def config_to_change(self, folder: str | None) -> Path:
+        """The file of the instance."""
+        return Path(self._service.config) if folder is None else super().config_to_change(folder)
 
     def require_system(self, doing: str) -> None:
         """Refused: it would take the files of this machine for those of a node."""

@@ -76,7 +76,9 @@ def _absent(facts: Facts, node: NodeLine, link: LinkStatus | None) -> Finding:
     is_pacemaker = bool(facts.view.feature_set)
     start = "" if node.state == "arbiter lost" or is_pacemaker else f"cluster start {name}"
 
-    def found(label: str, text: str, command: str = start, advice: str = _UNHEARD) -> Finding:
+    unheard = _UNHEARD + " If it is gone for good: cluster quorum set arbiter NODE|off" * (node.state == "arbiter lost")
+
+    def found(label: str, text: str, command: str = start, advice: str = unheard) -> Finding:
         advice = f"on {name}, run: systemctl start pacemaker" if is_pacemaker and not advice else advice
         return Finding(WARNING, "node", label, text, node=name, command=command, advice=advice)
 

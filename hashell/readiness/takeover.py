@@ -159,7 +159,7 @@ class Cluster:
         if absent:
             return f"bring {listed(absent, 'or')} back"
         if voters.disk is not None and not voters.is_arbiter_heard:
-            return "repair the quorum disk"
+            return "repair the quorum disk, or replace it: cluster quorum set disk PATH"
         if sorted(voters.electorate.votes.values()) == [1, 1] and voters.electorate.tie_breaker is None:
             return "add a third voter, or " + (
                 "set two_node" if self.is_pacemaker else "run cluster quorum set two_node on"

@@ -23,7 +23,7 @@ from hashelld.model.text import TOML
 def add_to_file(session: Session, wish: Wish, folder: str | None, why: str = "") -> Message:
     """Name the arbiter in this machine's hashelld.toml, and print the other steps. `why` says why that is all."""
     machines = machines_of(session)
-    path = machines.folder(folder, changes=True) / config_files.CONFIG_NAME
+    path = machines.config_to_change(folder)
     before = read_file(str(path), TOML)
     named = config_files.arbiter_in(before)
     member = Member(wish.name, wish.addresses, is_arbiter=True, port=wish.port)

@@ -33,7 +33,6 @@ from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.session import Session
 from hashell.settings import HASHELLD
 from hashelld.model.wording import listed
-from hashelld.takeover.votes import arbiter_of
 from hashelld.wire.client import HIDDEN_QUORUM, ChangeQuorum
 from hashelld.wire.features import ARBITER_CHANGES
 
@@ -107,7 +106,8 @@ class _Change:
         has_vote = {ARBITER: self._before.network_arbiter, DISK: self._before.arbiter}
         is_named = {ARBITER: self._named is not None, DISK: bool(config_files.disk_in(self._toml))}
         other = DISK if wish.kind == ARBITER else ARBITER
-        is_tidied = not has_vote[other] and bool(has_vote[wish.kind] or not is_named[other])
+        # Files that name another arbiter or disk may have been prepared for it, and are left alone.
+        is_tidied = not (has_vote[other] or is_named[other] or (self._named and self._named.name != old))
         is_left = is_tidied and bool(has_vote[wish.kind] or is_named[wish.kind])
         deeds = [f"remove {called(self._before)}"] * bool(has_vote[wish.kind])
         deeds += ["set two_node to on"] * bool(wish.two_node)
@@ -147,7 +147,7 @@ class _Change:
             self._why = f"ssh does not reach {wish.name}: {refusal}"
             if not is_named or removal(self._before) is not None:
                 return self._only_requests(is_prepared=not is_current and is_heard(self._status, wish.name))
-            return self._carry_out(partial(with_third_vote, arbiter=member), [])
+            return self._on_nodes(partial(with_third_vote, arbiter=member))
         member = host.placed(wish, member)
         if is_current and host.runs(member):
             raise Refused(
@@ -159,16 +159,17 @@ class _Change:
         edit = partial(with_third_vote, arbiter=member)
         deeds = [] if host.runs(member) else [f"set up and start {host.service().unit} on {member.name}"]
         self._check(edit, deeds)
-        toml, is_in_use = edit(self._toml), bool(host.node) and host.node == self._before.network_arbiter
+        toml, old = edit(self._toml), self._before.network_arbiter
+        if self._named is not None and self._named.name == host.node:
+            self._named = None  # It is on this machine, so it is the new one, or makes way for it.
         with self._resumable():
             if deeds:
                 host.prepare(member, toml)
-                if is_in_use:  # The old arbiter is on the same machine.
+                if old in (host.node, member.name):  # Two daemons cannot have one port, or one name.
                     self._remove_old()
+                    self._retire_named()
                 host.set_up(member, toml)
             host.refuse_blocked(member)
-            if self._named is not None and self._named.addresses == member.addresses:
-                self._named = None  # The new one is all that this cluster has there.
             return self._finish(edit)
 
     def _member(self, known: tuple[str, ...] = ()) -> Member:
@@ -248,8 +249,9 @@ class _Change:
             code = error.problems[0].code
             raise Refused(f"{error}{gone}\nThe steps by hand are:\n\n{steps}", code=code) from None
 
-    def _carry_out(self, edit: Edit, deeds: list[str]) -> Result:
-        self._check(edit, deeds)
+    def _on_nodes(self, edit: Edit) -> Result:
+        """The user has set up the arbiter, which ssh does not reach."""
+        self._check(edit, [])
         self._named = None
         with self._resumable():
             return self._finish(edit)
@@ -291,6 +293,7 @@ class _Change:
     def _retire_named(self) -> None:
         if self._named is not None:
             self._warnings += retire(self._session, self._named)
+            self._named = None
 
     def _give_vote(self, patience_s: float) -> Result:
         done = votes.send(self._session, self._wish.request, f"waiting until {self._new} has its vote", patience_s)
@@ -303,11 +306,6 @@ class _Change:
 
     def _checked(self, done: str) -> Result:
         votes.await_vote(self._session, self._new)
-        now = votes.electorate_of(self._session)
-        if not (arbiter_of(now) or (now.network_arbiter and now.votes.get(now.network_arbiter))):
-            self._warnings.append(
-                "The votes of the nodes are odd and cannot tie, so it counts only once they are even."
-            )
         return Result(done, tuple(self._warnings))
 
     @contextmanager

@@ -71,13 +71,15 @@ class ArbiterHost:
             raise Refused(f"On {member.name}, port {port} is used by {user}; {host.free_port(port)} is free.")
         return member if port == (member.port or usual) else replace(member, port=None if port == usual else port)
 
+    def is_arbiter(self, member: Member) -> bool:
+        """Has this cluster that arbiter here? A name may lead to the machine that has replaced it."""
+        own = None if self._ours is None else config_files.arbiter_in(self._host.files[self._ours])
+        return own is not None and (self.node, own.name, own.addresses) == (member.name, member.name, member.addresses)
+
     def runs(self, member: Member) -> bool:
         """Does a daemon of this cluster listen here as this arbiter?"""
-        if self._ours is None or self.node != member.name:
-            return False
-        own, port = config_files.arbiter_in(self._host.files[self._ours]), self._host.port_of(self._ours)
-        is_same = own is not None and (own.name, own.addresses) == (member.name, member.addresses)
-        return is_same and port == self._port(member) and port in self._host.ports
+        port = None if self._ours is None else self._host.port_of(self._ours)
+        return self.is_arbiter(member) and port == self._port(member) and port in self._host.ports
 
     def _port(self, member: Member) -> int:
         return member.port or config_files.port_in(self._toml)
@@ -133,7 +135,7 @@ class ArbiterHost:
                 return
         raise Refused(
             f"hashelld runs on {member.name}, but its port {self._port(member)} cannot be reached ({reasons[0]}). "
-            "Open it for TCP and UDP, and run this command again. The votes were not changed."
+            "Open it for TCP and UDP."
         )
 
     def retire(self) -> None:
@@ -165,7 +167,7 @@ def retire(session: Session, member: Member) -> list[str]:
     """Retire an arbiter that has lost its vote, if that is possible. Returns a warning if not."""
     try:
         host = ArbiterHost(session, member, is_new=False)
-        if host.node == member.name:
+        if host.is_arbiter(member):
             host.retire()
     except Refused as refusal:
         return [left_running(member.name, str(refusal))]

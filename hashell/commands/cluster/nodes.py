@@ -76,7 +76,7 @@ def cluster_add(
     links = tuple(addresses.split(","))
     if not equals or not is_id(name) or not all(map(is_address, links)):
         raise Usage(f"'{node}' is not NAME=ADDRESS[,ADDRESS…]; an address is an IP address")
-    path = machines_of(session).folder(dir_, changes=True) / config_files.CONFIG_NAME
+    path = machines_of(session).config_to_change(dir_)
     before = read_file(str(path), TOML)
     after = config_files.with_member(before, config_files.Member(name, links))
     config_files.replace_config(path, after)  # A dry run writes no file, but tells if it could not.

@@ -1,6 +1,6 @@
 """A running pair gets an arbiter or a quorum disk by one command, on servers with systemd and sshd.
 
-The tests share one cluster, and each goes on where the one before it has ended.
+The tests share one cluster. Each begins by asking for the arbiter that it needs.
 """
 
 from __future__ import annotations
@@ -50,7 +50,7 @@ def test_an_arbiter_is_added_decides_a_cut_and_is_replaced_when_it_is_dead(lab: 
     assert (files_of(lab), lab.sh("fourth", "ls -A /etc/hashell")) == (before, "")
     with lab.committing():
         done = lab.data("node1", *adding)
-        assert (done["voters"], done["modes"]) == ({"node1": 1, "node2": 1, "fourth": 1}, [])
+        assert (done["voters"], done["modes"]) == ({"node1": 1, "node2": 1, "fourth": 1}, ["arbiter fourth"])
         assert lab.copies() == running
         assert_at_rest(lab)
 
@@ -68,6 +68,7 @@ def test_an_arbiter_is_added_decides_a_cut_and_is_replaced_when_it_is_dead(lab: 
 
 
 def test_one_host_is_the_arbiter_of_two_clusters_of_the_same_name(lab: ArbiterLab) -> None:
+    lab.data("node1", "quorum", "set", "arbiter", "third")
     ours = lab.sh("third", OTHERS_FILES)
     lab["fourth"].restore_disk()
     lab.boot("fourth", with_daemon=False)
@@ -102,6 +103,7 @@ def test_one_host_is_the_arbiter_of_two_clusters_of_the_same_name(lab: ArbiterLa
 
 
 def test_a_disk_takes_its_place_decides_a_cut_and_is_replaced_when_it_is_broken(lab: ArbiterLab) -> None:
+    lab.data("node1", "quorum", "set", "arbiter", "third")
     first, second = lab.shared / "first", lab.shared / "second-disk"
     first.write_text("somebody's data")
     running = lab.copies()
@@ -113,7 +115,10 @@ def test_a_disk_takes_its_place_decides_a_cut_and_is_replaced_when_it_is_broken(
     with lab.committing():
         done = lab.data("node1", "quorum", "set", "disk", str(first), "--yes")
         assert (done["arbiter"], done["expected"], done["disk"]) == (None, 3, "")
-        assert lab.sh("third", "systemctl is-active hashelld@web hashelld@web-2").split() == ["inactive", "active"]
+        assert (
+            lab.sh("third", "systemctl is-active hashelld@web || ls /etc/hashell/web.* 2>/dev/null || true")
+            == "inactive"
+        )
         assert lab.copies() == running
 
         lab.survive_a_cut("node2")
