@@ -29,7 +29,7 @@ from hashelld.wire.undecodable import UNDECODABLE
 
 if TYPE_CHECKING:
     from tomlkit import TOMLDocument
-    from tomlkit.items import AoT
+    from tomlkit.items import AoT, Comment, Table, Whitespace
 
     from hashelld.wire.log import Electorate
 
@@ -145,7 +145,7 @@ def with_third_vote(toml: str, arbiter: Member | None = None, disk: Mapping[str,
     present = arbiter_in(toml)
     if present is not None and present != arbiter:
         document = _parsed(toml)
-        del document["nodes"][names_in(toml).index(present.name)]
+        _delete_node(document["nodes"], names_in(toml).index(present.name))
         toml = _text(document)
     if arbiter is not None and present != arbiter:
         toml = with_member(toml, arbiter)
@@ -446,19 +446,36 @@ def _append_node(nodes: AoT, member: Member) -> None:
     To tomlkit, a comment above the next table is the end of the last node. So it moves to the end of the new node.
     """
     import tomlkit
-    from tomlkit.items import Comment, Whitespace
 
-    body = nodes[-1].value.body
-    end = max((at + 1 for at, (key, _item) in enumerate(body) if key is not None), default=0)
-    blank = next((at for at in range(end, len(body)) if isinstance(body[at][1], Whitespace)), len(body))
     table = tomlkit.table()
     table.update(_pruned(_member_table(member)))
-    for _key, item in body[blank:]:
-        assert isinstance(item, Comment | Whitespace), "only these have no key"
+    for item in _take_end(nodes[-1]):
         table.add(item)
-    del body[blank:]
     nodes.append(table)
     table.trivia.indent = "\n"
+
+
+def _delete_node(nodes: Any, at: int) -> None:  # noqa: ANN401 - tomlkit has several kinds of arrays
+    """Delete a table of [[nodes]], but not the comment above the next table."""
+    from tomlkit.items import AoT
+
+    if isinstance(nodes, AoT) and at > 0:
+        _take_end(nodes[at - 1])
+        for item in _take_end(nodes[at]):
+            nodes[at - 1].add(item)
+    del nodes[at]
+
+
+def _take_end(table: Table) -> list[Comment | Whitespace]:
+    """Take from a table what follows the first blank line after its keys."""
+    from tomlkit.items import Comment, Whitespace
+
+    body = table.value.body
+    end = max((at + 1 for at, (key, _item) in enumerate(body) if key is not None), default=0)
+    blank = next((at for at in range(end, len(body)) if isinstance(body[at][1], Whitespace)), len(body))
+    taken = [item for _key, item in body[blank:] if isinstance(item, Comment | Whitespace)]
+    del body[blank:]
+    return taken
 
 
 def _new_document(tables: Mapping[str, object]) -> TOMLDocument:

@@ -71,6 +71,17 @@ def test_the_systemd_unit(tmp_path: Path, capsys: pytest.CaptureFixture[str]) ->
     assert {"Type=notify", "NotifyAccess=all", "KillMode=process"} <= set(lines)
 
 
+def test_the_template_for_several_arbiters(capsys: pytest.CaptureFixture[str]) -> None:
+    assert main(["unit", "--template"]) == 0
+    lines = capsys.readouterr().out.splitlines()
+    (line,) = (line for line in lines if line.startswith("ExecStart="))
+    assert line == f"ExecStart={Path(sys.executable).parent}/hashelld arbiter --instance %i"
+    assert not [line for line in lines if line.startswith("RuntimeDirectory")]
+    with pytest.raises(SystemExit):
+        main(["arbiter", "--instance", "../web"])
+    assert "is not the name of an instance" in capsys.readouterr().err
+
+
 def test_run_without_a_file(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["run", "--config", str(tmp_path / "none.toml")]) == 1
     assert "no such file" in capsys.readouterr().err

@@ -120,7 +120,7 @@ def test_a_join_takes_nothing_from_another_cluster(
 
 
 def test_a_file_gets_another_third_vote_and_keeps_its_comments() -> None:
-    pair = with_third_vote(file_of(1)) + "# ours\n[quorum]\ntwo_node = true\nwait_for_all = true\n"
+    pair = with_third_vote(file_of(1)) + "\n# ours\n[quorum]\ntwo_node = true\nwait_for_all = true\n"
     fourth = Member("fourth", ("10.0.9.4",), is_arbiter=True, port=5410)
     with_arbiter = with_third_vote(pair, fourth)
     with_disk = with_third_vote(with_arbiter, disk={"path": "/dev/sdb"})
