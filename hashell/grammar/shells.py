@@ -133,7 +133,7 @@ def _of_daemon(texts: list[str], partial: str) -> Choice:
         return narrowed(pending.rest(), partial)
     if FILES in offers and len(texts) == 1 and partial[:1] != "-":
         return narrowed(offers, partial)
-    names = (Candidate(one.text, one.description) for one in options if one.text not in texts)
+    names = (Candidate(one.text, one.description) for one in offers if one != FILES and one.text not in texts)
     return narrowed(
         (*names, helping, *(Stem(f"{one.text}=", rest=one.rest, is_listed=False) for one in options)), partial
     )

@@ -21,7 +21,7 @@ lost unknown-commit: It is not known whether the change was made.
 permission token signed-out: Access rights forbid it, or the access token has ended.
 invalid: The cluster refuses the request as it is.
 objection: The cluster would accept it with `--force`.
-unsupported offline shadow older-agent: This cluster, file, shadow or older daemon cannot do it.
+unsupported offline shadow older-agent older-nodes: This cluster, file, shadow or older daemon cannot do it.
 precondition: A node lacks what a recipe needs.
 unknown-statement unexpected-word incomplete joined-lines: A statement is unknown, has too many or too few words, or \
 runs into the next one.

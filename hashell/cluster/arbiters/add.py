@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from hashell.cluster import config_files
 from hashell.cluster.arbiters import by_hand
 from hashell.cluster.arbiters.change import refuse_older
+from hashell.cluster.arbiters.votes import electorate_of
 from hashell.cluster.arbiters.wish import Wish, called, removal
 from hashell.cluster.config_files import Member
 from hashell.cluster.machines import machines_of
@@ -49,10 +50,9 @@ def _is_free(session: Session, wish: Wish, *, is_own: bool) -> bool:
     with suppress(Unreachable):
         if is_own and session.client.has_cluster:
             refuse_older(session)
-            setup = session.status().setup
-            assert setup is not None
-            if setup.electorate.network_arbiter != wish.name and (first := removal(setup.electorate)) is not None:
+            now = electorate_of(session)
+            if now.network_arbiter != wish.name and (first := removal(now)) is not None:
                 off = f"cluster quorum set {'disk' if first.arbiter is None else 'arbiter'} off"
-                raise Refused(f"The cluster has {called(setup.electorate)}. Nothing was changed. First: {off}")
-            return removal(setup.electorate) is None
+                raise Refused(f"The cluster has {called(now)}. Nothing was changed. First: {off}")
+            return removal(now) is None
     return False

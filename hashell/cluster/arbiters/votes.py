@@ -21,7 +21,8 @@ def electorate_of(session: Session) -> Electorate:
     """The votes and modes now."""
     session.forget()
     setup = session.status().setup
-    assert setup is not None, "a daemon that can change its arbiter reports them"
+    if setup is None:
+        raise Refused("the daemon does not report its votes yet; nothing was changed, try again", code="no-dc")
     return setup.electorate
 
 

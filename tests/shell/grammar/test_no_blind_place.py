@@ -26,6 +26,7 @@ ONLY_A_HINT = {
     "cib import SHADOW": "a new name",
     "cib new SHADOW": "a new name",
     "cluster init --name": "a new name",
+    "cluster join --instance": "a new name",
     "cluster join TOKEN": "pasted from another node",
     "cluster qdisk --cluster": "the name of a cluster that may not exist yet",
     "configure rename NEW": "a new name",
