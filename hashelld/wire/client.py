@@ -144,6 +144,8 @@ class SetTicket(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, t
     """Forget all that is known of the ticket, which also revokes it. Nothing else may be asked for with this."""
     command: str = ""
     """The command line, for the history."""
+    wall_ms: int | None = None
+    """Set by the daemon that forwards the request: its wall clock, which is that of `expires`."""
 
 
 class AgentAsk(msgspec.Struct, frozen=True, omit_defaults=True, tag="agent"):

@@ -10,13 +10,17 @@ import msgspec
 from hashelld.config.file import to_settings
 from hashelld.io.agents.state_folder import (
     inherit_attributes,
+    inherit_leases,
     keep_attributes,
     keep_devices,
+    keep_leases,
+    life_of_machine,
     open_state_folder,
     started_devices,
 )
-from hashelld.model.ids import ResourceId
+from hashelld.model.ids import NO_VERSION, ResourceId
 from hashelld.wire.attributes import KeptAttributes
+from hashelld.wire.peer import Lease
 from tests.io.build import configs
 
 
@@ -42,6 +46,15 @@ def test_attributes_go_to_the_next_daemon_only_and_not_over_a_reboot(tmp_path: P
     assert [inherit_attributes(folder, *counters) for counters in ((4, 9), (9, 10), (11, 12))] == [kept, kept, None]
     open_state_folder(tmp_path, folder, boot="2")
     assert inherit_attributes(folder, 10, 13) is None
+
+
+def test_leases_go_to_the_next_daemon_only_and_not_over_a_boot_that_keeps_the_folder(tmp_path: Path):
+    leases, life = (Lease(NO_VERSION, 9), Lease(NO_VERSION, None)), life_of_machine()
+    assert life == life_of_machine()
+    keep_leases(tmp_path, 4, leases, life)
+    assert inherit_leases(tmp_path, 4, 5, life) == leases
+    assert inherit_leases(tmp_path, 4, 6, life) == ()
+    assert inherit_leases(tmp_path, 5, 6, "the next life") == ()
 
 
 def test_a_damaged_file_of_attributes_counts_as_none(tmp_path: Path):

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from msgspec.structs import replace
+
 from hashelld.agents.shims.requests import Get, Set
 from hashelld.cib.properties import properties
 from hashelld.core.attributes.own import counted_up, flaw_of
@@ -149,6 +151,8 @@ class Requests:
         elif machines.role.dc is not None:
             self._decide(now, machines.role.dc, event.author, request, Origin(event.ticket, client=event.client))
         elif machines.role.heard is not None:
+            if isinstance(request, SetTicket):
+                request = replace(request, wall_ms=now + machines.state.wall_offset_ms)
             self._forward(event, machines.role.heard, request)
         else:
             machines.clients.reply(event.client, event.ticket, self._without_dc(event.author, request))

@@ -35,7 +35,7 @@ def flaw_of(request: SetTicket) -> str:
     """Why a request is refused, whatever the ticket is; empty if it is valid."""
     if len(request.ticket) > NAME_LENGTH_MAX:
         return f"the name of a ticket has {NAME_LENGTH_MAX} characters at most"
-    if request.is_cleanup and request != SetTicket(ticket=request.ticket, is_cleanup=True, command=request.command):
+    if request.is_cleanup and (request.attributes or (request.is_granted, request.is_standby) != (None, None)):
         return "a ticket cannot be cleaned up and changed in one step"
     flaws = (_attribute_flaw(name, value) for name, value in request.attributes.items())
     return ATTRIBUTE.flaw(request.ticket) or next(filter(None, flaws), "")

@@ -26,6 +26,8 @@ _DEVICES: Final = "hashelld.devices"
 _ATTRIBUTES: Final = "hashelld.attributes"
 _LEASES: Final = "hashelld.leases"
 _BOOT_ID: Final = Path("/proc/sys/kernel/random/boot_id")
+_START_TIME: Final = 19
+"""The place of `starttime` among the fields of /proc/PID/stat that follow the name."""
 _OLD: Final = ("*.state", "*.pid", "iface-*", "pingd-*", "*_tomcatstate")
 """What agents left in the daemon's state directory, which earlier versions gave them as this folder."""
 
@@ -73,14 +75,24 @@ def keep_attributes(folder: Path, counter: int, kept: KeptAttributes | None) -> 
     _keep(folder / _ATTRIBUTES, counter, kept)
 
 
-def inherit_leases(folder: Path, previous: int, counter: int) -> tuple[Lease, ...]:
-    """The leases of tickets that the daemon with the previous counter has kept."""
-    return _inherit(folder / _LEASES, previous, counter, tuple[int, tuple[Lease, ...]]) or ()
+def inherit_leases(folder: Path, previous: int, counter: int, life: str) -> tuple[Lease, ...]:
+    """The leases of tickets that the daemon with the previous counter has kept, in this `life_of_machine`."""
+    kept = _inherit(folder / _LEASES, previous, counter, tuple[int, tuple[str, tuple[Lease, ...]]])
+    return kept[1] if kept is not None and kept[0] == life else ()
 
 
-def keep_leases(folder: Path, counter: int, leases: tuple[Lease, ...]) -> None:
+def keep_leases(folder: Path, counter: int, leases: tuple[Lease, ...], life: str) -> None:
     """Note the leases of tickets. After an `OSError`, no older ones are left."""
-    _keep(folder / _LEASES, counter, leases or None)
+    _keep(folder / _LEASES, counter, (life, leases) if leases else None)
+
+
+def life_of_machine() -> str:
+    """A text that changes with each boot, also that of a container: it keeps the kernel, and may keep its /run."""
+    try:
+        began = text_in("/proc/1/stat").rpartition(")")[2].split()[_START_TIME]
+    except (OSError, IndexError):  # /proc may hide the processes of other users.
+        began = ""
+    return f"{text_in(_BOOT_ID).strip()} {began}"
 
 
 def _inherit(file: Path, previous: int, counter: int, kind: type[tuple[int, _Kept]]) -> _Kept | None:

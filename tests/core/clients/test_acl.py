@@ -294,6 +294,10 @@ def test_hidden_parameters_survive_a_change() -> None:
         ("read cib", SetAttribute(node=N1, name="a", value="1"), False),
         ("read cib write xpath:\"//node_state//nvpair[@name='a']\"", SetAttribute(node=N1, name="a"), True),
         ("read cib write xpath:\"//node_state//nvpair[@name='a']\"", SetAttribute(node=N1, name="b"), False),
+        ("read cib", SetTicket(ticket="a", is_granted=True), False),
+        ("read cib write status", SetTicket(ticket="a", is_granted=True), True),
+        ("read cib write xpath:\"//ticket_state[@id='a']\"", SetTicket(ticket="a", is_standby=True), True),
+        ("read cib write xpath:\"//ticket_state[@id='a']\"", SetTicket(ticket="b", is_cleanup=True), False),
         ("read cib write status", FenceNode(N1), False),
         ("read cib write node", FenceNode(N1, confirm=True), False),
         ("read cib write node write status", FenceNode(N1), True),
@@ -306,6 +310,18 @@ def test_operations_need_write_permission_for_the_state_that_they_change(
     answer = cluster(role).ask(ANNA, request_)
     is_refused = isinstance(answer, Refused) and answer.code == "permission"
     assert is_refused is not is_permitted, answer
+
+
+def test_a_hidden_ticket_is_in_neither_the_status_nor_the_history() -> None:
+    alone = cluster("read cib deny xpath:\"//ticket_state[@id='hidden']\"")
+    for name in ("open", "hidden"):
+        alone.ask(ROOT, SetTicket(ticket=name, is_granted=True))
+    status = alone.ask(ANNA, GetStatus())
+    assert isinstance(status, StatusIs)
+    assert status.view is not None
+    assert list(status.view.tickets) == ["open"]
+    assert "ticket hidden" in str(alone.ask(ROOT, GetHistory()))
+    assert "ticket hidden" not in str(alone.ask(ANNA, GetHistory()))
 
 
 def test_forwarded_requests_are_checked_on_this_node_too() -> None:

@@ -53,6 +53,7 @@ from tests.sim.checks.promises import Promises
 from tests.sim.machines.disk import Disk
 from tests.sim.machines.qdisk import QuorumDisk, Round
 from tests.sim.reach.remote import unguarded as remote
+from tests.sim.reach.tickets.unguarded import WITHOUT_BOOTS, WITHOUT_EXPIRY, WITHOUT_OWN_STOPS
 
 
 class Guard(Enum):
@@ -96,6 +97,12 @@ class Guard(Enum):
     """A restarted daemon stops what it finds until it hears the heartbeat of a DC."""
     PAST_MIGRATION = "past-migration"
     """A live migration counts as failed when the daemon on its target has forgotten it."""
+    GRANT_EXPIRY = "grant-expiry"
+    """The grant of a ticket counts until somebody revokes it."""
+    GRANT_WITHOUT_DC = "grant-without-dc"
+    """Only a DC stops what needs a ticket that has ended."""
+    GRANT_OUTLIVES_SITE = "grant-outlives-site"
+    """A grant in the log counts although every node has booted since."""
     KEPT_DEVICES = "kept-devices"
     """A restarted daemon has forgotten which fencing devices are started."""
     KEPT_ATTRIBUTES = "kept-attributes"
@@ -313,6 +320,9 @@ REPLACED: Final[dict[Guard, tuple[Replacement, ...]]] = {
     Guard.OLDER_DAEMONS: ((NodeState, "needs_upgrade", lambda *_: frozenset()),),
     Guard.PILL_READER: ((Pills, "objection", lambda *_: ""),),
     Guard.OWN_CLUSTER: ((BeatContent, "is_foreign_to", lambda *_: False),),
+    Guard.GRANT_EXPIRY: WITHOUT_EXPIRY,
+    Guard.GRANT_WITHOUT_DC: WITHOUT_OWN_STOPS,
+    Guard.GRANT_OUTLIVES_SITE: WITHOUT_BOOTS,
     Guard.KEPT_DEVICES: ((StartedDevices, "__contains__", _never),),
     Guard.KEPT_ATTRIBUTES: ((Attributes, "restore", _silent),),
     Guard.HELD_WRITES: ((OwnAttributes, "write_late", _silent),),

@@ -128,6 +128,11 @@ class Disk:
         self._busy_until: Millis = 0
         self._pending: deque[_Item] = deque()
 
+    @property
+    def is_stalled(self) -> bool:
+        """Would a write have to wait for long?"""
+        return self._busy_until > self._timeline.now + 200
+
     def stall(self, span_ms: Millis) -> None:
         """Write nothing for a while."""
         self._busy_until = max(self._busy_until, self._timeline.now) + span_ms

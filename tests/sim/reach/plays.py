@@ -8,10 +8,12 @@ from tests.sim.reach.arbiters import play as arbiters
 from tests.sim.reach.play import Play
 from tests.sim.reach.remote.runs import REMOTE
 from tests.sim.reach.sbd.runs import PILLS
+from tests.sim.reach.tickets.play import PLAY as TICKETS
 
 
 PLAYS: Final[dict[str, Play]] = {
     "remote": REMOTE,
     "arbiters": arbiters.PLAY,
     "sbd": PILLS,
+    "tickets": TICKETS,
 }

@@ -75,7 +75,8 @@ class TicketOffice:
             state.note("ticket.refused", ticket=name, reason=refused.text)
             return refused
         if after is not None and after.grant == entry:
-            left_ms = self._left_ms(wall_ms, author, after)
+            ends_ms = expires_ms(after)  # By the clock of booth's node, which may be ahead of this one.
+            left_ms = None if ends_ms is None else ends_ms - max(wall_ms, request.wall_ms or 0)
             if left_ms is None or left_ms > 0:
                 state.leases.take(now, (Lease(entry, left_ms),))
             else:
@@ -84,13 +85,6 @@ class TicketOffice:
         change = TicketChange(name=name, ticket=after, text=text, author=author.signature(request.command))
         self._waiting[self._nodes.replication.order(change, wall_ms).serial] = origin
         return None
-
-    def _left_ms(self, wall_ms: int, author: Author, ticket: Ticket) -> Millis | None:
-        """How long a new grant lasts. booth means the clock of its own node, which may be ahead of this one's."""
-        ends_ms = expires_ms(ticket)
-        if ends_ms is None:
-            return None
-        return min(ends_ms, self._state.own_wall_ms(author.node or self._state.node, ends_ms)) - wall_ms
 
     def on_time(self, now: Millis) -> None:
         """End the grants that are over, and have a plan made if a ticket has changed. Call this before planning."""

@@ -27,24 +27,27 @@ def need(resource: str = GUARDED, policy: str | None = None, role: str | None = 
     return Put(TicketConstraint(id=name, ticket=TICKET, resource=ResourceId(resource), loss_policy=policy, role=role))
 
 
-def site(
-    nodes: int = 3, *, mode: Mode = Mode.PLAIN, policy: str | None = None, resource: str = GUARDED, **values: str
-) -> SimWorld:
+def site(nodes: int = 3, *, mode: Mode = Mode.PLAIN, policy: str | None = None, **values: str) -> SimWorld:
     """An idle cluster with these properties, in which a resource needs the ticket, and so is stopped."""
     world = settled(nodes, mode=mode)
-    world.committed(world.dc(), need(resource), properties(stonith_enabled="true", **values))
-    world.until(lambda: not world.active_on(GUARDED if resource == GUARDED else "disk"))
-    world.committed(world.dc(), need(resource, policy))
+    world.committed(world.dc(), need(), properties(stonith_enabled="true", **values))
+    world.until(lambda: not world.active_on(GUARDED))
+    world.committed(world.dc(), need(policy=policy))
     world.run(2_000)
     return world
 
 
-def wall_s(world: SimWorld, name: str) -> int:
+def wall_ms(world: SimWorld, name: str) -> int:
     """The wall clock of a machine."""
-    return (WALL_MS + world.timeline.now + world.host(name).wall_jump_ms) // 1000
+    return WALL_MS + world.timeline.now + world.host(name).wall_jump_ms
 
 
-def written(is_granted: bool, expires_s: int, term: int = 1) -> SetTicket:
+def wall_s(world: SimWorld, name: str) -> int:
+    """The same in seconds."""
+    return wall_ms(world, name) // 1000
+
+
+def written(expires_s: int, term: int = 1, *, is_granted: bool) -> SetTicket:
     """What booth writes, at the owner and elsewhere."""
     attributes: dict[str, str | None] = {"owner": "7", "expires": str(expires_s), "term": str(term)}
     return SetTicket(ticket=TICKET, is_granted=is_granted, attributes=attributes)
@@ -61,7 +64,7 @@ def grant(world: SimWorld, for_s: int | None = None, by: str = "") -> str:
     """Grant the ticket as booth does, or by hand."""
     by = by or world.dc()
     by_hand = SetTicket(ticket=TICKET, is_granted=True)
-    return ask(world, by_hand if for_s is None else written(True, wall_s(world, by) + for_s), by)
+    return ask(world, by_hand if for_s is None else written(wall_s(world, by) + for_s, is_granted=True), by)
 
 
 def owner(nodes: int = 3, for_s: int | None = None, *, mode: Mode = Mode.PLAIN, **values: str) -> SimWorld:

@@ -148,7 +148,7 @@ def test_it_is_refused_until_all_nodes_have_the_feature_and_then_never() -> None
 
 def renew(world: SimWorld, times: int, *, is_granted: bool = True) -> None:
     for term in range(times):
-        ask(world, written(is_granted, wall_s(world, "n1") + 20 + term, term), "n1")
+        ask(world, written(wall_s(world, "n1") + 20 + term, term, is_granted=is_granted), "n1")
 
 
 @pytest.mark.parametrize("is_granted", [True, False])
