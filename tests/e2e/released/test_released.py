@@ -21,7 +21,7 @@ from hashelld.core.dc.controller import Summary
 from hashelld.core.effects import Remembered
 from hashelld.core.log_events import MESSAGES
 from hashelld.wire.client import Ask, Tell
-from hashelld.wire.log import Checkpoint, Entry
+from hashelld.wire.log import NEWER_CHANGES, Checkpoint, Entry
 from hashelld.wire.peer import Beat, Envelope
 from hashelld.wire.sector import DiskHeader, Sector
 from tests.e2e.harness import ROOT, environment, run_program
@@ -76,6 +76,8 @@ TO_NEWER_ONLY = frozenset(
     )
 )
 """Sent only to peers that are known to read them. test_upgrade.py sets attributes and compares pictures in mixes."""
+OF_ALL_NODES = frozenset(f"Envelope.8<append>.2[].change<{kind.__struct_config__.tag}>" for kind in NEWER_CHANGES)
+"""Entries that are refused until all nodes can read them. Released daemons refuse a store with one."""
 COMMANDS = """
 import json
 from hashell.grammar.registry import all_commands
@@ -111,7 +113,7 @@ def test_messages_and_stored_data_have_the_released_shapes(released: Path) -> No
 
 def is_harmless(kind: str) -> bool:
     """Can the released version cope with this new kind? Its daemons refuse requests that they do not know."""
-    return kind in READ_ONLY | ASKED_FOR | TO_NEWER_ONLY or kind.startswith("Ask.2<")
+    return kind in READ_ONLY | ASKED_FOR | TO_NEWER_ONLY | OF_ALL_NODES or kind.startswith("Ask.2<")
 
 
 class Before(msgspec.Struct, tag="a"):

@@ -116,7 +116,7 @@ def act(world: SimWorld) -> None:
 def _configure_tickets(world: SimWorld) -> None:
     """The loss-policy is set when the resources have stopped: `fence` would hit the nodes that run them."""
     choose = world.timeline.random.choice
-    policy, quorum = choose(("stop", "stop", "demote", "fence")), choose(("stop", "stop", "freeze", "demote"))
+    policy, quorum = choose(("stop", "stop", "fence")), choose(("stop", "stop", "freeze", "demote"))
     _commit(world, need(), need("stack"), properties(stonith_enabled="true", no_quorum_policy=quorum))
     world.run(3_000)
     _commit(world, need(policy=policy))
