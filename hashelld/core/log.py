@@ -273,6 +273,19 @@ class Log:
         assert serial >= self.base_serial
         return tuple(self.entries[serial - self.base_serial :])
 
+    def earlier_after(self, version: Version) -> tuple[Entry, ...] | None:
+        """The kept entries between a version and the base, if they have all commits since; otherwise None.
+
+        Renewals of tickets move the base past a draft within an hour, although nobody has changed anything.
+        """
+        base = self.base
+        if base is None or base.earlier is None or base.tickets is None or base.forced:
+            return None
+        entries = base.earlier.entries
+        if not entries[0].version <= version <= base.version or entries[0].version.serial > version.serial:
+            return None
+        return tuple(entry for entry in entries if entry.version > version or entry.version.serial > version.serial)
+
     def point(self, serial: int) -> tuple[Version, str]:
         """Version and digest of the entry with this serial: the base, or an entry after it."""
         if serial == self.base_serial:

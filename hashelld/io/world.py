@@ -106,7 +106,6 @@ class World:
         self._files.raise_limit()
         self._room = self._files.room(sum(len(node.addresses) for node in config.nodes))
         self._unwritten: dict[str, str] = {}
-        self._life = life_of_machine()
         accepted = keys.load(config.keys)
         with ExitStack() as opened:
             self.inbox = Inbox()
@@ -125,7 +124,7 @@ class World:
             _end_orphans(self.journal)
             stored, folder = self.store.load(), self._state_folder
             attributes = inherit_attributes(folder, stored.previous_counter, stored.incarnation.counter)
-            leases = inherit_leases(folder, stored.previous_counter, stored.incarnation.counter, self._life)
+            leases = inherit_leases(folder, stored.previous_counter, stored.incarnation.counter, life_of_machine())
             devices = started_devices(folder)
             self.stored = msgspec.structs.replace(stored, devices=devices, attributes=attributes, leases=leases)
             self._open_agents(opened)
@@ -359,7 +358,7 @@ class World:
 
     def _keep_leases(self, effect: KeepLeases) -> None:
         try:
-            keep_leases(self._state_folder, self.stored.incarnation.counter, effect.leases, self._life)
+            keep_leases(self._state_folder, self.stored.incarnation.counter, effect.leases, life_of_machine())
         except OSError as failure:
             self.note("io.leases-unnoted", folder=str(self._state_folder), reason=failure.strerror)
 

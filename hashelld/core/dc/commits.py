@@ -251,12 +251,15 @@ class Commits:
         serial = request.base.serial
         is_known = serial >= log.base_serial and serial <= log.version.serial and log.point(serial)[0] == request.base
         entries = log.entries_after(serial) if is_known else log.entries_after(log.base_serial)
-        for entry in reversed(entries):
+        earlier = log.earlier_after(request.base) if serial < log.base_serial else None
+        for entry in reversed((*(earlier or ()), *entries)):
             change = entry.change
             if isinstance(change, Commit):
                 clash = ids & touched(change.edits)
                 if clash:
                     return Conflict(log.version, tail.cib, tuple(sorted(clash)), change.author)
+        if earlier is not None:
+            return None
         if serial < log.base_serial:  # Agents make the log grow while a draft is open. The shell can merge that.
             return Conflict(log.version, tail.cib, tuple(sorted(ids)), Author(user=""))
         if not is_known:

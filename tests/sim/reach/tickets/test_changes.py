@@ -7,7 +7,7 @@ import pytest
 from hashelld.cib.view import EXPIRED
 from hashelld.core.log import COMPACT_AT
 from hashelld.model.incident import STOPPED
-from hashelld.wire.client import AgentAsk, AgentTold, CibIs, GetCib, Refused, SetTicket
+from hashelld.wire.client import AgentAsk, AgentTold, CibIs, Committed, Conflict, GetCib, Refused, SetTicket
 from hashelld.wire.features import TICKETS
 from tests.sim.configuration import mark
 from tests.sim.reach.tickets.steps import (
@@ -168,6 +168,9 @@ def test_renewals_leave_no_trace_and_push_nothing_out(*, is_granted: bool) -> No
     earlier = world.answer("n2", GetCib(version.serial))
     assert isinstance(earlier, CibIs)
     assert ids_of(earlier) & {"first", "second"} == {"first"}
+    drafts = [world.commit("n2", mark(name), base=version) for name in ("second", "third")]
+    world.run(1_000)
+    assert [type(one.answer) for one in drafts] == [Conflict, Committed]
 
 
 def test_a_node_that_gets_a_checkpoint_has_the_ticket() -> None:
