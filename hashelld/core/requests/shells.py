@@ -142,11 +142,7 @@ class Requests:
             return  # The first is answered now, the second once this node is DC, the third by the world.
         if isinstance(request, SetAttribute):
             self._forward(event, request.node, request)
-        elif isinstance(request, FenceNode) and machines.role.dc is None and (why := objection(machines, request)):
-            machines.clients.reply(event.client, event.ticket, Refused("invalid", why))  # The DC may be an older one.
-        elif isinstance(request, MakeCommit) and (early := self._too_early(request)):
-            machines.clients.reply(event.client, event.ticket, early)
-        elif isinstance(request, SetTicket) and (refused := self._not_for_dc(request)):
+        elif refused := self._not_for_dc(request):
             machines.clients.reply(event.client, event.ticket, refused)
         elif machines.role.dc is not None:
             self._decide(now, machines.role.dc, event.author, request, Origin(event.ticket, client=event.client))
@@ -156,6 +152,18 @@ class Requests:
             self._forward(event, machines.role.heard, request)
         else:
             machines.clients.reply(event.client, event.ticket, self._without_dc(event.author, request))
+
+    def _not_for_dc(self, request: Request) -> Refused | None:
+        """Why a request does not go to the DC, which may be an older one."""
+        match request:
+            case FenceNode() if self._machines.role.dc is None and (why := objection(self._machines, request)):
+                return Refused("invalid", why)
+            case MakeCommit():
+                return self._too_early(request)
+            case SetTicket():
+                return self._ticket_refusal(request)
+            case _:
+                return None
 
     def _too_early(self, request: MakeCommit) -> Refused | None:
         """Why a commit is not sent to another node. An older DC would take a remote node, and give it a vote."""
@@ -197,7 +205,7 @@ class Requests:
             case _:
                 return self._machines.clients.answer_locally(event.client, event.ticket, request)
 
-    def _not_for_dc(self, request: SetTicket) -> Refused | None:
+    def _ticket_refusal(self, request: SetTicket) -> Refused | None:
         """Why the change of a ticket is not even tried. booth ignores that, so it is logged."""
         state = self._machines.state
         refused = _NO_QUORUM if self._machines.role.heard is None else ticket_refusal(state, request)
