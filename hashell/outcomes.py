@@ -151,6 +151,13 @@ class NodeLine(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     resources: int = 0
     unknown_since: int | None = None
     """Since when it is unknown what is running there, in milliseconds since 1970."""
+    is_remote: bool = False
+    """It is a remote node: it has no vote, and is never DC."""
+
+    @property
+    def office(self) -> str:
+        """`DC`, `remote` or nothing."""
+        return "DC" if self.is_dc else "remote" if self.is_remote else ""
 
 
 class Leftover(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):

@@ -49,6 +49,7 @@ PACKAGES = {
     "cibadmin": "pacemaker-cli-utils",
     "crm_mon": "pacemaker-cli-utils",
     "pacemakerd": "pacemaker",
+    "pacemaker-remoted": "pacemaker-remote",
     "corosync": "corosync",
     "keepalived": "keepalived",
     "killall": "psmisc",
@@ -93,6 +94,8 @@ def missing(thing: str) -> str:
         return "" if is_made else f"needs {thing}: python -m {package_of(thing)}"
     if is_known(thing) and package_of(thing).startswith("'.["):
         return "" if (EXTRA_PROGRAMS / thing).is_file() else f"needs {thing}: pip install {package_of(thing)}"
+    if thing == "pacemaker-remoted" and not is_here(thing):  # Its package would remove pacemaker.
+        return f"needs {thing}: apt-get download {package_of(thing)}, and copy the program to /usr/local/sbin"
     return "" if is_here(thing) else f"needs {thing}: apt-get install {package_of(thing)}"
 
 

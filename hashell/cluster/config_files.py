@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import os
 from base64 import b64decode, b64encode, urlsafe_b64decode, urlsafe_b64encode
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -60,6 +60,8 @@ class Member(msgspec.Struct, frozen=True):
     votes: int = 1
     port: int | None = None
     """The port of its daemon, if that is not the port of the cluster."""
+    is_remote: bool = False
+    """A remote node runs resources, but has no vote and is never DC."""
 
 
 class Token(msgspec.Struct, frozen=True, kw_only=True):
@@ -80,13 +82,13 @@ def config_text(
     settings: Tables | None = None,
     imported_from: str = "",
 ) -> str:
-    """The text of hashelld.toml for one node; a cluster of two nodes without an arbiter gets `two_node`.
+    """The text of hashelld.toml for one node; a cluster of two voters without an arbiter gets `two_node`.
 
     `settings` adds tables and keys, and replaces those that follow from the other arguments.
     """
     from tomlkit.items import Table
 
-    is_pair = len(members) == 2 and not any(member.is_arbiter for member in members)
+    is_pair = sum(not member.is_remote for member in members) == 2 and not any(member.is_arbiter for member in members)
     more = dict(settings or {})
     document = _new_document(
         {
@@ -118,7 +120,7 @@ def tables_text(tables: Tables) -> str:
 
 
 def with_member(toml: str, member: Member) -> str:
-    """Add a node to the text of hashelld.toml; `two_node` is removed, as it is only for two. `Refused` if it exists."""
+    """Add a node to the text of hashelld.toml; with a third voter, `two_node` is removed. `Refused` if it exists."""
     from tomlkit.items import AoT
 
     known = names_in(toml)
@@ -129,7 +131,8 @@ def with_member(toml: str, member: Member) -> str:
     if not isinstance(nodes, AoT):
         raise Refused(f"{CONFIG_NAME} does not use [[nodes]] tables: add the node by hand.")
     quorum = document.get("quorum")
-    if len(known) >= 2 and isinstance(quorum, dict) and "two_node" in quorum:
+    is_third = not member.is_remote and len(known) - len(remotes_in(toml)) >= 2
+    if is_third and isinstance(quorum, dict) and "two_node" in quorum:
         del quorum["two_node"]
     _append_node(nodes, member)
     after = _text(document)
@@ -157,6 +160,16 @@ def with_third_vote(toml: str, arbiter: Member | None = None, disk: Mapping[str,
     return with_values(toml, values)
 
 
+def with_remote(toml: str, member: Member) -> str:
+    """The text of hashelld.toml with this remote node. If the file names it already, it gets these addresses."""
+    if member.name not in remotes_in(toml):
+        return with_member(toml, member)
+    document = _parsed(toml)
+    entry = next(one for one in document.get("nodes", []) if one.get("name") == member.name)
+    _set(entry, {"addresses": list(member.addresses)})
+    return _text(document)
+
+
 def with_values(toml: str, values: Mapping[Key, object]) -> str:
     """The text of hashelld.toml with these values, and with its comments. None removes a key."""
     import tomlkit
@@ -172,12 +185,14 @@ def with_values(toml: str, values: Mapping[Key, object]) -> str:
     return _text(document)
 
 
-def with_electorate(toml: str, electorate: Electorate) -> str:
-    """The text of hashelld.toml with these votes and quorum modes, and without nodes that are not among the voters."""
+def with_electorate(toml: str, electorate: Electorate, remotes: Collection[str] = ()) -> str:
+    """The text of hashelld.toml with these votes and quorum modes, and with no nodes but the voters and `remotes`."""
     document = _parsed(toml)
     nodes, votes = document.get("nodes", []), {str(name): count for name, count in electorate.votes.items()}
     for at in reversed(range(len(nodes))):
         name = str(nodes[at]["name"])
+        if name in remotes:
+            continue
         if name not in votes:
             del nodes[at]
             continue
@@ -300,13 +315,14 @@ def addresses_in(toml: str) -> dict[str, tuple[str, ...]]:
 
 
 def members_in(toml: str) -> tuple[Member, ...]:
-    """The nodes in hashelld.toml, with their addresses, their ports and which is the arbiter."""
+    """The nodes in hashelld.toml, with their addresses, their ports and their kinds."""
     return tuple(
         Member(
             str(one["name"]),
             tuple(map(str, _list_in(one, "addresses"))),
             is_arbiter=one.get("arbiter") is True,
             port=port if isinstance(port := one.get("port"), int) else None,
+            is_remote=one.get("remote") is True,
         )
         for one in _nodes_in(toml)
     )
@@ -329,6 +345,11 @@ def port_in(toml: str) -> int:
     """The port of the cluster from hashelld.toml."""
     port = _setting(toml, "cluster", "port")
     return int(port) if is_number(port) else DEFAULT_PORT
+
+
+def remotes_in(toml: str) -> tuple[str, ...]:
+    """The names of the remote nodes in hashelld.toml; `Refused` if it is not TOML."""
+    return tuple(str(node["name"]) for node in _nodes_in(toml) if node.get("remote") is True)
 
 
 def command_of(toml: str, own: str) -> str:
@@ -437,6 +458,7 @@ def _member_table(member: Member) -> dict[str, object]:
         "port": member.port,
         "votes": None if member.votes == 1 else member.votes,
         "arbiter": member.is_arbiter or None,
+        "remote": member.is_remote or None,
     }
 
 

@@ -85,7 +85,7 @@ def _status(session: Session) -> Iterator[str]:
     yield f"Nodes: {sum(one.is_online for one in nodes)}"
     yield f"Expected votes: {1 if quorum.two_node else quorum.total}"
     yield f"Total votes: {quorum.votes}"
-    yield f"Node votes: {quorum.voters.get(status.node, 1)}"
+    yield f"Node votes: {quorum.voters.get(status.node, int(status.node not in quorum.remotes))}"
     yield f"Quorum: {_needed(session)} {' ' if quorum.has_quorum else 'Activity blocked'}"
     yield "Active subsystems: 1"
     yield f"Flags:{' 2node' * quorum.two_node} "

@@ -8,7 +8,7 @@ from typing import Final
 
 from hashell.cluster.config_files import addresses_in
 from hashell.cluster.machines import machines_of
-from hashell.compat.members import members
+from hashell.compat.members import full_members
 from hashell.compat.run import Answer
 from hashell.session import Session
 from hashelld.agents.shims.options import HELP, VERSION, Command, Known, Options, OptionsRefused
@@ -49,7 +49,7 @@ def answer(session: Session, options: Options) -> Answer:
 
 
 def _votes(session: Session) -> Iterator[str]:
-    status, nodes = session.status(), members(session)
+    status, nodes = session.status(), full_members(session)
     quorum, own = status.quorum, next((one.number for one in nodes if one.is_local), 0)
     flags = f"{'2Node ' * quorum.two_node}{'Quorate ' * quorum.has_quorum}"
     yield from ("Quorum information", "------------------")
@@ -72,7 +72,7 @@ def _members(session: Session, options: Options) -> Iterator[str]:
     voters, is_parsable, order = session.status().quorum.voters, "parsable" in options, options.value("order") or "i"
     if order not in ("a", "n", "i"):
         raise OptionsRefused(f"Invalid ordering option '{order}': use a, n or i")
-    nodes = [one for one in members(session) if one.is_online]
+    nodes = [one for one in full_members(session) if one.is_online]
     known = (
         addresses_in(machines_of(session).toml()) if order == "a" or "addresses" in options or "all" in options else {}
     )

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from hashell.compat.members import members
+from hashell.compat.members import full_members
 from hashell.compat.preferences import home_of
 from hashell.compat.run import ERROR, Answer
 from hashell.compat.services import Service, services
@@ -58,7 +58,7 @@ def _is_meant(session: Session, service: Service, part: str, own: NodeId, *, is_
 
 
 def _other(session: Session, program: str) -> NodeId:
-    nodes = [one for one in members(session) if one.name != session.status().quorum.arbiter]
+    nodes = [one for one in full_members(session) if one.name != session.status().quorum.arbiter]
     others = [one for one in nodes if not one.is_local]
     if len(others) == len(nodes):
         raise Refused(f"{program} must run on a node of a running cluster: use hashell resource move.")

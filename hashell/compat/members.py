@@ -45,6 +45,11 @@ def members(session: Session) -> tuple[Member, ...]:
     return tuple(sorted(found, key=lambda one: one.number))
 
 
+def full_members(session: Session) -> tuple[Member, ...]:
+    """All nodes but the remote ones, which corosync would not know."""
+    return tuple(one for one in members(session) if one.name not in session.status().quorum.remotes)
+
+
 def cman_members(session: Session) -> tuple[Member, ...]:
     """All nodes with the small numbers that cman's columns hold. Those without a configured one get the lowest free."""
     configured = {node.id for node in session.applied().cib.nodes if node.number}

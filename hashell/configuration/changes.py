@@ -84,7 +84,7 @@ def with_members(session: Session, before: Cib, after: Cib) -> Cib:
     named = {node.id for node in after.nodes}
     members = {view.node for view in session.status().nodes if not view.is_remote}
     missing = (node for node in before.nodes if node.id in members and node.id not in named)
-    return Cib((*(Node(id=node.id, number=node.number) for node in missing), *after.objects))
+    return Cib((*(Node(id=node.id, number=node.number, kind=node.kind) for node in missing), *after.objects))
 
 
 def with_other_nodes(session: Session, before: Cib, after: Cib) -> Cib:

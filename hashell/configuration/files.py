@@ -9,11 +9,13 @@ from typing import Annotated
 import msgspec
 
 from hashell.configuration.checks import Origin, refuse, resolver, told
+from hashell.configuration.connections import as_nodes, connections_in
 from hashell.draft import refuse_stars
 from hashell.errors import Refused
 from hashell.files import name_of, read_file
 from hashell.grammar.kinds import choice
 from hashell.session import Session
+from hashell.settings import HASHELLD
 from hashelld.cib.document import Cib, Object, Properties, key_of
 from hashelld.cib.edit import Put, apply
 from hashelld.cib.lang.diagnostic import Diagnostic
@@ -75,7 +77,8 @@ def with_objects(session: Session, before: Cib, base: Cib, read: Cib, origin: Or
         base, tuple(Put(_merged(base, found)) for found in read.objects), session.agents.metadata
     )
     after, left_out = accepted(apply(base, edits))
-    return Loaded(after, tuple(map(key_of, read.objects)), origin, (*spelled, *left_out))
+    loaded = Loaded(after, tuple(map(key_of, read.objects)), origin, (*spelled, *left_out))
+    return _with_remote_nodes(session, before, loaded)
 
 
 def with_statements(session: Session, before: Cib, base: Cib, origin: Origin, found: Sequence[Diagnostic]) -> Loaded:
@@ -85,7 +88,17 @@ def with_statements(session: Session, before: Cib, base: Cib, origin: Origin, fo
     edits, spelled = respelled(base, edits, session.agents.metadata)
     after, left_out = accepted(apply(base, edits))
     refuse_stars(before, after.objects)
-    return Loaded(after, _named(origin), origin, (*told((*found, *more), origin), *spelled, *left_out))
+    loaded = Loaded(after, _named(origin), origin, (*told((*found, *more), origin), *spelled, *left_out))
+    return _with_remote_nodes(session, before, loaded)
+
+
+def _with_remote_nodes(session: Session, before: Cib, loaded: Loaded) -> Loaded:
+    """On hashelld, a file's connections to the cluster's remote nodes are dropped. The commit refuses any others."""
+    if session.client.software != HASHELLD or not connections_in(loaded.cib):
+        return loaded
+    cib, notes = as_nodes(loaded.cib, session.status().quorum.remotes, before)
+    keys = frozenset(map(key_of, cib.objects))
+    return Loaded(cib, tuple(key for key in loaded.named if key in keys), loaded.origin, (*loaded.warnings, *notes))
 
 
 def _named(origin: Origin) -> tuple[str, ...]:

@@ -69,6 +69,9 @@ def _votes(status: StatusIs) -> Iterator[tuple[str, str]]:
     quorum = status.quorum
     if quorum.total == 1 and not status.links:
         yield "the cluster has one node: nothing can take over", "see: cluster add --help"
+    if quorum.remotes and len(quorum.voters) == 1:
+        text = f"{next(iter(quorum.voters))} is the only full node: without it, the remote nodes have no quorum"
+        yield text, "add a full node; see: cluster add --help"
     has_breaker = any(mode.startswith("auto_tie_breaker") for mode in quorum.modes)
     if _can_tie(quorum) and not quorum.two_node and not has_breaker:
         yield (

@@ -37,6 +37,7 @@ class Peer(msgspec.Struct, kw_only=True):
     addresses: tuple[str, ...] = ()
     votes: int = 1
     is_arbiter: bool = False
+    is_remote: bool = False
 
 
 class Disk(msgspec.Struct, frozen=True, kw_only=True):
@@ -158,11 +159,24 @@ def complete(
         findings.error(membership.source, f"several nodes have the address {address}")
 
 
+def members_of(membership: Membership) -> tuple[Member, ...]:
+    """The nodes, as hashelld.toml is to name them."""
+    return tuple(
+        Member(peer.name, peer.addresses, peer.is_arbiter, peer.votes, is_remote=peer.is_remote)
+        for peer in membership.peers
+    )
+
+
+def add_remotes(membership: Membership, servers: Mapping[str, str]) -> None:
+    """Add remote nodes, each with its host name or address. The votes have to be settled before."""
+    membership.peers += (Peer(name=name, addresses=(server,), is_remote=True) for name, server in servers.items())
+
+
 def toml_of(membership: Membership, own: str) -> str:
     """The text of hashelld.toml for the node `own`."""
     return config_text(
         cluster=membership.cluster,
-        members=tuple(Member(peer.name, peer.addresses, peer.is_arbiter, peer.votes) for peer in membership.peers),
+        members=members_of(membership),
         port=membership.port,
         folder=Path(DEFAULT_DIR),
         own=own,

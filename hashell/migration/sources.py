@@ -10,6 +10,8 @@ from typing import Final
 import msgspec
 
 from hashell.cluster.host_names import reachable_address_of
+from hashell.configuration.connections import connections_in
+from hashell.configuration.files import from_xml
 from hashell.errors import Refused
 from hashell.files import read_file
 from hashell.migration.account import Account
@@ -22,7 +24,7 @@ from hashell.migration.heartbeat.translate import HeartbeatFiles
 from hashell.migration.heartbeat.translate import read as read_heartbeat
 from hashell.migration.imported import Imported, imported
 from hashell.migration.keepalived.read import read_keepalived
-from hashell.migration.membership import Membership, complete, toml_of
+from hashell.migration.membership import Membership, add_remotes, complete, toml_of
 from hashelld.model.text import LINES, XML
 
 
@@ -34,6 +36,8 @@ KINDS: Final = {
     KEEPALIVED: "keepalived.conf",
 }
 _FILES: Final = {COROSYNC: "corosync.conf", CMAN: "cluster.conf", KEEPALIVED: "keepalived.conf"}
+
+_LIVE_CONF, _LIVE_CIB = Path("/etc/corosync/corosync.conf"), Path("/var/lib/pacemaker/cib/cib.xml")
 
 STOP: Final = {
     HEARTBEAT: "service heartbeat stop; systemctl disable heartbeat || chkconfig heartbeat off",
@@ -115,7 +119,25 @@ def _own(membership: Membership, order: Order, findings: Account) -> str:
 def _corosync(path: str, order: Order, findings: Account) -> tuple[Membership, str] | None:
     found = read_corosync(read_file(path, LINES), Path(path).name, order.addresses, findings)
     findings.notice(Path(path).name, CIB)
-    return None if found is None else (found, "")
+    if found is None:
+        return None
+    cib, servers = _remote_nodes(Path(path), findings)
+    add_remotes(found, servers)
+    for name in servers:
+        text = f"{name} becomes a remote node. There, first: systemctl disable --now pacemaker_remote"
+        findings.notice(cib, f"{text}. Loading the CIB drops its connection resource, and lists what goes with it")
+    return found, ""
+
+
+def _remote_nodes(conf: Path, findings: Account) -> tuple[str, dict[str, str]]:
+    """Only the CIB names the remote nodes. Returns where it is, and their servers."""
+    places = (conf.with_name("cib.xml"), *([_LIVE_CIB] if conf.absolute() == _LIVE_CONF else ()))
+    path = next((str(place) for place in places if os.access(place, os.R_OK)), "")
+    try:
+        return path, connections_in(from_xml(read_file(path, XML), path)[0]) if path else {}
+    except Refused as refusal:
+        findings.notice(path, f"it cannot be read, so its remote nodes are left out: {refusal}")
+        return path, {}
 
 
 def _cman(path: str, order: Order, findings: Account) -> tuple[Membership, str] | None:

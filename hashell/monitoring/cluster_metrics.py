@@ -77,7 +77,7 @@ def _nodes(report: StatusReport) -> Iterator[Sample]:
             "expected_up": node.state != "offline",
             "dc": node.is_dc,
         }
-        kind = "remote" if view is not None and view.is_remote else "member"
+        kind = "remote" if node.is_remote or (view is not None and view.is_remote) else "member"
         for state, is_so in flags.items():
             yield {"node": node.node, "type": kind, "status": state}, is_so
 

@@ -39,6 +39,8 @@ def joining(status: StatusIs, nodes: Collection[str]) -> tuple[Event, ...]:
 def _has_quorum(status: StatusIs, view: ClusterView) -> bool:
     """Are the nodes that are online, and stay, enough? An arbiter is taken to be there."""
     online = {one.node for one in view.nodes if one.online and not one.is_leaving and not one.is_remote}
+    if status.quorum.remotes and online <= set(status.quorum.remotes):
+        return False
     if status.setup is None:
         return status.quorum.two_node or 2 * len(online) > sum(not one.is_remote for one in view.nodes)
     electorate = status.setup.electorate

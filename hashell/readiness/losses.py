@@ -143,7 +143,7 @@ def _split(cluster: Cluster, address: str, sides: list[frozenset[NodeId]]) -> Lo
     voters = cluster.voters
     extra = voters.present.difference(*sides)
     sides = [side | extra if cluster.status.dc in side else side for side in sides]
-    able = [side for side in sides if not side.isdisjoint(cluster.nodes) and voters.has_quorum(side)]
+    able = [side for side in sides if not side.isdisjoint(cluster.full_nodes) and voters.has_quorum(side)]
     policy = properties(cluster.view.cib).no_quorum
     if cluster.is_pacemaker and policy is NoQuorum.IGNORE:
         able = sides

@@ -76,6 +76,8 @@ class Cluster:
             self.running = running_in(self.view)
         self.nodes = tuple(node.node for node in self.view.nodes if node.online and not node.is_remote)
         """The nodes that are online."""
+        self.full_nodes = tuple(name for name in self.nodes if not _is_remote(self.view, name))
+        """Those of them that can be DC."""
         self.voters = Voters(status, frozenset(self.nodes))
 
     @cached_property
@@ -90,7 +92,7 @@ class Cluster:
 
     def going_on_with(self, side: frozenset[NodeId]) -> Takeover:
         """All voters but these are lost."""
-        lost = tuple(node for node in self.nodes if node not in side)
+        lost = tuple(node for node in dict.fromkeys((*self.full_nodes, *self.nodes)) if node not in side)
         obstacle = self.without_quorum(side)
         if obstacle is not None:
             return self._stopped(side, lost, obstacle)
@@ -105,7 +107,7 @@ class Cluster:
             waits.append(Wait("fencing", self.durations.fencing_ms(covers[lost[0]]) + self._priority_ms(lost[0])))
         view = reduce(self._lost if covers and not is_claim else whatif.node_down, lost, self.view)
         began_ms = sum(wait.ms for wait in waits)
-        view = view if view.dc in side else replace(view, dc=min(side.intersection(self.nodes)))
+        view = view if view.dc in side else replace(view, dc=min(side.intersection(self.full_nodes)))
         found = self.recovered(view, lost, covers, began_ms, obstacle)
         asked = (cover.levels[0] for cover in covers.values() if cover.means is Means.ASKED)
         return replace(found, waits=(*waits, *found.waits), asked=tuple(one.id for level in asked for one in level))
@@ -142,9 +144,12 @@ class Cluster:
     def without_quorum(self, side: frozenset[NodeId], silent_ping: str = "") -> Obstacle | None:
         """Why these voters may not go on by themselves; None if they may."""
         voters = self.voters
-        if side.isdisjoint(self.nodes):
-            absent = [node for node in self.coverage.nodes if node not in self.nodes]
-            return Obstacle("quorum", "no other node is online", f"bring {absent[0]} back" if absent else "add a node")
+        if side.isdisjoint(self.full_nodes):
+            absent = [
+                node for node in self.coverage.nodes if node not in self.nodes and not _is_remote(self.view, node)
+            ]
+            text = "no other node is online" if side.isdisjoint(self.nodes) else "only remote nodes are left"
+            return Obstacle("quorum", text, f"bring {absent[0]} back" if absent else "add a node")
         if not voters.has_quorum(side):
             verdict = voters.verdict(side)
             text = f"the rest has no quorum ({verdict.votes} of {verdict.expected} votes)"
@@ -181,7 +186,7 @@ class Cluster:
     def _priority_ms(self, node: NodeId) -> int:
         """How long the survivor of a pair waits, because the lost node ran the more important resources."""
         view = self.view
-        own = next(one.status for one in view.nodes if one.online and one.node != node)
+        own = next(one.status for one in view.nodes if one.node in self.full_nodes and one.node != node)
         return claim_delay_ms(view.cib, view.now_ms, own, node, view.nodes)
 
     def _waits(self, side: frozenset[NodeId], lost: tuple[NodeId, ...]) -> list[Wait]:
@@ -235,6 +240,11 @@ class Cluster:
             after_ms = None if self.status.setup is None else fate.after_ms
             found.append(replace(fate, why=why, advice=advice, after_ms=after_ms))
         return Takeover(fates=tuple(found), obstacle=obstacle)
+
+
+def _is_remote(view: ClusterView, name: NodeId) -> bool:
+    node = view.node(name)
+    return node is not None and node.is_remote_member
 
 
 def _joined(view: ClusterView, status: StatusIs) -> ClusterView:

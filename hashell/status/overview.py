@@ -132,6 +132,7 @@ def _node_lines(status: StatusIs, cib: Cib, active: Iterable[Instance]) -> tuple
     facts = Facts(status.wall_ms)
     given = {n.id: attributes.resolve(n.attributes, facts) for n in cib.nodes}
     unknown = {one.node: one.since_ms or None for one in unknown_nodes(status)}
+    remote = {*status.quorum.remotes, *(node.id for node in cib.nodes if node.is_remote)}
     load: dict[NodeId, int] = {}
     for instance in active:
         for node in instance.nodes:
@@ -145,6 +146,7 @@ def _node_lines(status: StatusIs, cib: Cib, active: Iterable[Instance]) -> tuple
             is_dc=name == status.dc,
             resources=load.get(name, 0),
             unknown_since=unknown.get(name),
+            is_remote=name in remote,
         )
         for name in sorted(names)
         if name

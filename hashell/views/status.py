@@ -124,7 +124,7 @@ def node_cells(node: NodeLine, theme: Theme) -> list[Cell]:
         Cell(theme.mark(mark), style),
         Cell(node.node, Style.NAME),
         Cell(node.state, style),
-        Cell("DC" if node.is_dc else ""),
+        Cell(node.office),
         Cell(load, Style.DIM),
         *([Cell(f"unknown {since(node.unknown_since)}", Style.WARN)] if node.unknown_since else []),
     ]

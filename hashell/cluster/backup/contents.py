@@ -70,7 +70,9 @@ class Backup(msgspec.Struct, frozen=True, kw_only=True):
     missing: tuple[str, ...] = ()
     """What the backup lacks or is not sure of, a sentence each."""
     electorate: Electorate
-    """Names all nodes of the cluster, also those that had no vote at that moment."""
+    """Names all full nodes of the cluster, also those that had no vote at that moment."""
+    remotes: tuple[str, ...] = ()
+    """The remote nodes."""
     folder: str
     """Where hashelld.toml is on every node."""
     nodes: dict[str, SavedNode]
@@ -80,6 +82,11 @@ class Backup(msgspec.Struct, frozen=True, kw_only=True):
     digest: str
     """Of the configuration. It differs if the reader has dropped a field that it does not know."""
     configuration: Cib
+
+    @property
+    def members(self) -> tuple[str, ...]:
+        """All nodes, in the order of their names."""
+        return tuple(sorted((*self.electorate.votes, *self.remotes)))
 
 
 def is_file_name(name: str) -> bool:
@@ -134,8 +141,8 @@ def _sum_of(text: str) -> str:
 
 def _flaws(backup: Backup) -> Iterator[str]:
     """What a checksum does not find: a file that was made by something else, or by a later release."""
-    yield from filter(None, map(NODE.flaw, backup.electorate.votes))
-    yield from (f"it has files of {name!r}, which is no node" for name in backup.nodes.keys() - backup.electorate.votes)
+    yield from filter(None, map(NODE.flaw, backup.members))
+    yield from (f"it has files of {name!r}, which is no node" for name in backup.nodes.keys() - backup.members)
     if backup.made_on not in backup.nodes:
         yield f"the files of {backup.made_on!r} are missing"
     if not (backup.folder.startswith("/") and backup.folder.isprintable()) or ".." in backup.folder.split("/"):

@@ -68,7 +68,7 @@ def layout_of(backup: Backup, arbiter: Service = PLAIN) -> Layout:
     model = _with_votes(backup, backup.made_on, backup.nodes[backup.made_on])
     nodes = {}
     notes = [] if model == backup.nodes[backup.made_on] else [f"{CONFIG_NAME} gets the votes that the cluster had."]
-    for name in sorted(backup.electorate.votes):
+    for name in backup.members:
         saved, note = _files_for(backup, name, model)
         nodes[str(name)] = _placed(backup, name, saved, arbiter if name == backup.electorate.network_arbiter else PLAIN)
         notes += [note] if note else []
@@ -128,15 +128,17 @@ def _with_votes(backup: Backup, name: str, saved: SavedNode) -> SavedNode:
     order = order if len(order) == 1 else tuple(word for word in order if word not in (LOWEST, HIGHEST))
     wanted = replace(backup.electorate, tie_order=order).with_votes(backup.electorate.votes)
     file = saved.files[CONFIG_NAME]
-    if _founds(config_of(file.content, backup.folder, name), wanted):
+    if _founds(config_of(file.content, backup.folder, name), wanted, backup.remotes):
         return saved
-    content = config_files.with_electorate(_text(saved), wanted).encode()
-    if not _founds(config_of(content, backup.folder, name), wanted):
-        raise Refused(f"{CONFIG_NAME} of {name} does not name all nodes of the cluster: {listed(wanted.votes)}.")
+    content = config_files.with_electorate(_text(saved), wanted, backup.remotes).encode()
+    if not _founds(config_of(content, backup.folder, name), wanted, backup.remotes):
+        raise Refused(f"{CONFIG_NAME} of {name} does not name all nodes of the cluster: {listed(backup.members)}.")
     return replace(saved, files={**saved.files, CONFIG_NAME: replace(file, content=content)})
 
 
-def _founds(config: DaemonConfig, wanted: Electorate) -> bool:
+def _founds(config: DaemonConfig, wanted: Electorate, remotes: tuple[str, ...]) -> bool:
+    if set(config.remotes) != set(remotes):
+        return False
     is_disk_right = config.disk is None or wanted.arbiter is not None
     founding = config.founding
     return is_disk_right and founding == replace(wanted, arbiter=None, tie_breaker=founding.tie_breaker)

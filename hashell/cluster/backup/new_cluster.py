@@ -48,7 +48,7 @@ class NewCluster:
         status = self._await_all()
         session.progress.event(f"all nodes are online; the DC is {status.dc}")
         now = session.applied().cib
-        if all(one == Node(id=one.id) for one in now.nodes) and len(now.nodes) == len(now.objects):
+        if all(one == Node(id=one.id, kind=one.kind) for one in now.nodes) and len(now.nodes) == len(now.objects):
             self._commit(self._layout.configuration)
         elif not self._is_loaded(now):
             raise Refused(
@@ -72,7 +72,7 @@ class NewCluster:
     def _await_all(self) -> StatusIs:
         """A node that starts after the others have founded the cluster is without its vote for a moment."""
         session, electorate = self._session, self._backup.electorate
-        workers = electorate.votes.keys() - {electorate.network_arbiter}
+        workers = {name for name in self._backup.members if name != electorate.network_arbiter}
 
         def look() -> StatusIs | NotYet:
             session.forget()

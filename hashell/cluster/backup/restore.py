@@ -79,7 +79,7 @@ def _require_machines(session: Session) -> None:
 
 def _question(backup: Backup) -> str:
     return (
-        f"Create the cluster {backup.cluster} anew on {listed(sorted(backup.electorate.votes))}, as it was at "
+        f"Create the cluster {backup.cluster} anew on {listed(backup.members)}, as it was at "
         f"{made_text(backup)}? A machine or disk that was replaced must never start with its old store."
     )
 

@@ -62,7 +62,7 @@ def take(session: Session) -> Backup:
         except Refused as refusal:
             raise Refused(f"No backup was made. {status.node}: {refusal}") from None
         electorate, guessed = _electorate(status, applied.cib, config)
-        others, unread = _others(read, config, electorate, folder, machines.toml())
+        others, unread = _others(read, config, electorate, status.quorum.remotes, folder, machines.toml())
     cib = Cib(tuple(one for one in applied.cib.objects if not (isinstance(one, Properties) and one.id == ROLLING)))
     rolling = () if cib == applied.cib else (_ROLLING_LEFT_OUT,)
     backup = Backup(
@@ -73,6 +73,7 @@ def take(session: Session) -> Backup:
         version=str(applied.version),
         missing=(*_doubts(status), *rolling, *guessed, *left_out, *unread),
         electorate=electorate,
+        remotes=tuple(sorted(status.quorum.remotes)),
         folder=folder,
         nodes={status.node: own, **others},
         by_agents=_by_agents(applied),
@@ -125,11 +126,11 @@ def _electorate(status: StatusIs, cib: Cib, config: DaemonConfig) -> tuple[Elect
 
 
 def _others(
-    read: Read, config: DaemonConfig, electorate: Electorate, folder: str, toml: str
+    read: Read, config: DaemonConfig, electorate: Electorate, remotes: tuple[NodeId, ...], folder: str, toml: str
 ) -> tuple[dict[str, SavedNode], list[str]]:
     """The files of the other nodes, and what could not be read."""
     addresses = {entry.name: entry.addresses for entry in config.nodes}
-    names = [name for name in sorted(electorate.votes) if name != config.node]
+    names = [name for name in sorted((*electorate.votes, *remotes)) if name != config.node]
 
     def files_of(name: NodeId) -> tuple[SavedNode | None, list[str]]:
         reasons = []

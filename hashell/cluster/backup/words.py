@@ -25,8 +25,9 @@ def contents_text(backup: Backup) -> str:
         ("configuration", f"{counted(len(cib.objects), 'object')}, version {backup.version}{paused}"),
         ("by agents", shortened(backup.by_agents, 6) if backup.by_agents else ""),
         ("votes", ", ".join(f"{name} {count}" for name, count in sorted(electorate.votes.items()))),
+        *([("remote", ", ".join(backup.remotes))] if backup.remotes else ()),
         ("modes", ", ".join(modes(electorate))),
-        *((name, _files_text(backup.nodes.get(name))) for name in sorted(electorate.votes)),
+        *((name, _files_text(backup.nodes.get(name))) for name in backup.members),
     )
     width = max(len(name) for name, _ in rows) + 2
     return "\n".join(f"{name:<{width}}{text}" for name, text in rows if text)
@@ -51,6 +52,7 @@ def contents_data(backup: Backup) -> dict[str, object]:
         "objects": len(backup.configuration.objects),
         "by_agents": list(backup.by_agents),
         "voters": dict(backup.electorate.votes),
+        "remote_nodes": list(backup.remotes),
         "modes": list(modes(backup.electorate)),
         "files": {name: sorted(saved.files) for name, saved in backup.nodes.items()},
         "missing": list(backup.missing),

@@ -182,15 +182,16 @@ def _question(test: str, task: Task, status: StatusIs, cib: Cib, before: Snapsho
 
 def _split_expected(task: Task, status: StatusIs, cib: Cib) -> str:
     node = task.node
+    is_pair = status.quorum.two_node and node not in status.quorum.remotes
     if properties(cib).has_fencing and fencing_devices(cib):
         if task.is_demo:
             return f"Expected: the other nodes fence {node}, and it comes back. This shell goes on through one of them."
         return (
             f"Expected: the other nodes FENCE {node}, which also ends this shell"
-            + (f", or {node} fences the other node" if status.quorum.two_node else "")
+            + (f", or {node} fences the other node" if is_pair else "")
             + ". Check on another node that it comes back."
         )
-    if status.quorum.two_node:
+    if is_pair:
         return (
             "Expected: without fencing, BOTH nodes may run all resources until the test ends; then one copy is stopped."
         )

@@ -74,7 +74,8 @@ def split(watch: Watch, task: Task, before: Snapshot) -> None:
     _tell_moves(watch, before, after)
     for text in (*losses(before, after), *failures(before, after)):
         watch.miss(text)
-    is_pair = watch.session.status().quorum.two_node
+    quorum = watch.session.status().quorum
+    is_pair = quorum.two_node and task.node not in quorum.remotes
     for one in fencings(before, after.fenced):
         # With two nodes, one is expected to fence the other. Only in the demo does the shell outlive its own node.
         is_expected = task.is_demo if one.target == task.node else is_pair

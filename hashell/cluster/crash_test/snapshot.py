@@ -111,7 +111,7 @@ def is_member(status: StatusIs, node: str) -> bool:
 
 def keeps_quorum(quorum: QuorumStatus, without: NodeId) -> bool:
     """Do the other nodes have a quorum without this one? With `two_node`, they always do."""
-    if quorum.two_node:
+    if quorum.two_node or without in quorum.remotes:
         return True
     left = sum(votes for node, votes in quorum.voters.items() if node != without)
     return 2 * left > quorum.total

@@ -29,10 +29,14 @@ class Plan:
         self.nodes = self.coverage.nodes
         self.is_pacemaker = is_pacemaker
         self._is_pair = status.quorum.two_node
+        self._remotes = status.quorum.remotes
         self._described = described
         self._covers = {node: self.coverage.of(node) for node in self.nodes}
-        self.questions = {node: self._questions(node) for node in self.nodes}
-        """What each node asks: each device that it may call, about each other node that the device is used for."""
+        self.questions = {node: () if node in self._remotes else self._questions(node) for node in self.nodes}
+        """What each node asks: each device that it may call, about each other node that the device is used for.
+
+        A remote node calls none.
+        """
         self.used: dict[tuple[NodeId, str], Device] = {
             (node, device.id): device for asked in self.questions.values() for node, device in asked
         }
@@ -44,7 +48,7 @@ class Plan:
             levels = self._covers[target].levels
             return tuple(tuple(self._as_described(device, target) for device in level) for level in levels)
         calling = Caller(caller, self._abilities, self.coverage.unread)
-        return levels_for(self.cib, target, calling, has_to_end=self._is_pair)
+        return levels_for(self.cib, target, calling, has_to_end=self._is_pair and target not in self._remotes)
 
     def _questions(self, caller: NodeId) -> tuple[Question, ...]:
         found: dict[tuple[NodeId, str], Device] = {}

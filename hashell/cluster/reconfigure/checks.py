@@ -34,16 +34,24 @@ def members_of(status: StatusIs) -> tuple[str, ...]:
     """The nodes that belong to the cluster. hashelld.toml may name more: one that was removed, or is to be added."""
     quorum = status.quorum
     peers = {link.node for link in status.links}
-    names = {status.node, *(view.node for view in status.nodes), *quorum.voters, quorum.arbiter}
+    names = {status.node, *(view.node for view in status.nodes), *quorum.voters, *quorum.remotes, quorum.arbiter}
     return tuple(sorted(name for name in (status.node, *peers) if name in names))
 
 
-def forbidden(old: DaemonConfig, new: DaemonConfig, members: Collection[str], live: Electorate | None) -> Iterator[str]:
-    """Changes that another file does not make, each with the way to make it."""
+def forbidden(
+    old: DaemonConfig,
+    new: DaemonConfig,
+    members: Collection[str],
+    live: Electorate | None,
+    adding: Collection[str] = (),
+) -> Iterator[str]:
+    """Changes that another file does not make, each with the way to make it. `adding` are new remote nodes."""
     before, after = ([entry.name for entry in config.nodes] for config in (old, new))
-    if added := [name for name in after if name not in before]:
-        option = "--arbiter " * (added[0] == new.founding.network_arbiter)
+    if added := [name for name in after if name not in before and name not in adding]:
+        option = "--remote " if added[0] in new.remotes else "--arbiter " * (added[0] == new.founding.network_arbiter)
         yield f"the file adds {listed(added)}: use cluster add {option}{added[0]}=ADDRESS"
+    for name in (name for name in before if name in after and (name in old.remotes) != (name in new.remotes)):
+        yield f"the file changes whether {name} is a remote node: remove the node, and add it again"
     if removed := [name for name in members if name not in after]:
         yield f"the file lacks {listed(removed)}: use cluster remove {removed[0]} first"
     if new.cluster_name != old.cluster_name:
@@ -53,6 +61,7 @@ def forbidden(old: DaemonConfig, new: DaemonConfig, members: Collection[str], li
     for key in ("state", "socket"):
         if getattr(new, key) != getattr(old, key):
             yield f"node.{key} {_FOR_LIFE}: use cluster stop NODE, edit its file, and use cluster start NODE"
+    before, after = ([entry.name for entry in config.nodes if not entry.is_remote] for config in (old, new))
     yield from _other_arbiter(old, new, live, has_same_order=before[: len(after)] == after)
     if not added and not removed:
         yield from _other_votes(old.founding, new.founding, live or old.founding)

@@ -11,7 +11,7 @@ from typing import Final
 import msgspec
 
 from hashell.cluster import instances
-from hashell.cluster.config_files import addresses_in, arbiter_in
+from hashell.cluster.config_files import Member, addresses_in, arbiter_in, with_remote
 from hashell.cluster.reconfigure import checks, texts
 from hashell.cluster.reconfigure.nodes import OLD, Nodes, Survey, text_in
 from hashell.cluster.reconfigure.record import Before, Record, digest_of
@@ -47,6 +47,8 @@ class Wish(msgspec.Struct, frozen=True, kw_only=True):
     goes_back: bool = False
     third_vote: Callable[[str], str] | None = None
     """Changes the arbiter or the quorum disk in the text of a node's file. The arbiter itself takes no part in that."""
+    remotes: tuple[Member, ...] = ()
+    """Remote nodes that the files are to name. Their own machines are not touched."""
 
 
 class Plan(msgspec.Struct, frozen=True, kw_only=True):
@@ -207,6 +209,8 @@ class Planner:
             found = {node: wish.third_vote(text) for node, text in found.items()}
         if wish.timers is not None:
             found = {node: texts.with_timers(text, wish.timers) for node, text in found.items()}
+        for member in wish.remotes:
+            found = {node: with_remote(text, member) for node, text in found.items()}
         return {node: text.encode() for node, text in found.items()}
 
     def _check(self, old: Mapping[str, DaemonConfig], new: Mapping[str, DaemonConfig]) -> None:
@@ -217,7 +221,8 @@ class Planner:
             stuck = self._nodes.stuck() if any(config.disk for config in old.values()) else []
             _refuse(*checks.of_third_vote(new, stuck))
         else:
-            _refuse(*(text for node in new for text in checks.forbidden(old[node], new[node], new, live)))
+            adding = [member.name for member in self._wish.remotes]
+            _refuse(*(text for node in new for text in checks.forbidden(old[node], new[node], new, live, adding)))
         found = [text for node in new for text in checks.of_machine(node, self._surveys[node], new[node])]
         if _have_other_timings(new):
             found.append("the nodes would have different timers or watchdogs: give them all one FILE")

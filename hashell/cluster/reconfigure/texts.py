@@ -152,7 +152,7 @@ def _settings(config: DaemonConfig) -> dict[str, str]:
     for entry in config.nodes:
         found[f"nodes.{entry.name}.addresses"] = ", ".join(entry.addresses)
         found[f"nodes.{entry.name}.port"] = str(entry.port)
-        found[f"nodes.{entry.name}.votes"] = str(entry.votes)
+        found[f"nodes.{entry.name}.votes"] = "none (remote)" if entry.is_remote else str(entry.votes)
     found |= {f"quorum.{mode}": value for mode, value in modes_of(config.founding).items()}
     delay = format_duration(to_settings(config).takeover_ms)
     found["quorum.takeover_delay"] = f"auto ({delay})" if config.takeover_delay_ms is None else delay

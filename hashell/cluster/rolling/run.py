@@ -179,7 +179,9 @@ class Run:
         arbiter = scene.status.quorum.arbiter
         others = [*(one.node for one in scene.view.nodes if one.node not in scene.nodes), *filter(None, [arbiter])]
         if others and not self._wish.nodes:
-            found.append(f"{stated(dict.fromkeys(others), 'is left out')}: arbiters and remote nodes have no turn")
+            found.append(
+                f"{stated(dict.fromkeys(others), 'is left out')}: arbiters and Pacemaker's remote nodes have no turn"
+            )
         return tuple(found)
 
     # Carrying it out.

@@ -76,8 +76,8 @@ class Scene:
 
     @cached_property
     def nodes(self) -> tuple[str, ...]:
-        """The nodes that can have a turn: no remote nodes, and no arbiter."""
-        remote = {node.id for node in self.cib.nodes if node.kind == "remote"}
+        """The nodes that can have a turn: no arbiter, and no remote node that is not a member."""
+        remote = {node.id for node in self.cib.nodes if node.is_remote} - {*self.status.quorum.remotes}
         names = (node.node for node in self.view.nodes if not node.is_remote)
         return tuple(name for name in names if name not in remote and name != self.status.quorum.arbiter)
 

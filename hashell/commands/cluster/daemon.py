@@ -248,7 +248,8 @@ def _about_loss(session: Session, nodes: tuple[str, ...], *, is_all: bool) -> st
     except HashellError:
         return ""  # A daemon that is down, or on another machine, is not counted: nothing is lost by stopping it.
     leaving = total if is_all else len(nodes)
-    if is_all or (quorum.total and (quorum.votes - leaving) * 2 <= quorum.total):
+    voting = sum(node not in quorum.remotes for node in nodes)
+    if is_all or (voting and quorum.total and (quorum.votes - voting) * 2 <= quorum.total):
         running = len(resource_names_of(session.applied().cib))
         what = "all nodes" if is_all else f"{leaving} of {total} nodes"
         return f"Stop {what}? The rest has no quorum, and {counted(running, 'resource')} may stop."

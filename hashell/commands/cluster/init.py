@@ -6,6 +6,8 @@ import os
 from pathlib import Path as FilePath
 from typing import Annotated
 
+from msgspec.structs import replace
+
 from hashell.cluster import config_files
 from hashell.cluster.machines import machines_of
 from hashell.errors import Incomplete, Refused, Usage
@@ -34,6 +36,7 @@ OwnName = Annotated[
     str, word("the name of this node, if it is not the name of this machine (uname -n)", "node", _named)
 ]
 Arbiter = Annotated[str, word("a node that votes, but runs no resources", "node", _named)]
+Remotes = Annotated[str, word("nodes that run resources, but have no vote; separate them with commas", "node", _named)]
 Folder = Annotated[str, path(f"folder of hashelld.toml and the key (default: {config_files.DEFAULT_DIR})", Use.NODE)]
 Port = Annotated[int, number(f"port of the daemons (default: {config_files.DEFAULT_PORT})", config_files.DEFAULT_PORT)]
 _SETS = tuple(f"{name}:for {one.purpose}; a node is lost after {one.deadtime}" for name, one in TIMER_SETS.items())
@@ -58,6 +61,7 @@ TokenFile = Annotated[str, path("read the token from a file; - is standard input
         "cluster init node1=10.0.0.1,10.1.0.1 node2=10.0.0.2,10.1.0.2 --dir /etc/hashell",
         "cluster init node1=10.0.0.1 node2=10.0.0.2 third=10.0.9.3 --arbiter third",
         "cluster init node1=10.0.0.1 node2=10.0.0.2 --timers fast",
+        "cluster init node1=10.0.0.1 node2=10.0.0.2 app1=10.0.0.11 --remote app1",
     ),
 )
 def cluster_init(
@@ -66,6 +70,7 @@ def cluster_init(
     name: ClusterName = "hashell",
     own: OwnName | None = None,
     arbiter: Arbiter | None = None,
+    remote: Remotes | None = None,
     dir_: Folder | None = None,
     port: Port = config_files.DEFAULT_PORT,
     timers: Timers | None = None,
@@ -82,6 +87,8 @@ def cluster_init(
     Existing files are replaced only with --force. The token contains the key: keep it secret. The node given with
     --arbiter votes but runs no resources; with it as third host, two nodes cannot tie. With --ssh, that host may
     serve other clusters, too. With --dir, the daemon also has its state and its socket in that folder.
+
+    Nodes given with --remote run resources, but have no vote and are never DC: two full nodes stay a pair.
     """
     if not 1 <= port <= 65_535:
         raise Usage(f"{port} is not a port")
@@ -91,8 +98,10 @@ def cluster_init(
     folder = machines.new_folder(dir_)
     if ssh and folder != FilePath(config_files.DEFAULT_DIR):
         raise Usage(f"--ssh starts the service, which has its files in {config_files.DEFAULT_DIR}: leave out --dir")
-    is_asked = not (nodes or arbiter) and session.is_interactive and folder == FilePath(config_files.DEFAULT_DIR)
-    members = () if is_asked else _with_arbiter(_members(nodes), arbiter)
+    is_asked = (
+        not (nodes or arbiter or remote) and session.is_interactive and folder == FilePath(config_files.DEFAULT_DIR)
+    )
+    members = () if is_asked else _with_remotes(_with_arbiter(_members(nodes), arbiter), remote)
     here = own or os.uname().nodename.partition(".")[0]
     if members:
         here = _own_name(own, tuple(m.name for m in members), "--own NAME")
@@ -210,6 +219,21 @@ def _with_arbiter(members: tuple[config_files.Member, ...], name: str | None) ->
     if len(members) < 2:
         raise Usage("An arbiter runs no resources: name at least one other node.")
     return tuple(config_files.Member(m.name, m.addresses, is_arbiter=m.name == name) for m in members)
+
+
+def _with_remotes(members: tuple[config_files.Member, ...], names: str | None) -> tuple[config_files.Member, ...]:
+    """Some of them marked."""
+    if names is None:
+        return members
+    chosen, known = names.split(","), {member.name: member for member in members}
+    for name in chosen:
+        if name not in known:
+            raise Usage(f"--remote names '{name}', which has no address here: NAME=ADDRESS")
+        if known[name].is_arbiter:
+            raise Usage(f"{name} cannot be both: an arbiter only votes, and a remote node has no vote.")
+    if all(member.is_arbiter or member.name in chosen for member in members):
+        raise Usage("A remote node is never DC: name at least one full node.")
+    return tuple(replace(member, is_remote=member.name in chosen) for member in members)
 
 
 def _own_name(own: str | None, names: tuple[str, ...], option: str) -> str:

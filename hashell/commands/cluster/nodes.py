@@ -24,6 +24,7 @@ from hashelld.wire.client import QuorumStatus
 
 
 SETTLE_S: Final = 10.0
+AsRemote = Annotated[bool, flag("add remote nodes: they run resources, but have no vote")]
 AsArbiter = Annotated[bool, flag("add an arbiter: it votes, but runs no resources")]
 ArbiterPort = Annotated[
     int, number("the port of the arbiter (default: the cluster's, or the next free one)", config_files.DEFAULT_PORT)
@@ -49,12 +50,14 @@ MemberRef = Annotated[NodeId, Kind(name="node", help="a node, or the arbiter", o
         "cluster add node3=10.0.0.3",
         "cluster add node3=10.0.0.3,10.1.0.3 --dir /etc/ha",
         "cluster add --arbiter third=10.0.9.3",
+        "cluster add --remote app1=10.0.0.11 app2=10.0.0.12",
     ),
 )
 def cluster_add(
     session: Session,
     node: NodeAddress,
-    *,
+    *more: NodeAddress,
+    remote: AsRemote = False,
     arbiter: AsArbiter = False,
     port: ArbiterPort | None = None,
     dir_: Folder | None = None,
@@ -67,7 +70,19 @@ def cluster_add(
 
     With --arbiter, run it once: it does all steps by ssh, as `cluster quorum set arbiter` does. Only with --dir, or
     where that is not possible, it changes this machine's file and prints the steps.
+
+    With --remote, the nodes run resources but have no vote and are never DC, and two_node stays. Run it once, as root
+    on a node: it sets the machines up by ssh, restarts all daemons while their resources run on, and waits until the
+    new nodes have joined. You can run it again after a failure. With --dir, it only changes that file.
     """
+    if remote and (arbiter or port is not None):
+        raise Usage("A remote node has no vote, and uses the port of the cluster: leave out --arbiter and --port.")
+    if remote:
+        from hashell.cluster.remote_nodes import add_remote_nodes
+
+        return add_remote_nodes(session, (node, *more), dir_)
+    if more:
+        raise Usage("Add one node at a time; only --remote takes several.")
     if arbiter:
         return _add_arbiter(session, node, port, dir_)
     if port is not None:
@@ -135,6 +150,10 @@ def cluster_remove(session: Session, node: MemberRef, *, cascade: Cascade = Fals
     cib = session.applied().cib
     edits = attempt(lambda: delete(cib, (f"node:{node}",), cascade=cascade)) if cib.node(node) else ()
     question = f"Remove {node} and its whole configuration?"
+    if node in session.status().quorum.remotes:
+        from hashell.cluster.remote_nodes import remove_remote_node
+
+        return remove_remote_node(session, node, edits, question)
     session.intend(f"remove {node} from the configuration and from the voters", edits=edits, question=question)
     said = carry_out(session, edits, f"Removed {node} from the configuration.")
     quorum = _without(session, node)

@@ -12,7 +12,7 @@ from hashell.status.overview import node_lines
 def cluster_status(session: Session) -> Outcome:
     """Show nodes, DC and votes."""
     status = session.status()
-    rows = tuple((line.node, line.state, "DC" if line.is_dc else "") for line in node_lines(session))
+    rows = tuple((line.node, line.state, line.office) for line in node_lines(session))
     quorum = "has quorum" if status.quorum.has_quorum else "NO QUORUM"
     return Table(
         title=f"{status.cluster}: {quorum} ({status.quorum.reason}), version {status.version}",

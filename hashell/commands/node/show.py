@@ -29,7 +29,7 @@ def node_show(session: Session, *nodes: NodeRef) -> Outcome:
         attributes = _listed(session, given.items())
         transient = next((n.status.attributes for n in session.status().nodes if n.node == line.node), {})
         passing = _listed(session, sorted(transient.items()))
-        rows.append((line.node, line.state, "DC" if line.is_dc else "", str(line.resources), attributes, passing))
+        rows.append((line.node, line.state, line.office, str(line.resources), attributes, passing))
     return Table(
         columns=("node", "state", "office", "resources", "attributes", "transient"),
         headings=("node", "state", "role", "resources", "attributes", "transient"),

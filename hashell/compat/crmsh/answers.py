@@ -200,7 +200,7 @@ def nodes(session: Session, call: Call) -> Answer:
         if call.names and name not in call.names:
             continue
         view, node = views.get(name), cib.node(name)
-        kind = "remote" if view is not None and view.is_remote else "member"
+        kind = "remote" if view is not None and (view.is_remote or view.is_remote_member) else "member"
         number = "" if numbers[name] == name else f"({numbers[name]})"
         lines.append(f"{name}{number}: {kind}{'' if view is None or view.online else '(offline)'}")
         for found in () if node is None else node.attributes:

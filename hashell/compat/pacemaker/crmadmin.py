@@ -50,9 +50,10 @@ def answer(cluster: Cluster, options: Options) -> Answer:
 
 
 def _nodes(cluster: Cluster, options: Options) -> str:
-    """All nodes of hashelld are members: there are no guest and remote nodes."""
+    """The members and the remote nodes: hashelld has no guest nodes."""
     kinds, view = set((options.value("nodes") or "all").split(",")), cluster.view()
-    names = [] if kinds.isdisjoint({"all", "member"}) else [one.node for one in view.nodes]
+    types = {one.node: "remote" if one.is_remote_member else "member" for one in view.nodes}
+    names = [name for name, kind in types.items() if not kinds.isdisjoint({"all", kind})]
     numbers = node_numbers(view.cib, *names)
-    line = "{0}\n" if "quiet" in options else "export {0}={1}\n" if "shell" in options else "member node: {0} ({1})\n"
-    return "".join(line.format(name, numbers[name]) for name in names)
+    line = "{0}\n" if "quiet" in options else "export {0}={1}\n" if "shell" in options else "{2} node: {0} ({1})\n"
+    return "".join(line.format(name, numbers[name], types[name]) for name in names)

@@ -25,7 +25,7 @@ _SBD: Final = "install sbd on the nodes instead (see sbd(8)), and set stonith-wa
 _KNOWN: Final = {
     **HASHELLD_ALONE,
     **dict.fromkeys(("cluster.name", "cluster.port", "cluster.timers", "cluster.deadtime"), ""),
-    **dict.fromkeys(("nodes.name", "nodes.addresses", "nodes.votes", "nodes.arbiter"), ""),
+    **dict.fromkeys(("nodes.name", "nodes.addresses", "nodes.votes", "nodes.arbiter", "nodes.remote"), ""),
     **dict.fromkeys(("quorum.two_node", "quorum.wait_for_all", "quorum.auto_tie_breaker"), ""),
     **dict.fromkeys(("quorum.last_man_standing", "quorum.last_man_standing_window"), ""),
     "cluster.key": "corosync has a key of its own: authkey",

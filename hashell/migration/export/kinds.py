@@ -7,6 +7,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from hashell.configuration.connections import name_clashes, with_connections
 from hashell.configuration.files import as_xml
 from hashell.migration.export.addresses import name_watched_links, with_ipaddr2
 from hashell.migration.export.corosync_conf import corosync_conf, numbers_of
@@ -19,6 +20,7 @@ from hashell.migration.findings import Findings
 
 _NO_STATUS: Final = "  <status/>\n"
 """It would tell crm_verify that all nodes are lost."""
+_REMOTE: Final = "Run pacemaker_remote there, and give all nodes the same /etc/pacemaker/authkey"
 KEY_BYTES: Final = 256
 """As many as corosync-keygen writes."""
 
@@ -29,6 +31,11 @@ def corosync_files(origin: Origin, findings: Findings) -> tuple[File, ...]:
     conf = corosync_conf(origin, ids, findings)
     name_watched_links(origin.cib, findings)
     cib = for_pacemaker(origin.cib, ids, None if origin.arbiter is None else origin.arbiter.name, findings)
+    for clash in name_clashes(cib, origin.remotes):
+        findings.error(origin.file.at("nodes.remote"), clash)
+    for name in origin.remotes:
+        findings.notice(origin.file.at("nodes.remote"), f"{name} gets a connection resource. {_REMOTE}")
+    cib = with_connections(cib, origin.remotes)
     return (
         File(path="corosync.conf", text=conf),
         File(path="authkey", mode=0o400, new_secret=KEY_BYTES),
@@ -36,12 +43,19 @@ def corosync_files(origin: Origin, findings: Findings) -> tuple[File, ...]:
     )
 
 
+def _refuse_remotes(origin: Origin, software: str, findings: Findings) -> None:
+    for name in origin.remotes:
+        findings.error(origin.file.at("nodes.remote"), f"{software} has no remote nodes: cluster remove {name}")
+
+
 def _heartbeat_files(origin: Origin, findings: Findings) -> tuple[File, ...]:
+    _refuse_remotes(origin, "heartbeat", findings)
     name_watched_links(origin.cib, findings)
     return heartbeat_files(replace(origin, cib=with_ipaddr2(origin.cib)), findings)
 
 
 def _keepalived_files(origin: Origin, findings: Findings) -> tuple[File, ...]:
+    _refuse_remotes(origin, "keepalived", findings)
     return keepalived_files(replace(origin, cib=with_ipaddr2(origin.cib)), findings)
 
 

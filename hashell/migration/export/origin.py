@@ -93,8 +93,14 @@ class Origin(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def nodes(self) -> tuple[NodeEntry, ...]:
-        """The nodes that run resources."""
-        return tuple(entry for entry in self.config.nodes if not entry.is_arbiter)
+        """The full nodes that run resources."""
+        return tuple(entry for entry in self.config.nodes if not entry.is_arbiter and not entry.is_remote)
+
+    @property
+    def remotes(self) -> dict[str, str]:
+        """The remote nodes of the configuration, each with its first address."""
+        entries = (entry for entry in self.config.nodes if entry.is_remote and self.cib.node(entry.name))
+        return {entry.name: entry.addresses[0] for entry in entries}
 
     @property
     def arbiter(self) -> NodeEntry | None:

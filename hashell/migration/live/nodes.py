@@ -19,6 +19,7 @@ from hashell.migration.live.stacks import Stack, hashelld_stack
 from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
 from hashelld.cib.document import Cib
+from hashelld.cib.verify.findings import REMOTE
 from hashelld.model.wording import stated
 
 
@@ -35,7 +36,7 @@ class Snapshot(msgspec.Struct, frozen=True, kw_only=True):
     phase: str
     has_quorum: bool
     places: dict[str, list[str]]
-    """`RESOURCE ROLE`, and the nodes. Fencing devices are left out: they run nowhere."""
+    """`RESOURCE ROLE`, and the nodes. Fencing devices and connections to remote nodes are left out."""
     attributes: dict[str, dict[str, str]]
     troubles: tuple[str, ...]
     """Failures, and what is unknown."""
@@ -56,13 +57,26 @@ class Nodes:
         """The nodes that run resources."""
         return tuple(member.name for member in self.members if not member.is_arbiter)
 
+    @property
+    def remotes(self) -> tuple[str, ...]:
+        """The remote nodes."""
+        return tuple(member.name for member in self.members if member.is_remote)
+
+    @property
+    def full(self) -> tuple[str, ...]:
+        """The other nodes that run resources."""
+        return tuple(name for name in self.workers if name not in self.remotes)
+
     def of(self, stack: Stack) -> tuple[str, ...]:
-        """The nodes on which this software runs."""
-        return tuple(member.name for member in self.members if stack.has_arbiter or not member.is_arbiter)
+        """The nodes on which this software runs. Remote nodes come last."""
+        members = sorted(self.members, key=lambda member: member.is_remote)
+        return tuple(member.name for member in members if stack.has_arbiter or not member.is_arbiter)
 
     def stack_on(self, name: str, stack: Stack) -> Stack:
         """The command lines of a software for a node. The arbiter may be one of several on its machine."""
         member, machines = next(one for one in self.members if one.name == name), machines_of(self._session)
+        if member.is_remote:
+            return stack.remote or stack
         if not (stack.has_arbiter and member.is_arbiter) or name == self.own:
             return stack
         host = machines.look_at(member.addresses[0])[1]
@@ -76,10 +90,12 @@ class Nodes:
         member = next(member for member in self.members if member.name == name)
         return machines_of(self._session).run_on_member(member, line, text, own=self.own)
 
-    def everywhere(self, stack: Stack, line: str | Callable[[Stack], str], text: str = "") -> None:
+    def everywhere(
+        self, stack: Stack, line: str | Callable[[Stack], str], text: str = "", *, only_full: bool = False
+    ) -> None:
         """Run a line on every node of this software; `Refused` names those where it failed."""
         wrong = []
-        for name in self.of(stack):
+        for name in self.full if only_full else self.of(stack):
             ended = self.on(name, line if isinstance(line, str) else line(self.stack_on(name, stack)), text)
             if ended.code != 0:
                 wrong.append(f"{name}: {error_of(ended)}")
@@ -110,7 +126,9 @@ class Nodes:
         """What it sees now."""
         return read_snapshot(self.hashell(stack, "--json", "status"))
 
-    def await_snapshot(self, stack: Stack, limit_s: float, places: dict[str, list[str]] | None = None) -> Snapshot:
+    def await_snapshot(
+        self, stack: Stack, limit_s: float, places: dict[str, list[str]] | None = None, *, only_full: bool = False
+    ) -> Snapshot:
         """Wait until all nodes are online, nothing is under way, and the resources run where they should."""
 
         def look() -> Snapshot | NotYet:
@@ -118,7 +136,7 @@ class Nodes:
                 seen = self.snapshot(stack)
             except Refused as refused:
                 return NotYet(str(refused))
-            lacking = missing(seen, self.workers, places)
+            lacking = missing(seen, self.full if only_full else self.workers, places)
             return NotYet(lacking) if lacking else seen
 
         with self._session.progress.waiting(f"waiting until {stack.title} is idle, with all nodes online"):
@@ -134,16 +152,18 @@ def read_snapshot(text: str) -> Snapshot:
     status = found["status"]
     places: dict[str, list[str]] = {}
     troubles = []
+    connections = [one for one in found["instances"] if one["agent"] == str(REMOTE)]
+    connected = (one["resource"] for one in connections if one["nodes"] and one["role"] == "Started")
     for one in found["instances"]:
         if one["agent"].startswith("stonith:"):
             continue
-        if one["nodes"]:
+        if one["nodes"] and one not in connections:
             places.setdefault(f"{one['resource']} {one['role']}", []).extend(one["nodes"])
         troubles += [f"{one['resource']}: {failure}" for failure in one["failures"]]
         if one["may_run_on"]:
             troubles.append(f"{one['resource']} may also run on {', '.join(one['may_run_on'])}")
     return Snapshot(
-        online=frozenset(node["node"] for node in status["nodes"] if node["online"]),
+        online=frozenset((*(node["node"] for node in status["nodes"] if node["online"]), *connected)),
         phase=status["phase"],
         has_quorum=status["quorum"]["has_quorum"],
         places={name: sorted(nodes) for name, nodes in sorted(places.items())},

@@ -7,6 +7,7 @@ import os
 import msgspec
 
 from hashell.cluster.machines import machines_of
+from hashell.configuration.connections import as_nodes, connections_in
 from hashell.errors import Refused
 from hashell.migration.live import record as records
 from hashell.migration.live.nodes import Nodes
@@ -26,7 +27,8 @@ def move_cluster(session: Session, to: str, *, own: str | None, is_trial: bool) 
     machines_of(session).require_system(f"cluster {'import' if to == HASHELLD else 'export'} pacemaker")
     begun = records.load()
     old, new = (PACEMAKER_STACK, HASHELLD_STACK) if to == HASHELLD else (HASHELLD_STACK, PACEMAKER_STACK)
-    target = ToHashelld(session) if to == HASHELLD else ToPacemaker(session)
+    cib = Nodes(session, (), "").configuration(old)
+    target = ToHashelld(session, _servers(cib, begun)) if to == HASHELLD else ToPacemaker(session, _named(cib, begun))
     members = target.members
     here = own or _own(tuple(member.name for member in members))
     nodes = Nodes(session, members, here)
@@ -34,11 +36,10 @@ def move_cluster(session: Session, to: str, *, own: str | None, is_trial: bool) 
         records.forget()
         raise Refused(f"{new.title} already runs this cluster, and manages its resources.")
     # A cluster that acts by itself has no use for what an earlier attempt remembered.
-    cib = nodes.configuration(old)
     record = None if acts(cib) else turned(begun, to)
     record = record or Record(to=to, own=here, members=members)
-    ignored = beyond_hashelld(cib) if cib is not None and to == HASHELLD else []
-    notices = (*target.notices, *(found.message for found in ignored))
+    moved, dropped = as_nodes(cib, nodes.remotes) if cib is not None and to == HASHELLD else (Cib(), ())
+    notices = (*target.notices, *dropped, *(found.message for found in beyond_hashelld(moved)))
     if is_trial:
         return msgspec.structs.replace(_plan(old, new, nodes, record, notices), notes=target.notes)
     if os.geteuid() != 0:
@@ -59,6 +60,20 @@ def move_cluster(session: Session, to: str, *, own: str | None, is_trial: bool) 
     data: dict[str, object] = {"to": to, "nodes": list(nodes.workers), "places": record.places}
     text = f"\n{new.title} runs the cluster on {', '.join(nodes.workers)}. Look at it: hashell status"
     return Message(text=text, data=data, warnings=notices, notes=target.notes)
+
+
+def _servers(cib: Cib | None, begun: Record | None) -> dict[str, str]:
+    """Pacemaker's remote nodes, with their hosts. Once it has ended, only the record knows them."""
+    if cib is not None:
+        return connections_in(cib)
+    return {one.name: one.addresses[0] for one in (begun.members if begun else ()) if one.is_remote}
+
+
+def _named(cib: Cib | None, begun: Record | None) -> frozenset[str]:
+    """The nodes of hashelld's cluster; its file may still name a remote node that was removed."""
+    if begun is not None and not acts(cib):
+        return frozenset(one.name for one in begun.members)
+    return frozenset(node.id for node in (cib or Cib()).nodes)
 
 
 def acts(cib: Cib | None) -> bool:
@@ -84,7 +99,7 @@ def _own(names: tuple[str, ...]) -> str:
 
 
 def _plan(old: Stack, new: Stack, nodes: Nodes, record: Record, notices: tuple[str, ...]) -> Message:
-    steps = steps_of(old, new, nodes.workers)
+    steps = steps_of(old, new, nodes.workers, nodes.remotes)
     lines = [
         f"{number}. {step.text}{' (done)' if step.name in record.done else ''}"
         for number, step in enumerate(steps, start=1)

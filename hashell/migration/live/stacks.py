@@ -26,6 +26,8 @@ class Stack(msgspec.Struct, frozen=True, kw_only=True):
     """Start it now and at every boot, with the new configuration in standard input if it needs one."""
     runs: str
     """Succeeds while any part of it runs."""
+    remote: Stack | None = None
+    """What runs on a remote node, if that is another program. Such a node is reached through a connection resource."""
 
 
 _CIB: Final = "/var/lib/pacemaker/cib"
@@ -48,6 +50,14 @@ PACEMAKER_STACK: Final = Stack(
         " systemctl enable --now corosync-qdevice; fi; }"
     ),
     runs="systemctl is-active --quiet pacemaker || systemctl is-active --quiet corosync",
+    remote=Stack(
+        name=PACEMAKER,
+        title="Pacemaker Remote",
+        # It is stopped after the full nodes. Then nobody is there to stop its resources, and it ends at once.
+        stop="systemctl disable --now pacemaker_remote",
+        start="systemctl enable --now pacemaker_remote",
+        runs="systemctl is-active --quiet pacemaker_remote || pidof pacemaker-remoted >/dev/null",
+    ),
 )
 
 

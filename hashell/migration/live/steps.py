@@ -14,7 +14,8 @@ from typing import Final
 import msgspec
 
 from hashell.cluster.ssh import error_of
-from hashell.configuration.files import from_xml
+from hashell.configuration.connections import is_only_connecting, only_connecting
+from hashell.configuration.files import as_xml, from_xml
 from hashell.errors import Refused
 from hashell.migration.live import record as records
 from hashell.migration.live.nodes import Nodes, Snapshot
@@ -23,6 +24,9 @@ from hashell.migration.live.stacks import Stack
 from hashell.migration.live.targets import Target
 from hashell.session import Session
 from hashelld.cib.document import Cib
+from hashelld.cib.edit import apply
+from hashelld.cib.properties import MAINTENANCE
+from hashelld.cib.setting import set_property
 from hashelld.model.wording import counted
 from hashelld.policy.attributes import Attributes
 from hashelld.policy.settings import read_settings
@@ -66,7 +70,7 @@ class Move:
             "compare": self._compare,
             "release": self._release,
         }
-        for step in steps_of(self._old, self._new, self._nodes.workers):
+        for step in steps_of(self._old, self._new, self._nodes.workers, self._nodes.remotes):
             self._progress.heading(step.text)
             if step.name in self._record.done:
                 self._progress.event("is done")
@@ -132,11 +136,27 @@ class Move:
 
     def _compare(self) -> None:
         """Load the configuration without the right to act, and wait until the resources are found where they run."""
-        self._nodes.await_snapshot(self._new, START_S)
+        needs_connections = bool(self._new.remote and self._nodes.remotes)
+        self._nodes.await_snapshot(self._new, START_S, only_full=needs_connections)
+        if needs_connections:
+            self._connect()
         self._load(self._record.frozen)
         seen = self._nodes.await_snapshot(self._new, START_S, self._wanted)
         self._restore_attributes(seen)
         self._progress.event(f"{self._new.title} sees every resource where it runs")
+
+    def _connect(self) -> None:
+        """Let Pacemaker start the connections to the remote nodes, and nothing else.
+
+        In maintenance-mode it starts none. If it got the right to act then, it would not know what runs on these nodes,
+        and start it a second time.
+        """
+        cib = only_connecting(self._read(self._target.adapted(self._record.frozen)))
+        try:
+            self._load(as_xml(apply(cib, set_property(cib, MAINTENANCE, "false"))))
+            self._nodes.await_snapshot(self._new, START_S)
+        finally:
+            self._load(self._record.frozen)
 
     @property
     def _wanted(self) -> dict[str, list[str]] | None:
@@ -158,7 +178,8 @@ class Move:
     def _release(self) -> None:
         """Give the new software the right to act, if it would leave everything where it is."""
         found = json.loads(self._load(self._record.original, "--json", "--dry-run"))
-        changes = unwanted(found.get("changes", ()), self._record.places)
+        planned = (one for one in found.get("changes", ()) if one.get("resource") not in self._nodes.remotes)
+        changes = unwanted(tuple(planned), self._record.places)
         if changes and not self._session.options.force:
             told = "\n".join(("It would not leave everything as it is (--force accepts this):", *changes))
             raise Refused(f"{self._new.title}: {told}")
@@ -172,7 +193,7 @@ class Move:
 def is_frozen(cib: Cib) -> bool:
     """May nobody act on anything?"""
     settings = read_settings(Attributes(cib))
-    return settings.is_in_maintenance and not settings.has_fencing
+    return (settings.is_in_maintenance or is_only_connecting(cib)) and not settings.has_fencing
 
 
 def unwanted(changes: tuple[dict[str, object], ...], places: dict[str, list[str]]) -> list[str]:
@@ -185,7 +206,7 @@ def unwanted(changes: tuple[dict[str, object], ...], places: dict[str, list[str]
     ]
 
 
-def steps_of(old: Stack, new: Stack, names: tuple[str, ...]) -> tuple[Step, ...]:
+def steps_of(old: Stack, new: Stack, names: tuple[str, ...], remotes: tuple[str, ...] = ()) -> tuple[Step, ...]:
     """What is done, in this order."""
     on = f"On {', '.join(names)}"
     frozen = " ".join(f"{name}={value}" for name, value in FROZEN.items())
@@ -198,4 +219,7 @@ def steps_of(old: Stack, new: Stack, names: tuple[str, ...]) -> tuple[Step, ...]
         "compare": f"{new.title}: load the configuration with {frozen}, and find each resource where it runs",
         "release": f"{new.title}: set maintenance-mode and stonith-enabled as they were before",
     }
+    if remotes and old.remote is not None:
+        full = ", ".join(name for name in names if name not in remotes)
+        texts["stop"] = f"On {full}: {old.stop.partition(' && ')[0]}; then on {', '.join(remotes)}: {old.remote.stop}"
     return tuple(Step(name=name, text=text) for name, text in texts.items())

@@ -4,16 +4,18 @@ from __future__ import annotations
 
 import os
 from base64 import b64encode
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator, Mapping
 from pathlib import Path
 from typing import Final, Protocol
 
-from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Member, addresses_in, command_of
+from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Member, members_in
 from hashell.cluster.host_names import reachable_address_of
 from hashell.cluster.init.arbiter import with_arbiter_placed
 from hashell.cluster.init.run import check_all, set_up
 from hashell.cluster.init.steps import Plan, Steps
 from hashell.cluster.machines import machines_of
+from hashell.cluster.reconfigure.texts import config_of
+from hashell.configuration.connections import as_nodes, lost_tickets, name_clashes, with_connections
 from hashell.configuration.files import as_xml, from_xml
 from hashell.errors import Refused
 from hashell.files import read_bytes, read_file
@@ -27,13 +29,14 @@ from hashell.migration.export.pacemaker_cib import AGENTS, for_pacemaker, own_ag
 from hashell.migration.findings import Findings
 from hashell.migration.live.nodes import Nodes
 from hashell.migration.live.stacks import HASHELLD_STACK, PACEMAKER_STACK, Stack
-from hashell.migration.membership import Membership, complete, toml_of
+from hashell.migration.membership import Membership, add_remotes, complete, members_of, toml_of
 from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import errors
 from hashelld.cib.properties import properties
 from hashelld.cib.unsupported import unsupported, unsupported_findings
 from hashelld.cib.verify.configuration import verify
+from hashelld.model.address import is_address
 from hashelld.model.ids import NodeId
 from hashelld.model.number import is_number
 from hashelld.model.text import LINES, TOML
@@ -42,7 +45,12 @@ from hashelld.model.unsupported import GUEST
 
 COROSYNC: Final = Path("/etc/corosync/corosync.conf")
 KEY: Final = Path("/etc/corosync/authkey")
+REMOTE_KEY: Final = Path("/etc/pacemaker/authkey")
 KEY_BYTES: Final = 256
+_WITHOUT_IT: Final = (
+    "\nLet root log in there. Or move without it: put the node in standby, delete its connection resource, stop"
+    " pacemaker_remote there, move, and add it again with cluster add --remote."
+)
 
 
 class Target(Protocol):
@@ -81,15 +89,19 @@ class ToHashelld:
 
     __slots__ = ("_found", "_session", "notes", "notices")
 
-    def __init__(self, session: Session) -> None:
+    def __init__(self, session: Session, servers: Mapping[str, str]) -> None:
+        """`servers` are the remote nodes, each with its host name or address."""
         if not COROSYNC.exists():
             raise Refused(f"There is no cluster of Pacemaker on this node: {COROSYNC} is missing.")
         findings = Account()
         found = read_corosync(read_file(str(COROSYNC), LINES), COROSYNC.name, {}, findings)
         if found is not None:
+            add_remotes(found, {name: _address(name, server) for name, server in servers.items()})
             complete(found, {}, reachable_address_of, findings)
         if found is None or findings.errors:
             raise Refused("\n".join(findings.errors))
+        if servers:
+            config_of(toml_of(found, found.peers[0].name), found.peers[0].name, CONFIG_NAME)  # Not too many nodes.
         self._session = session
         self._found: Membership = found
         lines = findings.close()
@@ -104,11 +116,13 @@ class ToHashelld:
     @property
     def members(self) -> tuple[Member, ...]:
         """The nodes, and the arbiter if there was a quorum device."""
-        return tuple(Member(peer.name, peer.addresses, peer.is_arbiter) for peer in self._found.peers)
+        return members_of(self._found)
 
     def obstacles(self, cib: Cib, nodes: Nodes) -> Iterator[str]:
         """Errors in the configuration, and what only runs with Pacemaker."""
         assert nodes.own
+        yield from lost_tickets(cib)
+        cib = as_nodes(cib, nodes.remotes)[0]
         yield from bound_resources(cib)
         yield from (found.message for found in errors(verify(cib)))
 
@@ -126,14 +140,22 @@ class ToHashelld:
         for member in plan.others:
             reason = steps.reach(member, may_ask=self._session.is_interactive)
             if reason:
-                raise Refused(f"{member.name} cannot be reached by ssh: {reason}")
+                raise Refused(f"{member.name} cannot be reached by ssh: {reason}{_WITHOUT_IT * member.is_remote}")
         plan = with_arbiter_placed(machines_of(self._session), plan)
         steps, progress = Steps(self._session, plan), self._session.progress
         set_up(steps, plan, check_all(steps, list(plan.members), progress), progress)
 
     def adapted(self, text: str) -> str:
-        """hashelld takes Pacemaker's configuration as it is."""
-        return text
+        """hashelld takes Pacemaker's configuration as it is, but for the connections to remote nodes."""
+        remotes = [peer.name for peer in self._found.peers if peer.is_remote]
+        return as_xml(as_nodes(from_xml(text, "the configuration")[0], remotes)[0]) if remotes else text
+
+
+def _address(name: str, server: str) -> str:
+    found = server if is_address(server) else reachable_address_of(server)
+    if not found:
+        raise Refused(f"The address of the remote node {name} is not known: add {server} to /etc/hosts.")
+    return found
 
 
 class ToPacemaker:
@@ -141,7 +163,8 @@ class ToPacemaker:
 
     __slots__ = ("_conf", "_is_kept", "_session", "members", "notes", "notices")
 
-    def __init__(self, session: Session) -> None:
+    def __init__(self, session: Session, named: Collection[str]) -> None:
+        """Of the remote nodes in hashelld.toml, only those that are `named` belong to the cluster."""
         self._session = session
         self.notices: tuple[str, ...] = ()
         self.notes: tuple[str, ...] = ()
@@ -149,12 +172,9 @@ class ToPacemaker:
         if not Path(path).exists():
             raise Refused(f"There is no cluster of hashelld on this node: {path} is missing.")
         toml = read_file(path, TOML)
-        self.members = tuple(
-            Member(name, addresses, is_arbiter=command_of(toml, name) == "arbiter")
-            for name, addresses in addresses_in(toml).items()
-        )
+        self.members = tuple(one for one in members_in(toml) if not one.is_remote or one.name in named)
         old = read_file(str(COROSYNC), LINES) if COROSYNC.exists() else ""
-        nodes = {one.name: one.addresses for one in self.members if not one.is_arbiter}
+        nodes = {one.name: one.addresses for one in self.members if not one.is_arbiter and not one.is_remote}
         self._is_kept = bool(old) and _nodes_in(old) == nodes
         self._conf = old if self._is_kept else self._written(toml, path)
 
@@ -181,32 +201,43 @@ class ToPacemaker:
         yield from _watchdog(cib)
         for name in own_agents(cib):
             yield f"ocf:hashell:{name} is not installed for Pacemaker: cluster export corosync DIR writes {AGENTS}"
-        for name in nodes.workers:
+        yield from name_clashes(cib, nodes.remotes)
+        for name in nodes.full:
             if nodes.on(name, "command -v corosync pacemakerd cibadmin").code != 0:
                 yield f"{name}: Pacemaker is missing: apt-get install pacemaker, or dnf install pacemaker"
 
     def prepare(self, nodes: Nodes) -> None:
-        """The same corosync.conf and authkey on every node."""
-        key = read_bytes(str(KEY)) if KEY.exists() else os.urandom(KEY_BYTES)
-        files = {COROSYNC: (self._conf.encode(), "644"), KEY: (key, "400")}
+        """The same corosync.conf and authkey on every full node, and the key for remote nodes on all."""
+        for name in nodes.remotes:
+            if nodes.on(name, 'PATH="$PATH":/usr/sbin command -v pacemaker-remoted').code != 0:
+                raise Refused(f"{name}: Pacemaker Remote is missing: install the package pacemaker-remote there")
+        files = {COROSYNC: (self._conf.encode(), "644"), KEY: (_key_in(KEY), "400")}
+        if nodes.remotes:
+            files[REMOTE_KEY] = (_key_in(REMOTE_KEY), "640")
         for path, (content, mode) in files.items():
+            group = f" && chgrp haclient {path.parent} {path}.new" if path == REMOTE_KEY else ""
             line = (
                 f"mkdir -p {path.parent} && rm -f {path}.new && (umask 077 && base64 -d >{path}.new)"
-                f" && chmod {mode} {path}.new"
+                f" && chmod {mode} {path}.new{group}"
                 f" && {{ cmp -s {path}.new {path} || [ ! -e {path} ] || cp -p {path} {path}.before-move; }}"
                 f" && mv {path}.new {path}"
             )
             with self._session.progress.waiting(f"writing {path} on all nodes"):
-                nodes.everywhere(self.stack, line, b64encode(content).decode())
+                nodes.everywhere(self.stack, line, b64encode(content).decode(), only_full=path != REMOTE_KEY)
         done = (
             "was there already" if self._is_kept else "is written; an older file is kept as corosync.conf.before-move"
         )
         self._session.progress.event(f"{COROSYNC} {done}")
 
     def adapted(self, text: str) -> str:
-        """The nodes have the ids of corosync.conf."""
+        """The nodes have the ids of corosync.conf, and each remote node has its connection."""
         ids = {NodeId(name): int(number) for name, number in _ids_in(self._conf).items() if is_number(number)}
-        return as_xml(for_pacemaker(from_xml(text, "the configuration")[0], ids, None, Findings()))
+        cib = for_pacemaker(from_xml(text, "the configuration")[0], ids, None, Findings())
+        return as_xml(with_connections(cib, {one.name: one.addresses[0] for one in self.members if one.is_remote}))
+
+
+def _key_in(path: Path) -> bytes:
+    return read_bytes(str(path)) if path.exists() else os.urandom(KEY_BYTES)
 
 
 def _nodes_in(conf: str) -> dict[str, tuple[str, ...]]:

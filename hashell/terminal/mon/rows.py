@@ -143,7 +143,7 @@ class _Rows:
 
     def _add_node(self, node: NodeLine, line: str, above: tuple[int, ...]) -> None:
         item = Item(Sort.NODE, node.node)
-        words = f"{node.node} {node.state} {'DC' if node.is_dc else ''} {self._label(item).text}"
+        words = f"{node.node} {node.state} {node.office} {self._label(item).text}"
         self._rows.append(Row(line, item, node.node, words, above))
 
     def _add_instance(self, one: Instance, line: str, place: str, above: tuple[int, ...]) -> None:

@@ -26,7 +26,7 @@ NODE_STYLES: Final = {
 def node_state(node: NodeLine) -> Html:
     """`● online · DC`."""
     style = NODE_STYLES.get(node.state, Style.WARN)
-    return tag("span", state(node.state, style), " · DC" if node.is_dc else None, class_="node-state")
+    return tag("span", state(node.state, style), f" · {node.office}" if node.office else None, class_="node-state")
 
 
 def matrix(report: StatusReport) -> Html:

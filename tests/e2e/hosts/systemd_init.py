@@ -105,7 +105,8 @@ def name_host(name: str, root: Path) -> None:
         mark.touch()
         machine.write_text(f"{uuid.uuid4().hex}\n")
         # None of the services that this machine has enabled.
-        for wants in (root / "etc/systemd/system").glob("*.wants"):
+        units = root / "etc/systemd/system"
+        for wants in (*units.glob("*.wants"), *units.glob("*.requires")):
             for unit in wants.iterdir():
                 unit.unlink()
         for script in (root / "etc").glob("rc?.d/S*"):

@@ -254,7 +254,7 @@ def everything(job: Job) -> Shown:
     now_ms = job.view().now_ms
     job = replace(job, declared=job.declared | {_FULL, "--defaults"})  # Its parts ask for these.
     current = job if job.has(_ALL) else replace(job, cib=_current(job))
-    members = " ".join(one.node for one in job.view().nodes if not one.is_remote)
+    members = " ".join(one.node for one in job.view().nodes if not (one.is_remote or one.is_remote_member))
     parts = (
         ("Resources:", lines_of(job.cib, _chosen(job, is_fencing=False))),
         ("Stonith Devices:", lines_of(job.cib, _chosen(job, is_fencing=True))),

@@ -9,7 +9,7 @@ from ipaddress import ip_address
 from hashell.cluster.config_files import addresses_in
 from hashell.cluster.machines import machines_of
 from hashell.compat.corosync_quorumtool import OPTIONS, answer
-from hashell.compat.members import members
+from hashell.compat.members import full_members
 from hashell.compat.pcs.job import Asking, Function, Job, Reply, Shown, own
 from hashell.compat.pcs.reading.formats import CMD, JSON, format_of
 from hashell.compat.pcs.refusal import PcsRefused
@@ -83,7 +83,7 @@ def _nodes(session: Session) -> list[tuple[str, int, tuple[str, ...]]]:
     """Names, numbers and addresses. Who cannot read hashelld.toml learns only this node's addresses."""
     local = {str(session.status().node): tuple(link.address for link in _setup(session).links)}
     addresses = local | addresses_in(machines_of(session).toml())
-    return [(one.name, one.number, addresses.get(one.name, ())) for one in members(session)]
+    return [(one.name, one.number, addresses.get(one.name, ())) for one in full_members(session)]
 
 
 def _cluster_text(session: Session) -> str:

@@ -105,7 +105,7 @@ def nodes(job: Job) -> Shown:
     if which not in ("", "corosync", "both", "config"):
         raise PcsUsage
     situation = observed(job.view())
-    members = sorted((one for one in situation.nodes if not one.is_remote), key=lambda one: one.id)
+    members = sorted((one for one in situation.nodes if one.is_full), key=lambda one: one.id)
     if which == "config":
         names = "".join(f" {one.id}" for one in members)
         return Shown(f"Corosync Nodes:\n{names}\nPacemaker Nodes:\n{names}")
@@ -115,7 +115,7 @@ def nodes(job: Job) -> Shown:
         lines += _by_state("Corosync Nodes:", ("Online", "Offline"), online)
     if which != "corosync":
         busy = {at for item in situation.primitives() for at in item.active}
-        remote = [one for one in situation.nodes if one.is_remote]
+        remote = [one for one in situation.nodes if not one.is_full]
         for title, found in (("Pacemaker Nodes:", members), ("Pacemaker Remote Nodes:", remote)):
             lines += _by_state(title, _STATES, {one.id: _states(one, is_busy=one.index in busy) for one in found})
     return Shown("\n".join(lines))

@@ -1,6 +1,7 @@
 """`pcs cluster node add-remote`, `add-guest`, `remove-remote` and `remove-guest`: their part in the configuration.
 
-pcs also has pcsd copy a key to the node, and start or stop pacemaker_remote there. hashell cannot do that.
+pcs also has pcsd copy a key to the node, and start or stop pacemaker_remote there. hashell cannot do that. On
+hashelld, a remote node is no resource: `cluster add --remote` and `cluster remove` do the whole work.
 """
 
 from __future__ import annotations
@@ -9,7 +10,8 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashell.compat.pcs.job import Changed, Job
+from hashell.cluster.host_names import reachable_address_of
+from hashell.compat.pcs.job import Changed, Job, Own, Reply, own
 from hashell.compat.pcs.line import joined, pairs, parts
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashell.compat.pcs.resources import agents
@@ -20,6 +22,7 @@ from hashell.compat.pcs.resources.values import put, with_values
 from hashell.settings import HASHELLD
 from hashelld.cib.document import Cib
 from hashelld.cib.verify.findings import REMOTE
+from hashelld.model.address import is_address
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import Primitive, value_of
 
@@ -54,7 +57,7 @@ def _check_new(cib: Cib, node: str, address: str) -> None:
             raise PcsRefused(f"'{name}' already exists")
 
 
-def add_remote(job: Job) -> Changed:
+def add_remote(job: Job) -> Reply:
     """`cluster node add-remote NAME [ADDRESS] NAME=VALUE… op … meta …`."""
     if not job.words:
         raise PcsUsage
@@ -64,6 +67,13 @@ def add_remote(job: Job) -> Changed:
     if "server" in pairs(joined(given, FIRST)):
         raise PcsRefused("invalid resource option 'server': give the address behind the name of the node")
     _check_new(job.cib, node, address)
+    if job.software == HASHELLD:
+        if rest:
+            raise PcsRefused(f"hashelld has no connection resource, so leave out: {' '.join(rest)}")
+        found = address if is_address(address) else reachable_address_of(address)
+        if not found:
+            raise PcsRefused(f"Unable to resolve addresses: '{address}'")
+        return own("cluster", "add", "--remote", f"{node}={found}")
     given[FIRST].append((f"server={address}",))
     made = primitive(job, node, REMOTE, agents.described(job, REMOTE)[0], given, "resource")
     return _added(job, put(job.cib, made), node, node)
@@ -107,8 +117,13 @@ def _removed(job: Job, cib: Cib) -> Changed:
     return Changed(cib, (f"Only the configuration was changed: stop and disable pacemaker_remote on {job.words[0]}.",))
 
 
-def remove_remote(job: Job) -> Changed:
-    """`cluster node remove-remote NAME`."""
+def remove_remote(job: Job) -> Reply:
+    """`cluster node remove-remote NAME`. On hashelld its daemon is stopped first, so that its resources move away."""
+    status = job.status() if job.software == HASHELLD and job.words else None
+    if status is not None and (node := job.words[0]) in status.quorum.remotes:
+        is_online = any(view.node == node and view.online for view in status.nodes)
+        stop = (("cluster", "stop", node, "--yes"), ("cluster", "disable", node)) if is_online else ()
+        return Own((*stop, ("cluster", "remove", node, "--cascade", "--yes")))
     gone = frozenset({_find(job, is_remote=True).id})
     return _removed(job, without(without_nodes_of(job.cib, gone), gone))
 

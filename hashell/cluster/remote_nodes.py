@@ -1,0 +1,291 @@
+"""Adds remote nodes to a running cluster, and removes them. Each step does only what is missing.
+
+The new machines are examined and get the software before the cluster is touched. Their daemons start last, when all
+files and the configuration name them.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator
+from functools import reduce
+from pathlib import Path
+from typing import Final
+
+from hashell.cluster import config_files
+from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Member
+from hashell.cluster.host_names import reachable_address_of
+from hashell.cluster.init.checks import is_same_cluster
+from hashell.cluster.init.facts import Facts
+from hashell.cluster.init.steps import Plan, Steps
+from hashell.cluster.machines import InstanceMachines, OtherMachines, machines_of
+from hashell.cluster.reconfigure.plan import Wish
+from hashell.cluster.reconfigure.run import reconfigure
+from hashell.cluster.reconfigure.texts import config_of
+from hashell.configuration.connections import as_nodes
+from hashell.configuration.objects import carry_out
+from hashell.errors import Refused, TimedOut, Unreachable, Usage
+from hashell.files import read_file
+from hashell.outcomes import Message
+from hashell.refusals import error_of
+from hashell.retry import EventClock, NotYet, wait_until
+from hashell.session import Session
+from hashell.settings import HASHELLD
+from hashelld import __version__
+from hashelld.cib.diff import difference
+from hashelld.cib.document import Cib
+from hashelld.cib.edit import Edit
+from hashelld.cib.properties import properties
+from hashelld.model.address import is_address
+from hashelld.model.ids import NodeId, is_id
+from hashelld.model.node import REMOTE, Node
+from hashelld.model.text import LINES, TOML
+from hashelld.model.wording import by_count, listed, stated
+from hashelld.takeover.coverage import Coverage, Means
+from hashelld.wire import client as wire
+from hashelld.wire.features import REMOTE_NODES
+
+
+JOIN_S: Final = 120.0
+FORM_S: Final = 60.0
+LEAVE_S: Final = 10.0
+
+
+def add_remote_nodes(session: Session, words: tuple[str, ...], folder: str | None) -> Message:
+    """Add the nodes that are given as NAME or NAME=ADDRESS. In a folder of the user's, only that file is changed."""
+    members, machines = _members(words), machines_of(session)
+    path = machines.config_to_change(folder)
+    try:
+        _check_cluster(session, members, is_needed=folder is None)
+    except Unreachable:
+        if folder is None:
+            raise
+    before = read_file(str(path), TOML)
+    after = reduce(config_files.with_remote, members, before)
+    config = config_of(after, config_files.own_name_in(after) or machines.own_node(), str(path))
+    if folder is not None or isinstance(machines, OtherMachines | InstanceMachines):
+        config_files.replace_config(path, after)
+        return _steps_by_hand(path, members, is_changed=not session.options.dry_run and after != before)
+    machines.require_system("cluster add --remote")
+    if os.geteuid() != 0:
+        raise Refused("Only root can add a remote node: it writes files and restarts services on all nodes.")
+    everybody = config_files.members_in(after)
+    own, port = str(config.node), config.own.port
+    plan = Plan(name=config.cluster_name, members=everybody, own=own, port=port, folder=Path(DEFAULT_DIR), text=after)
+    return _Addition(session, plan, members).carry_out()
+
+
+def _members(words: tuple[str, ...]) -> tuple[Member, ...]:
+    members: dict[str, Member] = {}
+    for word in words:
+        name, equals, addresses = word.partition("=")
+        if not is_id(name) or (equals and not all(map(is_address, addresses.split(",")))):
+            raise Usage(f"'{word}' is not NAME=ADDRESS[,ADDRESS…]; an address is an IP address")
+        addresses = addresses or reachable_address_of(name)
+        if not addresses:
+            raise Usage(f"This machine knows no address of {name}: write {name}=ADDRESS")
+        if name.casefold() in members:
+            raise Usage(f"{name} is named twice")
+        members[name.casefold()] = Member(name, tuple(addresses.split(",")), is_remote=True)
+    return tuple(members.values())
+
+
+def _check_cluster(session: Session, members: tuple[Member, ...], *, is_needed: bool) -> None:
+    """Raise `Refused` if the running cluster cannot take these nodes. Unless `is_needed`, there need not be one."""
+    if session.client.software != HASHELLD:
+        if not is_needed:
+            return
+        session.status()
+        raise Refused(
+            "cluster add --remote is for hashelld. Pacemaker reaches a remote node through a resource: "
+            f"configure primitive {members[0].name} ocf:pacemaker:remote params server={members[0].addresses[0]}"
+        )
+    status, cib = session.status(), session.applied().cib
+    if missing := status.missing(REMOTE_NODES):
+        raise error_of(wire.Refused("older-nodes", f"{missing}; nothing was changed"), wire.GetStatus(), cib)
+    known = config_files.addresses_in(machines_of(session).toml())
+    for member in members:
+        name, node = member.name, cib.node(NodeId(member.name))
+        if name == status.quorum.arbiter:
+            raise Refused(f"{name} is the arbiter: it cannot be a remote node, too.")
+        if name in status.quorum.voters or (node is not None and not node.is_remote):
+            raise Refused(f"{name} is a full node. To make it a remote node, first: cluster remove {name}")
+        if name in status.quorum.remotes and known.get(name, member.addresses) != member.addresses:
+            raise Refused(f"{name} is a remote node already, at {listed(known[name])}. See: cluster reconfigure --help")
+
+
+def _steps_by_hand(path: Path, members: tuple[Member, ...], *, is_changed: bool) -> Message:
+    names = [member.name for member in members]
+    given = " ".join(f"{member.name}={','.join(member.addresses)}" for member in members)
+    steps = (
+        ("on every other node", f"hashell cluster add --remote {given} --dir DIR"),
+        ("once", "hashell maintenance on"),
+        ("on each, one by one", "restart hashelld"),
+        ("once", "hashell maintenance off"),
+        *(("once", f"hashell configure node {name}:{REMOTE}") for name in names),
+        ("here, for the new node", "hashell cluster token"),
+        *((f"on {name}", "hashell cluster join TOKEN, and start hashelld") for name in names),
+    )
+    text = f"{path} names {listed(names)} as remote. Then:\n" + "".join(f"\n  {at:<26} {what}" for at, what in steps)
+    return Message(text=text, data={"config": str(path), "node": names[0], "nodes": names, "changed": is_changed})
+
+
+class _Addition:
+    """Adds remote nodes to the cluster of hashelld.service."""
+
+    __slots__ = ("_members", "_names", "_plan", "_session", "_steps")
+
+    def __init__(self, session: Session, plan: Plan, members: tuple[Member, ...]) -> None:
+        self._session = session
+        self._plan = plan
+        self._steps = Steps(session, plan)
+        self._members = members
+        self._names = [member.name for member in members]
+
+    def carry_out(self) -> Message:
+        """All steps. A machine that ssh does not reach joins with the token."""
+        session, progress, names = self._session, self._session.progress, listed(self._names)
+        online = {view.node for view in session.status().nodes if view.online} & {*session.status().quorum.remotes}
+        new = [member for member in self._members if member.name not in online]
+        if not new:
+            return self._answer(f"{stated(self._names, 'is')} in the cluster already.", is_changed=False)
+        wish = Wish(remotes=self._members)
+        if session.options.dry_run:
+            reconfigure(session, wish, FORM_S)  # Only for its refusals.
+        session.intend(
+            f"log in to {names} by ssh, check the {by_count(len(new), 'machine')}, and install hashell there",
+            f"add {names} to {CONFIG_NAME} on all nodes, and restart their daemons while the resources run on",
+            f"give {names} that file and the cluster key, and enable and start hashelld there",
+            edits=self._edits()[0],
+        )
+        facts = self._prepare(new)
+        progress.heading("Tell the other nodes")
+        warnings = reconfigure(session, wish, FORM_S).warnings
+        session.forget()
+        edits, dropped = self._edits()
+        session.commit(edits)
+        progress.heading(f"Start {names}")
+        token = self._token()
+        for member in (member for member in new if member.name in facts):
+            self._steps.join(member, token)
+            self._steps.start(member)
+        self._await(list(facts))
+        by_hand = [member.name for member in new if member.name not in facts]
+        return self._answer(_result(list(facts), by_hand), by_hand=by_hand, warnings=(*warnings, *dropped))
+
+    def _prepare(self, new: list[Member]) -> dict[str, Facts]:
+        """Examine the machines that ssh reaches, and install hashell there."""
+        steps, progress = self._steps, self._session.progress
+        progress.heading("Check the new nodes")
+        facts: dict[str, Facts] = {}
+        obstacles: list[str] = []
+        for member in new:
+            if reason := steps.reach(member, may_ask=self._session.is_interactive):
+                progress.event(f"{member.name} cannot be reached by ssh ({reason}): it joins with a token")
+                continue
+            facts[member.name], findings = steps.ask(member)
+            obstacles += (f"{one.node}: {one.text}" for one in findings if one.is_blocking)
+            obstacles += self._other_clusters(member, facts[member.name])
+            for one in (one for one in findings if not one.is_blocking):
+                progress.event(f"{one.node}: {one.text}. Mend it there: {one.mend}")
+        if obstacles:
+            raise Refused("\n  ".join(("Nothing was changed:", *obstacles)))
+        for member in (member for member in new if member.name in facts):
+            steps.install(member, facts[member.name], f"hashell {__version__}")
+            steps.add_names(member, facts[member.name])
+        own = next(member for member in self._plan.members if member.name == self._plan.own)
+        steps.add_names(own, steps.ask(own)[0])
+        return facts
+
+    def _other_clusters(self, member: Member, facts: Facts) -> Iterator[str]:
+        """Two cluster managers must never act on one machine; --force does not change that."""
+        if facts.config and not is_same_cluster(facts.config, self._plan.toml):
+            if facts.is_running:
+                yield f"{member.name}: hashelld runs there with another {CONFIG_NAME}: stop it first"
+            elif not self._session.options.force:
+                yield f"--force replaces the files on {member.name}"
+        for unit in ("pacemaker", "pacemaker_remote"):
+            line = f"systemctl is-active --quiet {unit}"
+            if machines_of(self._session).run_on_member(member, line, own=self._plan.own).code == 0:
+                yield f"{member.name}: {unit} runs there: take the machine out of that cluster first"
+
+    def _edits(self) -> tuple[tuple[Edit, ...], tuple[str, ...]]:
+        """The change of the configuration, and what it drops. A stored connection resource gives way to the node."""
+        before = self._session.applied().cib
+        cib, dropped = as_nodes(before, self._names)
+        nodes = (Node(id=name, kind=REMOTE) for name in map(NodeId, self._names) if cib.node(name) is None)
+        return difference(before, Cib((*cib.objects, *nodes))), dropped
+
+    def _token(self) -> str:
+        toml = machines_of(self._session).toml()
+        keys = config_of(toml, self._plan.own, CONFIG_NAME).keys
+        return config_files.make_token(toml, "".join(f"{read_file(path, LINES).strip()}\n" for path in keys))
+
+    def _await(self, names: list[str]) -> None:
+        session = self._session
+
+        def look() -> NotYet | None:
+            session.forget()
+            status = session.status()
+            joined = {view.node for view in status.nodes if view.online and view.node in status.quorum.remotes}
+            away = [name for name in names if name not in joined]
+            return NotYet(stated(away, "has not joined")) if away else None
+
+        with session.progress.waiting(f"waiting for {listed(self._names)}"):
+            late = wait_until(look, JOIN_S, EventClock(session.client))
+        if late is not None:
+            raise TimedOut(
+                f"{late.reason} after {JOIN_S:g} s. Does a firewall block port {self._plan.port}, TCP and UDP? "
+                "See there: journalctl -u hashelld. You can run this command again."
+            )
+
+    def _answer(
+        self, text: str, *, is_changed: bool = True, by_hand: list[str] | None = None, warnings: tuple[str, ...] = ()
+    ) -> Message:
+        self._session.forget()
+        unfenced = dict(self._unfenced())
+        data = {"nodes": self._names, "changed": is_changed, "by_hand": by_hand or [], "unfenced": list(unfenced)}
+        return Message(text=text, data=dict(data), warnings=(*warnings, *unfenced.values()))
+
+    def _unfenced(self) -> Iterator[tuple[str, str]]:
+        """The new nodes that nothing can fence, each with what follows from that."""
+        cib = self._session.applied().cib
+        coverage = Coverage(cib, self._session.status())
+        for name in self._names:
+            if not properties(cib).has_fencing:
+                yield name, f"fencing is off: if {name} only seems lost, its resources may run twice"
+            elif (cover := coverage.of(NodeId(name))).means is Means.NONE:
+                yield name, f"{cover.text}. If it is lost, nothing takes over: {cover.advice}"
+
+
+def _result(joined: list[str], by_hand: list[str]) -> str:
+    kind = by_count(len(joined), "a remote node", "remote nodes")
+    lines = [f"{stated(joined, 'has')} joined as {kind}."] if joined else []
+    if by_hand:
+        lines += (
+            f"The cluster waits for {listed(by_hand)}. Install hashell {__version__} there. Then:\n",
+            "  here    hashell cluster token",
+            "  there   hashell cluster join TOKEN; hashell cluster enable; hashell cluster start",
+        )
+    return "\n".join(lines)
+
+
+def remove_remote_node(session: Session, node: NodeId, edits: tuple[Edit, ...], question: str) -> Message:
+    """Take a remote node that is off out of the configuration, and so out of the cluster."""
+
+    def look() -> NotYet | None:
+        session.forget()
+        return NotYet() if node in session.status().quorum.remotes else None
+
+    session.intend(f"remove the remote node {node} from the cluster", edits=edits, question=question)
+    said = carry_out(session, edits, f"Removed the remote node {node} from the configuration.")
+    with session.progress.waiting(f"waiting until {node} is no member"):
+        wait_until(look, LEAVE_S, EventClock(session.client))
+    told = (
+        said.text,
+        f"Remove it from {CONFIG_NAME} on the other nodes, too; they read the file when they start.",
+        f"It still holds the cluster's key and configuration. There: hashell cluster disable, and delete {DEFAULT_DIR}"
+        " and /var/lib/hashell.",
+    )
+    data = {**said.data, "node": node, "votes": False, "voters": dict(session.status().quorum.voters), "remote": True}
+    return Message(text="\n".join(told), data=data, warnings=said.warnings)
