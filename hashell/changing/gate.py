@@ -14,11 +14,9 @@ from hashell.errors import HashellError
 from hashell.intent import Foreseen, Intent
 from hashell.outcomes import Message, Outcome
 from hashell.session import Session
-from hashelld.cib.edit import Edit, Put
 from hashelld.cib.view import ClusterView
-from hashelld.model.device import SBD_PLUGIN
-from hashelld.model.resource import Primitive, Template
 from hashelld.model.unplannable import Unplannable
+from hashelld.takeover.upgrades import may_need_features
 from hashelld.wire.client import SetAttribute, SetTicket
 
 
@@ -50,10 +48,10 @@ class Gate:
             from hashell.changing.dry_run import preview
 
             raise Foreseen(preview(session, intent))
-        if any(map(_names_plugin, intent.edits)):
-            from hashell.changing.refusals import refuse_plugin
+        if any(map(may_need_features, intent.edits)):
+            from hashell.changing.refusals import refuse_too_early
 
-            refuse_plugin(session, intent)
+            refuse_too_early(session, intent)
         question = intent.question
         if intent.concerns_cluster and not self._is_told and (view := _view(session)) is not None:
             self._is_told = intent.is_whole
@@ -112,11 +110,6 @@ class Gate:
         except Unplannable as failure:
             self._unforeseen = unforeseen(failure)
             return None
-
-
-def _names_plugin(edit: Edit) -> bool:
-    put = edit.object if isinstance(edit, Put) else None
-    return isinstance(put, Primitive | Template) and put.agent is not None and put.agent.type == SBD_PLUGIN
 
 
 def _view(session: Session) -> ClusterView | None:

@@ -18,10 +18,9 @@ from hashelld.cib.resources import fencing_devices
 from hashelld.model.duration import format_duration
 from hashelld.takeover.coverage import Coverage
 from hashelld.takeover.electorate import NotPossible, changed, check_remotes
-from hashelld.takeover.pills import plugin_refusal
+from hashelld.takeover.upgrades import too_early
 from hashelld.takeover.watchdog import OWNED_BY_SBD
 from hashelld.wire import client as wire
-from hashelld.wire.features import SBD
 
 
 _NEED_QUORUM: Final = (wire.Cleanup, wire.ChangeQuorum)
@@ -41,11 +40,11 @@ def refuse_impossible(session: Session, intent: Intent) -> None:
         raise error_of(answer, request, session.applied().cib)
 
 
-def refuse_plugin(session: Session, intent: Intent) -> None:
-    """Raise `Refused` for an `external/sbd` that some node could not run. An older daemon would take it."""
+def refuse_too_early(session: Session, intent: Intent) -> None:
+    """Raise `Refused` for a commit that needs a feature which some node lacks. An older daemon would take it."""
     client, before = session.client, session.applied().cib
     if client.has_cluster and client.software.lower() != PACEMAKER and not session.status().is_restricted:
-        for refusal in _of_pills(session.status(), before, edited(before, intent.edits)):
+        for refusal in _said(too_early(before, edited(before, intent.edits), session.status().missing)):
             raise error_of(refusal, _trial(session, intent), before)
 
 
@@ -72,7 +71,7 @@ def _reasons(session: Session, intent: Intent) -> Iterator[Reason]:
     after = edited(before, intent.edits)
     yield from _of_rights(session, before, intent)
     yield from _of_nodes(status, before, after)
-    yield from _of_pills(status, before, after)
+    yield from _said(too_early(before, after, status.missing))
     yield from _of_watchdog(status, before, after, is_forced=session.options.force)
     for request in intent.requests:
         yield from _of_hashelld(session, status, request)
@@ -82,7 +81,7 @@ def _trial(session: Session, intent: Intent) -> wire.MakeCommit:
     return wire.MakeCommit(id="", base=session.applied().version, edits=intent.edits, force=session.options.force)
 
 
-def _said(answer: wire.Answer | None) -> Iterator[Reason]:
+def _said(answer: wire.Answer | None) -> Iterator[wire.Refused]:
     if isinstance(answer, wire.Refused):
         yield answer
 
@@ -115,11 +114,6 @@ def _of_nodes(status: wire.StatusIs, before: Cib, after: Cib) -> Iterator[Reason
             yield f"the node {node} cannot be deleted: it is in the cluster\n  first: cluster stop {node}"
         elif view.unclean:
             yield f"the node {node} cannot be deleted: it is not confirmed to be off\n  first: node fence {node}"
-
-
-def _of_pills(status: wire.StatusIs, before: Cib, after: Cib) -> Iterator[wire.Refused]:
-    if refusal := plugin_refusal(before, after, status.missing(SBD)):
-        yield refusal
 
 
 def _of_watchdog(status: wire.StatusIs, before: Cib, after: Cib, *, is_forced: bool) -> Iterator[Reason]:

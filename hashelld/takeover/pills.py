@@ -9,10 +9,9 @@ from collections.abc import Mapping
 from typing import Final
 
 from hashelld.cib.document import Cib
-from hashelld.model.device import SBD_PLUGIN, disks_in, disks_parameter
+from hashelld.model.device import disks_in, disks_parameter
 from hashelld.model.resource import Agent
 from hashelld.takeover.devices import Configured, configured_devices
-from hashelld.wire.client import Refused
 
 
 START_SBD: Final = "start sbd there with the disks of the device (hashelld-fencing(7), SBD), or add another device"
@@ -35,12 +34,3 @@ def _pill_devices(cib: Cib) -> tuple[Configured, ...]:
 def disks_of(device: Configured, default: tuple[str, ...] = ()) -> tuple[str, ...]:
     """The disks that a pill device writes to. `default` are those of sbd's own file on the node that calls it."""
     return disks_in(device.parameters.get(disks_parameter(device.agent.type, device.parameters), "")) or default
-
-
-def plugin_refusal(before: Cib, after: Cib, missing: str) -> Refused | None:
-    """Refuse a commit that adds an `external/sbd` which older daemons could not run. `missing` names their nodes."""
-    known = {one.id for one in pill_devices(before) if one.agent.type == SBD_PLUGIN}
-    added = [one.id for one in pill_devices(after) if one.agent.type == SBD_PLUGIN and one.id not in known]
-    if not added or not missing:
-        return None
-    return Refused("older-nodes", f"{added[0]} is stonith:{SBD_PLUGIN}, and {missing}; nothing was changed")

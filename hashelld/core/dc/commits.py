@@ -35,13 +35,12 @@ from hashelld.core.fencing.watchdog_options import watchdog_flaw
 from hashelld.core.log import members_of
 from hashelld.core.planning import Job
 from hashelld.core.properties import unsafe_reasons
-from hashelld.core.quorum.remotes import added_remotes, changed_kind, too_early
+from hashelld.core.quorum.remotes import changed_kind
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Millis, Version
 from hashelld.model.unplannable import Unplannable
-from hashelld.takeover.pills import plugin_refusal
+from hashelld.takeover.upgrades import too_early
 from hashelld.wire.client import Answer, Committed, Conflict, MakeCommit, Refused
-from hashelld.wire.features import SBD
 from hashelld.wire.log import BY_TOOL, Author, Commit, Entry
 
 
@@ -277,7 +276,7 @@ class Commits:
             texts = told_objections(tail.cib, after, author, found)
             return Refused("invalid", texts[0], texts)
         flaw = watchdog_flaw(tail.cib, after, self._state.settings, is_forced=request.force)
-        flaw = flaw or plugin_refusal(tail.cib, after, self._state.missing(SBD))
+        flaw = flaw or too_early(tail.cib, after, self._state.missing)
         return flaw or self._misplaced(tail.cib, after) or _unsound(tail.cib, after, author, is_forced=request.force)
 
     def _misplaced(self, before: Cib, after: Cib) -> Refused | None:
@@ -308,7 +307,7 @@ class Commits:
                 fence = f"first: node fence {node}, or, when it is off, node fence {node} --confirm"
                 advice = f"first: cluster stop {node}" if is_here else fence
                 return Refused("invalid", f"the node {node} cannot be deleted: {why}", (advice,))
-        return changed_kind(tail, before, after) or too_early(state, added_remotes(before, after))
+        return changed_kind(tail, before, after)
 
 
 def _without_room(author: Author, waiting: Collection[Author]) -> Refused | None:

@@ -13,19 +13,16 @@ from collections.abc import Iterator
 from typing import Final
 
 from hashelld.agents.outlet import plug_of
-from hashelld.cib.edit import Edit, EditRefused, Put, apply
 from hashelld.cib.properties import properties
 from hashelld.core.effects import LookAtSbd
 from hashelld.core.events import SbdSeen
 from hashelld.core.state import NodeState
-from hashelld.model.device import SBD_DEVICE, SBD_PLUGIN, disks_in
+from hashelld.model.device import SBD_DEVICE, disks_in
 from hashelld.model.ids import Millis, NodeId
-from hashelld.model.resource import Primitive, Template
 from hashelld.model.wording import listed
 from hashelld.takeover.devices import Configured, levels_for
 from hashelld.takeover.hosts import assume, reach_of
-from hashelld.takeover.pills import disks_of, pill_devices, plugin_refusal
-from hashelld.wire.client import Refused
+from hashelld.takeover.pills import disks_of, pill_devices
 from hashelld.wire.features import SBD
 
 
@@ -222,15 +219,3 @@ def _flaw(device: str, disks: tuple[str, ...], slot: str, seen: SbdSeen) -> str:
         )
     missing = [disk for disk, place in zip(disks, places, strict=True) if place not in counted]
     return f"sbd does not watch {listed(missing)}, to which {device} writes"
-
-
-def unsent_plugin(state: NodeState, edits: tuple[Edit, ...]) -> Refused | None:
-    """`plugin_refusal` for edits that go to another DC, which may be an older one."""
-    cib, put = state.log.cib, (edit.object for edit in edits if isinstance(edit, Put))
-    agents = (one.agent for one in (*put, *cib.resources) if isinstance(one, Primitive | Template))
-    if not state.missing(SBD) or not any(agent is not None and agent.type == SBD_PLUGIN for agent in agents):
-        return None
-    try:
-        return plugin_refusal(cib, apply(cib, edits), state.missing(SBD))
-    except EditRefused:
-        return None  # The DC says what is wrong.

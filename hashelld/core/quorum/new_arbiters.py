@@ -14,6 +14,7 @@ from hashelld.core.log import members_of
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Millis, NodeId, Version
 from hashelld.takeover.electorate import NO_ARBITER
+from hashelld.takeover.upgrades import older_nodes
 from hashelld.wire.client import ChangeQuorum, Refused
 from hashelld.wire.features import ARBITER_CHANGES, missing_text
 
@@ -31,7 +32,7 @@ def refusal_before_dc(state: NodeState, request: ChangeQuorum, dc: NodeId | None
     if not request.is_about_arbiters or dc is None:
         return None
     if dc != state.node and not state.membership.shares(dc, ARBITER_CHANGES):
-        return _older(lacks_feature(state) or missing_text(ARBITER_CHANGES, [dc]))
+        return older_nodes(lacks_feature(state) or missing_text(ARBITER_CHANGES, [dc]))
     disk = state.settings.disk
     if request.disk and (disk is None or disk.path != request.disk):
         named = "no quorum disk" if disk is None else f"the quorum disk {disk.path}"
@@ -47,16 +48,12 @@ def refusal_of_dc(state: NodeState, request: ChangeQuorum) -> Refused | None:
     new = NodeId(request.arbiter or "")
     is_older = state.membership.is_heard(new) and not state.membership.shares(new, ARBITER_CHANGES)
     if sentence := lacks_feature(state) or missing_text(ARBITER_CHANGES, [new] if is_older else []):
-        return _older(sentence)
+        return older_nodes(sentence)
     if request.arbiter == "" and state.is_arbiter(state.node):
         text = f"the arbiter {state.node} is DC, because no other node can be at the moment; nothing was changed"
         return Refused("busy", text, ("try again when the nodes hear each other",))
     flaw = _flaw_of_arbiter(state, new) if new and not state.is_arbiter(new) else ""
     return Refused("invalid", f"{flaw}; nothing was changed") if flaw else None
-
-
-def _older(sentence: str) -> Refused:
-    return Refused("older-nodes", f"{sentence}; nothing was changed")
 
 
 def _flaw_of_arbiter(state: NodeState, new: NodeId) -> str:

@@ -7,10 +7,8 @@ counts, and commits cannot contradict it. A node is added only while the other t
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from collections.abc import Set as AbstractSet
 
 from hashelld.cib.document import Cib
-from hashelld.cib.edit import Edit, Put
 from hashelld.core.log import members_of
 from hashelld.core.state import NodeState
 from hashelld.model.ids import NodeId
@@ -36,23 +34,6 @@ def hindrance(state: NodeState, node: NodeId) -> str:
     content = state.membership.content(node)
     is_older = content is not None and not content.has(REMOTE_NODES)
     return state.missing(REMOTE_NODES) or missing_text(REMOTE_NODES, [node] if is_older else [])
-
-
-def added_remotes(before: Cib, after: Cib) -> frozenset[NodeId]:
-    """The nodes that a change of the configuration makes remote nodes."""
-    return _typed(after.nodes) - _typed(before.nodes)
-
-
-def put_remotes(before: Cib, edits: Iterable[Edit]) -> frozenset[NodeId]:
-    """The same for edits that have not been checked yet."""
-    put = (edit.object for edit in edits if isinstance(edit, Put))
-    return _typed(one for one in put if isinstance(one, Node)) - _typed(before.nodes)
-
-
-def too_early(state: NodeState, added: AbstractSet[NodeId]) -> Refused | None:
-    """Refuse remote nodes while a daemon lacks the feature: as DC, it would give them a vote."""
-    sentence = state.missing(REMOTE_NODES) if added else ""
-    return Refused("older-nodes", f"{sentence}; nothing was changed") if sentence else None
 
 
 def changed_kind(tail: Checkpoint, before: Cib, after: Cib) -> Refused | None:

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from hashelld.agents.shims.requests import Get, Set
+from hashelld.cib.edit import EditRefused, apply
 from hashelld.cib.properties import properties
 from hashelld.core.attributes.own import counted_up, flaw_of
 from hashelld.core.clients.acl import primitives_of
@@ -15,9 +16,8 @@ from hashelld.core.dc.locks import release
 from hashelld.core.dc.tickets.office import refusal as ticket_refusal
 from hashelld.core.effects import CutOff, TellLog
 from hashelld.core.events import ClientAsked
-from hashelld.core.fencing.pills import AWAITED, unsent_plugin
+from hashelld.core.fencing.pills import AWAITED
 from hashelld.core.quorum.new_arbiters import refusal_before_dc
-from hashelld.core.quorum.remotes import put_remotes, too_early
 from hashelld.core.requests.agent_commands import AgentCommands
 from hashelld.core.requests.chosen_fencing import objection
 from hashelld.core.requests.queries import Queries
@@ -26,6 +26,7 @@ from hashelld.core.requests.status import status_of
 from hashelld.core.requests.transient import TransientCommands, done
 from hashelld.model.ids import Millis, NodeId, ResourceId
 from hashelld.model.wording import counted
+from hashelld.takeover.upgrades import may_need_features, too_early
 from hashelld.wire.access_tokens import ListTokens, MakeToken, RevokeToken, UseToken
 from hashelld.wire.client import (
     ISOLATION_MAX_MS,
@@ -166,12 +167,15 @@ class Requests:
                 return None
 
     def _too_early(self, request: MakeCommit) -> Refused | None:
-        """Why a commit is not sent to another node. An older DC would take a remote node, and give it a vote."""
+        """Why a commit is not sent to another node. That may be an older DC, which would take it."""
         state, role = self._machines.state, self._machines.role
         is_sent = role.dc is None and role.heard is not None
-        if not is_sent:
+        if not is_sent or not any(map(may_need_features, request.edits)):
             return None
-        return too_early(state, put_remotes(state.log.cib, request.edits)) or unsent_plugin(state, request.edits)
+        try:
+            return too_early(state.log.cib, apply(state.log.cib, request.edits), state.missing)
+        except EditRefused:
+            return None  # The DC says what is wrong.
 
     def pass_on(self) -> None:
         """This node was to be fenced while it was DC, and has handed over: ask the new DC."""

@@ -17,6 +17,7 @@ from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.state import NodeState
 from hashelld.core.tickets.changes import changed, excess_of, expires_ms, flaw_of, lapsed, told_change, told_lapse
 from hashelld.model.ids import Millis, NodeId, Version
+from hashelld.takeover.upgrades import older_nodes
 from hashelld.wire.client import Answer, Done, Refused, SetTicket
 from hashelld.wire.features import TICKETS
 from hashelld.wire.log import Author, Entry, Ticket, TicketChange
@@ -28,9 +29,7 @@ QUEUE_MAX: Final = 500
 
 def refusal(state: NodeState, request: SetTicket) -> Refused | None:
     """Why no DC takes a request. A member asks this, too: its DC may be an older one."""
-    if sentence := state.missing(TICKETS):
-        return Refused("older-nodes", f"{sentence}; nothing was changed")
-    return _invalid(flaw_of(request))
+    return older_nodes(state.missing(TICKETS)) or _invalid(flaw_of(request))
 
 
 class TicketOffice:
