@@ -35,6 +35,8 @@ class Intent(msgspec.Struct, frozen=True, kw_only=True):
     """What else happens to the cluster. The first comes with the edits, each further one when the cluster is idle."""
     question: str = ""
     """What the user has to agree to in any case, also in a script."""
+    warnings: tuple[str, ...] = ()
+    """What a dry run warns of, beside what it finds itself."""
     is_whole: bool = False
     """The command has told all that it will do, so its single requests need not be looked at."""
 

@@ -189,6 +189,27 @@ class TicketLine(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
 
     ticket: str
     state: str
+    is_granted: bool = False
+    is_standby: bool = False
+    is_of_booth: bool = False
+    """boothd has written it."""
+    lapse: str = ""
+    """Why the grant has ended although nobody revoked it: expired, rebooted or unconfirmed."""
+    granted_ms: int = 0
+    """When it was granted last."""
+    ends_ms: int = 0
+    """When the grant ends unless it is renewed, or when it has expired; 0: never."""
+    resources: tuple[str, ...] = ()
+    """What constraints tie to it."""
+    told: str = ""
+    """The state in words, to follow the name."""
+    advice: str = ""
+    """What to do so that its resources run at this site."""
+
+    @property
+    def is_usable(self) -> bool:
+        """May its resources run?"""
+        return self.is_granted and not self.is_standby
 
 
 class CheckState(enum.Enum):
@@ -256,7 +277,7 @@ class StatusReport(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True
     is_in_maintenance: bool = False
     """The whole cluster is in maintenance."""
     words: tuple[str, ...] = ()
-    """The words given to `status`: bynode, full or noheaders, and extra parts: failcounts, ops, timing, tickets."""
+    """The words given to `status`: bynode, full or noheaders, and extra parts: failcounts, ops, timing."""
     operations: tuple[OperationLine, ...] = ()
     tickets: tuple[TicketLine, ...] = ()
     findings: tuple[Finding, ...] = ()
@@ -314,6 +335,8 @@ class Why(msgspec.Struct, frozen=True, tag="why"):
     explanation: Explanation
     said: tuple[Said, ...] = ()
     """What its agents said last on each node."""
+    tickets: tuple[TicketLine, ...] = ()
+    """The tickets that it needs, or that hold it back."""
 
 
 class Branch(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):

@@ -129,6 +129,10 @@ def _through_gate(session: Session, call: Call) -> Outcome | None:
     if not is_dry:
         outcome = _carry_out(session, call)
         _wait(session, gate)
+        if session.has_waited and session.touched and isinstance(outcome, Message):
+            from hashell.status.failed_actions import awaited_tickets
+
+            outcome = msgspec.structs.replace(outcome, warnings=(*outcome.warnings, *awaited_tickets(session)))
         return gate.told(session, outcome)
     from hashell.changing.dry_run import rehearse
 

@@ -370,14 +370,14 @@ class Session:
         requests: tuple[wire.Request, ...] = (),
         events: tuple[Event, ...] = (),
         question: str = "",
+        warnings: tuple[str, ...] = (),
     ) -> None:
         """Tell all that the command is about to do (see `Intent`), after its checks. A dry run ends here.
 
         This is needed for a change of several steps, and for one that is not a request, a file or the draft.
         """
-        self._admit(
-            Intent(deeds=deeds, edits=edits, requests=requests, events=events, question=question, is_whole=True)
-        )
+        intent = Intent(deeds=deeds, edits=edits, requests=requests, events=events, question=question, is_whole=True)
+        self._admit(msgspec.structs.replace(intent, warnings=warnings))
 
     def _admit(self, intent: Intent) -> None:
         if self.gate is not None:

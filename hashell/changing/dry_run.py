@@ -63,7 +63,7 @@ def preview(session: Session, intent: Intent) -> Planned:
             raise
         return Planned(transition=Transition(), deeds=deeds, has_plan=False)  # Such as the start of the first daemon.
     after = edited(view.cib, intent.edits)
-    warnings = check_commit(session, view.cib, after) if intent.edits else ()
+    warnings = intent.warnings + (check_commit(session, view.cib, after) if intent.edits else ())
     diff = unified(
         *shown_pair(session, view.cib, after), "applied", "draft" if session.level == "configure" else "with this"
     )

@@ -23,7 +23,7 @@ from hashelld.takeover.watchdog import OWNED_BY_SBD
 from hashelld.wire import client as wire
 
 
-_NEED_QUORUM: Final = (wire.Cleanup, wire.ChangeQuorum)
+_NEED_QUORUM: Final = (wire.Cleanup, wire.ChangeQuorum, wire.SetTicket)
 _NOT_PERMITTED: Final = "you are not permitted to make this change"
 _NO_QUORUM: Final = wire.Refused(
     "no-quorum", "there is no DC with a quorum; 'hashell cluster health' shows what is missing"
@@ -145,8 +145,6 @@ def _of_hashelld(session: Session, status: wire.StatusIs, request: wire.Request)
                 changed(status.setup.electorate, request, heard)
             except NotPossible as refusal:
                 yield str(refusal)
-        case wire.SetTicket():
-            yield wire.Refused("unsupported", "hashelld does not manage tickets: resources that need one stay stopped")
         case wire.Cleanup(node=node) | wire.SetAttribute(node=node) if node is not None and node not in heard:
             yield wire.Refused("unknown-node", f"node '{node}' is not online")
         case wire.FenceNode():

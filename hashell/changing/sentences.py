@@ -151,6 +151,8 @@ def deed_of(request: wire.Request) -> str:
             return f"tell the cluster that {node} is powered off" if confirm else f"have {node} fenced{how}"
         case wire.SetAttribute():
             return _setting(request)
+        case wire.SetTicket(ticket=ticket, is_granted=None, is_standby=None):
+            return f"{'forget' if request.is_cleanup else 'change attributes of'} the ticket {ticket}"
         case wire.SetTicket(ticket=ticket, is_granted=None):
             return f"{'begin' if request.is_standby else 'end'} the standby of the ticket {ticket}"
         case wire.SetTicket(ticket=ticket):

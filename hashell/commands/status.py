@@ -20,7 +20,7 @@ View = Annotated[
         "failcounts:how often resources failed, and where",
         "ops:the newest operations with their outcome",
         "timing:the newest operations with time and duration",
-        "tickets:which tickets are granted",
+        "tickets:which tickets are granted; they are shown without this word, too",
         "noheaders:without the first line",
         "xml:as the XML of crm_mon",
     ),

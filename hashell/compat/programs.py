@@ -44,7 +44,7 @@ PROGRAMS: Final = (
     Program("crm_verify", PACEMAKER, "whether a configuration is valid"),
     Program("crm_standby", PACEMAKER, "whether a node is in standby"),
     Program("crm_failcount", PACEMAKER, "how often a resource failed"),
-    Program("crm_ticket", PACEMAKER, "the tickets that constraints need"),
+    Program("crm_ticket", PACEMAKER, "show, grant and revoke tickets; boothd calls it"),
     Program("crm_rule", PACEMAKER, "whether the time of a rule is over"),
     Program("crm_error", PACEMAKER, "what an exit code means"),
     Program("crm_simulate", PACEMAKER, "what the cluster would do next"),

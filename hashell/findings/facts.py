@@ -9,6 +9,7 @@ from typing import Final
 from hashell.outcomes import Instance, Readiness, StatusReport
 from hashell.planning.at_home import surely_at_home
 from hashell.planning.failovers import Past
+from hashell.planning.tickets import Waiting, needing, waiting_for
 from hashelld.model.ids import without_number
 from hashelld.model.unplannable import Unplannable
 from hashelld.model.wording import shortened
@@ -89,6 +90,18 @@ class Facts:
     def prospects(self) -> Prospects:
         """Where each resource may run, by the scores of the policy engine."""
         return Prospects(self._situation)
+
+    @cached_property
+    def waiting(self) -> Waiting:
+        """What only tickets hold back; nothing if there is no plan that could tell."""
+        tickets = self.report.tickets
+        try:
+            found = Waiting() if self.status.unplanned else waiting_for(self.view, tickets)
+        except Unplannable as failure:
+            self.failure, found = failure, Waiting()
+        tied = {name for one in tickets if not one.is_usable for name in needing(self.view, one)}
+        paused = {one.resource for one in self.instances if not one.is_managed}  # No plan would start them.
+        return Waiting(found.to_start | (tied & paused), found.to_be_promoted | (tied & paused))
 
     @cached_property
     def readiness(self) -> Readiness | None:

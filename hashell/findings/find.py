@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Final
 
-from hashell.findings import away, cluster, fencing, nodes, past, protection, resources
+from hashell.findings import away, cluster, fencing, nodes, past, protection, resources, tickets
 from hashell.findings.facts import Facts
 from hashell.findings.labels import LABELS
 from hashell.outcomes import Finding
@@ -37,6 +37,7 @@ _SOURCES: Final[tuple[Source, ...]] = (
     resources.half_supported,
     resources.unpromoted,
     resources.held_back,
+    tickets.tickets,
     protection.used_up,
     protection.unprotected,
     away.away,

@@ -32,7 +32,8 @@ _WORKING: Final = ("planning", "executing")
 def _is_down(facts: Facts, one: Instance) -> bool:
     """Does it run nowhere although it should?"""
     is_idle = one.role == "Stopped" and not one.nodes
-    return is_idle and not (one.is_to_stop or one.is_removed) and facts.prospects.is_wanted(one.resource)
+    is_down = is_idle and not (one.is_to_stop or one.is_removed) and facts.prospects.is_wanted(one.resource)
+    return is_down and one.resource not in facts.waiting.to_start
 
 
 def doubles(facts: Facts) -> Iterator[Finding]:
@@ -237,6 +238,8 @@ def unpromoted(facts: Facts) -> Iterator[Finding]:
         if name in kept or not running or any(one.role == "Promoted" for one in parts):
             continue
         first = running[0].resource
+        if first in facts.waiting.to_be_promoted:
+            continue  # The finding of the ticket tells it.
         goal = facts.prospects.planned(first, is_promoted=True)
         is_meant = first not in outages and name not in outages and _is_calm(facts, parts)
         if goal and is_meant and _is_working(facts):
@@ -273,6 +276,7 @@ def _last_words(facts: Facts, parts: Sequence[Instance], told: str) -> str:
 def held_back(facts: Facts) -> Iterator[Finding]:
     """What the cluster cannot do, or was told not to do."""
     told = {one.resource for one in facts.instances if facts.has_state and _is_down(facts, one)}
+    told |= facts.waiting.to_start - {one.resource for one in facts.instances if one.nodes}
     failed = {(one.resource, text) for one in facts.instances for text in one.failures}
     for text in facts.status.blocked:
         if text.startswith(UNPLANNED + ("" if facts.status.unplanned else PLANNING_FAILED)):

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from hashell.findings.labels import KINDS, NOT_RUNNING
 from hashell.monitoring.exposition import Metric
-from hashell.outcomes import UNKNOWN, Finding, StatusReport
+from hashell.outcomes import UNKNOWN, Finding, StatusReport, TicketLine
 from hashelld.model.incident import DONE, FENCING, OUTAGE, Incident
 
 
@@ -45,6 +45,7 @@ def own_metrics(report: StatusReport) -> Iterator[Metric]:
         "How long this node has not heard another one",
         tuple(({"node": link.node}, link.silence_ms / 1000) for link in status.links if link.silence_ms is not None),
     )
+    yield from _ticket_metrics(report.tickets)
     if status.watchdog is not None:
         yield Metric(
             "hashell_watchdog_armed", "Will the watchdog reset a hung node?", (({}, status.watchdog.is_armed),)
@@ -55,6 +56,16 @@ def own_metrics(report: StatusReport) -> Iterator[Metric]:
         tuple(({"kind": one.kind}, one.count) for one in status.drops),
         "counter",
     )
+
+
+def _ticket_metrics(tickets: Sequence[TicketLine]) -> Iterator[Metric]:
+    granted = tuple(({"ticket": one.ticket}, one.is_granted) for one in tickets)
+    standby = tuple(({"ticket": one.ticket}, one.is_standby) for one in tickets)
+    ends = tuple(({"ticket": one.ticket}, one.ends_ms / 1000) for one in tickets if one.ends_ms)
+    if tickets:
+        yield Metric("hashell_ticket_granted", "Does this site hold the ticket?", granted)
+        yield Metric("hashell_ticket_standby", "Is the ticket in standby at this site?", standby)
+        yield Metric("hashell_ticket_expiry_timestamp_seconds", "When the grant ends unless it is renewed", ends)
 
 
 def finding_metrics(findings: Sequence[Finding]) -> Iterator[Metric]:

@@ -11,6 +11,7 @@ from hashell.findings.labels import NOT_RUNNING
 from hashell.monitoring.figures import figures
 from hashell.monitoring.ranges import Range
 from hashell.outcomes import NOTE, WARNING, Checked, CheckState, Figure, Finding, StatusReport
+from hashelld.model.wording import listed
 
 
 _TOLD_MAX: Final = 3
@@ -85,10 +86,15 @@ def _well(
         name = next(iter(resources))
         if places:
             return f"{name} is running on {', '.join(places)}"
+        if lacking := [one.text for one in report.findings if one.kind == "ticket" and one.is_about(resources)]:
+            return lacking[0]
         is_meant = not any(one.kind in NOT_RUNNING and one.is_about(resources) for one in report.findings)
         return f"{name} is meant to be stopped" if is_meant else f"{name} is not running"
     if nodes:
         return "; ".join(f"{one.node} is {one.state}" for one in report.nodes if one.node in nodes)
     online, total = present
     do_all_run = not any(one.kind in NOT_RUNNING for one in report.findings)
-    return f"{online:g} of {total or 0:g} nodes online{', every service runs' if do_all_run else ''}"
+    lacking = [one.ticket for one in report.tickets if one.resources and not one.is_granted]
+    services = f", this site does not hold {listed(lacking, 'or')}" if lacking else ", every service runs"
+    is_paused = any(one.resources and one.is_granted and one.is_standby for one in report.tickets)
+    return f"{online:g} of {total or 0:g} nodes online{services if do_all_run and not is_paused else ''}"

@@ -17,7 +17,9 @@ from typing import Final, Literal
 BYTES_MAX: Final = 1024 * 1024
 """The longest configuration file that is read."""
 
-Topic = Literal["kind", "content", "names", "program", "driver", "unit", "addresses", "mounts", "fstab", "filesystem"]
+Topic = Literal[
+    "kind", "content", "names", "program", "driver", "unit", "addresses", "mounts", "fstab", "filesystem", "tickets"
+]
 
 _MARK: Final = "hashell-answer"
 """Begins the line of an answer: a login may print other lines."""
@@ -74,6 +76,15 @@ of_filesystem() {{
     [ -r "$1" ] || no "$(id -un) may not read $1"
     blkid -p -o export "$1"
     return 0
+}}
+of_tickets() {{
+    [ "$(id -u)" = 0 ] || no "only root can try what hacluster may do"
+    has setpriv
+    tool=crm_ticket
+    [ ! -S "$1" ] || tool=/var/lib/hashell/shims/crm_ticket
+    has "$tool"
+    said=$(cd / && setpriv --reuid hacluster --regid haclient --clear-groups "$tool" --raw 2>&1) ||
+        printf '%s\n' "${{said:-it fails}}"
 }}
 ask() {{
     printf '\n{_MARK} '

@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from ipaddress import IPv4Address, IPv4Interface, IPv6Address, IPv6Interface, ip_address, ip_interface
 
 from hashell.recipes.facts import Facts, Unknown, Unmet
+from hashell.settings import SOCKET_DEFAULT
 from hashelld.model.wording import listed, stated
 
 
@@ -83,6 +84,12 @@ def unit_off(facts: Facts, unit: str) -> None:
         raise Unmet(f"systemd starts {unit} at boot")
     if not {"active", "activating", "reloading"}.isdisjoint(states):
         raise Unmet(f"systemd runs {unit}")
+
+
+def booth_user(facts: Facts) -> None:
+    """The user of boothd can ask the cluster for its tickets. boothd itself would not complain if it could not."""
+    if said := facts.lines("tickets", SOCKET_DEFAULT):
+        raise Unmet(f"hacluster cannot run crm_ticket: {said[-1]}")
 
 
 def address_of(text: str) -> IPv4Address | IPv6Address:

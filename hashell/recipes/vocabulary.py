@@ -88,6 +88,12 @@ TERMS: Final = {
         takes=setting_tests.is_valid,
     ),
     "by-hand": Term("TEXT", "{0}", in_cluster=cluster_checks.by_hand),
+    "booth-user": Term(
+        "",
+        "the user hacluster can run crm_ticket",
+        "it must exist, belong to haclient, and be able to run hashell's Python: see man hashell-sites",
+        on_node=node_checks.booth_user,
+    ),
     "postgresql-off": Term(
         "FOLDER",
         "systemd does not start the server of {0} at boot",

@@ -50,7 +50,7 @@ class Changes:
         before, after, old = self._before, _with_last_places(self._before, report), self._places
         self._before, self._places = after, _places(after, old)
         found = [*_cluster(before, after), *_nodes(before, after), *_resources(old, self._places, after)]
-        found += _lists(before, after)
+        found += (*_tickets(before, after), *_lists(before, after))
         found += self._incidents(after) if self._has_record else _troubles(before, after)
         return [replace(one, at_ms=after.status.wall_ms) for one in found]
 
@@ -119,6 +119,14 @@ def _nodes(before: StatusReport, after: StatusReport) -> Iterator[Event]:
         if (one.node, one.waits_for) not in known and one.due_ms > after.status.wall_ms:
             left = span_text(one.due_ms - after.status.wall_ms)
             yield _event("takeover", one.node, f"the takeover from {one.node} waits {left} for {one.awaited}")
+
+
+def _tickets(before: StatusReport, after: StatusReport) -> Iterator[Event]:
+    """Grants, revocations and standbys. A renewal is no event."""
+    old = {one.ticket: (one.is_granted, one.is_standby, one.lapse) for one in before.tickets}
+    for one in after.tickets:
+        if old.get(one.ticket, (False, False, "")) != (one.is_granted, one.is_standby, one.lapse):
+            yield _event("ticket", one.ticket, f"the ticket {one.ticket} {one.told}", is_bad=bool(one.lapse))
 
 
 def _resources(old: Places, new: Places, after: StatusReport) -> Iterator[Event]:

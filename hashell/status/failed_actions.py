@@ -11,6 +11,7 @@ from hashell.configuration.objects import CLI_BAN, leftovers_of, node_of
 from hashell.errors import Failed
 from hashell.outcomes import UNKNOWN, Instance
 from hashell.planning.failures import Failure, failures_of
+from hashell.planning.tickets import tickets_of, waiting_in
 from hashell.problems import Problem
 from hashell.session import Session
 from hashell.settings import HASHELLD
@@ -41,6 +42,20 @@ def troubles(session: Session) -> tuple[str, ...]:
     return tuple(_troubles(session))
 
 
+def awaited_tickets(session: Session) -> tuple[str, ...]:
+    """The tickets that hold back what the current command has changed. That is no failure: another site has them."""
+    view = session.applied_view()
+    waiting = waiting_in(view)
+    names = waiting.to_start | waiting.to_be_promoted
+    held = [name for name in sorted(session.touched) if not names.isdisjoint((name, *members_of(view.cib, name)))]
+    return tuple(
+        f"{name} waits for the ticket {one.ticket}, which {one.told}."
+        for name in held
+        for one in tickets_of(view, name)
+        if not one.is_usable
+    )
+
+
 def _troubles(session: Session) -> dict[str, str]:
     """The sentences, each with the resource that it is about."""
     if session.before is None:
@@ -53,6 +68,7 @@ def _troubles(session: Session) -> dict[str, str]:
     unclean = {view.node for view in status.nodes if view.unclean}  # Without fencing, a lost node counts as off.
     found: dict[str, str] = {}
     blocked = obstacles(cib) if session.client.software == HASHELLD else {}
+    waiting = waiting_in(session.applied_view()).to_start if meant else frozenset()
     for one in instances(session, None if emptied else {*meant, *by_resource, *(name for name, _node in left)}):
         if one.resource in blocked and not one.nodes:
             is_wanted = one.resource in meant and not one.is_to_stop
@@ -64,7 +80,7 @@ def _troubles(session: Session) -> dict[str, str]:
         if not one.is_managed and not is_stuck:
             continue
         reason = "; ".join(failure_text(result, node) for node, result in fresh or failed) or _blocked(one, status)
-        if fresh or one.resource in meant:
+        if fresh or (one.resource in meant and (one.nodes or one.resource not in waiting)):
             is_doubted = bool(failed) or not unclean.isdisjoint(one.may_run_on)
             said = _trouble(_as_asked(cib, one), reason, is_doubted=is_doubted, is_fresh=bool(fresh))
             found |= dict.fromkeys(said, one.resource)

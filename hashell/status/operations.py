@@ -1,13 +1,11 @@
-"""What `status` shows only when it is asked for: the newest operations, fail counts, tickets."""
+"""What `status` shows only when it is asked for: the newest operations."""
 
 from __future__ import annotations
 
-from hashell.outcomes import OperationLine, TicketLine
+from hashell.outcomes import OperationLine
 from hashell.session import Session
 from hashell.status.results import answer_of, answer_told
 from hashell.views.times import local_time
-from hashelld.cib.view import TicketState
-from hashelld.model.constraint import TicketConstraint
 from hashelld.model.duration import format_duration
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import NodeId
@@ -32,16 +30,3 @@ def _operation(node: NodeId, result: ActionResult) -> OperationLine:
         when=local_time(result.started_ms),
         duration_ms=result.duration_ms,
     )
-
-
-def tickets(session: Session) -> tuple[TicketLine, ...]:
-    """Every ticket that constraints name, or that the cluster was told of; one that was never granted is revoked."""
-    known = session.view().tickets
-    named = {one.ticket for one in session.applied().cib.constraints if isinstance(one, TicketConstraint)}
-    return tuple(TicketLine(ticket=name, state=_state(known.get(name))) for name in sorted(named | known.keys()))
-
-
-def _state(ticket: TicketState | None) -> str:
-    if ticket is None or not ticket.is_granted:
-        return "revoked"
-    return "granted, in standby" if ticket.is_standby else "granted"

@@ -61,10 +61,6 @@ def report(
         from hashell.status.operations import operations
 
         shown = replace(shown, operations=operations(session))
-    if "tickets" in words:
-        from hashell.status.operations import tickets
-
-        shown = replace(shown, tickets=tickets(session))
     return shown
 
 
@@ -81,6 +77,7 @@ def report_of(
     from hashell.findings.facts import Facts
     from hashell.findings.find import find, find_without_resources
     from hashell.planning.failovers import past_in
+    from hashell.planning.tickets import ticket_lines
     from hashelld.policy.certainty import certain_instances_of
     from hashelld.policy.history.report import instances_of
     from hashelld.policy.prospects import located
@@ -106,6 +103,7 @@ def report_of(
             for c in leftovers_of(cib)
         ),
         is_in_maintenance=properties(cib).is_in_maintenance,
+        tickets=ticket_lines(view),
     )
     facts = Facts(shown, situation, past or past_in(status), secret_flaw, has_time)
     if failure is not None:

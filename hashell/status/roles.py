@@ -6,8 +6,10 @@ from collections.abc import Iterator
 
 from hashell.configuration.objects import CLI_BAN, leftovers_of, node_of
 from hashell.planning.promotions import clone_with_roles
+from hashell.planning.tickets import waiting_in
 from hashell.session import Session
 from hashell.status.overview import active_nodes, instances
+from hashelld.cib.resources import members_of
 from hashelld.model.history import Role
 from hashelld.model.wording import listed
 
@@ -20,6 +22,8 @@ def unmet_roles(session: Session) -> Iterator[str]:
     for clone in dict.fromkeys(filter(None, (clone_with_roles(cib, name) for name in named))):
         is_managed = all(one.is_managed for one in instances(session) if one.group == clone)
         if is_managed and active_nodes(session, clone) and not active_nodes(session, clone, Role.PROMOTED):
+            if not waiting_in(session.applied_view()).to_be_promoted.isdisjoint(members_of(cib, clone)):
+                continue
             yield f"{clone} has no promoted instance: {_why_none(session, clone)}; see resource why {clone}"
     for move in moves if session.options.wait else ():
         name, node = str(move.resource), node_of(move)

@@ -6,12 +6,13 @@ from collections.abc import Iterator
 from itertools import groupby
 from typing import Final
 
-from hashell.outcomes import UNKNOWN, Instance, NodeLine, OperationLine, StatusReport
+from hashell.outcomes import UNKNOWN, Instance, NodeLine, OperationLine, StatusReport, TicketLine
 from hashell.views.findings import render_findings
 from hashell.views.layout import Cell, blocks, columns, one_line, table_width, width_of
 from hashell.views.theme import Style, Theme
-from hashell.views.times import since
+from hashell.views.times import WITHOUT_YEAR, local_time, since
 from hashell.views.unknown import doubt_of, role_of
+from hashelld.cib.view import EXPIRED, REBOOTED
 from hashelld.model.controls import clean
 from hashelld.model.ids import NO_EPOCH, NO_VERSION, NodeId
 from hashelld.model.score import format_score
@@ -63,9 +64,30 @@ def _details(report: StatusReport) -> Iterator[tuple[str, list[list[Cell]]]]:
         ("Links", _links(report) if "full" in words else []),
         ("Fail counts", _fail_counts(report) if "full" in words or "failcounts" in words else []),
         ("Operations", [_operation(one, has_times="timing" in words) for one in report.operations]),
-        ("Tickets", [[Cell(one.ticket, Style.NAME), Cell(one.state)] for one in report.tickets]),
+        ("Tickets", [ticket_cells(one) for one in report.tickets]),
     )
     return ((title, rows) for title, rows in sections if rows)
+
+
+def ticket_cells(one: TicketLine) -> list[Cell]:
+    """The row of a ticket: its name, its state, and what else is known."""
+    ends, granted = local_time(one.ends_ms, WITHOUT_YEAR), local_time(one.granted_ms, WITHOUT_YEAR)
+    if one.is_granted:
+        notes = [granted and f"since {granted}", ends and f"until {ends} unless renewed"]
+    else:
+        lapses = {EXPIRED: f"expired {ends}".strip(), REBOOTED: "void since the site has rebooted"}
+        notes = [lapses.get(one.lapse, one.lapse), "in standby" * one.is_standby]
+    notes += ["managed by booth" * one.is_of_booth, f"for {', '.join(one.resources)}" if one.resources else ""]
+    return [
+        Cell(one_line(one.ticket), Style.NAME),
+        Cell(one.state, ticket_style(one)),
+        Cell(one_line("; ".join(filter(None, notes))), Style.DIM),
+    ]
+
+
+def ticket_style(one: TicketLine) -> Style:
+    """How the state of a ticket is coloured."""
+    return Style.GOOD if one.is_usable else Style.WARN if one.lapse or one.is_standby else Style.DIM
 
 
 def _fail_counts(report: StatusReport) -> list[list[Cell]]:

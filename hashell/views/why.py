@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from hashell.outcomes import Why
+from hashell.outcomes import TicketLine, Why
 from hashell.views.layout import Cell, columns, one_line, paragraph
 from hashell.views.theme import Style, Theme
 from hashell.views.times import WITHOUT_YEAR, local_time
@@ -17,6 +17,8 @@ def render_why(why: Why, theme: Theme) -> list[str]:
     """The reason in one sentence, then for each part its scores, and the scores for the promoted role."""
     found = why.explanation
     lines = paragraph(theme, one_line(f"{found.resource} {found.summary}"))
+    for one in why.tickets:
+        lines += paragraph(theme, one_line(ticket_sentence(one)))
     if found.parts:
         lines += ["", theme.paint("Parts", Style.HEADING), *columns(theme, (_part(p, theme) for p in found.parts))]
     if found.scores:
@@ -31,6 +33,11 @@ def render_why(why: Why, theme: Theme) -> list[str]:
         lines.append(f"  {theme.paint(one_line(heading_of(said)), Style.DIM)}")
         lines += [row for line in said.lines for row in paragraph(theme, one_line(line), indent="    ")]
     return lines
+
+
+def ticket_sentence(one: TicketLine) -> str:
+    """The state of a ticket, and what to do about it."""
+    return f"The ticket {one.ticket} {one.told}. {one.advice[:1].upper()}{one.advice[1:]}".strip()
 
 
 def heading_of(said: Said) -> str:

@@ -1,4 +1,4 @@
-"""A running cluster moves from Pacemaker to hashelld and back, while a client uses its web server."""
+"""A running cluster moves from Pacemaker to hashelld and back, with its ticket, while a client uses its web server."""
 
 from __future__ import annotations
 
@@ -21,6 +21,7 @@ primitive vip ocf:heartbeat:IPaddr2 params ip={FLOATING} cidr_netmask=24 nic=eth
 primitive httpd lsb:httpd op monitor interval=5s
 group web vip httpd
 location home web 100: node2
+rsc_ticket here site-a: web
 """
 OUTAGE_MAX_S = 5.0
 """The resources run on, so there is none; but a busy machine does not answer for a moment."""
@@ -57,6 +58,7 @@ class Guard:
 def machines(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Machines]:
     with Machines(tmp_path_factory.mktemp("move"), NAMES) as made:
         made.shell("node1", "--wait", "configure", "load", "update", "-", text=WEB).ok()
+        made.shell("node1", "--yes", "cluster", "ticket", "grant", "site-a").ok()
         made.await_place("httpd", "node2")
         yield made
 

@@ -24,6 +24,7 @@ from hashelld.model.ids import Epoch, NodeId, ResourceId, Version
 from hashelld.model.incident import Incident
 from hashelld.model.metadata import AdvisedAction, Metadata, Parameter
 from hashelld.model.resource import Agent
+from hashelld.policy import whatif
 from hashelld.policy.plan import plan
 from hashelld.policy.simulate import carry_out
 from hashelld.wire import client as wire
@@ -145,7 +146,14 @@ class MemoryClient:
             case wire.ForceStart(is_question=is_question):
                 return wire.Done("node1 would vote alone." if is_question else "node1 goes on alone")
             case _:
-                return self._acknowledge(request)
+                return self._set_ticket(request) if isinstance(request, wire.SetTicket) else self._acknowledge(request)
+
+    def _set_ticket(self, request: wire.SetTicket) -> wire.Answer:
+        known = self.status.view or ClusterView(cib=Cib(), nodes=(), now_ms=self.now_ms, dc=NodeId("node1"))
+        view = whatif.ticket(known, request.ticket, is_granted=request.is_granted, is_standby=request.is_standby)
+        self.status = replace(self.status, view=view)
+        self.settle()
+        return wire.Done()
 
     def _acknowledge(self, request: wire.Request) -> wire.Answer:
         """The last request that is known."""
@@ -167,7 +175,7 @@ class MemoryClient:
         """Plan and carry out actions until the cluster is idle."""
         for _round in range(SETTLE_ROUNDS_MAX):
             view = ClusterView(cib=self.cib, nodes=self.views, now_ms=self.now_ms, dc=NodeId("node1"))
-            transition = plan(view)
+            transition = plan(replace(view, tickets=self.status.view.tickets) if self.status.view else view)
             if not transition.actions:
                 return
             self.views = carry_out(view, transition).nodes

@@ -16,7 +16,17 @@ from tests.tidy.sources import ROOT, modules, statements_of
 
 
 MAN: Final = ROOT / "man"
-FOREIGN: Final = frozenset({"regex(7)", "ssh_config(5)", "systemd.service(5)", "systemd.syntax(7)", "votequorum(5)"})
+FOREIGN: Final = frozenset(
+    {
+        "boothd(8)",
+        "geostore(8)",
+        "regex(7)",
+        "ssh_config(5)",
+        "systemd.service(5)",
+        "systemd.syntax(7)",
+        "votequorum(5)",
+    }
+)
 """Manual pages of other projects that texts may refer to."""
 NOT_OURS: Final = re.compile(r"\.(?!ci$)|(__pycache__|build|dist)$|.*\.egg-info$")
 """Names of files and folders that are hidden or made by tools."""

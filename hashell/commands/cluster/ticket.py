@@ -4,20 +4,17 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from hashell.errors import Incomplete
-from hashell.grammar.kinds import Kind, choice
+from hashell.errors import Incomplete, Refused
+from hashell.grammar.kinds import Kind, choice, ticket_candidates
+from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import command
-from hashell.grammar.scope import Scope
-from hashell.outcomes import Candidate, Message, Outcome, Table
+from hashell.names import refuse_option
+from hashell.outcomes import Message, Outcome, Table, TicketLine
+from hashell.planning.tickets import ticket_lines
 from hashell.session import Session
-from hashell.status.operations import tickets
-from hashelld.model.constraint import TicketConstraint
+from hashell.settings import HASHELLD
 from hashelld.wire.client import Done, SetTicket
-
-
-def _tickets(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:
-    names = dict.fromkeys(found.ticket for found in scope.cib().constraints if isinstance(found, TicketConstraint))
-    return [Candidate(name, "ticket") for name in names]
+from hashelld.wire.features import TICKETS
 
 
 Action = Annotated[
@@ -29,7 +26,7 @@ Action = Annotated[
         "activate:end the standby",
     ),
 ]
-Ticket = Annotated[str, Kind(name="ticket", help="a ticket's name", offer=_tickets)]
+Ticket = Annotated[str, Kind(name="ticket", help="a ticket's name", offer=ticket_candidates)]
 
 
 @command(
@@ -42,21 +39,53 @@ def cluster_ticket(session: Session, action: Action | None = None, ticket: Ticke
     """Show the tickets of the cluster, or grant and revoke one by hand.
 
     A ticket says that this site may run certain resources. Before you grant it, make sure that no other site has it:
-    otherwise both sites run them. Do not use this for tickets that the booth daemon manages.
+    otherwise both sites run them. A grant by hand lasts until it is revoked, or all nodes are off at once.
+
+    Grant and revoke a ticket that booth manages with booth's own commands: see hashell-sites(7).
     """
+    known = {one.ticket: one for one in ticket_lines(session.applied_view())}
     if action is None:
-        rows = tuple((one.ticket, one.state) for one in tickets(session))
-        return Table(columns=("ticket", "state"), rows=rows, note="" if rows else "There are no tickets.")
+        return _table(tuple(known.values()))
     if ticket is None:
         raise Incomplete(f"cluster ticket {action}", "the name of a ticket", "TICKET")
+    refuse_option(ticket)
+    client = session.client
+    if client.has_cluster and client.software == HASHELLD and (older := session.status().missing(TICKETS)):
+        raise Refused(f"{older}; nothing was changed", code="older-nodes")
+    warnings = _warnings(action, ticket, known)
     questions = {
         "grant": f"Grant {ticket}? If another site has it, both sites run its resources.",
         "revoke": f"Revoke {ticket}? Resources that need it are stopped, or whatever their loss-policy says.",
     }
-    is_granted = {"grant": True, "revoke": False}.get(action)
-    is_standby = {"standby": True, "activate": False}.get(action)
-    request = SetTicket(ticket=ticket, is_granted=is_granted, is_standby=is_standby)
-    session.intend(requests=(request,), question=questions.get(action, ""))
+    request = SetTicket(
+        ticket=ticket,
+        is_granted={"grant": True, "revoke": False}.get(action),
+        is_standby={"standby": True, "activate": False}.get(action),
+        command=f"cluster ticket {action} {ticket}",
+    )
+    question = " ".join((*warnings, questions[action])) if action in questions else ""
+    session.intend(requests=(request,), question=question, warnings=warnings)
     session.expect(request, Done)
     told = {"grant": "granted", "revoke": "revoked", "standby": "in standby", "activate": "active again"}[action]
-    return Message(text=f"{ticket} is {told}.", data={"ticket": ticket, "state": told})
+    return Message(text=f"{ticket} is {told}.", data={"ticket": ticket, "state": told}, warnings=warnings)
+
+
+def _table(tickets: tuple[TicketLine, ...]) -> Table:
+    from hashell.views.status import ticket_cells
+
+    rows = tuple(tuple(cell.text for cell in ticket_cells(one)) for one in tickets)
+    return Table(columns=("ticket", "state", "details"), rows=rows, note="" if rows else "There are no tickets.")
+
+
+def _warnings(action: str, ticket: str, known: dict[str, TicketLine]) -> tuple[str, ...]:
+    """What the user may not have in mind."""
+    found = known.get(ticket)
+    if found is None:
+        hint = did_you_mean(ticket, known)
+        return (f"No constraint names the ticket {ticket}{f'; {hint}' if hint else '.'}",)
+    if found.is_of_booth and action in ("grant", "revoke"):
+        danger = "it may give the ticket to another site, too" if action == "grant" else "it grants the ticket again"
+        return (f"booth manages {ticket}, and is not told of this: {danger}. Better use booth {action} {ticket}.",)
+    if action == "grant" and found.is_standby:
+        return (f"{ticket} is in standby, so its resources do not start; {found.advice}",)
+    return ()

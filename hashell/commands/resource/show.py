@@ -58,10 +58,12 @@ def resource_why(session: Session, resource: ResourceRef, node: NodeRef | None =
     It also shows what the agents logged in their latest operations on each node, and the reasons that they gave.
     """
     from hashell.planning.preview import explain_placement
+    from hashell.planning.tickets import tickets_of
     from hashell.status.agent_words import agent_words
 
     resource_of(session.cib(), resource)
-    return Why(explain_placement(session, resource, node).explanation, agent_words(session, resource, node))
+    found = explain_placement(session, resource, node).explanation
+    return Why(found, agent_words(session, resource, node), tickets_of(session.view(), resource))
 
 
 @command("resource", "constraints", examples=("resource constraints web",))

@@ -1,23 +1,29 @@
-"""`crm_ticket`: the tickets of a site. hashelld holds none, so they can be changed only in a file or a shadow."""
+"""`crm_ticket`: the tickets of a site, as people and boothd read and change them."""
 
 from __future__ import annotations
 
+import shlex
 import time
 from typing import Final
 
+from hashell.compat.pacemaker import booth
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.run import ERROR, NOT_FOUND, USAGE, Answer, ToolFailed
 from hashelld.agents.shims.declared import BY_NAME, VERBOSE, WITH_H
 from hashelld.agents.shims.options import NOT_READ, Command, Known, Options
 from hashelld.answers.cibadmin import section
+from hashelld.cib.view import REBOOTED, UNCONFIRMED
 from hashelld.cib.xml.tree import Element, text_of
 from hashelld.model.ids import is_id
 from hashelld.model.number import is_number
 from hashelld.model.option import parse_boolean
+from hashelld.wire.client import Done, SetTicket
+from hashelld.wire.features import TICKETS
 
 
 NOT_ALLOWED: Final = 4
 _GRANTED, _STANDBY, _LAST = "granted", "standby", "last-granted"
+_CHANGE: Final = ("ticket", "force", "set", "value", "delete")
 OPTIONS: Final = Known(
     flags=WITH_H
     | {"info": "--info -l", "details": "--details -L", "raw": "--raw -w", "xml": "--query-xml -q"}
@@ -26,10 +32,12 @@ OPTIONS: Final = Known(
     valued={"get": "--get-attr -G", "set": "--set-attr -S", "delete": "--delete-attr -D", "value": "--attr-value -v"}
     | {"default": "--default -d", "ticket": "--ticket -t", "place": "--set-name -n --nvpair -i"},
     commands={
-        **dict.fromkeys(("info", "details", "raw", "xml", "constraints", "standby", "activate"), Command(("ticket",))),
-        **dict.fromkeys(("grant", "revoke", "cleanup", "delete"), Command(("ticket", "force"))),
+        **dict.fromkeys(("info", "details", "raw", "xml", "constraints"), Command(("ticket",))),
+        **dict.fromkeys(("standby", "activate"), Command(_CHANGE)),
+        **dict.fromkeys(("grant", "revoke"), Command((*_CHANGE, "standby", "activate"))),
+        **dict.fromkeys(("cleanup", "delete"), Command(("ticket", "force"))),
         "get": Command(("ticket", "default")),
-        "set": Command(("ticket", "value", "force")),
+        "set": Command(("ticket", "value", "force", "delete")),
     },
     harmless=VERBOSE | {"force": NOT_READ, "quiet": NOT_READ, "place": BY_NAME},
 )
@@ -40,24 +48,46 @@ _SWITCHES: Final = {
     "activate": {_STANDBY: "false"},
 }
 _Values = dict[str, str]
+_Changes = dict[str, str | None]
+"""New values of attributes; None deletes one."""
 
 
 def answer(cluster: Cluster, options: Options) -> Answer:
     """Answer a query, or change a ticket."""
     command, name = options.command, options.value("ticket")
     if command in ("info", "details", "raw"):
-        return _listed(cluster.document(), command, name)
+        return _listed(_document(cluster), command, name)
     if command in ("xml", "constraints"):
-        return _as_xml(cluster.document(), command, name)
+        return _as_xml(_document(cluster), command, name)
     if not name:
         raise ToolFailed(USAGE, "Must supply ticket ID with -t")
     if command == "get":
-        value = _tickets(cluster.document()).get(name, {}).get(options.value("get") or "", options.value("default"))
+        value = _tickets(_document(cluster)).get(name, {}).get(options.value("get") or "", options.value("default"))
         return Answer(code=NOT_FOUND) if value is None else Answer(f"{value}\n")
-    if cluster.status() is not None:
-        raise ToolFailed(ERROR, "hashelld holds no tickets: use one cluster for each site, and start resources by hand")
-    cluster.change(lambda root: _change(root, name, options))
-    return Answer()
+    changes = _changes(options)
+    if "force" not in options:
+        _refuse_unforced(cluster, name, changes, is_cleanup=command == "cleanup")
+    is_cleaned = command == "cleanup" and name in _tickets(cluster.document())
+    try:
+        remark = _carry_out(cluster, name, changes, options)
+    except ToolFailed as failure:
+        if booth.OWNER in changes:
+            booth.log_failure(f"{OPTIONS.shown(command)} of the ticket {name} has failed: {failure}")
+        raise
+    return Answer(f"Cleaned up {name}\n" if is_cleaned else "", f"crm_ticket: {remark}\n" if remark else "")
+
+
+def _document(cluster: Cluster) -> Element:
+    """The CIB, without booth's notes on a grant that a reboot has ended.
+
+    A boothd that starts and finds itself as the owner takes the ticket again, although another site may have it now.
+    It relies on Pacemaker, which forgets all tickets when the whole site is off.
+    """
+    root, tickets = cluster.document(), cluster.view().tickets if cluster.is_running else {}
+    for state in _states(root):
+        if (found := tickets.get(state.identity())) and found.lapse in (REBOOTED, UNCONFIRMED):
+            state.attributes = dict(state.picked(state.attributes.keys() - {booth.OWNER, booth.EXPIRES, booth.TERM}))
+    return root
 
 
 def _states(root: Element) -> list[Element]:
@@ -83,7 +113,7 @@ def _line(name: str, values: _Values, command: str) -> str:
     standby = "[standby]" if parse_boolean(values.get(_STANDBY, "")) else ""
     shown = [
         f"{key}='{time.ctime(int(value))}'"
-        if key == _LAST and is_number(value) and len(value) <= 11
+        if key in (_LAST, booth.EXPIRES) and is_number(value) and len(value) <= 11
         else f"{key}={value}"
         for key, value in values.items()
         if command == "details" or key == _LAST
@@ -108,35 +138,81 @@ def _as_xml(root: Element, command: str, name: str | None) -> Answer:
     return Answer(f"{title} XML:\n\n{text_of(found[0] if is_alone else Element(around, {}, children=found))}")
 
 
-def _change(root: Element, name: str, options: Options) -> None:
+def _changes(options: Options) -> _Changes:
+    """What a line sets and deletes. Each `-S` goes with the `-v` next to it, on either side."""
+    names, values = options.values("set"), options.values("value")
+    if len(names) != len(values) or any(key == "id" or not is_id(key) for key in names):
+        raise ToolFailed(USAGE, "Each -S takes the name of an attribute, and needs a value with -v")
+    changes: _Changes = dict.fromkeys(key for key in options.values("delete") if key != "id")
+    for option, _ in options.given:
+        changes |= _SWITCHES.get(option, {})
+    return changes | dict(zip(names, values, strict=True))
+
+
+def _refuse_unforced(cluster: Cluster, name: str, changes: _Changes, *, is_cleanup: bool) -> None:
+    """boothd tries `-g` without `--force` when it starts, so that answer must not depend on the cluster.
+
+    After another exit code than 4, it would change tickets in several steps, and grant them without `expires`.
+    """
+    is_switched = changes.get(_GRANTED) is not None
+    if not is_switched and (is_cleanup or _GRANTED in changes):
+        values = _tickets(cluster.document()).get(name)
+        if values is None and is_cleanup:
+            raise ToolFailed(NOT_FOUND, f"No such ticket '{name}'")
+        is_switched = _is_true((values or {}).get(_GRANTED))
+    if is_switched:
+        advice = "make sure that no other site has it" if _is_true(changes.get(_GRANTED)) else "mind its loss-policy"
+        raise ToolFailed(NOT_ALLOWED, f"Ticket modification not allowed: to change {name}, {advice}, and add --force")
+
+
+def _is_true(value: str | None) -> bool:
+    return bool(parse_boolean(value or ""))
+
+
+def _carry_out(cluster: Cluster, name: str, changes: _Changes, options: Options) -> str:
+    """Change the ticket in one step. Returns the cluster's remark on a grant that has expired already."""
+    status = cluster.status()
+    if status is None:
+        cluster.change(lambda root: _change(root, name, changes, is_cleanup=options.command == "cleanup"))
+        return ""
+    if cluster.is_running and (older := status.missing(TICKETS)):
+        raise ToolFailed(ERROR, f"{older}; nothing was changed")
+    is_granted, is_standby = (_is_true(changes[key]) if key in changes else None for key in (_GRANTED, _STANDBY))
+    attributes = {key: value for key, value in changes.items() if key not in (_GRANTED, _STANDBY)}
+    if is_granted and booth.is_without_end(name, attributes.get(booth.EXPIRES) or "", _now_s()):
+        attributes[booth.EXPIRES] = None
+    words = (word for option, value in options.given for word in (OPTIONS.shown(option), value) if word is not None)
+    request = SetTicket(
+        ticket=name,
+        is_granted=is_granted,
+        is_standby=is_standby,
+        attributes=attributes,
+        is_cleanup=options.command == "cleanup",
+        command=shlex.join(("crm_ticket", *words)),
+    )
+    done = cluster.ask(request)
+    expires = attributes.get(booth.EXPIRES) or ""
+    is_late = is_granted and is_number(expires) and int(expires) * 1000 <= status.wall_ms
+    return done.text if is_late and isinstance(done, Done) else ""
+
+
+def _now_s() -> int:
+    return time.time_ns() // 1_000_000_000
+
+
+def _change(root: Element, name: str, changes: _Changes, *, is_cleanup: bool) -> None:
+    """Change the ticket in a file."""
     before = _tickets(root).get(name, {})
-    after = _changed(before, options)
-    was_granted, is_granted = (bool(parse_boolean(values.get(_GRANTED, ""))) for values in (before, after))
-    if (was_granted != is_granted or options.command in ("grant", "revoke")) and "force" not in options:
-        raise ToolFailed(
-            NOT_ALLOWED, f"To grant or revoke {name}, make sure that no other site has it, and add --force"
-        )
-    if is_granted and not was_granted:
-        after[_LAST] = str(time.time_ns() // 1_000_000_000)
-    states = [one for one in _states(root) if one.get("id") != name]
-    states += [] if options.command == "cleanup" else [Element("ticket_state", {"id": name, **after})]
+    is_new = _is_true(changes.get(_GRANTED)) and not _is_true(before.get(_GRANTED))
+    first: _Changes = {_GRANTED: "true", _LAST: str(_now_s())} if is_new else {}
+    after = {key: value for key, value in (before | first | changes).items() if value is not None}
+    states = {one.identity(): one for one in _states(root)}
+    if is_cleanup:
+        states.pop(name, None)
+    elif after or name in states:
+        states[name] = Element("ticket_state", {"id": name, **after})
     status = section(root, "status")
     status.children = [
         *(one for one in status.children if one.tag != "tickets"),
-        Element("tickets", {}, children=states),
+        Element("tickets", {}, children=list(states.values())),
     ]
-
-
-def _changed(values: _Values, options: Options) -> _Values:
-    match options.command:
-        case "cleanup":
-            return {}
-        case "delete":
-            return {key: value for key, value in values.items() if key != options.value("delete")}
-        case "set":
-            key, value = options.value("set") or "", options.value("value")
-            if not value or key == "id" or not is_id(key):
-                raise ToolFailed(USAGE, "-S takes the name of an attribute, and needs a value with -v")
-            return values | {key: value}
-        case command:
-            return values | _SWITCHES[command]

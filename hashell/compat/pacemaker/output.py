@@ -14,18 +14,19 @@ def delivered(program: str, options: Options, work: Callable[[], Reply]) -> Answ
     """Do the work, and give its reply the form that the options ask for. In XML, a failure is part of the result."""
     as_xml, path = is_xml(options), options.value("output") or "-"
     if path != "-":
-        _write(path, "")  # A file that cannot be written must stop the command before it changes anything.
+        write_output(path, "")  # A file that cannot be written must stop the command before it changes anything.
     try:
         reply = work()
     except ToolFailed as failure:
         reply = Reply(err=f"{program}: {failure}\n", code=failure.code)
     out = result_of(program, reply.elements, reply.code, reply.err) if as_xml else reply.text
     if path != "-":
-        _write(path, clean(out))
+        write_output(path, clean(out))
     return Answer(out if path == "-" else "", "" if as_xml else reply.err, reply.code)
 
 
-def _write(path: str, text: str) -> None:
+def write_output(path: str, text: str) -> None:
+    """Write the file that an option names."""
     from hashell.files import NotWritten, write_file
 
     try:

@@ -385,7 +385,8 @@ _OTHERS: Final = (
     ("host", "", "", "cluster token, and on the new node: cluster join TOKEN"),
     ("pcsd|client", "", "", "nothing, there is no second daemon"),
     ("qdevice", "", "", "on a node: cluster add --arbiter NAME=ADDRESS, which sets up that host, too"),
-    ("booth|dr", "", "", "cluster ticket grant TICKET, by hand at one site at a time"),
+    ("booth", "", "", "script run booth-site, cluster ticket, and booth's own commands: see hashell-sites(7)"),
+    ("dr", "", "", "hashell --host NODE status, for each site: see hashell-sites(7)"),
 )  # fmt: skip
 
 

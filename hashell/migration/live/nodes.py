@@ -16,6 +16,8 @@ from hashell.cluster.ssh import error_of
 from hashell.configuration.files import from_xml
 from hashell.errors import Refused
 from hashell.migration.live.stacks import Stack, hashelld_stack
+from hashell.outcomes import TicketLine
+from hashell.planning.tickets import is_booth
 from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
 from hashelld.cib.document import Cib
@@ -40,6 +42,9 @@ class Snapshot(msgspec.Struct, frozen=True, kw_only=True):
     attributes: dict[str, dict[str, str]]
     troubles: tuple[str, ...]
     """Failures, and what is unknown."""
+    tickets: tuple[TicketLine, ...] = ()
+    booths: tuple[str, ...] = ()
+    """The resources that run boothd now."""
 
 
 class Nodes:
@@ -176,6 +181,8 @@ def read_snapshot(text: str) -> Snapshot:
             for node in status["nodes"]
         },
         troubles=tuple(troubles),
+        tickets=msgspec.convert(found.get("tickets", ()), tuple[TicketLine, ...]),
+        booths=tuple(one["resource"] for one in found["instances"] if one["nodes"] and is_booth(one["agent"])),
     )
 
 

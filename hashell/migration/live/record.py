@@ -31,6 +31,8 @@ class Record(msgspec.Struct, kw_only=True):
     """Where each resource runs: `RESOURCE ROLE`, and its nodes."""
     attributes: dict[str, dict[str, str]] = {}
     """The transient attributes of each node."""
+    tickets: list[tuple[str, str]] = []
+    """What `cluster ticket` has to do in the new cluster: `standby` or `grant`, and the ticket."""
     done: list[str] = []
     """The names of the steps that are complete."""
 

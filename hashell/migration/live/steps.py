@@ -84,6 +84,7 @@ class Move:
 
     def _check(self) -> None:
         seen = self._nodes.await_snapshot(self._old, IDLE_S)
+        refuse_booth(seen)
         obstacles = [
             *seen.troubles,
             *self._target.obstacles(self._read(self._nodes.saved(self._old)), self._nodes),
@@ -108,7 +109,9 @@ class Move:
         self._record.frozen = self._nodes.saved(self._old)
         if not is_frozen(self._read(self._record.frozen)):
             raise Refused(f"{self._old.title} did not take {' '.join(values)}: another set of properties overrides it")
+        refuse_booth(seen)
         self._record.places, self._record.attributes = seen.places, seen.attributes
+        self._record.tickets = ticket_steps(seen)
         self._progress.event(f"{self._old.title} leaves everything as it is; nothing can be fenced until the end")
 
     def _stop(self) -> None:
@@ -143,6 +146,7 @@ class Move:
         self._load(self._record.frozen)
         seen = self._nodes.await_snapshot(self._new, START_S, self._wanted)
         self._restore_attributes(seen)
+        self._restore_tickets(seen)
         self._progress.event(f"{self._new.title} sees every resource where it runs")
 
     def _connect(self) -> None:
@@ -175,6 +179,19 @@ class Move:
                 if seen.attributes.get(node, {}).get(name) != value:
                     self._nodes.hashell(self._new, "node", "status-attr", node, "set", name, value)
 
+    def _restore_tickets(self, seen: Snapshot) -> None:
+        """Tickets are no part of the configuration. Without them, the new software would stop their resources.
+
+        A site whose resources have all gone may have been off for long, and another one may have its tickets now.
+        """
+        has_run_on = bool(seen.places) or not self._record.places
+        for action, ticket in self._record.tickets:
+            if action == "grant" and not has_run_on:
+                self._progress.event(f"no resource has run on, so the ticket {ticket} is not granted again")
+                continue
+            self._nodes.hashell(self._new, "--yes", "cluster", "ticket", action, ticket)
+            self._progress.event(f"the ticket {ticket} is {'granted' if action == 'grant' else 'in standby'} as before")
+
     def _release(self) -> None:
         """Give the new software the right to act, if it would leave everything where it is."""
         found = json.loads(self._load(self._record.original, "--json", "--dry-run"))
@@ -188,6 +205,26 @@ class Move:
         is_paused = is_frozen(self._read(self._record.original))
         now = "is in maintenance, as it was before" if is_paused else "manages the resources"
         self._progress.event(f"{self._new.title} {now}; fencing is as it was before")
+
+
+def refuse_booth(seen: Snapshot) -> None:
+    """Raise `Refused` while booth is at work here, even with --force.
+
+    A boothd that runs on would call the `crm_ticket` of the old software. The new one would not learn that a ticket is
+    revoked, and Pacemaker would then run its resources beside the other site.
+    """
+    held = [one.ticket for one in seen.tickets if one.is_granted and one.is_of_booth]
+    steps = [f"booth revoke -w {name}; then at the other site: booth grant {name}" for name in held]
+    steps += [f"hashell --wait resource stop {name}, and start it again after the move" for name in seen.booths]
+    if steps:
+        reason = "boothd would go on telling the old cluster software about its tickets. First:"
+        raise Refused("\n  ".join((f"The cluster cannot move while booth works at this site: {reason}", *steps)))
+
+
+def ticket_steps(seen: Snapshot) -> list[tuple[str, str]]:
+    """The arguments of `cluster ticket` that give another cluster the same tickets."""
+    standby = [("standby", one.ticket) for one in seen.tickets if one.is_standby]
+    return standby + [("grant", one.ticket) for one in seen.tickets if one.is_granted]
 
 
 def is_frozen(cib: Cib) -> bool:

@@ -13,7 +13,7 @@ from hashell.outcomes import UNKNOWN, Instance, NodeLine, StatusReport
 from hashell.views.findings import style_of
 from hashell.views.layout import Cell, columns, table_width
 from hashell.views.render import WIDTH_PIPE
-from hashell.views.status import AGENT_AT, instance_cells, node_cells
+from hashell.views.status import AGENT_AT, instance_cells, node_cells, ticket_cells
 from hashell.views.theme import Style, Theme
 from hashell.views.unknown import role_of
 from hashelld.model.controls import clean
@@ -115,6 +115,11 @@ class _Rows:
                 self._rows.append(Row(text, Item(Sort.RESOURCE, group), group, clean(text), above))
             for one in members:
                 self._add_instance(one, next(lines), one.role, within)
+        if report.tickets:
+            above = self._heading("Tickets")
+            self._rows += [
+                Row(line, above=above) for line in self._lines(list(map(ticket_cells, report.tickets)), "  ")
+            ]
         return self._rows
 
     def by_node(self) -> list[Row]:

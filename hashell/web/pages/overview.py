@@ -11,10 +11,11 @@ from hashell.planning.activity import under_way
 from hashell.session import Session
 from hashell.status.events import events
 from hashell.status.overview import report
+from hashell.views.status import ticket_cells, ticket_style
 from hashell.views.theme import Style
 from hashell.web.pages.markup import Html, joined, tag
 from hashell.web.pages.matrix import matrix
-from hashell.web.pages.parts import Query, event_list, section, state, view_of
+from hashell.web.pages.parts import Query, event_list, grid, section, state, view_of
 from hashell.web.pages.problems import problem_list
 from hashell.web.pages.quorum import quorum_sentence
 from hashell.web.pages.readiness import readiness_sentence
@@ -36,6 +37,7 @@ def overview(session: Session, viewer: Viewer, _query: Query) -> Page:
         "quorum": quorum_sentence(shown.status, viewer),
         "readiness": readiness_sentence(shown.readiness) if shown.readiness else joined(),
         "matrix": section("What runs where", matrix(shown), _activity(shown)),
+        "tickets": _tickets(shown),
         "latest": _latest(session, shown),
     }
     return Page(title="Overview", pieces={name: str(piece) for name, piece in pieces.items()})
@@ -53,6 +55,11 @@ def _problems(report: StatusReport, viewer: Viewer) -> Html:
         return joined(tag("p", state("Nothing is wrong", Style.GOOD), f": {what}", class_="well"), notes)
     title = counted(len(found), "problem")
     return joined(tag("h2", title, data_title=title), problem_list(found, viewer), notes)
+
+
+def _tickets(report: StatusReport) -> Html:
+    rows = [(one.ticket, state(one.state, ticket_style(one)), ticket_cells(one)[-1].text) for one in report.tickets]
+    return section("Tickets", grid(("ticket", "state", "details"), rows, label="Tickets")) if rows else joined()
 
 
 def _activity(report: StatusReport) -> Html | None:

@@ -29,7 +29,6 @@ ELSEWHERE: Final = {
     "configure resume": "no draft to resume",
     "cluster backup": "No backup was made|Only root",
     "cluster reconfigure": "has to run on a node",
-    "cluster ticket": "hashelld does not manage tickets",
 }
 """Commands that the cluster in memory refuses, with words of the message. They have dry runs in other tests."""
 NOT_FOR_REAL: Final = {"demo", "web", "cluster crash-test"}

@@ -70,13 +70,13 @@ def test_states_of_nodes(view: dict[str, bool], state: str) -> None:
     assert {n.node: n.state for n in report(shell).nodes}["node2"] == state
 
 
-def test_status_shows_operations_tickets_and_fail_counts_only_on_request() -> None:
+def test_status_shows_operations_and_fail_counts_only_on_request() -> None:
     shell = Shell()
     shell.client.fail("cache", "node2", 2)
     shell.client.fail("cache", "node2", 1_000_000)
     shell.run("configure rsc_ticket db-needs-a ticketA: web loss-policy=stop")
     plain_status = report(shell)
-    assert plain_status.operations == plain_status.tickets == ()
+    assert plain_status.operations == ()
     found = report(shell, "status ops timing tickets failcounts")
     assert {i.resource: i.fail_counts for i in found.instances}["cache"] == (("node2", 1_000_000),)
     assert [(one.ticket, one.state) for one in found.tickets] == [("ticketA", "revoked")]

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import os
+import tempfile
+from pathlib import Path
 
 import pytest
 
@@ -31,6 +33,27 @@ ALLOW = "host replication all 10.0.0.0/24 scram-sha-256\n"
 def test_every_node_must_be_fenced(nodes: Nodes, cib: str, expected: list[str]) -> None:
     assert nodes.findings("needs fencing", cib=cib) == expected
     assert nodes.logins == []
+
+
+@pytest.mark.needs("root", "group:haclient")
+@pytest.mark.parametrize(
+    ("tool", "expected"),
+    [
+        ('[ "$(id -un)" = hacluster ]', []),
+        (
+            "echo python3: Permission denied >&2; exit 126",
+            ["on node1: hacluster cannot run crm_ticket: python3: Permission denied"],
+        ),
+    ],
+)
+def test_the_user_of_booth_must_be_able_to_call_crm_ticket(nodes: Nodes, tool: str, expected: list[str]) -> None:
+    with tempfile.TemporaryDirectory() as name:
+        program = Path(name) / "crm_ticket"
+        program.write_text(f"#!/bin/sh\n{tool}\n")
+        for path in (program, program.parent):
+            path.chmod(0o755)
+        nodes.profile = f"PATH={name}:$PATH\n"
+        assert nodes.findings("needs booth-user", nodes=ONE) == expected
 
 
 def test_nodes_are_counted(nodes: Nodes) -> None:

@@ -10,7 +10,17 @@ from hashell.outcomes import UNKNOWN, Instance
 from hashell.session import Session
 from hashell.status.overview import instances
 from hashelld.model.ids import Millis, NodeId
-from hashelld.wire.client import Acknowledge, Answer, Changed, Cleanup, GetLog, MakeCommit, Request, SetAttribute
+from hashelld.wire.client import (
+    Acknowledge,
+    Answer,
+    Changed,
+    Cleanup,
+    GetLog,
+    MakeCommit,
+    Request,
+    SetAttribute,
+    SetTicket,
+)
 from tests.sim.checks.violation import Violation
 from tests.sim.machines.agents import Running
 
@@ -66,7 +76,7 @@ class SimClient:
 
     def ask(self, request: Request, timeout_ms: int = 10_000) -> Answer:
         """A change takes time; the daemon answers everything else at once."""
-        if isinstance(request, MakeCommit | SetAttribute | Cleanup | GetLog | Acknowledge):
+        if isinstance(request, MakeCommit | SetAttribute | Cleanup | GetLog | Acknowledge | SetTicket):
             return self._world.answer(self._node, request, timeout_ms)
         answer = self._world.ask(self._node, request).answer
         if answer is None:

@@ -148,7 +148,6 @@ ALWAYS_REFUSED = {
     "cluster crash_test": "it takes other tests",
     "cluster join": "it needs the token of a cluster",
     "configure edit": "it needs a terminal",
-    "site ticket": "hashelld has no tickets",
 }
 """Commands of which no line succeeds here, apart from those that are not offered."""
 

@@ -20,7 +20,7 @@ from hashell.grammar.bind import resolve
 from hashell.grammar.words import split
 from hashell.intent import is_change
 from hashell.options import Options
-from hashelld.wire.client import MakeCommit, SetTicket
+from hashelld.wire.client import MakeCommit
 from tests.shell.memory import WEB, Shell
 
 
@@ -56,7 +56,7 @@ def outcome(lines: Iterable[str], folder: Path, rows: Mapping[str, Row] = ROWS) 
             assert all(run(shell.session, line) for line in before), err.getvalue()
             start = out.tell()
             is_good = all([run(shell.session, last, rows=rows), finish(shell.session)])
-        changes = [one for one in shell.client.asked if is_change(one) and not isinstance(one, MakeCommit | SetTicket)]
+        changes = [one for one in shell.client.asked if is_change(one) and not isinstance(one, MakeCommit)]
         files = sorted(str(path) for path in folder.rglob("*") if path.is_file())
         texts = [path.read_text() for path in sorted(folder.rglob("*")) if path.suffix in (".crm", ".s", ".t", ".out")]
         session = shell.session

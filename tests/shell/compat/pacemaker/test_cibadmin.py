@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import shlex
 import subprocess
 from pathlib import Path
@@ -166,6 +167,24 @@ def test_what_a_cluster_would_not_carry_out_is_refused(line: str):
     assert REFUSED[line] in answer.err
 
 
+TICKET_DAY = """\
+-t B -q; -t B -l; -t B -C; -t B -D a; -t B -q; -t A -g; -t A -r; -t A -S granted -v true; -t A -S a; -g -f;
+-t A -g --force -S owner -v-1 -S expires -v99 -S term -v3; -t A -q; -q; -L; -l; -t A -G owner --quiet; -t A -G id;
+-t A -r --force -S owner --attr-value=5 -S booth-cfg-name --attr-value=booth; -t A -q; -t A -v 1 -S a; -t A -S e -v '';
+-t A -S b -v 2 -D a -D term; -t A -q; -t A -s -g -f -S last-granted -v 5; -L; -t A -C; -t A -a -r -f; -t A -q; -t A -C;
+-t A -q; -t C -s; -l; -L; -w; -t A -c; -t C -c; -t C -G granted; -t C -G standby; -t C -C -f; -t Z -C -f; -l"""
+
+
+@pytest.mark.needs("cibadmin")
+def test_a_ticket_goes_through_the_same_states(tmp_path: Path):
+    mine, real = file_with(tmp_path / "ours.xml"), file_with(tmp_path / "theirs.xml")
+    for words in TICKET_DAY.split(";"):
+        found, wanted = ours(mine, f"crm_ticket {words}"), theirs(real, f"crm_ticket {words}")
+        assert found.code == wanted.code, words
+        parts = [sorted(re.split(r", |[()]", one.out.rstrip("\n"))) for one in (found, wanted)]  # -L has no order.
+        assert found.code or parts[0] == parts[1], words
+
+
 @pytest.mark.parametrize("words", ["-t B -g", "-t A -r", "-t A -C", "-t A -D granted", "-t B -S granted -v yes"])
 def test_a_ticket_changes_hands_only_by_force(tmp_path: Path, words: str):
     file = file_with(tmp_path / "cib.xml")
@@ -179,8 +198,3 @@ def test_there_is_no_dc_version_without_a_dc_even_if_one_is_stored():
     shell.client.status = replace(shell.client.status, dc=None)
     shown = answered(LiveCluster(shell.session), "cibadmin", ("-Q", "-o", "crm_config")).out
     assert ("dc-version" in shown, 'value="shop"' in shown, 'value="hashelld"' in shown) == (False, True, True)
-
-
-def test_a_cluster_grants_no_ticket():
-    answer = answered(LiveCluster(Shell().session), "crm_ticket", ("-t", "A", "-g", "-f"))
-    assert (answer.code, "holds no tickets" in answer.err) == (1, True)

@@ -29,6 +29,11 @@ def _cibadmin(command: str, text: str, *more: str) -> str:
     return " | ".join([in_file, f"$ {command} -X '{text}'", *(f"$ {command} {line}" for line in more)])
 
 
+def _ticket_changes(command: str) -> str:
+    ends = ("-t a", "-t b -f", "-t a -f", "-t a -S granted -v no", "-t a -f -S color")
+    return " | ".join(f"{_TICKETS} $ --{command} {end}" for end in ends)
+
+
 _GONE = '<rsc_location id="told-not-here"/>'
 _CHANGED = _WISH.format("told-not-here", 1)
 _MADE = _WISH.format("new", 1)
@@ -51,11 +56,12 @@ EXAMPLES = {
     ),
     "crm_ticket": Examples(
         {name: f"{_TICKETS} $ --{name}" for name in ("info", "details", "raw", "constraints")}
-        | {name: f"{_TICKETS} $ --{name} -t a" for name in ("standby", "activate", "revoke", "cleanup")}
-        | {"grant": f"{_TICKETS} $ -g -t a", "xml": f"{_TICKETS} $ -q", "get": f"{_TICKETS} $ -G standby -t a"}
-        | {"set": f"{_TICKETS} $ -S granted -v false -t a | {_TICKETS} $ -S color -v red -t a"}
+        | {"cleanup": f"{_TICKETS} $ -C -t a"}
+        | {name: _ticket_changes(name) for name in ("grant", "revoke", "standby", "activate")}
+        | {"xml": f"{_TICKETS} $ -q", "get": f"{_TICKETS} $ -G standby -t a"}
+        | {"set": " | ".join(f"{_TICKETS} $ -S {end}" for end in ("granted -v no -t a", "x -v 1 -t b", "x -t b"))}
         | {"delete": f"{_TICKETS} $ -D granted -t a"},
-        {"ticket": "b"},
+        {"ticket": "b", "set": "color -v red", "value": "red", "delete": "standby | granted"},
     ),
     "crm_rule": Examples(
         {"check": "$ -c -r cli-ban-gamma-on-n3-rule"}, {"date": "2000-01-01", "text": "<cib/>", "format": "xml"}
@@ -142,7 +148,7 @@ EXAMPLES = {
         | {"file": "crm_node -n > old; $ -x {files}/old"},
         _OUTPUT,
     ),
-    "crm_simulate": Examples({"live": "$ -L", "file": "cibadmin -Q > old; $ -x {files}/old"}),
+    "crm_simulate": Examples({"live": "$ -L", "file": "cibadmin -Q > old; $ -x {files}/old"}, {"save": "{files}/out"}),
     "crmadmin": Examples({"status": "$ -S n2", "dc": "$ -D", "nodes": "$ -N"}),
     "stonith_admin": Examples(
         {"reboot": "slow; $ -B n3 | $ -B n3; back; $ -B n3", "fence": "slow; $ -F n3 | $ -F n3; $ -F n3"}
