@@ -10,7 +10,7 @@ import msgspec
 from hashelld.cib.document import DEFAULT_SETS, PROPERTY, Cib, Properties
 from hashelld.cib.properties import NoQuorum
 from hashelld.cib.resources import parents_of
-from hashelld.cib.view import ClusterView, NodeView, TicketState
+from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import ActionResult, NodeStatus, Role
 from hashelld.model.ids import NodeId, ResourceId, without_number
@@ -21,7 +21,7 @@ from hashelld.policy.history.observation import call_order
 from hashelld.policy.history.report import active
 from hashelld.policy.plan import plan
 from hashelld.policy.settings import settings_of
-from hashelld.policy.state.ticket_needs import needs_of
+from hashelld.policy.state.ticket_needs import all_granted, needs_of
 
 
 _ALONE: Final = (("stonith-enabled", "false"), ("stop-orphan-resources", "true"))
@@ -149,8 +149,7 @@ def _down(cib: Cib, status: NodeStatus, node: NodeId, wanted: tuple[str, str], *
     alone = _alone(cib, NodeStatus(node=node, operations=running))
     view = ClusterView(cib=_with_properties(cib, (wanted, *_ALONE)), nodes=(alone,), has_quorum=has_quorum, dc=node)
     # Without its ticket, loss-policy=freeze would keep a resource running, and others would stop more than is asked.
-    tickets = {need.ticket: TicketState(is_granted=True) for need in needs_of(cib)}
-    return _only_down(plan(msgspec.structs.replace(view, tickets=tickets)))
+    return _only_down(plan(msgspec.structs.replace(view, tickets=all_granted(cib))))
 
 
 def _only_down(transition: Transition) -> Transition:

@@ -6,6 +6,8 @@ what it last knew, and the two may disagree: the delay only favours one side, an
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
 from hashelld.cib.view import ClusterView, NodeView
@@ -13,6 +15,7 @@ from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import Millis, NodeId
 from hashelld.policy.plan import plan
+from hashelld.policy.state.ticket_needs import all_granted
 
 
 def delay_of(action: Action) -> Millis:
@@ -31,5 +34,5 @@ def claim_delay_ms(cib: Cib, wall_ms: int, own: NodeStatus, peer: NodeId, pictur
     here = NodeView(node=own.node, online=True, status=own)
     lost = NodeView(node=peer, unclean=True, status=known.get(peer) or NodeStatus(node=peer))
     view = ClusterView(cib=cib, nodes=(here, lost), has_quorum=True, may_start=True, now_ms=wall_ms, dc=own.node)
-    actions = plan(view).actions
+    actions = plan(replace(view, tickets=all_granted(cib))).actions
     return max((delay_of(a) for a in actions if a.kind is ActionKind.FENCE and a.node == peer), default=0)

@@ -8,6 +8,7 @@ import msgspec
 
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import members_of
+from hashelld.cib.view import TicketState
 from hashelld.model.constraint import TicketConstraint
 from hashelld.model.resource import Primitive, Tag, Template
 from hashelld.policy.state.stages import STAGES, Stage
@@ -25,6 +26,11 @@ class Need(msgspec.Struct, frozen=True):
 def needs_of(cib: Cib) -> tuple[Need, ...]:
     """What all ticket constraints say, with containers, tags and templates replaced by their primitives."""
     return cib.derived(_needs)
+
+
+def all_granted(cib: Cib) -> dict[str, TicketState]:
+    """The tickets for a plan that is about something else, and must apply no loss-policy."""
+    return {need.ticket: TicketState(is_granted=True) for need in needs_of(cib)}
 
 
 def _needs(cib: Cib) -> tuple[Need, ...]:
