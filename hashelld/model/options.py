@@ -42,7 +42,7 @@ def _ignored(option: Option, why: str, instead: str = "", *values: str) -> Optio
 
 _OWN_TIMERS: Final = "its timers are in hashelld.toml"
 _NO_INPUTS: Final = "it keeps no planning inputs"
-_NO_GUESTS: Final = "it runs nothing on remote and guest nodes, or in bundles"
+_NO_GUESTS: Final = "it has no guest nodes or bundles; use cluster add --remote"
 
 CLUSTER_PROPERTIES: Final[tuple[Option, ...]] = (
     Option(

@@ -22,6 +22,7 @@ addresses = ["10.0.0.2", "fd00::2"]
 
 
 ARBITER = "[[nodes]]\nname = 'node3'\naddresses = ['10.0.0.3']\narbiter = true\n"
+REMOTE = ARBITER.replace("arbiter", "remote")
 
 
 def read(text: str, uname: str = "node1") -> DaemonConfig:
@@ -177,6 +178,11 @@ def test_a_longer_deadtime_raises_the_restart_grace() -> None:
         ("[[nodes]]\nname = 'node1'\naddresses = ['::1']\narbiter = true\n", 4, "add the nodes that run them"),
         ("[quorum]\ntwo_node = true\n" + NODES + ARBITER, 2, "any two of them are a majority"),
         ("[quorum]\nauto_tie_breaker = true\n" + NODES + ARBITER, 2, "the votes cannot tie"),
+        (NODES + REMOTE + "votes = 1\n", 12, "a remote node has no vote: remove votes"),
+        (NODES + REMOTE + "arbiter = true\n", 12, "cannot be the arbiter"),
+        ("[[nodes]]\nname = 'node1'\naddresses = ['::1']\nremote = true\n", 4, "at least one must be a full node"),
+        ("[quorum]\ntwo_node = true\n" + NODES + "remote = true\n", 2, "two_node is for two nodes"),
+        ("[quorum]\nauto_tie_breaker = 'node3'\n" + NODES + REMOTE, 2, "'node3' is not a node with a vote"),
         (NODES + "arbiter = 1\n", 8, "'arbiter': expected true or false"),
         ("[quorum.ping]\n" + NODES, 1, "no address to ping"),
         ("[quorum]\nping = {}\n" + NODES, 2, "no address to ping"),
@@ -215,6 +221,20 @@ def test_a_longer_deadtime_raises_the_restart_grace() -> None:
 def test_a_mistake_is_reported_with_its_line(text: str, line: int, message: str) -> None:
     found = problems(text)
     assert any(at == line and message in problem for at, problem in found), found
+
+
+def test_a_remote_node_is_no_part_of_the_electorate() -> None:
+    pair = "[quorum]\ntwo_node = true\n" + NODES
+    config = read(pair + REMOTE, "node3")
+    assert (config.own.is_remote, config.own.votes, config.remotes) == (True, 0, ("node3",))
+    assert config.founding == read(pair).founding
+    assert to_settings(config).file_digest != to_settings(read(pair)).file_digest
+
+
+def test_a_remote_node_takes_no_place_on_the_quorum_disk() -> None:
+    disk = to_settings(read("[quorum.disk]\npath='qdisk'\n" + REMOTE + NODES, "node2")).disk
+    assert disk is not None
+    assert disk.place == 1
 
 
 def test_the_quorum_disk() -> None:

@@ -122,6 +122,7 @@ VALID: dict[str, dict[str, object]] = {
     },
     "two nodes": {"nodes": nodes(2), "quorum.two_node": True},
     "an arbiter": {"nodes": [*nodes(1, arbiter=True), *nodes(3)[1:]]},
+    "a remote node": {"nodes": [*nodes(1, remote=True), *nodes(3)[1:]], "quorum.two_node": True},
     "no vote of its own": {"nodes": [*nodes(1, votes=0), *nodes(2)[1:]], "quorum.auto_tie_breaker": "highest"},
 }
 """The daemon is that of the first node."""

@@ -23,7 +23,7 @@ from hashelld.io.stored.mark import Position
 from hashelld.model.ids import NO_INCARNATION, Incarnation, NodeId, Version
 from hashelld.model.incident import Incident
 from hashelld.wire.access_tokens import AccessToken
-from hashelld.wire.log import NEWER_CHANGES, Checkpoint, Entry
+from hashelld.wire.log import Checkpoint, Entry, is_newer
 
 
 _COLUMNS: Final = {
@@ -220,7 +220,7 @@ class Tables:
         self.database.executemany("delete from tokens where hash = ?", [(name,) for name in job.ended])
 
     def _put_log(self, job: Persist) -> None:
-        if in_use(job.checkpoint) or any(isinstance(entry.change, NEWER_CHANGES) for entry in job.entries):
+        if in_use(job.checkpoint) or any(is_newer(entry.change) for entry in job.entries):
             self.database.execute(f"create table if not exists newer (mark check ({_NEWER}(mark)))")
         for entry in job.entries:
             name, body = f"entry {entry.version.serial}", msgspec.msgpack.encode(entry)

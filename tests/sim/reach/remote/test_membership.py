@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import pytest
 from msgspec.structs import replace
 
@@ -178,6 +180,23 @@ def test_the_shell_plans_as_the_dc_does() -> None:
     leave(site.world, N3)
     site.world.run(REST_MS)
     assert f"['{APP}', 'n3', 'Started']" in site.told("simulate --node-up n3")
+
+
+def test_shells_and_agents_on_it_change_attributes() -> None:
+    site = Site()
+    for words in ("crm_attribute -l forever -n disk -v fast", "attrd_updater -n load -U 3"):
+        assert site.world.answer(N3, AgentAsk(tuple(words.split()), APP)) == AgentTold()
+    assert not site.told("node standby n3", N3).startswith("error")
+    site.world.run(REST_MS)
+    there = next(view for view in status_of(site.world, "n1").nodes if view.node == N3)
+    assert (there.status.attributes["load"], site.story[0]) == ("3", "stop n3")
+    assert "fast" in str(shown_by(site.world, "n1").cib.node(N3))
+
+
+def test_the_document_of_cibadmin_gives_the_same_plan(tmp_path: Path) -> None:
+    site, file = Site(), tmp_path / "cib.xml"
+    file.write_text(answered(LiveCluster(site.session()), "cibadmin", ("--query",)).out)
+    assert f"['{APP}', 'n3', 'Started']" in site.told(f"simulate {file}")
 
 
 def test_pacemakers_commands_show_it_as_a_remote_node() -> None:
