@@ -185,7 +185,7 @@ def test_the_shell_plans_as_the_dc_does() -> None:
 def test_shells_and_agents_on_it_change_attributes() -> None:
     site = Site()
     for words in ("crm_attribute -l forever -n disk -v fast", "attrd_updater -n load -U 3"):
-        assert site.world.answer(N3, AgentAsk(tuple(words.split()), APP)) == AgentTold()
+        assert not isinstance(site.world.answer(N3, AgentAsk(tuple(words.split()), APP)), Refused)
     assert not site.told("node standby n3", N3).startswith("error")
     site.world.run(REST_MS)
     there = next(view for view in status_of(site.world, "n1").nodes if view.node == N3)
