@@ -112,8 +112,11 @@ class SimWorld:
         self._asked: dict[tuple[NodeId, int], Asked] = {}
         self._ticket = self._commits = 0
         self._peers = {name: tuple(peer for peer in self.names if peer != name) for name in self.names}
+        self._add_hosts(file_digests or {})
+
+    def _add_hosts(self, file_digests: dict[str, str]) -> None:
         for name in self.names:
-            self.hosts[name] = Host(name, self, self._settings(name, (file_digests or {}).get(name, "file")))
+            self.hosts[name] = Host(name, self, self._settings(name, file_digests.get(name, "file")))
             self.hosts[name].is_wanted = name not in self.outsiders
             self._tick(self.hosts[name], self.timeline.between(0, 99))
 

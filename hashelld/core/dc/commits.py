@@ -29,13 +29,13 @@ from hashelld.cib.verify.admission import inadmissible
 from hashelld.cib.verify.configuration import verify
 from hashelld.core.clients.acl import judged, rights_for, told_objections
 from hashelld.core.clients.connections import Origin, too_many
+from hashelld.core.consensus.remotes import changed_kind
 from hashelld.core.consensus.replication import DcReplication
 from hashelld.core.dc.attempts import Attempts
 from hashelld.core.fencing.watchdog_options import watchdog_flaw
 from hashelld.core.log import members_of
 from hashelld.core.planning import Job
 from hashelld.core.properties import unsafe_reasons
-from hashelld.core.quorum.remotes import changed_kind
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Millis, Version
 from hashelld.model.unplannable import Unplannable

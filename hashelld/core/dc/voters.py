@@ -13,10 +13,10 @@
 from __future__ import annotations
 
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
+from hashelld.core.consensus.remotes import hindrance
 from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.log import members_of
 from hashelld.core.quorum.electorate import with_joined
-from hashelld.core.quorum.remotes import hindrance
 from hashelld.core.state import NodeState
 from hashelld.model.ids import NO_VERSION, Millis, NodeId, Version
 from hashelld.model.wording import stated

@@ -13,6 +13,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.core.consensus.quorum_disk import NOTICE as DISK_NOTICE
+from hashelld.core.consensus.remotes import told_of_remotes
 from hashelld.core.dc.summary import NO_SUMMARY, Phase, Summary, last_summary
 from hashelld.core.fencing.watchdog import counts_on_watchdogs
 from hashelld.core.fencing.watchdog_options import remarks
@@ -20,7 +21,6 @@ from hashelld.core.membership.presence import Presence
 from hashelld.core.properties import self_fence_ms, unsafe_reasons
 from hashelld.core.quorum.electorate import awaited, disagreements, is_pair_without_mode
 from hashelld.core.quorum.new_arbiters import lacks_feature
-from hashelld.core.quorum.remotes import told_of_remotes
 from hashelld.core.requests.chosen_fencing import older_peers
 from hashelld.core.requests.lost_stores import notices_of_stores, without_vote
 from hashelld.core.requests.setup import is_disk_answering, setup_of
@@ -261,7 +261,10 @@ def _waits_for(machines: Machines) -> Iterator[str]:
 def _unled(machines: Machines) -> Iterator[str]:
     """That resources run on a remote node which hears no node that could be DC, as after a shutdown of all others."""
     state = machines.state
-    is_alone = state.node in state.remotes and state.membership.near <= {*state.remotes}
+    is_alone = state.node in state.remotes and state.membership.near <= {
+        *state.remotes,
+        state.electorate.network_arbiter,
+    }
     if is_alone and machines.stop_all.is_needed():
         policy = properties(state.log.cib).no_quorum_policy
         yield (

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from hashelld.cib.digest import digest
 from hashelld.cib.edit import Put
+from hashelld.core.consensus.remotes import changed_kind
 from hashelld.core.log import advance
-from hashelld.core.quorum.remotes import changed_kind
 from hashelld.core.quorum.upgrades import in_use
 from hashelld.model.ids import NO_VERSION, Epoch, NodeId, Version
 from hashelld.wire.features import REMOTE_NODES
