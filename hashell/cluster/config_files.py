@@ -64,11 +64,20 @@ class Member(msgspec.Struct, frozen=True):
     """A remote node runs resources, but has no vote and is never DC."""
 
 
-class Token(msgspec.Struct, frozen=True, kw_only=True):
+class SharedDisks(msgspec.Struct, frozen=True, kw_only=True):
+    """What a new node needs to know of SBD."""
+
+    uuids: dict[str, str]
+    """The path of each disk, and the UUID in its header; empty if that could not be read."""
+    watchdog: str
+
+
+class Token(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     """What a new node needs: hashelld.toml without its table [node], and the cluster key. Keep it secret."""
 
     toml: str
     key: str
+    sbd: SharedDisks | None = None
 
 
 def config_text(
@@ -270,9 +279,9 @@ def new_key() -> str:
     return b64encode(os.urandom(KEY_BYTES)).decode() + "\n"
 
 
-def make_token(toml: str, key: str) -> str:
+def make_token(toml: str, key: str, sbd: SharedDisks | None = None) -> str:
     """The join token of a cluster, as one word."""
-    body = msgspec.json.encode(Token(toml=without_node_part(toml), key=key))
+    body = msgspec.json.encode(Token(toml=without_node_part(toml), key=key, sbd=sbd))
     return TOKEN_PREFIX + urlsafe_b64encode(body).decode().rstrip("=")
 
 

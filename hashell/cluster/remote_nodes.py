@@ -22,6 +22,7 @@ from hashell.cluster.machines import InstanceMachines, OtherMachines, machines_o
 from hashell.cluster.reconfigure.plan import Wish
 from hashell.cluster.reconfigure.run import reconfigure
 from hashell.cluster.reconfigure.texts import config_of
+from hashell.cluster.sbd.one_node import shared_disks
 from hashell.configuration.connections import as_nodes
 from hashell.configuration.objects import carry_out
 from hashell.errors import Refused, TimedOut, Unreachable, Usage
@@ -219,7 +220,8 @@ class _Addition:
     def _token(self) -> str:
         toml = machines_of(self._session).toml()
         keys = config_of(toml, self._plan.own, CONFIG_NAME).keys
-        return config_files.make_token(toml, "".join(f"{read_file(path, LINES).strip()}\n" for path in keys))
+        key = "".join(f"{read_file(path, LINES).strip()}\n" for path in keys)
+        return config_files.make_token(toml, key, shared_disks(self._session, toml, self._plan.folder))
 
     def _await(self, names: list[str]) -> None:
         session = self._session

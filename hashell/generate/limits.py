@@ -70,6 +70,7 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
         Limit("hashelld.takeover.electorate.VOTES_MAX", "Votes of a node", "The file or the command is refused."),
         Limit("hashelld.config.arbiters.TARGETS_MAX", "Ping nodes", "hashelld.toml is refused."),
         Limit("hashelld.wire.sector.PLACES_MAX", "Nodes on a quorum disk", "The disk is not created."),
+        Limit("hashell.cluster.sbd.checks.DISKS_MAX", "Disks of SBD", "The set-up is refused."),
         Limit("hashelld.config.limits.KEYS_MAX", "Cluster keys in use at once", "The key files are refused."),
         Limit("hashelld.config.limits.SOCKET_PATH_LENGTH_MAX", "The path of the socket",
               "hashelld.toml is refused.", Unit.BYTES),

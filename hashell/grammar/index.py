@@ -274,6 +274,8 @@ cluster rolling hashell.commands.cluster.rolling
   Patch nodes (by default all) one by one: standby, a command by ssh, a reboot if asked, and online again.
 cluster run hashell.commands.cluster.run
   Run the same command on nodes (by default all), by ssh; exit code 1 if it fails on one of them.
+cluster sbd hashell.commands.cluster.sbd
+  Show SBD, which fences a node by a poison pill on shared disks, or set it up while the resources run on.
 cluster start hashell.commands.cluster.daemon
   Start the daemon on nodes (by default on this one) with systemd; the service is created if it is missing.
 cluster status hashell.commands.cluster.status

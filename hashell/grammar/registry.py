@@ -113,6 +113,7 @@ LEVELS: Final[dict[str, Level]] = {
             "hashell.commands.cluster.nodes",
             "hashell.commands.cluster.quorum",
             "hashell.commands.cluster.qdisk",
+            "hashell.commands.cluster.sbd",
             "hashell.commands.cluster.ticket",
             "hashell.commands.cluster.crash_test",
             "hashell.commands.cluster.backup",

@@ -57,6 +57,8 @@ class Membership(msgspec.Struct, kw_only=True):
     peers: list[Peer] = []
     port: int = DEFAULT_PORT
     deadtime_ms: int | None = None
+    watchdog: dict[str, object] = {}
+    """The table of that name."""
     two_node: bool = False
     wait_for_all: bool = False
     last_man_standing: bool = False
@@ -180,7 +182,11 @@ def toml_of(membership: Membership, own: str) -> str:
         port=membership.port,
         folder=Path(DEFAULT_DIR),
         own=own,
-        settings={"cluster": _timers(membership.deadtime_ms), "quorum": _quorum(membership)},
+        settings={
+            "cluster": _timers(membership.deadtime_ms),
+            "quorum": _quorum(membership),
+            "watchdog": membership.watchdog,
+        },
         imported_from=membership.source,
     )
 

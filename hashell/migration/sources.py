@@ -25,6 +25,7 @@ from hashell.migration.heartbeat.translate import read as read_heartbeat
 from hashell.migration.imported import Imported, imported
 from hashell.migration.keepalived.read import read_keepalived
 from hashell.migration.membership import Membership, add_remotes, complete, toml_of
+from hashell.migration.sbd import read_beside
 from hashelld.model.text import LINES, XML
 
 
@@ -121,6 +122,7 @@ def _corosync(path: str, order: Order, findings: Account) -> tuple[Membership, s
     findings.notice(Path(path).name, CIB)
     if found is None:
         return None
+    read_beside(Path(path), found, findings)
     cib, servers = _remote_nodes(Path(path), findings)
     add_remotes(found, servers)
     for name in servers:

@@ -26,6 +26,7 @@ from hashelld.model.score import Score, parse_score
 
 
 FENCING: Final = "stonith-enabled"
+FENCING_TIMEOUT: Final = "stonith-timeout"
 RECHECK: Final = "cluster-recheck-interval"
 MAINTENANCE: Final = "maintenance-mode"
 STOP_ALL: Final = "stop-all-resources"

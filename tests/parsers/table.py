@@ -25,6 +25,8 @@ from hashell.client.daemon import DaemonSocket
 from hashell.client.pacemaker.corosync import votes_here
 from hashell.client.shadow import FileShadows
 from hashell.cluster import config_files
+from hashell.cluster.sbd.disks import read_header, read_slots
+from hashell.cluster.sbd.settings import for_hashelld, for_pacemaker, settings_of
 from hashell.compat.crmsh import lines as crm
 from hashell.errors import HashellError, Refused
 from hashell.files import read_file
@@ -402,6 +404,19 @@ def _request(data: bytes, _sample: Sample) -> bool:
     return answer.status == 200
 
 
+def _sbd_settings(data: bytes, _sample: Sample) -> bool:
+    """The shell edits sbd's file. The same text stands in for what sbd prints."""
+    text = data.decode(errors="surrogateescape")
+    read_header(text)
+    read_slots(text)
+    try:
+        edited = for_hashelld(text, disks=("/dev/new",), name="node1")
+    except Refused:
+        return False
+    assert settings_of(for_pacemaker(edited)).disks == ("/dev/new",)
+    return True
+
+
 PARSERS = {
     "configure": Parser(samples.configurations, _statements),
     "cib-xml": Parser(lambda: files("cases/xml/*.xml", "cib/*.xml"), _cib),
@@ -420,6 +435,7 @@ PARSERS = {
     "cman": Parser(lambda: files("cases/import/cman/**/*"), _importing("cman")),
     "hashelld.toml": Parser(lambda: files("cases/parsers/*.toml"), _toml),
     "sbd": Parser(lambda: samples.SBD_FILES, _sbd_file),
+    "sbd-settings": Parser(lambda: files("cases/parsers/sbd-settings"), _sbd_settings),
     "join-token": Parser(_tokens, _token),
     "backup": Parser(_backups, _backup, 60),
     "settings": Parser(lambda: samples.SETTINGS, _settings, 60),

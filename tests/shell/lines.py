@@ -147,6 +147,7 @@ LINES: Final[dict[str, tuple[str, ...]]] = {
     "cluster token": (INIT, f"cluster token {DIRECTORY}"),
     "cluster join": (INIT, "cluster join --file {tmp}/token --own node2 --dir {tmp}/other"),
     "cluster qdisk": ("cluster qdisk create {tmp}/qdisk --nodes 2", "cluster qdisk dump {tmp}/qdisk"),
+    "cluster sbd": ("cluster sbd",),
     "cluster import": ("cluster import heartbeat {tmp}/ha.d node1=127.0.0.1 node2=127.0.0.2 --dry-run --own node1",),
     "cluster export": (INIT, f"cluster export corosync {{tmp}}/out {DIRECTORY}"),
     "cluster start": ("cluster start",),

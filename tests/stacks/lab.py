@@ -26,7 +26,7 @@ group web address httpd
 """What the client's `Probe` asks for. Needs nginx and heartbeat:IPaddr2."""
 AT_BOOT = """\
 [Unit]
-Before=hashelld.service corosync.service
+Before=hashelld.service corosync.service sbd.service
 [Service]
 Type=oneshot
 RemainAfterExit=yes

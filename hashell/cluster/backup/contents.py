@@ -15,6 +15,7 @@ from typing import Annotated, Final
 import msgspec
 
 from hashell.cluster.config_files import CONFIG_NAME
+from hashell.cluster.sbd.prepare import SavedSbd
 from hashell.errors import Refused
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
@@ -79,6 +80,7 @@ class Backup(msgspec.Struct, frozen=True, kw_only=True):
     """Those that could be read."""
     by_agents: tuple[str, ...] = ()
     """The values of the configuration that agents have written, for people."""
+    sbd: SavedSbd | None = None
     digest: str
     """Of the configuration. It differs if the reader has dropped a field that it does not know."""
     configuration: Cib

@@ -26,6 +26,9 @@ from hashell.cluster.backup.scripts import Answer, answer_of
 from hashell.cluster.backup.survey import Machine, Survey, Surveyor, arbiter_service, belonging, obstacles
 from hashell.cluster.backup.words import about_agents, contents_data, contents_text, made_text
 from hashell.cluster.machines import machines_of
+from hashell.cluster.sbd.hosts import Hosts
+from hashell.cluster.sbd.prepare import Preparation, Wish
+from hashell.cluster.sbd.service import RENEW
 from hashell.cluster.service import service_line
 from hashell.cluster.ssh import error_of
 from hashell.errors import Failed, HashellError, Refused, TimedOut
@@ -97,6 +100,7 @@ class _Restore:
         self._aside = f"before-restore-{time.strftime('%Y%m%d-%H%M%S')}-{os.urandom(2).hex()}"
         self._kept: dict[str, str] = {}
         """For each machine, the folder with what was replaced."""
+        self._sbd: tuple[Hosts, Preparation] | None = None
         self._disk = b""
         """What the quorum disk held."""
         with session.progress.waiting("checking the nodes"):
@@ -107,6 +111,8 @@ class _Restore:
     def obstacles(self) -> list[str]:
         """Why the restore is refused."""
         found = list(obstacles(self._survey, self._backup, self._mark, is_forced=self._session.options.force))
+        if not found and not self._is_begun and self._config.uses_sbd:
+            found += self._look_at_sbd()
         if found or self._is_begun or self._config.disk is None:
             return found
         with self._session.progress.waiting("watching the quorum disk"):
@@ -119,6 +125,18 @@ class _Restore:
                 except Refused as refusal:
                     found.append(f"{name} cannot use the quorum disk {path}: {refusal}")
         return found
+
+    def _look_at_sbd(self) -> list[str]:
+        """A node that was installed anew gets sbd's file, and a disk that was replaced gets a header."""
+        workers = (name for name, node in self._layout.nodes.items() if not node.config.own.is_arbiter)
+        places = {name: self._survey.nodes[name].place for name in workers}
+        hosts = Hosts(self._session, {name: () if place is None else (place,) for name, place in places.items()})
+        wish, cib = Wish(saved=self._backup.sbd), self._backup.configuration
+        try:
+            self._sbd = hosts, Preparation(self._session, hosts, wish, cib, self._config.deadtime_ms)
+        except Refused as refusal:
+            return [line.strip() for line in str(refusal).splitlines()[1:]] or [str(refusal)]
+        return []
 
     def _disks(self) -> Iterator[tuple[str, str, str]]:
         """For each node: its name, where it is reached, and its path of the quorum disk."""
@@ -139,6 +157,7 @@ class _Restore:
             f"disable hashelld on {former}, and set the store aside there" * bool(former),
             f"set aside the store and the files that {nodes} have, and write those of the backup",
             f"create the quorum disk {self._config.disk.path} again" if self._config.disk else "",
+            *(self._sbd[1].deeds() if self._sbd else ()),
         ]
         then = [
             f"start hashelld on {nodes}",
@@ -183,6 +202,10 @@ class _Restore:
             progress.event(f"{name}: has its files{self._note_kept(name, answer, '; those before are in')}")
         if self._config.disk is not None:
             self._create_disk()
+        if self._sbd is not None:
+            hosts, work = self._sbd
+            work.carry_out()
+            hosts.run("having hashelld start sbd", dict.fromkeys(work.machines, RENEW))
         for name, node in self._layout.nodes.items():
             self._on(name, "marking the restore", scripts.marking(node.config.state, self._mark))
 

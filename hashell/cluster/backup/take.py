@@ -16,6 +16,8 @@ from hashell.cluster.backup.scripts import Answer, Read, answer_of
 from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR
 from hashell.cluster.instances import LOOK, read_host
 from hashell.cluster.machines import OtherMachines, machines_of
+from hashell.cluster.sbd.examine import hosts_of, nodes_of
+from hashell.cluster.sbd.prepare import SavedSbd
 from hashell.cluster.service import PLAIN, Service
 from hashell.cluster.ssh import error_of
 from hashell.cluster.votes import present
@@ -63,6 +65,7 @@ def take(session: Session) -> Backup:
             raise Refused(f"No backup was made. {status.node}: {refusal}") from None
         electorate, guessed = _electorate(status, applied.cib, config)
         others, unread = _others(read, config, electorate, status.quorum.remotes, folder, machines.toml())
+    sbd = _sbd(session, status) if config.uses_sbd and not is_own_daemon else None
     cib = Cib(tuple(one for one in applied.cib.objects if not (isinstance(one, Properties) and one.id == ROLLING)))
     rolling = () if cib == applied.cib else (_ROLLING_LEFT_OUT,)
     backup = Backup(
@@ -77,10 +80,19 @@ def take(session: Session) -> Backup:
         folder=folder,
         nodes={status.node: own, **others},
         by_agents=_by_agents(applied),
+        sbd=sbd,
         digest=digest(cib),
         configuration=cib,
     )
     return replace(backup, missing=(*backup.missing, *_unusable(backup)))
+
+
+def _sbd(session: Session, status: StatusIs) -> SavedSbd:
+    """The disks hold nothing that is worth saving but their timeouts."""
+    machines = hosts_of(session, nodes_of(status)).survey()[0]
+    headers = (disk.header for one in machines.values() for disk in one.disks.values())
+    files = {node: one.text.encode(errors="surrogateescape") for node, one in machines.items()}
+    return SavedSbd(files=files, timeouts=next((header.timeouts for header in headers if header), None))
 
 
 def _doubts(status: StatusIs) -> Iterator[str]:

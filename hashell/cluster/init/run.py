@@ -17,15 +17,18 @@ from hashell.cluster.init.facts import Facts
 from hashell.cluster.init.questions import Ask, ask_members, ask_name, first_address, is_agreed
 from hashell.cluster.init.steps import Plan, Steps
 from hashell.cluster.machines import machines_of
+from hashell.cluster.sbd.hosts import Hosts
+from hashell.cluster.sbd.prepare import Preparation, Wish
 from hashell.errors import HashellError, Refused, TimedOut
 from hashell.files import typed_line
-from hashell.outcomes import Message, Outcome
+from hashell.outcomes import Message
 from hashell.outlet.streams import complain
 from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
 from hashell.settings import HASHELLD
 from hashell.views.progress import Progress
 from hashelld import __version__
+from hashelld.cib.document import Cib
 from hashelld.model.wording import listed
 from hashelld.wire.client import StatusIs
 
@@ -36,19 +39,26 @@ JOIN_S: Final = 1_800.0
 
 
 def init_cluster(
-    session: Session, *, name: str, members: tuple[Member, ...], own: str, port: int, timers: str | None = None
-) -> Outcome:
+    session: Session,
+    *,
+    name: str,
+    members: tuple[Member, ...],
+    own: str,
+    port: int,
+    timers: str | None = None,
+    sbd: Wish | None = None,
+) -> Message:
     """Create a cluster. Without members, the user is asked for them."""
     if os.geteuid() != 0:
         raise Refused("Only root can set up a cluster: it writes to /etc/hashell and starts a service.")
     ask = _ask_on_terminal if session.is_interactive else None
-    plan = Plan(name=name, members=members, own=own, port=port, folder=Path(DEFAULT_DIR), timers=timers)
+    plan = Plan(name=name, members=members, own=own, port=port, folder=Path(DEFAULT_DIR), timers=timers, sbd=sbd)
     if not members:
         plan = asked(session, _ask_on_terminal, plan)
     return carry_out(session, plan, ask, is_agreed_to=bool(members))
 
 
-def carry_out(session: Session, plan: Plan, ask: Ask | None, *, is_agreed_to: bool = True) -> Outcome:
+def carry_out(session: Session, plan: Plan, ask: Ask | None, *, is_agreed_to: bool = True) -> Message:
     """Create the cluster of a plan. Without `ask`, nobody is there to answer.
 
     `is_agreed_to`: the user has already said that the other nodes are to be set up by ssh.
@@ -59,6 +69,7 @@ def carry_out(session: Session, plan: Plan, ask: Ask | None, *, is_agreed_to: bo
         "add the names of the nodes to /etc/hosts where they are missing",
         f"write {CONFIG_NAME} and the cluster key into {plan.folder} on every node",
         f"enable and start hashelld on {listed(member.name for member in plan.members)}",
+        *([f"set up fencing with SBD on {listed(plan.sbd.disks)}"] if plan.sbd else []),
     )
     steps, progress = Steps(session, plan), session.progress
     if is_agreed_to or ask is None or not plan.others or is_agreed(ask, _question(plan)):
@@ -70,6 +81,8 @@ def carry_out(session: Session, plan: Plan, ask: Ask | None, *, is_agreed_to: bo
         steps = Steps(session, plan)
     reached = [member for member in plan.members if member.name not in by_hand]
     facts = check_all(steps, reached, progress)
+    if plan.sbd is not None:
+        _check_sbd(session, plan, plan.sbd, by_hand)
     token = set_up(steps, plan, facts, progress)
     for member in reached:
         steps.start(member)
@@ -82,7 +95,7 @@ def carry_out(session: Session, plan: Plan, ask: Ask | None, *, is_agreed_to: bo
     data |= {"nodes": [member.name for member in plan.members], "by_hand": list(by_hand)}
     if status is None:
         return Message(text="The cluster starts when the other nodes have joined.", data=data)
-    return Message(text=_next_steps(status), data={**data, "dc": status.dc})
+    return Message(text=_next_steps(status, has_sbd=plan.sbd is not None), data={**data, "dc": status.dc})
 
 
 def set_up(steps: Steps, plan: Plan, facts: Mapping[str, Facts], progress: Progress) -> str:
@@ -149,6 +162,15 @@ def check_all(steps: Steps, members: list[Member], progress: Progress) -> dict[s
     return facts
 
 
+def _check_sbd(session: Session, plan: Plan, wish: Wish, by_hand: Mapping[str, str]) -> None:
+    """SBD is set up when the cluster runs, but nothing is changed if that cannot succeed."""
+    if by_hand:
+        raise Refused(f"Nothing was changed: SBD needs ssh to {listed(by_hand)}. Or use cluster sbd setup later.")
+    ways = {one.name: () if one.name == plan.own else one.addresses[:1] for one in plan.members if not one.is_arbiter}
+    Preparation(session, Hosts(session, ways), wish, Cib(), 0)
+    session.progress.event(f"{listed(ways)}: sbd, the watchdog and the disks are fine")
+
+
 def _tell_by_hand(progress: Progress, by_hand: dict[str, str], token: str) -> None:
     progress.heading(f"Set up {', '.join(by_hand)}")
     progress.text(
@@ -185,12 +207,14 @@ def _await_cluster(session: Session, plan: Plan, limit_s: float) -> StatusIs:
     return complete
 
 
-def _next_steps(status: StatusIs) -> str:
+def _next_steps(status: StatusIs, *, has_sbd: bool) -> str:
+    fencing = ", so that nothing runs twice:\n       hashell ra list stonith"
+    if has_sbd:
+        fencing = " is set up. A test of it resets a node:\n       hashell cluster crash-test fence NODE"
     nodes = ", ".join(view.node for view in status.nodes)
     return (
-        f"\n{status.cluster} runs on {nodes}; the DC is {status.dc}.\n\nNext:\n"
-        "  1. Fencing, so that nothing runs twice:\n"
-        "       hashell ra list stonith\n"
+        f"\n{status.cluster} runs on {nodes}{'' if has_sbd else f'; the DC is {status.dc}'}.\n\nNext:\n"
+        f"  1. Fencing{fencing}\n"
         "  2. A floating address, which moves to a healthy node:\n"
         "       hashell configure primitive vip ocf:hashell:Address params ip=ADDRESS op monitor interval=10s\n"
         "  3. A test:\n"

@@ -16,6 +16,8 @@ from hashell.cluster.init.checks import Finding, Wanted, findings, is_same_clust
 from hashell.cluster.init.facts import Facts, probe, read_facts
 from hashell.cluster.init.packages import install_line
 from hashell.cluster.machines import machines_of
+from hashell.cluster.sbd.one_node import shared_disks
+from hashell.cluster.sbd.prepare import Wish
 from hashell.cluster.service import PLAIN, Service, service_line
 from hashell.cluster.ssh import error_of, login, ssh_to
 from hashell.errors import Refused
@@ -44,6 +46,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     """Where hashelld.toml and the key are, on every node."""
     timers: str | None = None
     """The name of a set of timers."""
+    sbd: Wish | None = None
     text: str = ""
     """hashelld.toml, if it has more than the nodes."""
     arbiter_service: Service = PLAIN
@@ -170,7 +173,9 @@ class Steps:
         if is_same_cluster(facts.config, self._wanted.toml) and key_path.exists():
             key = read_file(str(key_path), LINES)
             self._progress.event(f"{self._plan.own}: the files are there")
-            return config_files.make_token(facts.config, key)
+            is_move = bool(self._plan.text)  # It leaves sbd to Pacemaker until that has ended.
+            sbd = None if is_move else shared_disks(self._session, facts.config, self._plan.folder)
+            return config_files.make_token(facts.config, key, sbd)
         key = config_files.new_key()
         config_files.write_files(self._plan.folder, self._wanted.toml, key, replaces=self._session.options.force)
         self._progress.event(f"{self._plan.own}: wrote {self._plan.folder / config_files.CONFIG_NAME} and {key_path}")

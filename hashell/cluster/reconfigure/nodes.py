@@ -24,6 +24,7 @@ from hashell.cluster.init.facts import Facts, probe, read_facts
 from hashell.cluster.instances import LOOK, read_host
 from hashell.cluster.machines import Machines
 from hashell.cluster.reconfigure.record import Record
+from hashell.cluster.sbd.service import following
 from hashell.cluster.service import PLAIN, Service
 from hashell.cluster.ssh import error_of
 from hashell.errors import Refused
@@ -219,7 +220,8 @@ class Nodes:
         for node in (node for node in self.routes if node in files):
             suffixes = {path.removeprefix(DEFAULT_PATH): content for path, content in files[node].items()}
             puts = (f'put "$config"{suffix} {_input(content, "|| exit")}' for suffix, content in suffixes.items())
-            scripts[node] = f"{_PUT}{''.join(puts)}{starting}; exit 1; }}"
+            sbd = following(text_in(files[node][DEFAULT_PATH], node), node)
+            scripts[node] = f"{_PUT}{''.join(puts)}{sbd}{starting}; exit 1; }}"
         return self._change(scripts, limit_s)
 
     def _shell(self, sockets: Mapping[str, str], words: str) -> dict[str, Ended]:

@@ -16,6 +16,10 @@ from hashell.cluster.reconfigure import checks, texts
 from hashell.cluster.reconfigure.nodes import OLD, Nodes, Survey, text_in
 from hashell.cluster.reconfigure.record import Before, Record, digest_of
 from hashell.cluster.reconfigure.watch import interruptions, places_of, status_now
+from hashell.cluster.sbd.checks import unprepared
+from hashell.cluster.sbd.device import pill_devices
+from hashell.cluster.sbd.examine import hosts_of
+from hashell.cluster.sbd.service import with_mode
 from hashell.cluster.service import UNIT
 from hashell.cluster.ssh import error_of
 from hashell.errors import HashellError, Refused
@@ -29,6 +33,7 @@ from hashelld.config.file import DEFAULT_PATH, to_settings
 from hashelld.config.values import DaemonConfig
 from hashelld.model.wording import listed, stated
 from hashelld.wire.client import Cleanup, StatusIs
+from hashelld.wire.features import SBD
 
 
 IDLE_S: Final = 15.0
@@ -41,6 +46,8 @@ class Wish(msgspec.Struct, frozen=True, kw_only=True):
     """What the user asks for."""
 
     text: str | None = None
+    sets_up_sbd: bool = False
+    """`cluster sbd setup` has prepared the nodes: all daemons restart, with mode = "sbd"."""
     called: str = ""
     """The name of the file that has this text."""
     timers: str | None = None
@@ -104,8 +111,9 @@ class Planner:
         new = old if self._wish.goes_back else self._new_files(old if begun is not None else self._present())
         configs = _configs(new)
         is_needed = begun is not None or configs != old_configs or configs != _configs(self._present())
-        is_needed = is_needed or (is_in_turns and bool(self._edited()))
+        is_needed = is_needed or self._wish.sets_up_sbd or (is_in_turns and bool(self._edited()))
         if is_needed and not self._wish.goes_back:
+            self._check_sbd(old_configs, configs)
             self._check(old_configs, configs)
             new = self._accepted(old, new)
         if is_needed and begun is None:
@@ -211,7 +219,23 @@ class Planner:
             found = {node: texts.with_timers(text, wish.timers) for node, text in found.items()}
         for member in wish.remotes:
             found = {node: with_remote(text, member) for node, text in found.items()}
+        if wish.sets_up_sbd:
+            found = {node: with_mode(text) for node, text in found.items()}
         return {node: text.encode() for node, text in found.items()}
+
+    def _check_sbd(self, old: Mapping[str, DaemonConfig], new: Mapping[str, DaemonConfig]) -> None:
+        """The daemons get the mode only if all know it, and sbd can start. It stops with the mode."""
+        workers = [node for node, config in new.items() if not config.own.is_arbiter]
+        starting = [node for node in workers if new[node].uses_sbd and not old[node].uses_sbd]
+        if starting and self._status is not None and (older := self._status.missing(SBD)):
+            raise Refused(f"{older}; nothing was changed", code="older-nodes")
+        if starting and not self._wish.sets_up_sbd:
+            _refuse(*unprepared(hosts_of(self._session, starting).survey_all()))
+        ending = [node for node in workers if old[node].uses_sbd and not new[node].uses_sbd]
+        if ending and (devices := [one.id for one in pill_devices(self._cib or Cib())]):
+            self._doubt(
+                f'without mode = "sbd", sbd stops, and {listed(devices)} fences nobody: delete or stop it first'
+            )
 
     def _check(self, old: Mapping[str, DaemonConfig], new: Mapping[str, DaemonConfig]) -> None:
         """Refuse what these files cannot do."""
@@ -233,7 +257,7 @@ class Planner:
             self._notes += [f"{node}: {facts.firewall} blocks port {ports[node]}"] * bool(facts.firewall)
         cib = self._cib or Cib()
         _refuse(*found, *(text for config in new.values() for text in checks.of_addresses(config, cib)))
-        if not is_in_turns:
+        if not (is_in_turns or self._wish.sets_up_sbd):  # The device of SBD takes the place of the watchdog.
             self._doubt(*(text for node in new for text in checks.of_takeover(old[node], new[node], cib)))
 
     def _accepted(self, old: Mapping[str, bytes], new: dict[str, bytes]) -> dict[str, bytes]:

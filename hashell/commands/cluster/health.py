@@ -22,7 +22,8 @@ Local = Annotated[bool, flag("with --fencing: ask only from this node, without s
 def cluster_health(session: Session, *, fencing: Fencing = False, local: Local = False) -> Outcome:
     """Check the cluster for problems and risks: lost nodes, missing fencing, possible ties; with advice for each.
 
-    What is critical or a warning here is the same in check. Notes tell what may hurt later, or is over.
+    What is critical or a warning here is the same in check. Notes tell what may hurt later, or is over. With SBD,
+    it also looks at sbd and its disks on all nodes, as cluster sbd does; check leaves that out.
 
     With --fencing, every node that is online asks each fencing device for the state of the other nodes, and the answer
     says when each node was last really fenced. The exit code is then 1 if a device fails, says that a running node is
@@ -34,13 +35,16 @@ def cluster_health(session: Session, *, fencing: Fencing = False, local: Local =
         return check_fencing(session, is_local=local)
     if local:
         raise Usage("--local belongs to --fencing: cluster health --fencing --local")
+    from hashell.cluster.sbd.examine import sbd_findings, with_sbd
     from hashell.findings.find import in_order
     from hashell.findings.risks import without_address
 
     shown = report(session, is_thorough=True)
     names = sorted({*shown.status.quorum.voters, *(one.node for one in shown.nodes)})
-    found = in_order((*shown.findings, *without_address(() if machines_of(session).demo else unresolved(names))))
-    verdict = "" if shown.readiness is None else shown.readiness.verdict
+    of_sbd = sbd_findings(session)
+    nameless = without_address(() if machines_of(session).demo else unresolved(names))
+    found = in_order((*shown.findings, *of_sbd, *nameless))
+    verdict = "" if shown.readiness is None else with_sbd(shown.readiness, of_sbd).verdict
     if not found:
         return Message(text=f"No problems found.\n{verdict}".strip(), data={"findings": [], "readiness": verdict})
     return Table(

@@ -11,6 +11,8 @@ import msgspec
 
 from hashell.cluster import config_files
 from hashell.cluster.machines import machines_of
+from hashell.cluster.sbd.one_node import with_sbd_here
+from hashell.cluster.sbd.service import has_mode
 from hashell.commands.cluster.init import Folder, OwnName, PrintOnly
 from hashell.errors import NEXT_ERROR, Refused, Usage
 from hashell.files import PRIVATE, replace_file
@@ -152,7 +154,8 @@ def _written(session: Session, made: Imported, out: FilePath, kind: str) -> Mess
     """Write the files, and say what comes next."""
     toml, configuration = made.toml, made.configuration
     key = config_files.new_key()
-    config_files.write_files(out, config_files.moved_key(toml, out), key, replaces=session.options.force)
+    with with_sbd_here(session, toml, out, None):
+        config_files.write_files(out, config_files.moved_key(toml, out), key, replaces=session.options.force)
     config, crm = out / config_files.CONFIG_NAME, out / f"{kind}.crm"
     if configuration:
         replace_file(crm, configuration, new_mode=PRIVATE)  # It may hold the passwords of fence devices.
@@ -182,6 +185,8 @@ def _next_steps(kind: str, toml: str, out: FilePath, crm: FilePath | None) -> It
     yield "On every node, start hashelld", *(service if is_usual else by_hand)
     if crm is not None:
         yield "Here, load the resources", f"hashell configure load update {shlex.quote(str(crm))}", "hashell status"
+    if is_usual and has_mode(toml):
+        yield "Here, when the resources are loaded, check SBD and fit its timeouts", "hashell cluster sbd setup"
 
 
 def _given(words: tuple[str, ...]) -> tuple[dict[str, tuple[str, ...]], dict[str, str]]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from contextlib import nullcontext
 from pathlib import Path as FilePath
 from typing import Annotated
 
@@ -10,6 +11,7 @@ from msgspec.structs import replace
 
 from hashell.cluster import config_files
 from hashell.cluster.machines import machines_of
+from hashell.commands.cluster.sbd import SbdDisks, SbdTimeout, SbdWatchdog, wish_for_init
 from hashell.errors import Incomplete, Refused, Usage
 from hashell.files import read_file
 from hashell.grammar.kinds import Use, choice, flag, host_candidates, number, path, word
@@ -62,6 +64,7 @@ TokenFile = Annotated[str, path("read the token from a file; - is standard input
         "cluster init node1=10.0.0.1 node2=10.0.0.2 third=10.0.9.3 --arbiter third",
         "cluster init node1=10.0.0.1 node2=10.0.0.2 --timers fast",
         "cluster init node1=10.0.0.1 node2=10.0.0.2 app1=10.0.0.11 --remote app1",
+        "cluster init node1=10.0.0.1 node2=10.0.0.2 --ssh --sbd-device /dev/disk/by-id/wwn-0x5000c500a1b2c3d4",
     ),
 )
 def cluster_init(
@@ -75,12 +78,16 @@ def cluster_init(
     port: Port = config_files.DEFAULT_PORT,
     timers: Timers | None = None,
     ssh: BySsh = False,
+    sbd_device: SbdDisks = (),
+    watchdog: SbdWatchdog | None = None,
+    watchdog_timeout: SbdTimeout | None = None,
 ) -> Outcome:
     """Create a cluster, on all nodes at once by ssh, or on this node alone with a token for the others.
 
     Without nodes, it asks on the terminal for what it needs. Then, or with --ssh, it checks the machines, installs
     hashell on the others, writes the files, starts the service everywhere, and waits until the cluster runs. You can
-    run it again: it does only what is missing. A node that ssh cannot reach joins with the token.
+    run it again: it does only what is missing. A node that ssh cannot reach joins with the token. With --sbd-device
+    it sets fencing up, too, as cluster sbd setup does; then ssh has to reach all nodes.
 
     With nodes and without --ssh, it writes hashelld.toml and a new cluster key here, and prints the token. Name every
     node with its address. This node is the one with the name of this machine (uname -n), or the one given with --own.
@@ -105,11 +112,14 @@ def cluster_init(
     here = own or os.uname().nodename.partition(".")[0]
     if members:
         here = _own_name(own, tuple(m.name for m in members), "--own NAME")
+    sbd = wish_for_init(sbd_device, watchdog, watchdog_timeout, reaches_all=ssh or is_asked)
     if ssh or is_asked:
         from hashell.cluster.init.run import init_cluster
+        from hashell.cluster.sbd_setup import after_init
 
         machines.require_system("cluster init")
-        return init_cluster(session, name=name, members=members, own=here, port=port, timers=timers)
+        made = init_cluster(session, name=name, members=members, own=here, port=port, timers=timers, sbd=sbd)
+        return made if sbd is None else after_init(session, made, sbd)
     toml = config_files.config_text(cluster=name, members=members, port=port, folder=folder, own=here, timers=timers)
     key = config_files.new_key()
     config_files.write_files(folder, toml, key, replaces=session.options.force)
@@ -140,7 +150,9 @@ def cluster_token(session: Session, *, dir_: Folder | None = None) -> Outcome:
     toml = read_file(str(folder / config_files.CONFIG_NAME), TOML)
     key = read_file(str(folder / config_files.KEY_NAME), LINES)
     config_files.check_key(key)
-    token = config_files.make_token(toml, key)
+    from hashell.cluster.sbd.one_node import shared_disks
+
+    token = config_files.make_token(toml, key, shared_disks(session, toml, folder))
     return Message(text=token, data={"token": token})
 
 
@@ -184,7 +196,10 @@ def cluster_join(
         if joined := join_as_instance(session, decoded, here, instance):
             return joined
     toml = config_files.joined_config(decoded, here, folder)
-    config_files.write_files(folder, toml, decoded.key, replaces=session.options.force)
+    from hashell.cluster.sbd.one_node import with_sbd_here
+
+    with nullcontext() if decoded.sbd is None else with_sbd_here(session, toml, folder, decoded.sbd):
+        config_files.write_files(folder, toml, decoded.key, replaces=session.options.force)
     config = folder / config_files.CONFIG_NAME
     start = _start(folder, config_files.command_of(toml, here))
     text = f"Wrote {config} and {folder / config_files.KEY_NAME} for {here}. Start it:\n\n{start}"

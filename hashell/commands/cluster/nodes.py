@@ -162,6 +162,8 @@ def cluster_remove(session: Session, node: MemberRef, *, cascade: Cascade = Fals
         f"{said.text} {'It no longer votes.' if is_out else 'Its vote is being taken out: see cluster quorum.'}",
         "Remove it from hashelld.toml on the other nodes, too; they read the file when they start.",
     ]
+    if (watchdog := session.status().watchdog) is not None and watchdog.mode == "sbd":
+        told.append(f"Its sbd resets it if it loses the disks. On {node}: cluster disable; systemctl stop sbd")
     if is_out and not quorum.two_node and list(quorum.voters.values()) == [1, 1]:
         told.append("Two votes are left, both needed. To let one node continue alone: cluster quorum set two_node on")
     data = {**said.data, "node": node, "votes": not is_out, "voters": dict(quorum.voters)}

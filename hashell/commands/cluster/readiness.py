@@ -47,6 +47,7 @@ def cluster_readiness(session: Session, *part: PartName) -> Outcome:
     The exit code is 0 if the cluster is ready, and 1 if a loss would leave a service down or a node unfenced. The loss
     of a cluster's only link is shown, but does not count. See hashelld-operation(7).
     """
+    from hashell.cluster.sbd.examine import sbd_findings, with_sbd
     from hashell.readiness.report import examine
 
     def go_on(lost: Part, number: int, count: int) -> bool:
@@ -55,4 +56,5 @@ def cluster_readiness(session: Session, *part: PartName) -> Outcome:
 
     view, status = session.view(), session.status()
     with session.progress.waiting("planning for each loss"):
-        return examine(view, status, names=part, go_on=go_on)
+        found = examine(view, status, names=part, go_on=go_on)
+    return with_sbd(found, sbd_findings(session))

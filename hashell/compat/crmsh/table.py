@@ -65,9 +65,15 @@ ROWS: Final[dict[str, Row]] = {
     "cib reset": Row(shadows.reset, 1),
     "cib delete": Row(shadows.delete, 1, answers=True),
     "cluster init": Row(
+        translation.init,
         harmless=_QUIET,
-        refused={f"-N -S -w -i -u -U -A -M -I -s -o -C -m {_STAGES}": _SET_UP, _QDEVICE: _ADD_ARBITER},
-        spelled={"-n": "--name"},
+        refused={
+            f"-N -i -u -U -A -M -I -o -C -m {_STAGES.replace(' sbd', '')}": _SET_UP,
+            _QDEVICE: _ADD_ARBITER,
+            "-S --enable-sbd": "without disks, hashelld uses the watchdog itself; see hashelld-fencing(7)",
+        },
+        spelled={"-n": "--name", "-s": "--sbd-device", "-w": "--watchdog"},
+        takes_options=True,
     ),
     "cluster join": Row(harmless=_QUIET, refused={f"-w -c --cluster-node -i qdevice {_STAGES}": _SET_UP}),
     "cluster remove": Row(

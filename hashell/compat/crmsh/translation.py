@@ -16,7 +16,18 @@ from hashell.status.overview import active_nodes
 from hashelld.model.ids import ResourceId
 
 
+_WITH_VALUE: Final = ("--name", "--own", "--arbiter", "--dir")
 _LIFETIME: Final = re.compile(r"P[\dT]")
+
+
+def init(_session: Session, call: Call) -> list[Words] | None:
+    """The stage `sbd` sets SBD up in a cluster that runs. Each --sbd-device becomes an argument."""
+    words = call.names
+    stages = [at for at, word in enumerate(words) if word == "sbd" and (at == 0 or words[at - 1] not in _WITH_VALUE)]
+    if not stages:
+        return None
+    rest = (word.removeprefix("--sbd-device=") for at, word in enumerate(words) if at != stages[0])
+    return [["cluster", "sbd", "setup", *(word for word in rest if word != "--sbd-device")]]
 
 
 def move(session: Session, call: Call) -> list[Words]:

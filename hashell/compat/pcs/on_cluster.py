@@ -65,6 +65,11 @@ def fence(job: Job) -> Reply:
     return own("node", "fence", *_at_most(job, 1, 1), "--off" if job.has("--off") else "--reboot", "--yes", "--wait")
 
 
+def sbd(_job: Job) -> Reply:
+    """`stonith sbd status` and `config`, in hashell's words."""
+    return own("cluster", "sbd")
+
+
 def _agreement(job: Job) -> str:
     """--force answers the question. pcs 0.12 has --yes for it, which the shell has taken as its own already."""
     return "--yes" if job.is_forced else ""

@@ -246,7 +246,9 @@ _STONITH: Final = (
     ("status", "[DEVICE…] [node=NODE]", "reading.status:devices", "resource status", "-f --hide-inactive"),
     ("list", "[FILTER]", "reading.agents:fence_agents", "ra list stonith", "-f --nodesc"),
     ("describe", "AGENT", "on_cluster:describe_device", "ra info stonith:AGENT", "-f"),
-    ("sbd", "", "", "[watchdog] and [quorum.disk] in hashelld.toml: see hashelld-fencing(7)"),
+    ("sbd status", "", "on_cluster:sbd", "cluster sbd", "(--full)"),
+    ("sbd config", "", "on_cluster:sbd", "cluster sbd"),
+    ("sbd", "", "", "cluster sbd setup DISK…, which also creates the fencing device; see hashelld-fencing(7)"),
     ("update-scsi-devices", "", "", "resource param ID set devices …"),
     ("", "[DEVICE…] [node=NODE]", "reading.status:devices", "resource status", "-f --hide-inactive"),
 )  # fmt: skip

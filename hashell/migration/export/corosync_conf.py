@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from shlex import quote
 from typing import Final
 
+from hashell.cluster.sbd.service import FOR_PACEMAKER
 from hashell.migration.export.origin import HASHELLD_ALONE, Origin
 from hashell.migration.export.words import COROSYNC_VALUE
 from hashell.migration.findings import Findings
@@ -40,7 +41,7 @@ _KNOWN: Final = {
 
 def corosync_conf(origin: Origin, ids: Mapping[NodeId, int], findings: Findings) -> str:
     """The text of corosync.conf. `ids` are the nodes' numbers."""
-    known = dict(_KNOWN)
+    known = _KNOWN | ({"watchdog": FOR_PACEMAKER} if origin.config.uses_sbd else {})
     proportions = {
         "cluster.keepalive": origin.config.keepalive_ms * 6,
         "cluster.warntime": origin.config.warntime_ms * 2,

@@ -115,6 +115,7 @@ class Move:
         self._progress.event(f"{self._old.title} leaves everything as it is; nothing can be fenced until the end")
 
     def _stop(self) -> None:
+        self._target.before_stop(self._nodes)
         for name in self._nodes.of(self._old):
             self._on(name, f"stopping {self._old.title}", self._nodes.stack_on(name, self._old).stop)
             self._progress.event(f"{name}: {self._old.title} has ended, the resources run on")
@@ -126,6 +127,7 @@ class Move:
 
     def _start(self) -> None:
         self._make_sure()
+        self._target.before_start(self._nodes, self._read(self._record.frozen))
         text = self._target.adapted(self._record.frozen)
         for name in self._nodes.of(self._new):
             self._on(name, f"starting {self._new.title}", self._nodes.stack_on(name, self._new).start, text)

@@ -8,9 +8,10 @@ from collections.abc import Collection, Iterator, Mapping
 from pathlib import Path
 from typing import Final, Protocol
 
-from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Member, members_in
+from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Key, Member, members_in, replace_config, with_values
 from hashell.cluster.host_names import reachable_address_of
 from hashell.cluster.init.arbiter import with_arbiter_placed
+from hashell.cluster.init.checks import is_same_cluster
 from hashell.cluster.init.run import check_all, set_up
 from hashell.cluster.init.steps import Plan, Steps
 from hashell.cluster.machines import machines_of
@@ -27,13 +28,14 @@ from hashell.migration.export.corosync_conf import corosync_conf, numbers_of
 from hashell.migration.export.origin import read_origin
 from hashell.migration.export.pacemaker_cib import AGENTS, for_pacemaker, own_agents
 from hashell.migration.findings import Findings
+from hashell.migration.live import sbd
 from hashell.migration.live.nodes import Nodes
 from hashell.migration.live.stacks import HASHELLD_STACK, PACEMAKER_STACK, Stack
 from hashell.migration.membership import Membership, add_remotes, complete, members_of, toml_of
+from hashell.migration.sbd import keep_sbd
 from hashell.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import errors
-from hashelld.cib.properties import properties
 from hashelld.cib.unsupported import unsupported, unsupported_findings
 from hashelld.cib.verify.configuration import verify
 from hashelld.model.address import is_address
@@ -66,6 +68,12 @@ class Target(Protocol):
     def prepare(self, nodes: Nodes) -> None:
         """Install what is missing, and write the files of every node."""
 
+    def before_stop(self, nodes: Nodes) -> None:
+        """What has to happen on all nodes before the old software is stopped on any."""
+
+    def before_start(self, nodes: Nodes, cib: Cib) -> None:
+        """What may happen only after the old software has ended on all nodes."""
+
     def adapted(self, text: str) -> str:
         """A configuration as the new software needs it."""
 
@@ -76,18 +84,12 @@ def bound_resources(cib: Cib) -> Iterator[str]:
     for found in unsupported_findings(cib):
         if rows[found.object].is_never_run or rows[found.object] is GUEST:
             yield f"{found.message}; {found.hint}"
-    yield from _watchdog(cib)
-
-
-def _watchdog(cib: Cib) -> Iterator[str]:
-    if properties(cib).has_watchdog:
-        yield "sbd or a watchdog is in use: it would reset the nodes; switch it off first"
 
 
 class ToHashelld:
     """Nodes, links and quorum come from corosync.conf."""
 
-    __slots__ = ("_found", "_session", "notes", "notices")
+    __slots__ = ("_found", "_sbd", "_session", "notes", "notices")
 
     def __init__(self, session: Session, servers: Mapping[str, str]) -> None:
         """`servers` are the remote nodes, each with its host name or address."""
@@ -105,7 +107,8 @@ class ToHashelld:
         self._session = session
         self._found: Membership = found
         lines = findings.close()
-        self.notices = findings.notices
+        self._sbd = sbd.own_machine(session)
+        self.notices = (*findings.notices, *(keep_sbd(found, self._sbd.settings) if self._sbd.is_running else ()))
         self.notes = without_effect(lines)
 
     @property
@@ -124,6 +127,7 @@ class ToHashelld:
         yield from lost_tickets(cib)
         cib = as_nodes(cib, nodes.remotes)[0]
         yield from bound_resources(cib)
+        yield from sbd.obstacles_for_hashelld(self._session, nodes, cib, self._sbd, is_pair=self._found.two_node)
         yield from (found.message for found in errors(verify(cib)))
 
     def prepare(self, nodes: Nodes) -> None:
@@ -136,6 +140,9 @@ class ToHashelld:
             folder=Path(DEFAULT_DIR),
             text=toml_of(self._found, nodes.own),
         )
+        if self._found.watchdog and is_same_cluster(kept := sbd.own_toml(), plan.toml):  # From an earlier move.
+            values: dict[Key, object] = {("watchdog", key): value for key, value in self._found.watchdog.items()}
+            replace_config(plan.folder / CONFIG_NAME, with_values(kept, values))
         steps = Steps(self._session, plan)
         for member in plan.others:
             reason = steps.reach(member, may_ask=self._session.is_interactive)
@@ -145,10 +152,21 @@ class ToHashelld:
         steps, progress = Steps(self._session, plan), self._session.progress
         set_up(steps, plan, check_all(steps, list(plan.members), progress), progress)
 
+    def before_stop(self, nodes: Nodes) -> None:
+        """With sbd, a node may reset itself if its Pacemaker loses quorum. So corosync runs on until all have ended."""
+        if self._sbd.is_running:
+            nodes.everywhere(PACEMAKER_STACK, "systemctl stop pacemaker", only_full=True)
+
+    def before_start(self, nodes: Nodes, cib: Cib) -> None:
+        """sbd with disks starts again."""
+        sbd.tie_to_hashelld(self._session, nodes)
+
     def adapted(self, text: str) -> str:
-        """hashelld takes Pacemaker's configuration as it is, but for the connections to remote nodes."""
+        """hashelld takes Pacemaker's configuration as it is, but for connections, and the time for a watchdog."""
         remotes = [peer.name for peer in self._found.peers if peer.is_remote]
-        return as_xml(as_nodes(from_xml(text, "the configuration")[0], remotes)[0]) if remotes else text
+        cib = from_xml(text, "the configuration")[0]
+        fitted = sbd.fitted(as_nodes(cib, remotes)[0] if remotes else cib, self._sbd)
+        return text if fitted == cib else as_xml(fitted)
 
 
 def _address(name: str, server: str) -> str:
@@ -198,7 +216,7 @@ class ToPacemaker:
 
     def obstacles(self, cib: Cib, nodes: Nodes) -> Iterator[str]:
         """Software that is missing, and what only runs with hashelld."""
-        yield from _watchdog(cib)
+        yield from sbd.obstacles_for_pacemaker(self._session, nodes, cib)
         for name in own_agents(cib):
             yield f"ocf:hashell:{name} is not installed for Pacemaker: cluster export corosync DIR writes {AGENTS}"
         yield from name_clashes(cib, nodes.remotes)
@@ -228,6 +246,13 @@ class ToPacemaker:
             "was there already" if self._is_kept else "is written; an older file is kept as corosync.conf.before-move"
         )
         self._session.progress.event(f"{COROSYNC} {done}")
+
+    def before_stop(self, nodes: Nodes) -> None:
+        """Nothing: in maintenance, hashelld disarms its watchdog when it ends."""
+
+    def before_start(self, nodes: Nodes, cib: Cib) -> None:
+        """sbd goes back to corosync."""
+        sbd.tie_to_pacemaker(self._session, nodes, cib)
 
     def adapted(self, text: str) -> str:
         """The nodes have the ids of corosync.conf, and each remote node has its connection."""

@@ -80,6 +80,9 @@ def mount_kernel(folder: Path, root: Path) -> None:
     run("mount", "--bind", str(boot), f"{root}/proc/sys/kernel/random/boot_id")
     if Path("/proc/sysrq-trigger").exists():  # It would reset the real machine.
         run("mount", "--bind", "/dev/null", f"{root}/proc/sysrq-trigger")
+    if Path("/proc/sys/kernel/sysrq").exists():  # sbd would change the setting of the real machine.
+        (folder / "sysrq").write_text("1\n")
+        run("mount", "--bind", str(folder / "sysrq"), f"{root}/proc/sys/kernel/sysrq")
     run("mount", "-t", "sysfs", "-o", "ro", "sysfs", f"{root}/sys")
     run("mount", "-t", "cgroup2", "cgroup2", f"{root}/sys/fs/cgroup")
     for path, mode in (("run", "755"), ("tmp", "1777"), ("dev", "755")):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import subprocess
 from pathlib import Path
 
+from hashell.cluster.sbd.checks import disks_in
 from hashell.errors import HashellError
 from hashell.recipes.facts import Facts, Unknown
 from tests.limits.trial import trial
@@ -15,6 +16,15 @@ from tests.shell.memory import Shell
 def places(amount: int, folder: Path) -> str:
     try:
         Shell(answers=True).run(f"cluster qdisk create {folder}/disk --cluster web --nodes {amount}")
+    except HashellError as refusal:
+        return str(refusal)
+    return ""
+
+
+@trial("hashell.cluster.sbd.checks.DISKS_MAX", place="sbd")
+def disks_of_sbd(amount: int, _folder: Path) -> str:
+    try:
+        disks_in([f"/dev/disk{number}" for number in range(amount)])
     except HashellError as refusal:
         return str(refusal)
     return ""

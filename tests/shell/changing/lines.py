@@ -69,6 +69,7 @@ CHANGING: Final[dict[str, tuple[str, ...]]] = LINES | {
     "cluster ticket": ("cluster ticket standby site-a",),
     "cluster restore": (LINES["cluster restore"][0].replace("--check", "--unpack {tmp}/unpacked"),),
     "cluster qdisk": ("cluster qdisk create {tmp}/qdisk --nodes 2",),
+    "cluster sbd": ("cluster sbd setup /dev/disk/by-id/shared",),
     "cluster import": (INIT.replace("init", "import heartbeat {tmp}/ha.d"),),
     "cluster crash-test": ("cluster crash-test split --yes --force",),
     "cluster join": (INIT, "cluster join --file {tmp}/token --own node2 --dir {tmp}/other"),

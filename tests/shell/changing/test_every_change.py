@@ -29,6 +29,7 @@ ELSEWHERE: Final = {
     "configure resume": "no draft to resume",
     "cluster backup": "No backup was made|Only root",
     "cluster reconfigure": "has to run on a node",
+    "cluster sbd": "has to run on a node|needs this version of hashelld",
 }
 """Commands that the cluster in memory refuses, with words of the message. They have dry runs in other tests."""
 NOT_FOR_REAL: Final = {"demo", "web", "cluster crash-test"}

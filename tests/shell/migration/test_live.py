@@ -99,7 +99,7 @@ def test_the_old_software_ends_before_the_new_one_starts():
 
 def test_what_needs_the_old_software_cannot_move():
     cib, _ = read_cib("primitive dlm ocf:pacemaker:controld\nprimitive web Dummy\nproperty have-watchdog=true")
-    assert [text.partition(" ")[0] for text in bound_resources(cib)] == ["dlm:", "sbd"]
+    assert [text.partition(" ")[0] for text in bound_resources(cib)] == ["dlm:"]
 
 
 def test_the_record_is_for_root_alone(tmp_path: Path):

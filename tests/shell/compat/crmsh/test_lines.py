@@ -132,7 +132,11 @@ UNCHANGED = {
     "resource restart web node1": "no resource 'node1'",
     "resource move web node2 reboot": "reboot",
     "resource operations web node1 node2": "too many arguments",
-    "cluster init sbd": "is not offered",
+    "cluster init ocfs2": "is not offered",
+    "cluster init sbd -S": "without disks",
+    "cluster init sbd -s disk": "'disk' is not the path of a disk",
+    "cluster init sbd -s /dev/a -w softdog": "'softdog' is not the path of a watchdog",
+    "cluster init -n sbd -s /dev/a node1=10.0.0.1 --own node1": "add --ssh",
     "options user hacluster": "is not offered",
     "configure graph dot picture png": "use picture.png",
 }

@@ -1,0 +1,106 @@
+"""The scripts that tie sbd.service to hashelld.service on a node, and that write sbd's file. Pure.
+
+hashelld requires sbd, but sbd is no part of hashelld: it goes on reading its slot while the daemon restarts, or is
+stopped in maintenance and leaves its resources running. A start of sbd clears the slot, so a restart could lose a pill.
+"""
+
+from __future__ import annotations
+
+from base64 import b64encode
+from contextlib import suppress
+from shlex import quote
+from typing import Final
+
+from hashell.cluster.config_files import command_of, tables_in, with_values
+from hashell.cluster.service import UNIT
+from hashell.errors import Refused
+
+
+MODE: Final = "sbd"
+SBD_UNIT: Final = "sbd.service"
+REQUIREMENT: Final = f"/etc/systemd/system/{UNIT}.d/hashell-sbd.conf"
+_ADAPTATION: Final = f"/etc/systemd/system/{SBD_UNIT}.d/hashell.conf"
+_THIS_BOOT: Final = "/run/hashell-sbd.env"
+OUTDATED: Final = "/run/hashell-sbd.outdated"
+"""While this file is there, the running sbd has other settings than its file."""
+_REQUIREMENT_TEXT: Final = f"""\
+# Written by hashell for [watchdog] mode = "sbd": sbd starts before hashelld, and ends after it.
+[Unit]
+Requires={SBD_UNIT}
+After={SBD_UNIT}
+"""
+_ADAPTATION_TEXT: Final = f"""\
+# Written by hashell for [watchdog] mode = "sbd".
+[Unit]
+After=multipathd.service
+# There is no corosync with which sbd would end. A stop of sbd stops hashelld first.
+RefuseManualStop=no
+
+[Service]
+# sbd waits up to two minutes for its disks, and then for SBD_DELAY_START.
+TimeoutStartSec=15min
+# The delay is for a node that was just reset. This file turns it off for the boot in which hashell has set sbd up.
+EnvironmentFile=-{_THIS_BOOT}
+"""
+_STOP: Final = f"systemctl stop {SBD_UNIT} && rm -f {OUTDATED} || exit\n"
+"""It works while `TIE` is in effect."""
+
+
+def writing(path: str, text: str) -> str:
+    """Replace a file at once. It keeps its owner and mode, and a link to it stays."""
+    return (
+        f'mkdir -p {quote(path.rpartition("/")[0])} && to=$(readlink -f {quote(path)}) && rm -f "$to.new"'
+        ' && if [ -e "$to" ]; then cp -p "$to" "$to.new"; else install -m 644 /dev/null "$to.new"; fi'
+        f' && echo {quote(b64encode(text.encode(errors="surrogateescape")).decode())} | base64 -d >"$to.new"'
+        ' && sync "$to.new" && mv -f "$to.new" "$to" || exit\n'
+    )
+
+
+TIE: Final = (
+    f"{writing(_ADAPTATION, _ADAPTATION_TEXT)}{writing(REQUIREMENT, _REQUIREMENT_TEXT)}"
+    f"echo SBD_DELAY_START=no >{_THIS_BOOT} && systemctl daemon-reload || exit\n"
+)
+"""From now on, each start of hashelld starts sbd first."""
+RENEW: Final = f"{TIE}if [ -e {OUTDATED} ]; then\n{_STOP}fi\n"
+"""The same, and an outdated sbd is stopped. For a node whose daemon is stopped, in a cluster that fences nobody."""
+UNTIE: Final = (
+    f"if [ -e {REQUIREMENT} ]; then\n{_STOP}"
+    f"rm -f {REQUIREMENT} {_ADAPTATION} {_THIS_BOOT} && systemctl daemon-reload || exit\nfi\n"
+)
+"""Stops sbd, and takes `TIE` back. It leaves an sbd alone that hashell has not set up."""
+FOR_PACEMAKER: Final = (
+    f"sbd goes on with Pacemaker. On every node, after hashelld has stopped: systemctl stop sbd; rm {REQUIREMENT}"
+    f" {_ADAPTATION}; set SBD_PACEMAKER=yes and SBD_SYNC_RESOURCE_STARTUP=yes in sbd's file; systemctl enable sbd"
+)
+"""The same by hand, for an export."""
+
+
+def has_mode(toml: str) -> bool:
+    """Does this hashelld.toml leave the watchdog to sbd?"""
+    with suppress(Refused):
+        table = tables_in(toml).get("watchdog")
+        return isinstance(table, dict) and table.get("mode") == MODE
+    return False
+
+
+def with_mode(toml: str) -> str:
+    """The text of a hashelld.toml that does."""
+    return toml if has_mode(toml) else with_values(toml, {("watchdog", "mode"): MODE, ("watchdog", "device"): None})
+
+
+def needs_sbd(toml: str, node: str) -> bool:
+    """Does this node run sbd with this file? An arbiter runs no resources, and so is never fenced."""
+    return has_mode(toml) and command_of(toml, node) != "arbiter"
+
+
+def following(toml: str, node: str) -> str:
+    """The script that makes the services of a node follow its hashelld.toml, before its daemon starts.
+
+    The machine of an arbiter is left alone: it may be a node of another cluster.
+    """
+    return "" if command_of(toml, node) == "arbiter" else RENEW if has_mode(toml) else UNTIE
+
+
+def block(script: str) -> str:
+    """In braces, nothing runs before all has arrived, and no command takes the rest of the script as its input."""
+    return f'{{\nPATH="$PATH":/usr/local/bin:/usr/sbin:/sbin\n{script}\n}} </dev/null\n'
