@@ -43,6 +43,7 @@ from hashelld.model.node import REMOTE, Node
 from hashelld.model.text import LINES, TOML
 from hashelld.model.wording import by_count, listed, stated
 from hashelld.takeover.coverage import Coverage, Means
+from hashelld.takeover.upgrades import older_nodes
 from hashelld.wire import client as wire
 from hashelld.wire.features import REMOTE_NODES
 
@@ -102,8 +103,8 @@ def _check_cluster(session: Session, members: tuple[Member, ...], *, is_needed: 
             f"configure primitive {members[0].name} ocf:pacemaker:remote params server={members[0].addresses[0]}"
         )
     status, cib = session.status(), session.applied().cib
-    if missing := status.missing(REMOTE_NODES):
-        raise error_of(wire.Refused("older-nodes", f"{missing}; nothing was changed"), wire.GetStatus(), cib)
+    if refusal := older_nodes(status.missing(REMOTE_NODES)):
+        raise error_of(refusal, wire.GetStatus(), cib)
     known = config_files.addresses_in(machines_of(session).toml())
     for member in members:
         name, node = member.name, cib.node(NodeId(member.name))

@@ -133,6 +133,9 @@ def _node_lines(status: StatusIs, cib: Cib, active: Iterable[Instance]) -> tuple
     remote = {*status.quorum.remotes, *(node.id for node in cib.nodes if node.is_remote)}
     load: dict[NodeId, int] = {}
     for instance in active:
+        view = views.get(NodeId(instance.resource))
+        if view is not None and view.is_remote and instance.nodes and instance.role == Role.STARTED.value:
+            views[view.node] = replace(view, online=True)  # On Pacemaker, its connection tells the state.
         for node in instance.nodes:
             load[node] = load.get(node, 0) + 1
     return tuple(

@@ -115,6 +115,8 @@ def _unit(session: Session, verb: str, nodes: tuple[str, ...], *, is_all: bool) 
     machines = machines_of(session)
     machines.require_service(verb, nodes)
     names = machines.all_nodes() if is_all else nodes or machines.default_nodes(verb)
+    if verb == "stop":
+        names = _remotes_first(session, names)
     question = warning = ""
     takes_turns = verb == "restart" and len(names) > 1 and not session.options.force
     if verb in ("stop", "restart"):
@@ -136,6 +138,15 @@ def _unit(session: Session, verb: str, nodes: tuple[str, ...], *, is_all: bool) 
         text += f" This shell goes on through {other}."
     done = Message(text=text, data={"nodes": list(names), "verb": verb})
     return refuse_failures(answers, done)
+
+
+def _remotes_first(session: Session, names: tuple[str, ...]) -> tuple[str, ...]:
+    """Remote nodes leave while there is a DC, which stops their resources in order."""
+    try:
+        remotes = session.status().quorum.remotes
+    except HashellError:
+        return names
+    return tuple(sorted(names, key=lambda name: name not in remotes))
 
 
 def _service(session: Session, machines: Machines, verb: str, node: str) -> Ended:
@@ -241,6 +252,15 @@ def _about_turns(session: Session, nodes: tuple[str, ...]) -> str:
     return f"Without {listed(needed, 'or')}, the other nodes have no quorum, and may stop their resources. Restart?"
 
 
+def _unled(session: Session, nodes: tuple[str, ...]) -> str:
+    """A sentence if only remote nodes would be left."""
+    status = session.status()
+    left = [view.node for view in status.nodes if view.online and view.node not in nodes]
+    if not left or not set(left) <= set(status.quorum.remotes):
+        return ""
+    return f" No full node is left: nothing recovers what no-quorum-policy leaves running on {listed(left)}."
+
+
 def _about_loss(session: Session, nodes: tuple[str, ...], *, is_all: bool) -> str:
     """The question before a stop after which no node is left, or the other nodes have no quorum; else empty."""
     try:
@@ -252,5 +272,7 @@ def _about_loss(session: Session, nodes: tuple[str, ...], *, is_all: bool) -> st
     if is_all or (voting and quorum.total and (quorum.votes - voting) * 2 <= quorum.total):
         running = len(resource_names_of(session.applied().cib))
         what = "all nodes" if is_all else f"{leaving} of {total} nodes"
-        return f"Stop {what}? The rest has no quorum, and {counted(running, 'resource')} may stop."
+        return (
+            f"Stop {what}? The rest has no quorum, and {counted(running, 'resource')} may stop.{_unled(session, nodes)}"
+        )
     return ""

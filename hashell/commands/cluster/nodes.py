@@ -11,7 +11,7 @@ from hashell.commands.cluster.quorum import arbiter_wish, change_third_vote
 from hashell.configuration.objects import carry_out
 from hashell.errors import HashellError, Refused, Unreachable, Usage
 from hashell.files import read_file
-from hashell.grammar.kinds import Cascade, Kind, flag, node_candidates, number
+from hashell.grammar.kinds import Cascade, Kind, flag, host_candidates, node_candidates, number, word
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome
@@ -25,6 +25,10 @@ from hashelld.wire.client import QuorumStatus
 
 SETTLE_S: Final = 10.0
 AsRemote = Annotated[bool, flag("add remote nodes: they run resources, but have no vote")]
+FurtherNode = Annotated[
+    str,
+    word("with --remote: further nodes, each as NAME=ADDRESS", "node=address", lambda scope, _: host_candidates(scope)),
+]
 AsArbiter = Annotated[bool, flag("add an arbiter: it votes, but runs no resources")]
 ArbiterPort = Annotated[
     int, number("the port of the arbiter (default: the cluster's, or the next free one)", config_files.DEFAULT_PORT)
@@ -56,7 +60,7 @@ MemberRef = Annotated[NodeId, Kind(name="node", help="a node, or the arbiter", o
 def cluster_add(
     session: Session,
     node: NodeAddress,
-    *more: NodeAddress,
+    *more: FurtherNode,
     remote: AsRemote = False,
     arbiter: AsArbiter = False,
     port: ArbiterPort | None = None,

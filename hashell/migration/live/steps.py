@@ -85,6 +85,7 @@ class Move:
     def _check(self) -> None:
         seen = self._nodes.await_snapshot(self._old, IDLE_S)
         refuse_booth(seen)
+        self._refuse_remote_sbd()
         obstacles = [
             *seen.troubles,
             *self._target.obstacles(self._read(self._nodes.saved(self._old)), self._nodes),
@@ -93,6 +94,15 @@ class Move:
             raise Refused("\n".join(("Nothing was changed, because of this (--force ignores it):", *obstacles)))
         names = {name.partition(" ")[0] for name in seen.places}
         self._progress.event(f"{counted(len(names), 'resource')} on {counted(len(seen.online), 'node')}")
+
+    def _refuse_remote_sbd(self) -> None:
+        """There, sbd belongs to pacemaker_remote, and may reset the node when the connection ends."""
+        for name in self._nodes.remotes:
+            if self._nodes.on(name, "pidof sbd >/dev/null").code == 0:
+                raise Refused(
+                    f"Nothing was changed: sbd runs on the remote node {name}, and may reset it during the move. Put"
+                    " the node in standby, remove it from the cluster, move, and add it again."
+                )
 
     def _read(self, text: str) -> Cib:
         return from_xml(text, self._old.title)[0]

@@ -46,5 +46,6 @@ def test_the_resource_on_the_remote_node_runs_on(tmp_path: Path):
             move(lab, "export")
             assert lab.run("node2", "crm_resource", "--locate", "--quiet", "-r", "app").ok().out == f"{FAR}\n"
             assert "maintenance=true" not in lab.shell("node2", "configure", "show").ok().out
-            print(lab.shell("node2", "status").out)
+            nodes = json.loads(lab.shell("node2", "--json", "status").ok().out)["nodes"]
+            assert [(one["node"], one["state"]) for one in nodes if one.get("is_remote")] == [(FAR, "online")]
         assert (witness.places, lab.fenced) == ([[FAR]], [])

@@ -271,5 +271,6 @@ def test_a_remote_node_is_marked():
 def test_the_stop_of_a_remote_node_costs_no_quorum():
     shell = with_remote_node()
     shell.run("cluster stop node3")
-    with pytest.raises(Refused, match="no quorum"):
+    with pytest.raises(Refused, match=r"No full node is left: .* running on node3"):
         shell.run("cluster stop node1 node2")
+    assert shell.run("cluster stop --all --yes").data["nodes"] == ["node3", "node1", "node2"]
