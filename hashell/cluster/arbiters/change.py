@@ -165,11 +165,11 @@ class _Change:
         with self._resumable():
             if deeds:
                 host.prepare(member, toml)
+                host.refuse_blocked(member)
                 if old in (host.node, member.name):  # Two daemons cannot have one port, or one name.
                     self._remove_old()
                     self._retire_named()
                 host.set_up(member, toml)
-            host.refuse_blocked(member)
             return self._finish(edit)
 
     def _member(self, known: tuple[str, ...] = ()) -> Member:

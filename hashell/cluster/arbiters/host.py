@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import socket
 import time
+from contextlib import suppress
 from pathlib import Path
 from shlex import quote
 from typing import Final
@@ -123,20 +124,20 @@ class ArbiterHost:
         steps.start(member)
 
     def refuse_blocked(self, member: Member) -> None:
-        """Raise `Refused` unless this node reaches the port of the arbiter."""
-        reasons = []
+        """Raise `Refused` if a firewall keeps this node from the port. The machine itself refuses a closed one."""
+        reasons, port = [], self._port(member)
         for address in member.addresses:
             try:
-                with self._session.progress.waiting(f"{member.name}: connecting to port {self._port(member)}"):
-                    socket.create_connection((address, self._port(member)), CONNECT_S).close()
+                with (
+                    self._session.progress.waiting(f"{member.name}: trying port {port}"),
+                    suppress(ConnectionRefusedError),
+                ):
+                    socket.create_connection((address, port), CONNECT_S).close()
             except OSError as failure:
                 reasons.append(f"{address}: {failure.strerror or failure}")
             else:
                 return
-        raise Refused(
-            f"hashelld runs on {member.name}, but its port {self._port(member)} cannot be reached ({reasons[0]}). "
-            "Open it for TCP and UDP."
-        )
+        raise Refused(f"Port {port} of {member.name} cannot be reached ({reasons[0]}): open it for TCP and UDP.")
 
     def retire(self) -> None:
         """Stop this cluster's daemon for good. An instance that hashell has made is deleted, with its copy of the key.

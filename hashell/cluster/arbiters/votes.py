@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from hashell.cluster.arbiters.wish import removal
+from hashell.cluster.reconfigure.watch import status_now
 from hashell.errors import HashellError, Refused, TimedOut
 from hashell.retry import NOT_DONE, Clock, NotYet, wait_until
 from hashell.session import Session
@@ -15,6 +16,8 @@ from hashelld.wire.log import Electorate
 ANSWER_MS: Final = 90_000
 """The DC waits some seconds for an arbiter to store the log, or for all nodes to write to a disk."""
 HEARD_S: Final = 30.0
+NOTICE_S: Final = 10.0
+"""A daemon says that its disk has no vote until it has read it once more."""
 
 
 def electorate_of(session: Session) -> Electorate:
@@ -62,5 +65,7 @@ def await_vote(session: Session, called: str) -> None:
 
     with session.progress.waiting(f"checking that {called} votes"):
         lacking = wait_until(look, HEARD_S, Clock())
+        if lacking is None:
+            wait_until(lambda: NotYet() if status_now(session).quorum.disk else None, NOTICE_S, Clock())
     if lacking is not None:
         raise TimedOut(f"The cluster has {called}, but cannot count on it: {lacking.reason}. See: cluster quorum")

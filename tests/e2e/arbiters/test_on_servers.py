@@ -78,9 +78,7 @@ def test_one_host_is_the_arbiter_of_two_clusters_of_the_same_name(lab: ArbiterLa
     second = ("--socket", "/run/hashell/hashelld@web-2.sock")
     assert " ".join(second) in lab.shell("third", "--cluster", "hashelld", "status").err
     assert "port = 5410" in lab.sh("fourth", "cat /etc/hashell/hashelld.toml")
-    wait_until(
-        lambda: '"dc": "fourth"' in lab.shell("third", *second, "--json", "cluster", "quorum").out, LIMIT_S, "DC"
-    )
+    wait_until(lambda: "the DC is fourth" in lab.shell("third", *second, "cluster", "quorum").out, 60, "it follows")
     assert lab.sh("third", "journalctl -t hashelld@web-2 -o cat | grep -c node1 || true") == "0"
     lab.data("fourth", "stop", "third", "--yes")
     assert lab.sh("third", "systemctl is-active hashelld@web hashelld@web-2").split() == ["active", "inactive"]
