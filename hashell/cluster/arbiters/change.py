@@ -24,7 +24,7 @@ from hashell.cluster.arbiters import by_hand, votes
 from hashell.cluster.arbiters.disk import NewDisk
 from hashell.cluster.arbiters.files import Edit, Files
 from hashell.cluster.arbiters.host import ArbiterHost, left_running, retire
-from hashell.cluster.arbiters.wish import ARBITER, DISK, Wish, called, is_heard, refuse_hopeless, removal
+from hashell.cluster.arbiters.wish import ARBITER, DISK, Wish, called, can_bridge, is_heard, refuse_hopeless, removal
 from hashell.cluster.config_files import Member, with_third_vote
 from hashell.cluster.host_names import reachable_address_of
 from hashell.cluster.machines import machines_of
@@ -118,7 +118,7 @@ class _Change:
         done = votes.send(self._session, wish.request, "waiting until the nodes have stored the change", PATIENCE_S / 6)
         has_two_node = votes.electorate_of(self._session).two_node
         steps = by_hand.to_clear(old if wish.kind == ARBITER else "", has_two_node=has_two_node)
-        if self.files is not None and is_tidied:
+        if self.files is not None and (is_left or (is_tidied and self.files.is_unfinished)):
             self._retire_named()
             try:
                 self._warnings += self.files.change(partial(_without, has_two_node=has_two_node))
@@ -197,12 +197,14 @@ class _Change:
         disk = NewDisk(session, path)
         if disk.votes_in(self._before):
             return self._confirmed(f"{path} is the quorum disk already")
-        others = {node: way for node, way in self.files.nodes.routes.items() if node != self._status.node}
+        # Nodes may know one disk under different paths. They keep theirs if this node keeps its own.
+        paths = {node: (is_named and config_files.disk_in(text)) or path for node, text in self.files.others.items()}
+        others = {node: (self.files.nodes.routes[node], own) for node, own in paths.items()}
         nodes = len(config_files.names_in(self._toml))
         is_ready = disk.is_ready(self._status.cluster, nodes, is_named=is_named)
         question = "" if is_ready else disk.question()
         disk.refuse_unshared(others, is_formatted=False)
-        edit = partial(with_third_vote, disk=disk.table(is_ready=is_ready))
+        edit = partial(_with_disk, table=disk.table(is_ready=is_ready), keeps_path=is_named)
         deeds = [] if is_ready else [f"format {path} as a quorum disk{', which is not empty' * bool(question)}"]
         config = self._check(edit, deeds, "" if session.options.force else question).configs[self._status.node]
         with self._resumable():
@@ -287,8 +289,11 @@ class _Change:
     def _remove_old(self) -> None:
         now = votes.electorate_of(self._session)
         if (request := removal(now)) is not None:
+            if bridges := can_bridge(self._session.status(), self._session.applied().cib, now):
+                request = msgspec.structs.replace(request, two_node=True)
             votes.send(self._session, request, f"removing {called(now)}", PATIENCE_S)
-            self._session.progress.event(f"{called(now)} has no vote any more")
+            meanwhile = "; two_node is on until the new one votes" * bridges
+            self._session.progress.event(f"{called(now)} has no vote any more{meanwhile}")
 
     def _retire_named(self) -> None:
         if self._named is not None:
@@ -316,10 +321,18 @@ class _Change:
         except HashellError as error:
             left = ""
             with suppress(HashellError):
-                is_lost = removal(self._before) is not None and removal(votes.electorate_of(self._session)) is None
-                left = "The cluster has neither an arbiter nor a quorum disk now. " * is_lost
+                now = votes.electorate_of(self._session)
+                if removal(self._before) is not None and removal(now) is None:
+                    left = (
+                        f"The cluster has neither an arbiter nor a quorum disk now{', but two_node' * now.two_node}. "
+                    )
             kind = TimedOut if isinstance(error, TimedOut) else Failed
             raise kind(f"{error}\n{left}To go on, run the same command again.") from None
+
+
+def _with_disk(toml: str, *, table: dict[str, object], keeps_path: bool) -> str:
+    is_kept = keeps_path and config_files.disk_in(toml)
+    return with_third_vote(toml, disk={key: value for key, value in table.items() if not (is_kept and key == "path")})
 
 
 def _without(toml: str, *, has_two_node: bool) -> str:

@@ -39,16 +39,18 @@ class NewDisk:
             self._content = self._read(_HERE)
         self.image = image_in(self._content)
 
-    def _read(self, way: str, node: str = "") -> bytes:
+    def _read(self, way: str, path: str = "", node: str = "") -> bytes:
+        path = path or self._path
+
         def read(place: str, script: str) -> Ended:
             if place == _HERE:
                 return self._session.probes.run(("sh",), text=script, timeout_s=READ_S)
             return machines_of(self._session).reader(READ_S)(place, script)
 
         try:
-            return content_at(read, way, self._path)
+            return content_at(read, way, path)
         except Refused as refusal:
-            raise Refused(f"{self._path} cannot be the quorum disk{f' on {node}' * bool(node)}: {refusal}") from None
+            raise Refused(f"{path} cannot be the quorum disk{f' on {node}' * bool(node)}: {refusal}") from None
 
     def votes_in(self, electorate: Electorate) -> bool:
         """Is this the disk that the cluster has?"""
@@ -82,11 +84,11 @@ class NewDisk:
         )
         return f"{self._path} is not empty ({what}): overwrite it?"
 
-    def refuse_unshared(self, others: Mapping[str, str], *, is_formatted: bool) -> None:
-        """Raise `Refused` unless these nodes, each reached by its way, have the same at this path."""
+    def refuse_unshared(self, others: Mapping[str, tuple[str, str]], *, is_formatted: bool) -> None:
+        """Raise `Refused` unless these nodes, each with its way for ssh and its path, have the same disk."""
         with self._session.progress.waiting(f"reading {self._path} on all nodes"):
             own = self._read(_HERE) if is_formatted else self._content
-            seen = on_each(others, lambda node: self._read(others[node], node))
+            seen = on_each(others, lambda node: self._read(*others[node], node))
         if blind := [node for node, content in seen.items() if _identity(content) != _identity(own)]:
             raise Refused(
                 f"{self._path} is not the same disk on {listed(blind)} as here. Is it shared, and mounted? "

@@ -13,7 +13,7 @@ from hashell.cluster.config_files import addresses_in
 from hashell.cluster.machines import machines_of
 from hashell.cluster.reconfigure import checks
 from hashell.cluster.reconfigure.change import Change
-from hashell.cluster.reconfigure.nodes import Nodes, Survey
+from hashell.cluster.reconfigure.nodes import Nodes, Survey, text_in
 from hashell.cluster.reconfigure.plan import Plan, Planner, Wish
 from hashell.cluster.reconfigure.run import alone
 from hashell.cluster.service import UNIT
@@ -30,7 +30,7 @@ Edit = Callable[[str], str]
 class Files:
     """The files and daemons of the nodes, without those of the arbiter."""
 
-    __slots__ = ("_here", "_session", "nodes")
+    __slots__ = ("_here", "_session", "nodes", "others")
 
     def __init__(self, session: Session) -> None:
         """`Refused` says why this shell cannot change them."""
@@ -57,6 +57,13 @@ class Files:
             raise Refused(stated(unfit, "does not let root log in"))
         if unfit := [node for node, one in surveys.items() if isinstance(one, Survey) and not one.is_active]:
             raise Refused(stated(unfit, f"does not run {UNIT}"))
+        self.others = {node: text_in(one.config, node) for node, one in found.items() if isinstance(one, Survey)}
+        """The files of the other nodes."""
+
+    @property
+    def is_unfinished(self) -> bool:
+        """Has an earlier change not come to its end?"""
+        return self._here.record is not None
 
     @contextmanager
     def locked(self) -> Iterator[None]:

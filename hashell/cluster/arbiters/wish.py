@@ -7,7 +7,10 @@ from typing import Final
 import msgspec
 
 from hashell.errors import Refused
+from hashelld.cib.document import Cib
+from hashelld.cib.properties import properties
 from hashelld.model.ids import NodeId
+from hashelld.takeover.coverage import Coverage, Means
 from hashelld.takeover.electorate import NO_ARBITER, NotPossible, changed
 from hashelld.wire.client import ChangeQuorum, StatusIs
 from hashelld.wire.log import Electorate
@@ -49,6 +52,15 @@ def removal(electorate: Electorate) -> ChangeQuorum | None:
     if electorate.network_arbiter is not None:
         return ChangeQuorum(arbiter="")
     return None if electorate.arbiter is None else ChangeQuorum(disk="")
+
+
+def can_bridge(status: StatusIs, cib: Cib, electorate: Electorate) -> bool:
+    """May `two_node` stand in while a third vote is replaced? Only devices make it safe, and it ends wait_for_all."""
+    is_pair = [votes for name, votes in electorate.votes.items() if name != electorate.network_arbiter] == [1, 1]
+    if not is_pair or electorate.wait_for_all or electorate.last_man_standing_ms is not None:
+        return False
+    coverage, nodes = Coverage(cib, status), electorate.votes.keys() - {electorate.network_arbiter}
+    return properties(cib).has_fencing and all(coverage.of(node).means is Means.DEVICE for node in nodes)
 
 
 def called(electorate: Electorate) -> str:

@@ -89,7 +89,7 @@ def of_third_vote(new: Mapping[str, DaemonConfig], stuck: Collection[str]) -> It
             f"hashelld on {node} waits in the kernel for the old quorum disk, and cannot be restarted: "
             f"remove that device from {node}, or reboot it"
         )
-    orders = {tuple(entry.name for entry in config.nodes) for config in new.values() if config.disk is not None}
+    orders = {tuple(config.founding.votes) for config in new.values() if config.disk is not None}
     if len(orders) > 1:
         yield "the order of [[nodes]] gives each node its place on the disk, and differs: use cluster reconfigure FILE"
 

@@ -62,6 +62,7 @@ def test_an_arbiter_is_added_decides_a_cut_and_is_replaced_when_it_is_dead(lab: 
         replaced = lab.cluster("node2", "quorum", "set", "arbiter", "third").ok()
         assert json.loads(replaced.out)["data"]["voters"] == {"node1": 1, "node2": 1, "third": 1}
         assert "hashelld on fourth was not stopped" in replaced.out
+        assert "two_node is on until the new one votes" in replaced.err
     assert lab.copies() == running
     assert not any("fourth" in text for text in files_of(lab))
     assert_at_rest(lab)

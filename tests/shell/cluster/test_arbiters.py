@@ -8,10 +8,12 @@ import pytest
 from msgspec.structs import replace
 
 from hashell.client.port import Ended
+from hashell.cluster.arbiters.wish import can_bridge
 from hashell.cluster.config_files import Member, config_text
 from hashell.compat.members import removal_words
 from hashell.errors import Refused, Usage
 from hashell.outcomes import Message, Planned
+from hashelld.cib.lang.lower import read_cib
 from hashelld.config.file import load
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import ChangeQuorum, LinkStatus
@@ -156,3 +158,21 @@ def test_pcs_and_crm_give_a_pair_two_node_back(tmp_path: Path) -> None:
     assert removal_words(pair(tmp_path, four).client.status)[-1] == "off"
     shell.run("pcs quorum device remove")
     assert changes(shell) == [ChangeQuorum(arbiter="", two_node=True)]
+
+
+@pytest.mark.parametrize(
+    ("text", "modes", "is_safe"),
+    [
+        ("primitive power stonith:fence_dummy", {}, True),
+        ("primitive power stonith:fence_dummy", {"wait_for_all": True}, False),
+        ("primitive power stonith:fence_dummy params pcmk_host_list=node1", {}, False),
+        ("primitive power stonith:fence_dummy\nproperty stonith-enabled=false", {}, False),
+        ("property stonith-watchdog-timeout=20s", {}, False),
+    ],
+)
+def test_two_node_bridges_a_replacement_only_with_devices(
+    tmp_path: Path, text: str, modes: dict, is_safe: bool
+) -> None:
+    cib = read_cib(f"node node1\nnode node2\n{text}\n")[0]
+    status = pair(tmp_path, WITH_THIRD).session.status()
+    assert can_bridge(status, cib, replace(WITH_THIRD, **modes)) is is_safe
