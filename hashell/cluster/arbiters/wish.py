@@ -60,7 +60,8 @@ def can_bridge(status: StatusIs, cib: Cib, electorate: Electorate) -> bool:
     if not is_pair or electorate.wait_for_all or electorate.last_man_standing_ms is not None:
         return False
     coverage, nodes = Coverage(cib, status), electorate.votes.keys() - {electorate.network_arbiter}
-    return properties(cib).has_fencing and all(coverage.of(node).means is Means.DEVICE for node in nodes)
+    means = {coverage.of(node).means for node in nodes}
+    return properties(cib).has_fencing and means <= {Means.DEVICE, Means.ASKED}
 
 
 def called(electorate: Electorate) -> str:
