@@ -1,6 +1,6 @@
 """A running pair gets an arbiter or a quorum disk by one command, on servers with systemd and sshd.
 
-The tests share one cluster. Each begins by asking for the arbiter that it needs.
+The tests share one cluster. Each begins by asking for the arbiter or the disk that it needs.
 """
 
 from __future__ import annotations
@@ -101,9 +101,9 @@ def test_one_host_is_the_arbiter_of_two_clusters_of_the_same_name(lab: ArbiterLa
     lab["fourth"].cut_power()
 
 
-def test_a_disk_takes_its_place_decides_a_cut_and_is_replaced_when_it_is_broken(lab: ArbiterLab) -> None:
+def test_a_disk_takes_the_place_of_the_arbiter_and_decides_a_cut(lab: ArbiterLab) -> None:
     lab.data("node1", "quorum", "set", "arbiter", "third")
-    first, second = lab.shared / "first", lab.shared / "second-disk"
+    first = lab.shared / "first"
     first.write_text("somebody's data")
     running = lab.copies()
     asked = lab.cluster("node1", "quorum", "set", "disk", str(first))
@@ -122,7 +122,12 @@ def test_a_disk_takes_its_place_decides_a_cut_and_is_replaced_when_it_is_broken(
 
         lab.survive_a_cut("node2")
 
-        running = lab.copies()
+
+def test_a_broken_disk_is_replaced_and_the_new_one_is_removed(lab: ArbiterLab) -> None:
+    first, second = lab.shared / "first", lab.shared / "second-disk"
+    lab.data("node1", "quorum", "set", "disk", str(first))
+    running = lab.copies()
+    with lab.committing():
         first.write_bytes(b"")
         first.unlink()
         wait_until(lambda: (told := lab.status("node1")) and told.quorum.disk, LIMIT_S, "the disk is broken", LOOK_S)
