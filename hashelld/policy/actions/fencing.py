@@ -86,10 +86,27 @@ class _Fencer:
         for node in nodes:
             if node.is_guest and node.needs_reset and self._has_managed and can_fence(self._situation, node):
                 self._fence_guest(node)
+        self._let_remote_members_go_first()
         if self._dc is not None:
             is_shutdown = self._dc.kind is ActionKind.SHUTDOWN
             before = self._fencings + (self._shutdowns if is_shutdown else [])
             self._graph.link_all(before, [self._dc], Edge.SEQUENCE)
+
+    def _let_remote_members_go_first(self) -> None:
+        """Without the votes of those that leave with it, a remote node's departure might never reach the log.
+
+        They wait for operations that are under way there, but not for a remote node that cannot leave.
+        """
+        situation, shutdowns = self._situation, self._graph.shutdowns
+        remote = {at: step for at, step in shutdowns.items() if situation.nodes[at].is_remote_member}
+        first = {at: step for at, step in remote.items() if LEFT_RUNNING not in (step.meta or ())}
+        if not first:
+            return
+        later = [step for at, step in shutdowns.items() if at not in remote]
+        self._graph.link_all(list(first.values()), later, Edge.SEQUENCE)
+        if any(first.keys() & under_way(situation, item).keys() for item in situation.primitives()):
+            for step in later:
+                step.block()
 
     def _add(self, node: Node) -> None:
         if node.is_unclean and self._has_managed and can_fence(self._situation, node):

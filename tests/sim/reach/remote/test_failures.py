@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import pytest
 
+from hashelld.core.events import Terminate
 from hashelld.core.settings import Watchdog
 from hashelld.wire.client import ForceStart, Refused
 from tests.sim.faults.guards import Guard, without
+from tests.sim.machines.agents import FABRIC
 from tests.sim.modes import Mode
 from tests.sim.reach.remote.runs import REMOTE
 from tests.sim.reach.remote.steps import APP, REST_MS, Site
+from tests.sim.runs import configure
 from tests.sim.scenarios.steps import confirm_off, finish, leave, shots, stand_alone, status_of, switch_off_all_but
 from tests.sim.world import SimWorld
 
@@ -218,3 +221,40 @@ def test_random_runs(seed: int) -> None:
 )
 def test_a_missing_guard_is_found(guard: Guard, found: str) -> None:
     assert any(found in REMOTE.run(seed, 4, guard=guard).failure for seed in range(1, 30))
+
+
+@pytest.mark.parametrize("full", [1, 2, 3])
+def test_full_nodes_that_leave_with_it_stay_until_it_has_left(full: int) -> None:
+    site = Site(full)
+    world = site.world
+    world.host(site.remote).agents.slow_ms[APP, "stop"] = 5_000
+    for name in reversed(world.names):
+        world.daemon(name).take(Terminate())
+        world.run(1_000)
+    world.until(lambda: not world.running())
+    for name in site.full:
+        world.host(name).start_daemon()
+    world.run(LONG_MS)
+    assert (site.story[0], len(world.active_on(APP)), shots(world)) == (f"stop {site.remote}", 1, [])
+
+
+@pytest.mark.parametrize("meta", ["", "meta is-managed=false"], ids=["failed stop", "unmanaged"])
+def test_a_full_node_does_not_wait_for_a_remote_node_that_cannot_leave(meta: str) -> None:
+    site = Site(3, stonith=False)
+    world, (_, peer) = site.world, site.roles()
+    site.configure(f"primitive {APP} Dummy {meta} op monitor interval=1s")
+    world.host(site.remote).agents.broken.add((APP, "stop"))
+    world.daemon(site.remote).take(Terminate())
+    leave(world, peer)
+    assert (site.remote in world.running(), world.active_on(APP)) == (True, [site.remote])
+
+
+def test_a_fabric_device_cuts_it_off_and_gives_its_access_back() -> None:
+    world = SimWorld(3, remotes=1)
+    world.boot()
+    configure(world, device_agent=min(FABRIC))
+    finish(world)
+    world.isolate("n3")
+    world.until(lambda: "n3" in world.cut)
+    finish(world)
+    assert (world.cut, bool(world.host("n3").agents.active())) == (set(), True)
