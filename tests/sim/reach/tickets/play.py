@@ -119,9 +119,9 @@ def _configure_tickets(world: SimWorld) -> None:
     policy, quorum = choose(("stop", "stop", "fence")), choose(("stop", "stop", "freeze", "demote"))
     _commit(world, need(), need("stack"), properties(stonith_enabled="true", no_quorum_policy=quorum))
     world.run(3_000)
-    _commit(world, need(policy=policy))
     if policy == "fence":
         world.checkers.excused.update(world.names)
+    _commit(world, need(policy=policy))
 
 
 def _commit(world: SimWorld, *edits: Edit) -> None:
