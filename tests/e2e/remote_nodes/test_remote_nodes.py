@@ -24,6 +24,9 @@ def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[PairLab]:
         made.configure(f"{APP}rsc_defaults resource-stickiness=10\n")
         await_app(made, *PAIR)
         made.await_idle()
+        files = made.run("node2", "cat", DEFAULT_PATH).out
+        assert "restart their daemons" in made.shell("node1", "cluster", "add", "--remote", FAR, "--dry-run").ok().out
+        assert (made.run("node2", "cat", DEFAULT_PATH).out, made.run(FAR, "cat", DEFAULT_PATH).code) == (files, 1)
         with Witness(made) as witness:
             added = add(made)
         assert (added["changed"], added["by_hand"], added["unfenced"]) == (True, [], [])
@@ -66,6 +69,8 @@ def test_the_pair_stays_a_pair_and_every_display_says_that_far_is_remote(lab: Pa
     assert "would survive the loss of any one node" in lab.shell("node2", "cluster", "readiness").ok().out
     assert f'node="{FAR}",status="online",type="remote"}} 1' in lab.shell("node2", "metrics").ok().out
     lab.shell(FAR, "check").ok()
+    asked = lab.shell("node1", "cluster", "health", "--fencing").ok().out
+    assert "The devices answer node1 and node2." in asked
 
 
 def test_the_resource_runs_on_while_each_daemon_restarts_and_the_dc_is_lost(lab: PairLab):
@@ -152,7 +157,10 @@ def test_it_is_removed_and_added_again(lab: PairLab):
         assert (quorum.remotes, quorum.two_node) == ((), True)
         assert "still holds the cluster's key" in removed.out
         files = lab.run("node2", "cat", DEFAULT_PATH).out
-        assert add(lab)["changed"] is True
+        lab.shell("node1", "resource", "param", "power", "set", "pcmk_host_list", " ".join(PAIR)).ok()
+        added = add(lab)
+        assert (added["changed"], added["unfenced"]) == (True, [FAR])
+        lab.configure("primitive power stonith:fence_dummy\n")
         await_whole(lab)
     assert max(map(len, witness.places)) == 1
     assert lab.run("node2", "cat", DEFAULT_PATH).out == files
