@@ -284,11 +284,13 @@ def remove_remote_node(session: Session, node: NodeId, edits: tuple[Edit, ...], 
     said = carry_out(session, edits, f"Removed the remote node {node} from the configuration.")
     with session.progress.waiting(f"waiting until {node} is no member"):
         wait_until(look, LEAVE_S, EventClock(session.client))
+    uses_sbd = (watchdog := session.status().watchdog) is not None and watchdog.mode == "sbd"
     told = (
         said.text,
         f"Remove it from {CONFIG_NAME} on the other nodes, too; they read the file when they start.",
         f"It still holds the cluster's key and configuration. There: hashell cluster disable, and delete {DEFAULT_DIR}"
         " and /var/lib/hashell.",
+        *([f"Its sbd resets it if it loses the disks. On {node}: systemctl stop sbd"] if uses_sbd else ()),
     )
     data = {**said.data, "node": node, "votes": False, "voters": dict(session.status().quorum.voters), "remote": True}
     return Message(text="\n".join(told), data=data, warnings=said.warnings)
