@@ -48,8 +48,8 @@ HEAD_START_S: Final = 5
 _AGAIN: Final = "SBD is not set up yet. Mend the cause, and run: hashell cluster sbd setup"
 
 
-def set_up_sbd(session: Session, wish: Wish) -> Message:
-    """Check all nodes, and do what is missing."""
+def set_up_sbd(session: Session, wish: Wish, *, is_agreed_to: bool = False) -> Message:
+    """Check all nodes, and do what is missing. `is_agreed_to`: the user was asked about the disks already."""
     machines = machines_of(session)
     machines.require_system("cluster sbd setup")
     if session.client.software != HASHELLD:
@@ -75,7 +75,8 @@ def set_up_sbd(session: Session, wish: Wish) -> Message:
         'restart the daemons in maintenance, with mode = "sbd" and after sbd' if restarts else "start sbd and hashelld"
     )
     session.options.tells_effects = False
-    session.intend(*work.deeds(), starting, "configure the fencing device and its timeout, and enable fencing")
+    deeds = (*work.deeds(), starting, "configure the fencing device and its timeout, and enable fencing")
+    session.intend(*deeds, question="" if is_agreed_to else work.question)
     try:
         work.carry_out()
         warnings: tuple[str, ...] = ()
@@ -96,7 +97,7 @@ def after_init(session: Session, made: Message, wish: Wish) -> Message:
     """Set SBD up in the cluster that was just created. Its token changes with its files."""
     session.progress.heading("Set up SBD")
     session.forget()
-    done = set_up_sbd(session, wish)
+    done = set_up_sbd(session, wish, is_agreed_to=True)
     toml, folder = machines_of(session).toml(), Path(DEFAULT_DIR)
     token = make_token(toml, read_token(str(made.data["token"])).key, shared_disks(session, toml, folder))
     data = {**made.data, "token": token, "dc": session.status().dc, "sbd": done.data}

@@ -57,7 +57,9 @@ def restore(session: Session, backup: Backup, *, ends_maintenance: bool) -> Mess
         return Message(text=text, data=data, warnings=warnings, is_bad=bool(found))
     if found:
         raise Refused("\n".join(("Nothing was changed, because of this:", *found)))
-    session.intend(*work.deeds(ends_maintenance=ends_maintenance), question=_question(backup))
+    session.intend(
+        *work.deeds(ends_maintenance=ends_maintenance), question=f"{work.question} {_question(backup)}".strip()
+    )
     for warning in warnings:
         session.progress.warn(warning)
     return work.carry_out(ends_maintenance=ends_maintenance)
@@ -137,6 +139,11 @@ class _Restore:
         except Refused as refusal:
             return [line.strip() for line in str(refusal).splitlines()[1:]] or [str(refusal)]
         return []
+
+    @property
+    def question(self) -> str:
+        """What a disk for SBD would lose."""
+        return self._sbd[1].question if self._sbd else ""
 
     def _disks(self) -> Iterator[tuple[str, str, str]]:
         """For each node: its name, where it is reached, and its path of the quorum disk."""

@@ -167,7 +167,8 @@ def _check_sbd(session: Session, plan: Plan, wish: Wish, by_hand: Mapping[str, s
     if by_hand:
         raise Refused(f"Nothing was changed: SBD needs ssh to {listed(by_hand)}. Or use cluster sbd setup later.")
     ways = {one.name: () if one.name == plan.own else one.addresses[:1] for one in plan.members if not one.is_arbiter}
-    Preparation(session, Hosts(session, ways), wish, Cib(), 0)
+    if question := Preparation(session, Hosts(session, ways), wish, Cib(), 0).question:
+        session.confirm(question)
     session.progress.event(f"{listed(ways)}: sbd, the watchdog and the disks are fine")
 
 

@@ -127,6 +127,12 @@ class Preparation:
 
         return [node for node, machine in self.machines.items() if machine.is_running and not fits(node, machine)]
 
+    @property
+    def question(self) -> str:
+        """What the user has to agree to. --force alone destroys no data: it may have been given for something else."""
+        used = [f"{path} ({disk.content})" for path, disk in self._disks.items() if disk.content]
+        return f"Overwrite {listed(used)}? What is there is lost." if used else ""
+
     def deeds(self) -> list[str]:
         """What `carry_out` does."""
         found = []

@@ -69,6 +69,9 @@ def test_init_changes_nothing_if_sbd_cannot_work(lab: NewMachines, devices: list
     assert "/dev/apart is not the same disk on all nodes" in ran.err
     assert "node2: /dev/none does not exist" in ran.err
     assert "node2: there is no watchdog device /dev/watchdog" in ran.err
+    nodes = (f"{name}={lab[name].address}" for name in PAIR)
+    forced = ("--force", "cluster", "init", *nodes, "--ssh", "--sbd-device", OTHER, "--watchdog", "/dev/null")
+    assert f"Overwrite {OTHER} (ext4)?" in lab.shell("node1", *forced).err
     assert sh(lab, "node1", f"blkid -p -o value -s TYPE {OTHER}; ls /etc/hashell") == "ext4"
     assert [lab[name].path(FILE).read_text() for name in PAIR] == [TEXT, TEXT]
 
@@ -139,16 +142,17 @@ def test_the_disk_is_replaced_in_maintenance(lab: NewMachines):
 
 
 def test_a_new_machine_gets_sbd_with_the_token(lab: NewMachines):
+    (disk,) = answer(lab, "node1", "cluster", "sbd")["data"]["nodes"]["node1"]["disks"]
     lab.shell("node1", "cluster", "backup", f"{lab.shared}/backup").ok()
     token = lab.shell("node1", "cluster", "token").ok().out
     sh(lab, "node2", "systemctl stop sbd")
     assert not lab.is_running("node2"), "hashelld ends before sbd"
     lab.wipe("node2")
-    sh(lab, "node2", f"mv {OTHER} /dev/right; cp -a {DISK} {OTHER}")
+    sh(lab, "node2", f"sbd -d /dev/disk2 create; mv {disk} /dev/right; cp -a /dev/disk2 {disk}")
     assert (
         "which no disk of the other nodes has" in lab.shell("node2", "cluster", "join", "--file", "-", text=token).err
     )
-    sh(lab, "node2", f"mv /dev/right {OTHER}")
+    sh(lab, "node2", f"mv /dev/right {disk}")
     lab.shell("node2", "cluster", "join", "--file", "-", text=token).ok()
     lab.start("node2")
     await_safe(lab)
@@ -158,7 +162,7 @@ def test_a_restore_brings_sbd_back_to_a_new_machine_and_a_new_disk(lab: NewMachi
     for name in PAIR:
         sh(lab, name, "systemctl stop sbd")
     lab.wipe("node2")
-    sh(lab, "node1", f"dd if=/dev/zero of={OTHER} bs=1M count=1 oflag=direct")
+    sh(lab, "node1", f"for disk in {DISK} {OTHER}; do dd if=/dev/zero of=$disk bs=1M count=1 oflag=direct; done")
     lab.shell("node1", "--yes", "cluster", "restore", f"{lab.shared}/backup", "--end-maintenance").ok()
     await_app(lab, "node2")
     await_safe(lab)
