@@ -15,6 +15,7 @@ from hashell.cluster.sbd.settings import for_hashelld, for_pacemaker, settings_o
 from hashell.cluster.sbd.survey import Machine, asking_disks, with_disks
 from hashell.errors import Refused, Usage
 from hashell.migration.sources import COROSYNC, Order, convert
+from hashell.outcomes import Message
 from hashelld.cib.edit import apply
 from hashelld.cib.lang.format import format_cib
 from hashelld.config.file import parse
@@ -157,3 +158,12 @@ def test_an_import_reads_sbds_file_of_the_same_etc(tmp_path: Path, text: str, ru
     watchdog = config.watchdog and (config.watchdog.mode, config.watchdog.device, config.watchdog.timeout_ms)
     assert (config.uses_sbd, watchdog) == expected
     assert any("loses its only disk" in notice for notice in made.notices) is config.uses_sbd
+
+
+def test_a_cluster_without_sbd_says_so_and_asks_no_machine():
+    shell = Shell()
+    said = shell.run("cluster sbd")
+    assert isinstance(said, Message)
+    assert (said.data["is_used"], said.is_bad) == (False, False)
+    shell.run("cluster health")
+    assert not shell.programs.ran
