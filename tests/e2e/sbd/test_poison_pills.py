@@ -68,7 +68,7 @@ def test_without_sbd_the_status_is_unsafe_and_a_split_takes_nothing_over(tmp_pat
         assert "node2 reads no poison pill (sbd does not run); start sbd there" in unsafe(lab, node2)
         assert "UNSAFE" in node1.shell("status").out
         assert node1.shell("check").code != 0
-        assert node1.shell("cluster", "health").code != 0
+        assert "would not survive the loss of node1 or node2" in node1.shell("cluster", "health").out
         for words in (("node", "fence", "node2"), ("node", "power", "node2", "off")):
             refused = node1.shell("--yes", *words)
             assert (refused.code, "reads no poison pill" in refused.err) == (1, True), refused
