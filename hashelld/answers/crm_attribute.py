@@ -10,7 +10,7 @@ from hashelld.agents.shims.requests import NO_SUCH, NOT_FOUND, FixedAnswer, Get,
 from hashelld.answers.resource_values import configured_resource
 from hashelld.cib.document import DEFAULT_SETS, OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Properties
 from hashelld.cib.edit import Edit, Put
-from hashelld.cib.properties import properties, with_property
+from hashelld.cib.properties import FENCING_TIMEOUT, properties, with_property
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
@@ -23,7 +23,7 @@ _KINDS: Final = {Place.CRM_CONFIG: PROPERTY, Place.RSC_DEFAULTS: RSC_DEFAULTS, P
 _NODE_FIELDS: Final = {Place.NODES: "attributes", Place.NODE_UTILIZATION: "utilization"}
 _RESOURCE_FIELDS: Final = {Place.PARAMS: "params", Place.META: "meta", Place.UTILIZATION: "utilization"}
 _FIELDS: Final = _NODE_FIELDS | _RESOURCE_FIELDS
-_OF_SBD_PLUGIN: Final = Get(slot=Slot(place=Place.CRM_CONFIG, name="stonith-timeout"), style=Style.PLAIN, default="20s")
+_OF_SBD_PLUGIN: Final = Get(slot=Slot(place=Place.CRM_CONFIG, name=FENCING_TIMEOUT), style=Style.PLAIN, default="20s")
 _Owner = Node | Primitive | Group | Clone | Bundle
 
 

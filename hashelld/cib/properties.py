@@ -42,7 +42,7 @@ WRITTEN_BY_CLUSTER: Final = frozenset({INFRASTRUCTURE, CLUSTER_NAME, DC_VERSION,
 READ_WITHOUT_RULES: Final = frozenset(
     {
         *(FENCING, MAINTENANCE, NO_QUORUM_POLICY, WATCHDOG_TIMEOUT, ACLS, "transition-delay", "fence-reaction"),
-        *("stonith-action", "stonith-timeout", "stonith-max-attempts", "concurrent-fencing", "priority-fencing-delay"),
+        *("stonith-action", FENCING_TIMEOUT, "stonith-max-attempts", "concurrent-fencing", "priority-fencing-delay"),
     }
 )
 """The properties that daemons read through `properties`, where no rule is evaluated."""
@@ -203,7 +203,7 @@ def read_properties(written: Mapping[str, str]) -> ClusterProperties:
         no_quorum_policy=policy,
         has_fencing=_flag(values, FENCING),
         fence_operation="reboot" if _word(values, "stonith-action") == "reboot" else "off",
-        fencing_timeout_ms=_span_ms(values, "stonith-timeout") or _span_ms(Values({}), "stonith-timeout"),
+        fencing_timeout_ms=_span_ms(values, FENCING_TIMEOUT) or _span_ms(Values({}), FENCING_TIMEOUT),
         fencing_attempts=max(1, _count(values, "stonith-max-attempts")),
         is_fencing_concurrent=_flag(values, "concurrent-fencing"),
         startup_fencing=_flag(values, "startup-fencing"),
