@@ -391,8 +391,16 @@ class ClusterNodes:
         is_moot = isinstance(change, PathChange) and change.state is not PathState.CUT
         if isinstance(change, ElectorateChange):
             is_moot = change.electorate.votes.keys() <= {*self._planned_for, change.electorate.network_arbiter}
+            if self._switches_watchdogs(change):
+                self.replan("two_node was switched, on which fencing by watchdogs depends")
         if not is_moot and (needs_probes or not is_expected):
             self.replan(_replan_reason(change))
+
+    def _switches_watchdogs(self, change: ElectorateChange) -> bool:
+        state, applied = self._state, self._state.log.applied
+        assert applied is not None
+        before, after = applied.previous_electorate, change.electorate
+        return len({counts_on_watchdogs(state.log.cib, state.settings, one) for one in (before, after)}) > 1
 
     # -- leaving
 

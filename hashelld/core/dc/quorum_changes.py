@@ -4,7 +4,7 @@
   change).
 - The administrator is told of success only when the entry is acknowledged. If the DC's epoch ends before, the answer is
   that the outcome is unknown.
-- A request about an arbiter or a quorum disk waits, for a limited time, until that is ready (`quorum.new_arbiters`).
+- A request about an arbiter or a quorum disk waits, for a limited time, until that is ready (`consensus.new_arbiters`).
   It is judged anew each time, because the cluster may change meanwhile.
 - `no-quorum-policy=ignore` never replaces a quorum. Setting it in a cluster of two without an arbiter switches
   `two_node` on, by an entry like any other (hashelld-safety(7), No policy replaces a quorum).
@@ -19,11 +19,11 @@ from msgspec.structs import replace
 
 from hashelld.cib.properties import properties
 from hashelld.core.clients.connections import Origin
+from hashelld.core.consensus.new_arbiters import arbiter_awaits, disk_awaits, refusal_of_dc
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.dc.voters import Voters
 from hashelld.core.quorum.electorate import is_pair_without_mode, told_change, told_consequence
-from hashelld.core.quorum.new_arbiters import arbiter_awaits, disk_awaits, refusal_of_dc
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Millis, Version
 from hashelld.takeover.electorate import NotPossible, changed, check_remotes

@@ -12,12 +12,12 @@ from hashelld.cib.properties import properties
 from hashelld.core.attributes.own import counted_up, flaw_of
 from hashelld.core.clients.acl import primitives_of
 from hashelld.core.clients.connections import Origin
+from hashelld.core.consensus.new_arbiters import refusal_before_dc
 from hashelld.core.dc.locks import release
 from hashelld.core.dc.tickets.office import refusal as ticket_refusal
 from hashelld.core.effects import CutOff, TellLog
 from hashelld.core.events import ClientAsked
 from hashelld.core.fencing.pills import AWAITED
-from hashelld.core.quorum.new_arbiters import refusal_before_dc
 from hashelld.core.requests.agent_commands import AgentCommands
 from hashelld.core.requests.chosen_fencing import objection
 from hashelld.core.requests.queries import Queries

@@ -12,6 +12,7 @@ from hashelld import __version__
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
 from hashelld.cib.view import ClusterView, NodeView
+from hashelld.core.consensus.new_arbiters import lacks_feature
 from hashelld.core.consensus.quorum_disk import NOTICE as DISK_NOTICE
 from hashelld.core.consensus.remotes import told_of_remotes
 from hashelld.core.dc.summary import NO_SUMMARY, Phase, Summary, last_summary
@@ -20,7 +21,6 @@ from hashelld.core.fencing.watchdog_options import remarks
 from hashelld.core.membership.presence import Presence
 from hashelld.core.properties import self_fence_ms, unsafe_reasons
 from hashelld.core.quorum.electorate import awaited, disagreements, is_pair_without_mode
-from hashelld.core.quorum.new_arbiters import lacks_feature
 from hashelld.core.requests.chosen_fencing import older_peers
 from hashelld.core.requests.lost_stores import notices_of_stores, without_vote
 from hashelld.core.requests.setup import is_disk_answering, setup_of

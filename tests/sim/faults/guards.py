@@ -52,6 +52,7 @@ from tests.sim.checks.checkers import Checkers
 from tests.sim.checks.promises import Promises
 from tests.sim.machines.disk import Disk
 from tests.sim.machines.qdisk import QuorumDisk, Round
+from tests.sim.reach.arbiters import unguarded as arbiters
 from tests.sim.reach.remote import unguarded as remote
 from tests.sim.reach.tickets.unguarded import WITHOUT_BOOTS, WITHOUT_EXPIRY, WITHOUT_OWN_STOPS
 
@@ -107,6 +108,14 @@ class Guard(Enum):
     """A restarted daemon has forgotten which fencing devices are started."""
     KEPT_ATTRIBUTES = "kept-attributes"
     """A restarted daemon has forgotten its transient attributes."""
+    ARBITER_LOG_FIRST = "arbiter-log-first"
+    """A new arbiter gets its vote whether or not it has the log."""
+    DISK_READY_FIRST = "disk-ready-first"
+    """A new quorum disk gets its vote whether or not the nodes write to it."""
+    NODES_REMOVE_ARBITER = "nodes-remove-arbiter"
+    """One entry may remove an arbiter or a disk, and name a tie-breaker."""
+    ARBITER_BY_FILE = "arbiter-by-file"
+    """Only the log says that a node is an arbiter."""
     REMOTE_NEVER_DC = "remote-never-dc"
     """A remote node is in the electorate, with no votes."""
     REMOTE_ACCOUNTED = "remote-accounted"
@@ -313,6 +322,10 @@ REPLACED: Final[dict[Guard, tuple[Replacement, ...]]] = {
     Guard.AWAIT_JOIN: ((ClusterNodes, "view", _view_without_waiting),),
     Guard.DC_BY_JOIN: ((Node, "_on_joined", _silent), (NoQuorum, "_due_ms", _due_at_once)),
     Guard.PAST_MIGRATION: ((Migrating, "_is_own", property(_never)),),
+    Guard.ARBITER_LOG_FIRST: arbiters.LOG_FIRST,
+    Guard.DISK_READY_FIRST: arbiters.DISK_FIRST,
+    Guard.NODES_REMOVE_ARBITER: arbiters.NODES_REMOVE,
+    Guard.ARBITER_BY_FILE: arbiters.BY_FILE,
     Guard.REMOTE_NEVER_DC: remote.NEVER_DC,
     Guard.REMOTE_ACCOUNTED: remote.ACCOUNTED,
     Guard.REMOTE_WAITS: ((NoQuorum, "is_deciding", property(_never)),),

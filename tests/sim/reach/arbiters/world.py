@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Final
 
 from msgspec.structs import replace
@@ -63,6 +64,8 @@ class ChangingWorld(SimWorld):
         self._floor = NO_VERSION
         """What was acknowledged when the files were last written: a new arbiter or disk has to know that."""
         self._extra_stored = NO_VERSION
+        self.on_write: Callable[[], None] | None = None
+        """Is called after each write to a store."""
 
     @property
     def _with_arbiter(self) -> Electorate:
@@ -114,6 +117,8 @@ class ChangingWorld(SimWorld):
     def stored(self, host: Host, write: Persist) -> None:
         """See `SimWorld`. The DC is the first to store an entry of its own."""
         super().stored(host, write)
+        if self.on_write is not None:
+            self.on_write()
         if host.name == self.extra:
             self._extra_stored = max(self._extra_stored, host.disk.content.version)
         for entry in write.entries:

@@ -52,7 +52,8 @@ def refusal_of_dc(state: NodeState, request: ChangeQuorum) -> Refused | None:
     if request.arbiter == "" and state.is_arbiter(state.node):
         text = f"the arbiter {state.node} is DC, because no other node can be at the moment; nothing was changed"
         return Refused("busy", text, ("try again when the nodes hear each other",))
-    flaw = _flaw_of_arbiter(state, new) if new and not state.is_arbiter(new) else ""
+    has_one = state.electorate.network_arbiter or state.electorate.arbiter  # Then `changed` says what to do first.
+    flaw = _flaw_of_arbiter(state, new) if new and not has_one else ""
     return Refused("invalid", f"{flaw}; nothing was changed") if flaw else None
 
 
