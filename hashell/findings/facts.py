@@ -9,7 +9,7 @@ from typing import Final
 from hashell.outcomes import Instance, Readiness, StatusReport
 from hashell.planning.at_home import surely_at_home
 from hashell.planning.failovers import Past
-from hashell.planning.tickets import Waiting, needing, waiting_for
+from hashell.planning.tickets import Waiting, depending, waiting_for
 from hashelld.model.ids import without_number
 from hashelld.model.unplannable import Unplannable
 from hashelld.model.wording import shortened
@@ -99,9 +99,9 @@ class Facts:
             found = Waiting() if self.status.unplanned else waiting_for(self.view, tickets)
         except Unplannable as failure:
             self.failure, found = failure, Waiting()
-        tied = {name for one in tickets if not one.is_usable for name in needing(self.view, one)}
-        paused = {one.resource for one in self.instances if not one.is_managed}  # No plan would start them.
-        return Waiting(found.to_start | (tied & paused), found.to_be_promoted | (tied & paused))
+        paused = frozenset(one.resource for one in self.instances if not one.is_managed)  # No plan would start them.
+        paused = paused and paused & depending(self.view, tickets)
+        return Waiting(found.to_start | paused, found.to_be_promoted | paused)
 
     @cached_property
     def readiness(self) -> Readiness | None:

@@ -111,6 +111,19 @@ def needing(view: ClusterView, line: TicketLine) -> frozenset[str]:
     return frozenset(part for name in named for part in (name, *members_of(view.cib, name)))
 
 
+def depending(view: ClusterView, tickets: Iterable[TicketLine]) -> frozenset[str]:
+    """The resources that need one of the tickets that the site cannot use, also through others, however loosely."""
+    found = {name for one in tickets if not one.is_usable for name in needing(view, one)}
+    if not found:
+        return frozenset()
+    from hashell.graphs.dependencies import needs_of
+
+    needs = tuple(needs_of(view.cib))
+    while more := {need.resource for need in needs if need.needed in found} - found:
+        found |= {part for name in more for part in (name, *members_of(view.cib, name))}
+    return frozenset(found)
+
+
 def waiting_in(view: ClusterView) -> Waiting:
     """What waits for any ticket. Raises `Unplannable`."""
     return waiting_for(view, ticket_lines(view))
