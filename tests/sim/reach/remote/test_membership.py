@@ -122,12 +122,18 @@ def test_a_commit_does_not_change_the_kind_of_a_member(line: str, advice: str) -
 
 
 @pytest.mark.parametrize(
-    "wish", [ChangeQuorum(votes={N3: 1}), ChangeQuorum(tie_order=(N3,)), ChangeQuorum(arbiter=N3)], ids=str
+    ("wish", "reason"),
+    [
+        (ChangeQuorum(votes={N3: 1}), "n3 is a remote node"),
+        (ChangeQuorum(tie_order=(N3,)), "n3 is a remote node"),
+        (ChangeQuorum(arbiter=N3), "may run resources, so it cannot be the arbiter"),
+    ],
+    ids=["votes", "tie-breaker", "arbiter"],
 )
-def test_it_gets_no_part_in_a_quorum(wish: ChangeQuorum) -> None:
+def test_it_gets_no_part_in_a_quorum(wish: ChangeQuorum, reason: str) -> None:
     refused = Site().world.answer("n1", wish)
     assert isinstance(refused, Refused)
-    assert "n3 is a remote node" in refused.text
+    assert reason in refused.text
 
 
 @pytest.mark.parametrize("is_dc_older", [True, False])
