@@ -14,7 +14,7 @@ from tests.sim.faults.nemesis import Nemesis
 from tests.sim.machines.clients import Workload
 from tests.sim.modes import Mode
 from tests.sim.reach.play import Play
-from tests.sim.reach.sbd.world import SbdWorld
+from tests.sim.reach.sbd.world import MSGWAIT_MS, SbdWorld
 from tests.sim.runs import CONVERGE_MS, MIXED_EVERY, configure, faults_of
 from tests.sim.world import SimWorld
 
@@ -57,6 +57,10 @@ def _act(world: SimWorld) -> None:
     ended = [] if is_mixed else random.sample(world.names, random.randint(0, len(world.names)))
     world.end_sbd(*ended)
     world.run(NOTICED_MS)
+    if ended and random.random() < 0.5:  # Few cuts of the nemesis last for msgwait.
+        world.isolate(ended[0])
+        world.run(2 * MSGWAIT_MS)
+        world.heal()
     for name in ended:
         world.timeline.after(random.randint(1, 2 * DISTURBED_MS), partial(world.start_sbd, name))
     workload, nemesis = Workload(world, every_ms=500), Nemesis(world)

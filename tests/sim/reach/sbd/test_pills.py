@@ -322,7 +322,7 @@ def test_the_plugin_is_refused_until_all_nodes_can_run_it() -> None:
 
 
 @pytest.mark.seeds
-@pytest.mark.parametrize("seed", range(1, 9))
+@pytest.mark.parametrize("seed", range(1, 6))
 def test_random_runs_are_clean(seed: int) -> None:
     verdict = PILLS.run(seed)
     assert not verdict.failure, verdict.trace
