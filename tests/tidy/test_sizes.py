@@ -23,6 +23,7 @@ WITH_REAL_PEERS = {
     "tests/e2e/reconfigure",
     *("tests/web/browser", "tests/e2e/disks", "tests/services", "tests/stacks"),
     "tests/e2e/rights",
+    *("tests/e2e/arbiters", "tests/e2e/remote_nodes", "tests/e2e/sbd", "tests/e2e/sites", "tests/stacks/sbd"),
 }
 """The folders of which every test needs real daemons, a browser or the repository's history."""
 
