@@ -2,7 +2,7 @@
 
 With `--shrink` the first seed that fails is made shorter. With `--hostile` a member sends wrong messages (hostile.py).
 With `--replans` the resources have order constraints, and plans are replaced all the time (replans.py).
-With `--with FEATURE` the clusters use SBD, changing arbiters, remote nodes or tickets (reach/).
+With `--with FEATURE` the clusters use SBD, changing arbiters, remote nodes or tickets (features/).
 With `--without GUARD` a guard of the core is missing, and the run ends with the first seed that notices.
 """
 
@@ -20,8 +20,8 @@ from threading import Thread
 from time import monotonic
 
 from tests.sim.faults.guards import Guard
+from tests.sim.features.plays import PLAYS
 from tests.sim.modes import SIZES, Mode, drawn
-from tests.sim.reach.plays import PLAYS
 from tests.sim.runs import Job, Verdict, run_seed
 from tests.sim.shrink import shrink, told
 

@@ -50,11 +50,11 @@ from hashelld.wire.peer import BeatContent, Order
 from hashelld.wire.sector import DiskHeader
 from tests.sim.checks.checkers import Checkers
 from tests.sim.checks.promises import Promises
+from tests.sim.features.arbiters import unguarded as arbiters
+from tests.sim.features.remote import unguarded as remote
+from tests.sim.features.tickets.unguarded import WITHOUT_BOOTS, WITHOUT_EXPIRY, WITHOUT_OWN_STOPS
 from tests.sim.machines.disk import Disk
 from tests.sim.machines.qdisk import QuorumDisk, Round
-from tests.sim.reach.arbiters import unguarded as arbiters
-from tests.sim.reach.remote import unguarded as remote
-from tests.sim.reach.tickets.unguarded import WITHOUT_BOOTS, WITHOUT_EXPIRY, WITHOUT_OWN_STOPS
 
 
 class Guard(Enum):

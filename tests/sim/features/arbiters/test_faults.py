@@ -13,10 +13,10 @@ from hashelld.wire.client import ChangeQuorum, Done
 from tests.sim.checks.violation import Violation
 from tests.sim.configuration import with_attribute
 from tests.sim.faults.guards import Guard, without
+from tests.sim.features.arbiters.play import PLAY
+from tests.sim.features.arbiters.steps import ANSWER_MS, Kind, asked, done, having, member, prepare, restart, running
+from tests.sim.features.arbiters.world import ChangingWorld
 from tests.sim.machines.qdisk import Path
-from tests.sim.reach.arbiters.play import PLAY
-from tests.sim.reach.arbiters.steps import ANSWER_MS, Kind, asked, done, having, member, prepare, restart, running
-from tests.sim.reach.arbiters.world import ChangingWorld
 from tests.sim.scenarios.qdisk_steps import acknowledged
 from tests.sim.scenarios.quorum_steps import power_off, power_on
 from tests.sim.scenarios.steps import finish, mark_commit

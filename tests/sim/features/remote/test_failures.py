@@ -8,10 +8,10 @@ from hashelld.core.events import Terminate
 from hashelld.core.settings import Watchdog
 from hashelld.wire.client import ForceStart, Refused
 from tests.sim.faults.guards import Guard, without
+from tests.sim.features.remote.runs import REMOTE
+from tests.sim.features.remote.steps import APP, REST_MS, Site
 from tests.sim.machines.agents import FABRIC
 from tests.sim.modes import Mode
-from tests.sim.reach.remote.runs import REMOTE
-from tests.sim.reach.remote.steps import APP, REST_MS, Site
 from tests.sim.runs import configure
 from tests.sim.scenarios.steps import confirm_off, finish, leave, shots, stand_alone, status_of, switch_off_all_but
 from tests.sim.world import SimWorld

@@ -13,11 +13,11 @@ from hashelld.wire.client import ChangeQuorum
 from tests.sim.checks.convergence import calm, converge
 from tests.sim.faults.nemesis import Nemesis
 from tests.sim.faults.reforms import Reformer
+from tests.sim.features.arbiters.world import PATH, ChangingWorld
+from tests.sim.features.play import Play
 from tests.sim.machines.clients import Workload
 from tests.sim.machines.qdisk import Path
 from tests.sim.modes import Mode
-from tests.sim.reach.arbiters.world import PATH, ChangingWorld
-from tests.sim.reach.play import Play
 from tests.sim.runs import CONVERGE_MS, configure, faults_of
 from tests.sim.world import SimWorld
 

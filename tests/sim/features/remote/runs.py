@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import Final
 
 from hashelld.core.settings import Watchdog
+from tests.sim.features.play import Play
 from tests.sim.modes import Mode
-from tests.sim.reach.play import Play
 from tests.sim.runs import DISTURBED_MS, faults_of, play
 from tests.sim.world import SimWorld
 

@@ -14,9 +14,8 @@ from hashelld.wire.client import SetTicket
 from tests.sim.checks.violation import Violation
 from tests.sim.configuration import with_attribute
 from tests.sim.faults.guards import Guard, without
-from tests.sim.modes import Mode
-from tests.sim.reach.tickets.play import PLAY
-from tests.sim.reach.tickets.steps import (
+from tests.sim.features.tickets.play import PLAY
+from tests.sim.features.tickets.steps import (
     GUARDED,
     TICKET,
     ask,
@@ -32,7 +31,8 @@ from tests.sim.reach.tickets.steps import (
     wall_s,
     written,
 )
-from tests.sim.reach.tickets.watch import TicketWatch
+from tests.sim.features.tickets.watch import TicketWatch
+from tests.sim.modes import Mode
 from tests.sim.scenarios.role_steps import add_database, promote, promoted_on
 from tests.sim.scenarios.steps import leave, other, shots, starts, switch_off_all_but
 from tests.sim.world import SimWorld

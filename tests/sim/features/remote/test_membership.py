@@ -14,8 +14,8 @@ from hashelld.model.ids import NodeId
 from hashelld.takeover.coverage import Coverage
 from hashelld.wire.client import AgentAsk, AgentTold, ChangeQuorum, Committed, MakeCommit, Refused
 from hashelld.wire.features import FEATURES, REMOTE_NODES
+from tests.sim.features.remote.steps import APP, REST_MS, Site
 from tests.sim.modes import Mode
-from tests.sim.reach.remote.steps import APP, REST_MS, Site
 from tests.sim.runs import configure
 from tests.sim.scenarios.steps import finish, leave, shots, shown_by, stand_alone, status_of
 from tests.sim.world import SimWorld

@@ -10,11 +10,11 @@ from hashelld.wire.client import Committed, Done, SetTicket
 from tests.sim.checks.convergence import calm, converge
 from tests.sim.configuration import properties
 from tests.sim.faults.nemesis import Nemesis
+from tests.sim.features.play import Play
+from tests.sim.features.tickets.steps import GUARDED, TICKET, need, wall_s, written
+from tests.sim.features.tickets.watch import TicketWatch
 from tests.sim.machines.clients import Commission, Workload
 from tests.sim.modes import Mode
-from tests.sim.reach.play import Play
-from tests.sim.reach.tickets.steps import GUARDED, TICKET, need, wall_s, written
-from tests.sim.reach.tickets.watch import TicketWatch
 from tests.sim.runs import CONVERGE_MS, SETTLE_MS, configure, faults_of
 from tests.sim.world import SimWorld
 

@@ -7,8 +7,8 @@ from typing import Final
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.client import Done, Refused, SetTicket
 from tests.sim.checks.violation import Violation
+from tests.sim.features.tickets.steps import wall_ms
 from tests.sim.machines.clients import Asked
-from tests.sim.reach.tickets.steps import wall_ms
 from tests.sim.world import SimWorld
 
 

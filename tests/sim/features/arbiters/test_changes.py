@@ -14,11 +14,11 @@ from hashelld.wire.features import ARBITER_CHANGES
 from hashelld.wire.log import LOWEST
 from hashelld.wire.sector import BLOCK_BYTES, Sector, encode_sector, offset_of
 from tests.sim.configuration import mark
+from tests.sim.features.arbiters.steps import Kind, asked, done, having, member, notices, prepare, restart, running
+from tests.sim.features.arbiters.world import PATH, ChangingWorld
 from tests.sim.machines.clients import Commission
 from tests.sim.machines.qdisk import Path
 from tests.sim.modes import Mode
-from tests.sim.reach.arbiters.steps import Kind, asked, done, having, member, notices, prepare, restart, running
-from tests.sim.reach.arbiters.world import PATH, ChangingWorld
 from tests.sim.runs import configure
 from tests.sim.scenarios.qdisk_steps import acknowledged, elected
 from tests.sim.scenarios.quorum_steps import power_off, power_on, refusal_text

@@ -11,10 +11,10 @@ from hashelld.wire.features import SBD
 from tests.sim.checks.convergence import calm, converge
 from tests.sim.checks.fail_counts import FailCounts
 from tests.sim.faults.nemesis import Nemesis
+from tests.sim.features.play import Play
+from tests.sim.features.sbd.world import MSGWAIT_MS, SbdWorld
 from tests.sim.machines.clients import Workload
 from tests.sim.modes import Mode
-from tests.sim.reach.play import Play
-from tests.sim.reach.sbd.world import MSGWAIT_MS, SbdWorld
 from tests.sim.runs import CONVERGE_MS, MIXED_EVERY, configure, faults_of
 from tests.sim.world import SimWorld
 

@@ -6,9 +6,9 @@ from enum import Enum
 
 from hashelld.wire.client import Answer, ChangeQuorum, Done
 from tests.sim.checks.convergence import converge
+from tests.sim.features.arbiters.world import PATH, ChangingWorld
 from tests.sim.machines.qdisk import Path
 from tests.sim.modes import Mode
-from tests.sim.reach.arbiters.world import PATH, ChangingWorld
 from tests.sim.runs import configure
 from tests.sim.scenarios.steps import START_MS, status_of
 

@@ -10,7 +10,7 @@ from hashelld.model.incident import STOPPED
 from hashelld.wire.client import AgentAsk, AgentTold, CibIs, Committed, Conflict, GetCib, Refused, SetTicket
 from hashelld.wire.features import TICKETS
 from tests.sim.configuration import mark
-from tests.sim.reach.tickets.steps import (
+from tests.sim.features.tickets.steps import (
     GUARDED,
     TICKET,
     ask,

@@ -21,9 +21,9 @@ from tests.sim.checks.violation import Violation
 from tests.sim.checks.witness import SimClient
 from tests.sim.configuration import device, mark, properties
 from tests.sim.faults.guards import Guard, without
+from tests.sim.features.sbd.runs import NOTICED_MS, PILLS
+from tests.sim.features.sbd.world import DISK, MSGWAIT_MS, SbdWorld, pill
 from tests.sim.modes import Mode
-from tests.sim.reach.sbd.runs import NOTICED_MS, PILLS
-from tests.sim.reach.sbd.world import DISK, MSGWAIT_MS, SbdWorld, pill
 from tests.sim.runs import configure
 from tests.sim.scenarios.steps import START_MS, confirmations, finish, other, pair, resource_of, say, shots, status_of
 

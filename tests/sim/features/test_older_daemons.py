@@ -11,8 +11,8 @@ from hashelld.core.quorum.upgrades import USED_BY
 from hashelld.wire.client import StatusIs
 from hashelld.wire.features import OF_ALL_NODES, REMOTE_NODES, TICKETS
 from tests.sim.faults.guards import Guard, without
-from tests.sim.reach.remote.steps import Site
-from tests.sim.reach.tickets.steps import owner
+from tests.sim.features.remote.steps import Site
+from tests.sim.features.tickets.steps import owner
 from tests.sim.scenarios.steps import finish, mark_commit, other, settled, shots, status_of, was_acknowledged
 from tests.sim.world import SimWorld
 
