@@ -192,6 +192,7 @@ class Cluster:
     def _waits(self, side: frozenset[NodeId], lost: tuple[NodeId, ...]) -> list[Wait]:
         """What passes before the first plan."""
         timers, has_dc = self._timers, self.status.dc in side
+        delay_ms = max(timers.takeover_ms, 0 if {*lost} <= {*self.full_nodes} else timers.remote_takeover_ms)
         waits = [
             Wait("token" if self.is_pacemaker else "deadtime", timers.deadtime_ms),
             Wait("consensus", timers.membership_ms),
@@ -199,7 +200,7 @@ class Cluster:
                 "quorum disk", timers.disk_ms - timers.deadtime_ms if self.voters.needs_disk(side) and not has_dc else 0
             ),
             Wait("election", 0 if has_dc else timers.election_ms),
-            Wait("takeover delay", 0 if self.has_fencing else timers.takeover_ms),
+            Wait("takeover delay", 0 if self.has_fencing else delay_ms),
             Wait("transition delay", properties(self.view.cib).transition_delay_ms if has_dc else 0),
         ]
         return [wait for wait in waits if wait.ms > 0 and lost]

@@ -153,6 +153,12 @@ class NodeState:
         """The members that have no vote and are never DC; before the cluster is created, those of the file."""
         return self.log.tail.remotes if self.log.tail is not None else self.settings.remotes
 
+    @property
+    def remote_takeover_ms(self) -> Millis:
+        """A pair has no takeover delay by default, because a lost peer does not stop. A remote node gets time to."""
+        settings = self.settings
+        return settings.takeover_ms or (settings.computed_takeover_ms if self.electorate.two_node else 0)
+
     def is_remote(self, node: NodeId) -> bool:
         """Is it a remote node, or configured to become one? A full member is none, whatever its type says."""
         tail = self.log.tail

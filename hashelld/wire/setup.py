@@ -22,6 +22,8 @@ class Timers(msgspec.Struct, frozen=True, kw_only=True):
     """With a watchdog: so long after its loss, a node runs nothing any more."""
     disk_ms: Millis = 0
     """After so long, the quorum disk gives the vote of a lost DC to another node."""
+    remote_takeover_ms: Millis = 0
+    """`takeover_ms` for a remote node; 0 if there is none."""
 
 
 class Link(msgspec.Struct, frozen=True, kw_only=True):

@@ -334,13 +334,10 @@ class ClusterNodes:
         """When a lost node counts as off without fencing.
 
         The delay begins no earlier than this DC's election: under the DC before, the node may have been part of a
-        quorum, with no reason to stop its resources. A pair has no delay by default, because a lost peer does not stop;
-        a remote node does, and gets the time for it.
+        quorum, with no reason to stop its resources.
         """
-        state, settings = self._state, self._state.settings
-        delay_ms = settings.takeover_ms
-        if not delay_ms and state.electorate.two_node and state.is_remote(node):
-            delay_ms = settings.computed_takeover_ms
+        state = self._state
+        delay_ms = state.remote_takeover_ms if state.is_remote(node) else state.settings.takeover_ms
         return max(self.took_ms, self.lost_since_ms(node)) + delay_ms
 
     def lost_since_ms(self, node: NodeId) -> Millis:

@@ -30,6 +30,7 @@ def setup_of(machines: Machines) -> Setup:
     timers = Timers(
         deadtime_ms=settings.deadtime_ms,
         takeover_ms=settings.takeover_ms,
+        remote_takeover_ms=state.remote_takeover_ms if state.remotes else 0,
         election_ms=FIRST_DELAY_MS + RETRY_MIN_MS,
         ended_ms=settings.ended_ms,
         disk_ms=0 if settings.disk is None or not has_disk else (STILL_ROUNDS + 1) * settings.disk.interval_ms,

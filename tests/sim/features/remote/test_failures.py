@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from hashell.readiness.takeover import Cluster
 from hashelld.core.events import Terminate
 from hashelld.core.settings import Watchdog
 from hashelld.wire.client import ForceStart, Refused
@@ -258,3 +259,15 @@ def test_a_fabric_device_cuts_it_off_and_gives_its_access_back() -> None:
     world.until(lambda: "n3" in world.cut)
     finish(world)
     assert (world.cut, bool(world.host("n3").agents.active())) == (set(), True)
+
+
+def test_readiness_knows_its_takeover_delay_beside_a_pair_without_fencing() -> None:
+    site = Site(stonith=False)
+    world, session = site.world, site.session(site.world.dc())
+    foreseen = Cluster(session.applied_view(), session.status()).going_on_with(frozenset(site.full))
+    waits_ms = sum(wait.ms for wait in foreseen.waits if wait.what != "starts")
+    since_ms = world.timeline.now
+    world.host(site.remote).power_cut()
+    world.until(lambda: bool(world.active_on(APP)))
+    assert waits_ms > 10 * world.deadtime_ms
+    assert abs(world.timeline.now - since_ms - waits_ms) < world.deadtime_ms

@@ -14,6 +14,7 @@ from hashelld.wire.client import SetTicket
 from tests.sim.checks.violation import Violation
 from tests.sim.configuration import with_attribute
 from tests.sim.faults.guards import Guard, without
+from tests.sim.features.remote.steps import Site
 from tests.sim.features.tickets.play import PLAY
 from tests.sim.features.tickets.steps import (
     GUARDED,
@@ -190,6 +191,16 @@ def test_a_grant_is_void_after_the_site_has_booted(nodes: int, mode: Mode) -> No
     assert told(world)[-1].startswith("ticket site is void")
     grant(world, 60)
     runs(world)
+
+
+def test_a_remote_node_does_not_keep_it_alive() -> None:
+    world = Site(3).world
+    world.committed(world.dc(), need())
+    grant(world, 600)
+    runs(world)
+    power_cycle(world, *(name for name in world.names if name not in world.remotes))
+    world.run(20_000)
+    assert (world.active_on(GUARDED), shown(world).lapse) == ([], REBOOTED)
 
 
 def test_a_node_that_stays_away_does_not_keep_it_alive() -> None:
