@@ -35,7 +35,7 @@ class Files:
     def __init__(self, session: Session) -> None:
         """`Refused` says why this shell cannot change them."""
         machines = machines_of(session)
-        machines.require_system("A change of the files")
+        machines.require_system("changing the files of the nodes")
         if os.geteuid() != 0:
             raise Refused("only root can change the files of the nodes")
         if not machines.toml():
