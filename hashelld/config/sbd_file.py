@@ -17,8 +17,8 @@ from hashelld.model.text import LINES, TextRefused, text_of
 SBD_FILES: Final = ("/etc/default/sbd", "/etc/sysconfig/sbd")
 """Where Debian has it, and where SUSE and Red Hat do."""
 
-_PART: Final = r"""'[^']*'|"(?:\\[\s\S]|[^"\\])*"|\\[\s\S]|[^'"\\\s]+|[ \t]++(?![#\n]|\Z)"""
-_ASSIGNMENT: Final = re.compile(rf"^[ \t]*(?:export[ \t]+)?(\w+)[ \t]*=[ \t]*+(?:#|((?:{_PART})*+))", re.MULTILINE)
+_PART: Final = r"""'[^']*'|"(?:\\[\s\S]|[^"\\])*"|\\[\s\S]|[^'"\\\s]+|[ \t]+(?=[^#\n \t])"""
+_ASSIGNMENT: Final = re.compile(rf"^[ \t]*(?:export[ \t]+)?(\w+)[ \t]*=[ \t]*+(?:#|((?:{_PART})*))", re.MULTILINE)
 _REPLACED: Final = re.compile(r"\\([\s\S])|\$(\w+)|\$\{(\w+)\}")
 _VALUE_LENGTH: Final = 1 << 14
 _OPTION: Final = re.compile(r"(?<!\S)-[czDPRTWZv]*([CwdnptIFSsr1-5])\s*(\S+)")

@@ -151,6 +151,7 @@ def test_quorum_as_text_and_as_data() -> None:
         "ping": {"10.0.0.9": True, "routers": False},
         "disk": "",
         "changing": False,
+        "remote_nodes": [],
         "unsafe": ["no fencing"],
         "watchdog": None,
     }
