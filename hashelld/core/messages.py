@@ -160,6 +160,8 @@ class Messages:
         if isinstance(body, _OF_DC) and epoch.node != peer:
             return
         match body:
+            case Append() | Install() if self._machines.state.is_store_broken:
+                pass  # It would show versions that its next daemon does not have.
             case Append():
                 self._yield_to(now, epoch)
                 self._machines.state.leases.take(now, body.leases)

@@ -322,8 +322,9 @@ def test_the_plugin_is_refused_until_all_nodes_can_run_it() -> None:
 
 
 @pytest.mark.seeds
-@pytest.mark.parametrize("seed", range(1, 6))
+@pytest.mark.parametrize("seed", [*range(1, 6), 10210])
 def test_random_runs_are_clean(seed: int) -> None:
+    """In 10210, a node whose disk was full showed commits that its next daemon did not have."""
     verdict = PILLS.run(seed)
     assert not verdict.failure, verdict.trace
 
