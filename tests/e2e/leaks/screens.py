@@ -5,14 +5,19 @@ from __future__ import annotations
 import io
 import sys
 from collections.abc import Iterator
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 
 import pexpect
+import pyte
 
 from tests.e2e.harness import environment
 from tests.e2e.leaks.judge import Judge
 from tests.e2e.leaks.runner import COLUMNS
 from tests.e2e.leaks.scene import LIMIT_S
+from tests.e2e.waiting import wait_until
+
+
+_LINES = 150
 
 
 @contextmanager
@@ -21,12 +26,26 @@ def terminal(judge: Judge, outlet: str, *words: str) -> Iterator[pexpect.spawn]:
     judge.begin()
     variables = environment(**judge.scene.variables, HOME=f"{judge.folder}/home", PROMPT_TOOLKIT_NO_CPR="1")
     command = [sys.executable, "-m", "hashell", *words]
-    child = pexpect.spawn(command[0], command[1:], env=variables, encoding="utf-8", dimensions=(150, COLUMNS))
+    child = pexpect.spawn(command[0], command[1:], env=variables, encoding="utf-8", dimensions=(_LINES, COLUMNS))
     with closing(child):
         child.timeout, child.logfile_read = LIMIT_S, io.StringIO()
         yield child
         child.expect(pexpect.EOF)
     judge.search(outlet, outlet, child.logfile_read.getvalue())
+
+
+def await_shown(child: pexpect.spawn, wanted: str) -> None:
+    """Wait until the screen shows a text. It may arrive in pieces: characters that are there already are not sent."""
+    screen = pyte.Screen(COLUMNS, _LINES)
+    stream = pyte.Stream(screen)
+    stream.feed(child.logfile_read.getvalue())
+
+    def is_shown() -> bool:
+        with suppress(pexpect.TIMEOUT):
+            stream.feed(child.read_nonblocking(1 << 16, timeout=0))
+        return any(wanted in line for line in screen.display)
+
+    wait_until(is_shown, LIMIT_S, f"the screen shows {wanted}")
 
 
 def look_at_the_full_screen(judge: Judge) -> None:
@@ -38,9 +57,9 @@ def look_at_the_full_screen(judge: Judge) -> None:
         (":node show node2\r", tag["a transient attribute of node2"]),
     ):
         with terminal(judge, "mon", "mon") as child:
-            child.expect_exact("x-plain")
+            await_shown(child, "x-plain")
             child.send(keys)
-            child.expect_exact(wanted)
+            await_shown(child, wanted)
             child.sendintr()
 
 
