@@ -26,6 +26,12 @@ def error_of(answer: wire.Refused, request: wire.Request, cib: Cib) -> HashellEr
     return _ERRORS.get(answer.code, Refused)(text, problems=problems, code=answer.code, about=_about(answer, request))
 
 
+def refuse_missing(missing: str) -> None:
+    """Raise `Refused` as a daemon would for a sentence of `missing_text`, unless that is empty."""
+    if missing:
+        raise Refused(f"{missing}; nothing was changed", code="older-nodes")
+
+
 def _about(answer: wire.Refused, request: wire.Request) -> str:
     """The object that is refused, if only one can be meant."""
     if isinstance(request, wire.MakeCommit):

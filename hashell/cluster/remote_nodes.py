@@ -28,7 +28,7 @@ from hashell.configuration.objects import carry_out
 from hashell.errors import Refused, TimedOut, Unreachable, Usage
 from hashell.files import read_file
 from hashell.outcomes import Message
-from hashell.refusals import error_of
+from hashell.refusals import refuse_missing
 from hashell.retry import EventClock, NotYet, wait_until
 from hashell.session import Session
 from hashell.settings import HASHELLD
@@ -43,8 +43,6 @@ from hashelld.model.node import REMOTE, Node
 from hashelld.model.text import LINES, TOML
 from hashelld.model.wording import by_count, listed, stated
 from hashelld.takeover.coverage import Coverage, Means
-from hashelld.takeover.upgrades import older_nodes
-from hashelld.wire import client as wire
 from hashelld.wire.features import REMOTE_NODES
 
 
@@ -103,8 +101,7 @@ def _check_cluster(session: Session, members: tuple[Member, ...], *, is_needed: 
             f"configure primitive {members[0].name} ocf:pacemaker:remote params server={members[0].addresses[0]}"
         )
     status, cib = session.status(), session.applied().cib
-    if refusal := older_nodes(status.missing(REMOTE_NODES)):
-        raise error_of(refusal, wire.GetStatus(), cib)
+    refuse_missing(status.missing(REMOTE_NODES))
     known = config_files.addresses_in(machines_of(session).toml())
     for member in members:
         name, node = member.name, cib.node(NodeId(member.name))

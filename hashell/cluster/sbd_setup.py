@@ -27,6 +27,7 @@ from hashell.cluster.service import service_line
 from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.outcomes import CRITICAL, Message
 from hashell.planning.wait import settle
+from hashell.refusals import refuse_missing
 from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
 from hashell.settings import HASHELLD
@@ -63,8 +64,8 @@ def set_up_sbd(session: Session, wish: Wish, *, is_agreed_to: bool = False) -> M
     except HashellError:
         if not has_mode(toml):  # With this mode, the daemons may be down for lack of sbd.
             raise
-    if status is not None and (older := status.missing(SBD)):
-        raise Refused(f"{older}; nothing was changed", code="older-nodes")
+    if status is not None:
+        refuse_missing(status.missing(SBD))
     config = _config()
     workers = [name for name in names_in(toml) if command_of(toml, name) != "arbiter"]
     hosts = hosts_of(session, (status and nodes_of(status)) or workers)

@@ -30,6 +30,7 @@ from hashell.cluster.host_names import reachable_address_of
 from hashell.cluster.machines import machines_of
 from hashell.cluster.reconfigure.plan import Plan
 from hashell.errors import Failed, HashellError, Refused, TimedOut
+from hashell.refusals import refuse_missing
 from hashell.session import Session
 from hashell.settings import HASHELLD
 from hashelld.model.wording import listed
@@ -60,8 +61,7 @@ def refuse_older(session: Session) -> None:
     status = session.status()
     if not status.may_change or status.is_restricted or status.quorum == HIDDEN_QUORUM:
         raise Refused("you are not permitted to make this change", code="permission")
-    if missing := status.missing(ARBITER_CHANGES):
-        raise Refused(f"{missing}; nothing was changed", code="older-nodes")
+    refuse_missing(status.missing(ARBITER_CHANGES))
 
 
 def change(session: Session, wish: Wish) -> Result:

@@ -25,6 +25,7 @@ from hashell.cluster.service import Service, service_line
 from hashell.cluster.ssh import error_of
 from hashell.errors import Refused
 from hashell.files import read_file
+from hashell.refusals import refuse_missing
 from hashell.session import Session
 from hashelld import __version__
 from hashelld.config.instances import state_path
@@ -63,7 +64,7 @@ class ArbiterHost:
                 f"{self._way} is the machine of {self.node}: an arbiter needs another one. Nothing was changed."
             )
         if host.is_older:
-            raise Refused(f"{missing_text(ARBITER_CHANGES, (member.name,))}; nothing was changed", code="older-nodes")
+            refuse_missing(missing_text(ARBITER_CHANGES, (member.name,)))
         named = config_files.arbiter_in(self._toml)
         is_named = named is not None and (named.name, named.addresses) == (member.name, member.addresses)
         kept = (member.port or usual) if is_named else ours and host.port_of(ours)

@@ -25,6 +25,7 @@ from hashell.cluster.ssh import error_of
 from hashell.errors import HashellError, Refused
 from hashell.findings.nodes import ROLLING
 from hashell.intent import Intent
+from hashell.refusals import refuse_missing
 from hashell.retry import Clock, NotYet, wait_until
 from hashell.session import Session
 from hashelld.cib.document import Cib
@@ -227,8 +228,8 @@ class Planner:
         """The daemons get the mode only if all know it, and sbd can start. It stops with the mode."""
         workers = [node for node, config in new.items() if not config.own.is_arbiter]
         starting = [node for node in workers if new[node].uses_sbd and not old[node].uses_sbd]
-        if starting and self._status is not None and (older := self._status.missing(SBD)):
-            raise Refused(f"{older}; nothing was changed", code="older-nodes")
+        if starting and self._status is not None:
+            refuse_missing(self._status.missing(SBD))
         if starting and not self._wish.sets_up_sbd:
             _refuse(*unprepared(hosts_of(self._session, starting).survey_all()))
         ending = [node for node in workers if old[node].uses_sbd and not new[node].uses_sbd]

@@ -14,7 +14,7 @@ from hashelld.cib.edit import Edit, Put, apply
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.properties import FENCING, FENCING_TIMEOUT, WATCHDOG_TIMEOUT, properties
 from hashelld.cib.setting import set_param, set_property, unset_property
-from hashelld.model.device import SBD_AGENT, disks_parameter
+from hashelld.model.device import SBD_AGENT, disks_parameter, disks_text
 from hashelld.model.duration import parse_duration
 from hashelld.takeover import pills
 from hashelld.takeover.devices import Configured
@@ -30,10 +30,6 @@ _SPARE_S: Final = 10
 def pill_devices(cib: Cib) -> tuple[Configured, ...]:
     """The devices in use that write pills."""
     return tuple(one for one in pills.pill_devices(cib) if not one.is_stopped)
-
-
-def _joined(agent: str, disks: Sequence[str]) -> str:
-    return ("," if agent == SBD_AGENT else ";").join(disks)
 
 
 def is_covered(cib: Cib, node: str) -> bool:
@@ -74,7 +70,7 @@ def fencing_edits(cib: Cib, agent: str, disks: Sequence[str], timeouts: Timeouts
     for device in pill_devices(after):
         name = disks_parameter(device.agent.type, device.parameters)
         if set(disks_of(device)) != set(disks) and disks_of(device):
-            after = apply(after, set_param(after, device.id, name, _joined(device.agent.type, disks)))
+            after = apply(after, set_param(after, device.id, name, disks_text(name, tuple(disks))))
     after = _with_timeouts(after, timeouts)
     if not properties(after).has_fencing:
         after = apply(after, set_property(after, FENCING, "true"))
@@ -98,9 +94,10 @@ def _with_timeouts(cib: Cib, timeouts: Timeouts) -> Cib:
 def _new_device(cib: Cib, agent: str, disks: Sequence[str], head_start: str) -> Put:
     """It needs no host list: it lists the nodes that have a slot, so also those that are added later."""
     names = (f"stonith-sbd{f'-{number}' if number > 1 else ''}" for number in count(1))
+    parameter = disks_parameter(agent, {})
     delay = f' pcmk_delay_base="{head_start}"' if head_start and not properties(cib).priority_fencing_delay_ms else ""
     text = (
         f"primitive {next(name for name in names if cib.find(name) is None)} stonith:{agent}"
-        f' params {disks_parameter(agent, {})}="{_joined(agent, disks)}"{delay} op monitor interval=60s timeout=60s'
+        f' params {parameter}="{disks_text(parameter, tuple(disks))}"{delay} op monitor interval=60s timeout=60s'
     )
     return Put(read_cib(text)[0].objects[0])

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from hashell.errors import Incomplete, Refused
+from hashell.errors import Incomplete
 from hashell.grammar.kinds import Kind, choice, ticket_candidates
 from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import command
 from hashell.names import refuse_option
 from hashell.outcomes import Message, Outcome, Table, TicketLine
 from hashell.planning.tickets import ticket_lines
+from hashell.refusals import refuse_missing
 from hashell.session import Session
 from hashell.settings import HASHELLD
 from hashelld.wire.client import Done, SetTicket
@@ -50,8 +51,8 @@ def cluster_ticket(session: Session, action: Action | None = None, ticket: Ticke
         raise Incomplete(f"cluster ticket {action}", "the name of a ticket", "TICKET")
     refuse_option(ticket)
     client = session.client
-    if client.has_cluster and client.software == HASHELLD and (older := session.status().missing(TICKETS)):
-        raise Refused(f"{older}; nothing was changed", code="older-nodes")
+    if client.has_cluster and client.software == HASHELLD:
+        refuse_missing(session.status().missing(TICKETS))
     warnings = _warnings(action, ticket, known)
     questions = {
         "grant": f"Grant {ticket}? If another site has it, both sites run its resources.",

@@ -13,6 +13,7 @@ from typing import Final, TypeVar
 import msgspec
 
 from hashelld.config.reading import content_of, text_in
+from hashelld.io.journal import read_stat
 from hashelld.model.ids import ResourceId
 from hashelld.wire.attributes import KeptAttributes
 from hashelld.wire.peer import Lease
@@ -26,8 +27,6 @@ _DEVICES: Final = "hashelld.devices"
 _ATTRIBUTES: Final = "hashelld.attributes"
 _LEASES: Final = "hashelld.leases"
 _BOOT_ID: Final = Path("/proc/sys/kernel/random/boot_id")
-_START_TIME: Final = 19
-"""The place of `starttime` among the fields of /proc/PID/stat that follow the name."""
 _OLD: Final = ("*.state", "*.pid", "iface-*", "pingd-*", "*_tomcatstate")
 """What agents left in the daemon's state directory, which earlier versions gave them as this folder."""
 
@@ -88,11 +87,8 @@ def keep_leases(folder: Path, counter: int, leases: tuple[Lease, ...], life: str
 
 def life_of_machine() -> str:
     """A text that changes with each boot, also that of a container: it keeps the kernel, and may keep its /run."""
-    try:
-        began = text_in("/proc/1/stat").rpartition(")")[2].split()[_START_TIME]
-    except (OSError, IndexError):  # /proc may hide the processes of other users.
-        began = ""
-    return f"{text_in(_BOOT_ID).strip()} {began}"
+    first = read_stat(1)  # /proc may hide the processes of other users.
+    return f"{text_in(_BOOT_ID).strip()} {'' if first is None else first.start}"
 
 
 def _inherit(file: Path, previous: int, counter: int, kind: type[tuple[int, _Kept]]) -> _Kept | None:

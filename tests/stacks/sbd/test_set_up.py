@@ -55,8 +55,7 @@ def init(lab: NewMachines, *options: str) -> Ran:
 
 def await_safe(lab: NewMachines) -> None:
     lab.await_idle(*PAIR)
-    told = lambda: lab.status("node1")  # noqa: E731
-    wait_until(lambda: (now := told()) and not now.quorum.unsafe, LIMIT_S, "the status is safe", LOOK_S)
+    wait_until(lambda: (now := lab.status("node1")) and not now.quorum.unsafe, LIMIT_S, "the status is safe", LOOK_S)
     assert problems(lab) == []
 
 
