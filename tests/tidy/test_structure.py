@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import ast
+import subprocess
 from collections import Counter
 from collections.abc import Mapping
 from graphlib import CycleError, TopologicalSorter
+
+import pytest
 
 from tests.tidy.layers import ORDER
 from tests.tidy.sources import OURS, ROOT, Module, imports_of, is_ours, modules
@@ -13,6 +16,10 @@ from tests.tidy.sources import OURS, ROOT, Module, imports_of, is_ours, modules
 
 FILES_IN_A_FOLDER_MAX = 30
 LINES_IN_A_FILE_MAX = 600
+TOP_LEVEL = {
+    *("pyproject.toml", "README.md", "CHANGELOG.md", "LICENSE", ".gitignore", ".ci"),
+    *("hashell", "hashelld", "completions", "man", "tests"),
+}
 
 
 def needed_by(module: Module) -> set[str]:
@@ -78,6 +85,14 @@ def test_files_are_short():
         if (count := module.text.count("\n")) > LINES_IN_A_FILE_MAX
     ]
     assert not long, "\n".join(long)
+
+
+@pytest.mark.needs("git")
+def test_no_stray_file_is_committed_at_the_top():
+    if not (ROOT / ".git").exists():
+        pytest.skip("this is not a checkout")
+    listed = subprocess.run(["git", "ls-files"], cwd=ROOT, capture_output=True, text=True, check=True).stdout
+    assert {path.partition("/")[0] for path in listed.splitlines()} == TOP_LEVEL
 
 
 def test_every_folder_says_what_it_is_for():
