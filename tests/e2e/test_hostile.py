@@ -1,4 +1,4 @@
-"""Junk to every socket of a running daemon: the service continues, memory does not grow, and the junk is counted."""
+"""Junk to every socket of a running daemon: the service continues, no memory stays in use, and the junk is counted."""
 
 from __future__ import annotations
 
@@ -17,7 +17,8 @@ from tests.e2e.waiting import wait_until
 pytestmark = pytest.mark.slow
 
 SEED = 7
-GROWTH_KIB_MAX = 10 * 1024
+GROWTH_KIB_MAX = 5 * 1024
+"""Once the junk has ended. Until then the queues hold some of it, and more on a busy machine."""
 SEEN = {
     "forged_beats",
     "unheard_datagrams",
@@ -35,14 +36,11 @@ def test_junk_interrupts_nothing_and_is_counted(tmp_path: Path) -> None:
         ticks = add_tick(cluster)
         (key,) = load((str(cluster.key),))
         node, pid = cluster["node1"], cluster["node1"].pid
-        before = signatures(ticks)
+        before, rss_before = signatures(ticks), rss_kib(pid)
         with Attacker(cluster.addresses["node1"], node.socket, key, "node2", "node1", SEED) as attacker:
-            attacker.throw(1.0)  # The first junk of each kind costs some memory once, which does not count as growth.
-            rss_before = rss_kib(pid)
             thrown = attacker.throw(span_s())
-        rss_after = rss_kib(pid)
-        print({"thrown": thrown, "rss_kib": (rss_before, rss_after)})
-        assert rss_after - rss_before <= GROWTH_KIB_MAX
+        print({"thrown": thrown, "rss_kib": (rss_before, rss_kib(pid))})
+        wait_until(lambda: rss_kib(pid) - rss_before <= GROWTH_KIB_MAX, 60.0, "the daemon gives the memory back", 0.2)
         assert node.is_running()
         wait_until(lambda: drops(cluster).keys() >= SEEN, 20.0, f"all of {sorted(SEEN)} are counted", 0.5)
         found = drops(cluster)
