@@ -176,9 +176,16 @@ def test_a_quorum_disk_is_made_again_and_an_old_store_changes_nothing(lab: Hashe
     lab.stop("node2")
     sh(lab, "node2", f"cd {STATE}; rm hashelld.sqlite*; cp {kept['node2']}/hashelld.sqlite* .")
     lab.start("node2")
-    wait_until(lambda: (told := lab.status("node2")) and told.dc == "node1", LIMIT_S, "node2 hears the new DC")
+    wait_until(lambda: is_foreign(lab, "node1", "node2") and is_foreign(lab, "node2", "node1"), LIMIT_S, "both tell")
+    new, old = (lab.status(name) for name in ("node1", "node2"))
+    assert [(told.dc, told.quorum.has_quorum) for told in (new, old) if told] == [("node1", True), (None, False)]
     assert lab.shell("node2", "configure", "save", "-").ok().out != configuration
     assert lab.shell("node1", "configure", "save", "-").ok().out == configuration
+
+
+def is_foreign(lab: HashelldLab, peer: str, asked: str) -> bool:
+    told = lab.status(asked)
+    return told is not None and any(text.startswith(f"{peer} belongs to another cluster") for text in told.notices)
 
 
 def write_pair(lab: HashelldLab, file: str, backup: Backup, more: str, **modes: object) -> None:
