@@ -45,6 +45,7 @@ FAILING: Final = {
     **{f"pcs cluster node {verb}": "is used by" for verb in ("delete", "clear")},
     **dict.fromkeys(("hb_standby", "hb_takeover"), "is for two nodes"),
     "pcs cluster edit": "needs a terminal",
+    "pcs quorum device delete": "upgrade hashelld on node2",
     "pcs quorum unblock": "has a quorum",
 }
 """Commands whose exit code is not 0 on this cluster, with something that they say."""

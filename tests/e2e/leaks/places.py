@@ -129,6 +129,7 @@ def _planter(shape: str, name: str, marks: Marks) -> Change:
         "str": lambda old: f"{old or ''}{text}",
         "[str]": lambda old: (*(old or ()), f"# {text}" if name.endswith(".comments") else text),
         "[[str,str]]": lambda old: (*(old or ()), *((pair.name, pair.value) for pair in pairs)),
+        "[str,str]": lambda old: {**old, **{pair.name: pair.value for pair in pairs}},
         "[str,int]": lambda old: {**old, text: 1},
         "[NvPair]": lambda old: (*old, pairs[0]),
         "AttributeSet": lambda old: replace(old, pairs=(*old.pairs, *pairs)),
