@@ -13,23 +13,27 @@ from pathlib import Path
 from typing import Final
 
 from hashell.cluster import config_files
+from hashell.cluster.by_hand import RESTARTS, table_of
 from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Member
 from hashell.cluster.host_names import reachable_address_of
 from hashell.cluster.init.checks import is_same_cluster
 from hashell.cluster.init.facts import Facts
 from hashell.cluster.init.steps import Plan, Steps
+from hashell.cluster.keys import key_of_cluster
 from hashell.cluster.machines import InstanceMachines, OtherMachines, machines_of
+from hashell.cluster.node_words import name_and_addresses
 from hashell.cluster.reconfigure.plan import Wish
 from hashell.cluster.reconfigure.run import reconfigure
 from hashell.cluster.reconfigure.texts import config_of
 from hashell.cluster.sbd.one_node import shared_disks
+from hashell.cluster.waiting import await_status
 from hashell.configuration.connections import as_nodes
 from hashell.configuration.objects import carry_out
 from hashell.errors import Refused, TimedOut, Unreachable, Usage
 from hashell.files import read_file
 from hashell.outcomes import Message
 from hashell.refusals import refuse_missing
-from hashell.retry import EventClock, NotYet, wait_until
+from hashell.retry import EventClock, NotYet
 from hashell.session import Session
 from hashell.settings import HASHELLD
 from hashelld import __version__
@@ -37,12 +41,12 @@ from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit
 from hashelld.cib.properties import properties
-from hashelld.model.address import is_address
-from hashelld.model.ids import NodeId, is_id
+from hashelld.model.ids import NodeId
 from hashelld.model.node import REMOTE, Node
-from hashelld.model.text import LINES, TOML
+from hashelld.model.text import TOML
 from hashelld.model.wording import by_count, listed, stated
 from hashelld.takeover.coverage import Coverage, Means
+from hashelld.wire.client import StatusIs
 from hashelld.wire.features import REMOTE_NODES
 
 
@@ -78,15 +82,13 @@ def add_remote_nodes(session: Session, words: tuple[str, ...], folder: str | Non
 def _members(words: tuple[str, ...]) -> tuple[Member, ...]:
     members: dict[str, Member] = {}
     for word in words:
-        name, equals, addresses = word.partition("=")
-        if not is_id(name) or (equals and not all(map(is_address, addresses.split(",")))):
-            raise Usage(f"'{word}' is not NAME=ADDRESS[,ADDRESS…]; an address is an IP address")
-        addresses = addresses or reachable_address_of(name)
+        name, addresses = name_and_addresses(word, needs_address=False)
+        addresses = addresses or tuple(filter(None, [reachable_address_of(name)]))
         if not addresses:
             raise Usage(f"This machine knows no address of {name}: write {name}=ADDRESS")
         if name.casefold() in members:
             raise Usage(f"{name} is named twice")
-        members[name.casefold()] = Member(name, tuple(addresses.split(",")), is_remote=True)
+        members[name.casefold()] = Member(name, addresses, is_remote=True)
     return tuple(members.values())
 
 
@@ -116,16 +118,14 @@ def _check_cluster(session: Session, members: tuple[Member, ...], *, is_needed: 
 def _steps_by_hand(path: Path, members: tuple[Member, ...], *, is_changed: bool) -> Message:
     names = [member.name for member in members]
     given = " ".join(f"{member.name}={','.join(member.addresses)}" for member in members)
-    steps = (
+    steps = table_of(
         ("on every other node", f"hashell cluster add --remote {given} --dir DIR"),
-        ("once", "hashell maintenance on"),
-        ("on each, one by one", "restart hashelld"),
-        ("once", "hashell maintenance off"),
+        *RESTARTS,
         *(("once", f"hashell configure node {name}:{REMOTE}") for name in names),
         ("here, for the new node", "hashell cluster token"),
         *((f"on {name}", "hashell cluster join TOKEN, and start hashelld") for name in names),
     )
-    text = f"{path} names {listed(names)} as remote. Then:\n" + "".join(f"\n  {at:<26} {what}" for at, what in steps)
+    text = f"{path} names {listed(names)} as remote. Then:\n\n{steps}"
     return Message(text=text, data={"config": str(path), "node": names[0], "nodes": names, "changed": is_changed})
 
 
@@ -217,22 +217,18 @@ class _Addition:
 
     def _token(self) -> str:
         toml = machines_of(self._session).toml()
-        keys = config_of(toml, self._plan.own, CONFIG_NAME).keys
-        key = "".join(f"{read_file(path, LINES).strip()}\n" for path in keys)
+        key = key_of_cluster(toml, self._plan.own)
         return config_files.make_token(toml, key, shared_disks(self._session, toml, self._plan.folder))
 
     def _await(self, names: list[str]) -> None:
         session = self._session
 
-        def look() -> NotYet | None:
-            session.forget()
-            status = session.status()
+        def judge(status: StatusIs) -> NotYet | None:
             joined = {view.node for view in status.nodes if view.online and view.node in status.quorum.remotes}
             away = [name for name in names if name not in joined]
             return NotYet(stated(away, "has not joined")) if away else None
 
-        with session.progress.waiting(f"waiting for {listed(self._names)}"):
-            late = wait_until(look, JOIN_S, EventClock(session.client))
+        late = await_status(session, f"waiting for {listed(self._names)}", judge, JOIN_S, EventClock(session.client))
         if late is not None:
             raise TimedOut(
                 f"{late.reason} after {JOIN_S:g} s. Does a firewall block port {self._plan.port}, TCP and UDP? "
@@ -273,14 +269,12 @@ def _result(joined: list[str], by_hand: list[str]) -> str:
 def remove_remote_node(session: Session, node: NodeId, edits: tuple[Edit, ...], question: str) -> Message:
     """Take a remote node that is off out of the configuration, and so out of the cluster."""
 
-    def look() -> NotYet | None:
-        session.forget()
-        return NotYet() if node in session.status().quorum.remotes else None
+    def judge(status: StatusIs) -> NotYet | None:
+        return NotYet() if node in status.quorum.remotes else None
 
     session.intend(f"remove the remote node {node} from the cluster", edits=edits, question=question)
     said = carry_out(session, edits, f"Removed the remote node {node} from the configuration.")
-    with session.progress.waiting(f"waiting until {node} is no member"):
-        wait_until(look, LEAVE_S, EventClock(session.client))
+    await_status(session, f"waiting until {node} is no member", judge, LEAVE_S, EventClock(session.client))
     uses_sbd = (watchdog := session.status().watchdog) is not None and watchdog.mode == "sbd"
     told = (
         said.text,

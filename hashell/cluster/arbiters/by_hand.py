@@ -3,16 +3,9 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterable
 
 from hashell.cluster.arbiters.wish import ARBITER, Wish
-
-
-_RESTARTS = (
-    ("once", "hashell maintenance on"),
-    ("on each, one by one", "systemctl restart hashelld"),
-    ("once", "hashell maintenance off"),
-)
+from hashell.cluster.by_hand import RESTARTS, table_of
 
 
 def to_add(wish: Wish, cluster: str, *, is_written_here: bool = False) -> str:
@@ -23,15 +16,13 @@ def to_add(wish: Wish, cluster: str, *, is_written_here: bool = False) -> str:
         adding = f"hashell cluster add --arbiter {wish.name}={','.join(wish.addresses) or 'ADDRESS'}{port}"
         first = (f"on every {'other ' * is_written_here}node", f"{adding} --dir /etc/hashell")
         joining = (f"on {wish.name}", f"hashell cluster join TOKEN --own {wish.name}, and start it as that says")
-        return _table((first, *_RESTARTS, ("on a node", "hashell cluster token"), joining, last))
-    return _table(
-        (
-            ("once", shlex.join(("hashell", "cluster", "qdisk", "create", wish.name, "--cluster", cluster))),
-            ("on every node", "add the table [quorum.disk] that it prints to hashelld.toml, and"),
-            ("", "remove two_node, auto_tie_breaker and an arbiter from that file"),
-            *_RESTARTS,
-            last,
-        )
+        return table_of(first, *RESTARTS, ("on a node", "hashell cluster token"), joining, last)
+    return table_of(
+        ("once", shlex.join(("hashell", "cluster", "qdisk", "create", wish.name, "--cluster", cluster))),
+        ("on every node", "add the table [quorum.disk] that it prints to hashelld.toml, and"),
+        ("", "remove two_node, auto_tie_breaker and an arbiter from that file"),
+        *RESTARTS,
+        last,
     )
 
 
@@ -39,8 +30,4 @@ def to_clear(arbiter: str, *, has_two_node: bool) -> str:
     """What is left to do when an arbiter, or with an empty name the disk, has lost its vote."""
     table = f"the [[nodes]] table of {arbiter}" if arbiter else "[quorum.disk]"
     more = [("", "and set two_node = true in [quorum]")] * has_two_node
-    return _table((("on every node", f"remove {table} from hashelld.toml"), *more, *_RESTARTS))
-
-
-def _table(steps: Iterable[tuple[str, str]]) -> str:
-    return "\n".join(f"  {where:<23} {what}" for where, what in steps)
+    return table_of(("on every node", f"remove {table} from hashelld.toml"), *more, *RESTARTS)

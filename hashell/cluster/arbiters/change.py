@@ -25,6 +25,7 @@ from hashell.cluster.arbiters.disk import NewDisk
 from hashell.cluster.arbiters.files import Edit, Files
 from hashell.cluster.arbiters.host import ArbiterHost, left_running, retire
 from hashell.cluster.arbiters.wish import ARBITER, DISK, Wish, called, can_bridge, is_heard, refuse_hopeless, removal
+from hashell.cluster.by_hand import table_of
 from hashell.cluster.config_files import Member, with_third_vote
 from hashell.cluster.host_names import reachable_address_of
 from hashell.cluster.machines import machines_of
@@ -234,7 +235,7 @@ class _Change:
         steps = by_hand.to_add(wish, self._status.cluster)
         if not is_prepared:
             kind = ARBITER if self._before.network_arbiter else DISK
-            off = f"  {'first':<23} hashell cluster quorum set {kind} off\n" * (first is not None)
+            off = "" if first is None else table_of(("first", f"hashell cluster quorum set {kind} off")) + "\n"
             told = f"{wish.name} is not ready, and this shell cannot set it up: {self._why}. Nothing was changed."
             refusal = OutOfReach(f"{told} By hand:\n\n{off}{steps}")
             refusal.why = self._why

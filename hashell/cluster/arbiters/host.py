@@ -18,19 +18,17 @@ from hashell.cluster.config_files import DEFAULT_DIR, KEY_NAME, Member
 from hashell.cluster.init.run import check_all
 from hashell.cluster.init.steps import Plan, Steps
 from hashell.cluster.instances import Host
+from hashell.cluster.keys import key_of_cluster
 from hashell.cluster.machines import machines_of
 from hashell.cluster.reconfigure.nodes import RECORD_NAME
-from hashell.cluster.reconfigure.texts import config_of
 from hashell.cluster.service import Service, service_line
 from hashell.cluster.ssh import error_of
 from hashell.errors import Refused
-from hashell.files import read_file
 from hashell.refusals import refuse_missing
 from hashell.session import Session
 from hashelld import __version__
 from hashelld.config.instances import state_path
 from hashelld.config.tables import SYSTEM_STATE
-from hashelld.model.text import LINES
 from hashelld.wire.features import ARBITER_CHANGES, missing_text
 
 
@@ -117,8 +115,7 @@ class ArbiterHost:
 
     def set_up(self, member: Member, toml: str) -> None:
         """Start the arbiter with an empty store, in place of what this cluster has here."""
-        steps, keys = self._steps(member, toml), config_of(toml, self._machines.own_node(), "hashelld.toml").keys
-        key = "".join(read_file(path, LINES).rstrip("\n") + "\n" for path in keys)
+        steps, key = self._steps(member, toml), key_of_cluster(toml, self._machines.own_node())
         if self._ours is not None:
             self.retire()
         steps.join(member, config_files.make_token(toml, key))

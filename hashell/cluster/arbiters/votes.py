@@ -5,11 +5,11 @@ from __future__ import annotations
 from typing import Final
 
 from hashell.cluster.arbiters.wish import removal
-from hashell.cluster.reconfigure.watch import status_now
-from hashell.errors import HashellError, Refused, TimedOut
+from hashell.cluster.waiting import await_status
+from hashell.errors import Refused, TimedOut
 from hashell.retry import NOT_DONE, Clock, NotYet, wait_until
 from hashell.session import Session
-from hashelld.wire.client import ChangeQuorum, Done
+from hashelld.wire.client import ChangeQuorum, Done, StatusIs
 from hashelld.wire.log import Electorate
 
 
@@ -53,19 +53,12 @@ def send(session: Session, request: ChangeQuorum, doing: str, patience_s: float)
 def await_vote(session: Session, called: str) -> None:
     """Wait until this node counts the new vote; `TimedOut` if it does not."""
 
-    def look() -> NotYet | None:
-        session.forget()
-        try:
-            status = session.status()
-        except HashellError as silence:
-            return NotYet(str(silence))
+    def judge(status: StatusIs) -> NotYet | None:
         if status.setup is None or status.quorum.changing or removal(status.setup.electorate) is None:
             return NotYet("the change is not complete")
         return None if status.setup.is_arbiter_heard else NotYet(status.quorum.disk or "it is not heard")
 
-    with session.progress.waiting(f"checking that {called} votes"):
-        lacking = wait_until(look, HEARD_S, Clock())
-        if lacking is None:
-            wait_until(lambda: NotYet() if status_now(session).quorum.disk else None, NOTICE_S, Clock())
-    if lacking is not None:
+    doing = f"checking that {called} votes"
+    if (lacking := await_status(session, doing, judge, HEARD_S, Clock())) is not None:
         raise TimedOut(f"The cluster has {called}, but cannot count on it: {lacking.reason}. See: cluster quorum")
+    await_status(session, doing, lambda status: NotYet() if status.quorum.disk else None, NOTICE_S, Clock())

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from hashell.cluster.backup.contents import Backup
 from hashell.cluster.backup.layout import Layout, tie_order_of
 from hashell.cluster.backup.words import about_agents, made_text
+from hashell.cluster.waiting import await_status
 from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.outcomes import Message
 from hashell.planning.wait import settle
@@ -74,12 +75,7 @@ class NewCluster:
         session, electorate = self._session, self._backup.electorate
         workers = {name for name in self._backup.members if name != electorate.network_arbiter}
 
-        def look() -> StatusIs | NotYet:
-            session.forget()
-            try:
-                status = session.status()
-            except HashellError as silence:
-                return NotYet(str(silence))
+        def judge(status: StatusIs) -> StatusIs | NotYet:
             if away := workers - {view.node for view in status.nodes if view.online}:
                 return NotYet(stated(sorted(away), "is not online"))
             heard = {status.node, *(link.node for link in status.links if link.presence == "alive")}
@@ -88,8 +84,7 @@ class NewCluster:
             is_settled = status.quorum.voters == electorate.votes and not status.quorum.changing
             return status if is_settled else NotYet("the votes are not those of the backup")
 
-        with session.progress.waiting("waiting until all nodes are online and there is a DC"):
-            found = wait_until(look, START_S, Clock())
+        found = await_status(session, "waiting until all nodes are online and there is a DC", judge, START_S, Clock())
         if isinstance(found, NotYet):
             raise TimedOut(
                 f"The cluster has not formed after {START_S:g} s: {found.reason}. See: journalctl -u hashelld"

@@ -19,11 +19,12 @@ from hashell.cluster.init.steps import Plan, Steps
 from hashell.cluster.machines import machines_of
 from hashell.cluster.sbd.hosts import Hosts
 from hashell.cluster.sbd.prepare import Preparation, Wish
-from hashell.errors import HashellError, Refused, TimedOut
+from hashell.cluster.waiting import await_status
+from hashell.errors import Refused, TimedOut
 from hashell.files import typed_line
 from hashell.outcomes import Message
 from hashell.outlet.streams import complain
-from hashell.retry import Clock, NotYet, wait_until
+from hashell.retry import Clock, NotYet
 from hashell.session import Session
 from hashell.settings import HASHELLD
 from hashell.views.progress import Progress
@@ -186,19 +187,13 @@ def _await_cluster(session: Session, plan: Plan, limit_s: float) -> StatusIs:
     if session.client.software != HASHELLD:  # Before there was a hashelld.toml, Pacemaker seemed to be the cluster.
         session.talk_to(connect(BackEnd(HASHELLD, socket_of(plan.folder))))
 
-    def look() -> StatusIs | NotYet:
-        session.forget()
-        try:
-            status = session.status()
-        except HashellError:
-            return NotYet("hashelld does not answer here")
+    def judge(status: StatusIs) -> StatusIs | NotYet:
         away = wanted - {str(view.node) for view in status.nodes if view.online}
         if not away and status.dc is not None and status.quorum.has_quorum:
             return status
         return NotYet(f"{', '.join(sorted(away)) or 'a DC'} is missing")
 
-    with session.progress.waiting("waiting until all nodes are online and there is a DC"):
-        complete = wait_until(look, limit_s, Clock())
+    complete = await_status(session, "waiting until all nodes are online and there is a DC", judge, limit_s, Clock())
     if isinstance(complete, NotYet):
         raise TimedOut(
             f"The cluster is not complete after {limit_s:g} s: {complete.reason}. "

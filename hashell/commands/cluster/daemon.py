@@ -12,17 +12,19 @@ from hashell.cluster.crash_test.snapshot import is_member
 from hashell.cluster.machines import Machines, machines_of
 from hashell.cluster.rejoin import await_rejoin
 from hashell.cluster.ssh import Answers, Machine, error_of, refuse_failures
+from hashell.cluster.waiting import await_status
 from hashell.errors import Failed, HashellError, Refused, TimedOut, Usage
 from hashell.grammar.kinds import flag, span
 from hashell.grammar.registry import command
 from hashell.intent import Event
 from hashell.outcomes import Message, Outcome
-from hashell.retry import Clock, NotYet, wait_until
+from hashell.retry import Clock, NotYet
 from hashell.session import Session
 from hashelld.cib.maintenance import why_kept
 from hashelld.cib.resources import resource_names_of
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import counted, listed, stated
+from hashelld.wire.client import StatusIs
 from hashelld.wire.work import MEND_PLANNING
 
 
@@ -92,18 +94,12 @@ def cluster_disable(session: Session, *nodes: Machine, all_: AllMachines = False
 def cluster_wait_for_startup(session: Session, limit: TimeLimit = STARTUP_MS) -> Outcome:
     """Wait until this node's daemon answers and the cluster has quorum and a DC; exit code 4 at the time limit."""
 
-    def look() -> Message | NotYet:
-        session.forget()
-        try:
-            status = session.status()
-        except HashellError as silence:
-            return NotYet(str(silence))
+    def judge(status: StatusIs) -> Message | NotYet:
         if status.dc and status.quorum.has_quorum:
             return Message(text=f"{status.cluster} is up: DC is {status.dc}.", data={"dc": status.dc})
         return NotYet("there is no DC" if status.quorum.has_quorum else f"no quorum: {status.quorum.reason}")
 
-    with session.progress.waiting("waiting for hashelld, quorum and a DC"):
-        up = wait_until(look, limit / 1000, Clock())
+    up = await_status(session, "waiting for hashelld, quorum and a DC", judge, limit / 1000, Clock())
     if isinstance(up, NotYet):
         raise TimedOut(f"Not up within {limit / 1000:g} s: {up.reason}")
     return up

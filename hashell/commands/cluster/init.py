@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from hashell.cluster import config_files
 from hashell.cluster.machines import machines_of
+from hashell.cluster.node_words import name_and_addresses
 from hashell.commands.cluster.sbd import SbdDisks, SbdTimeout, SbdWatchdog, wish_for_init
 from hashell.errors import Incomplete, Refused, Usage
 from hashell.files import read_file
@@ -20,8 +21,6 @@ from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session import Session
 from hashelld.config.timers import TIMER_SETS
-from hashelld.model.address import is_address
-from hashelld.model.ids import is_id
 from hashelld.model.text import LINES, TOML
 
 
@@ -209,15 +208,7 @@ def cluster_join(
 def _members(nodes: tuple[str, ...]) -> tuple[config_files.Member, ...]:
     if not nodes:
         raise Usage("Name every node with its address: cluster init node1=10.0.0.1 node2=10.0.0.2 node3=10.0.0.3")
-    members = []
-    for given in nodes:
-        name, equals, addresses = given.partition("=")
-        if not equals or not is_id(name):
-            raise Usage(f"'{given}' is not NAME=ADDRESS[,ADDRESS…]")
-        for address in addresses.split(","):
-            if not is_address(address):
-                raise Usage(f"'{address}' is not an IP address: with host names the cluster would depend on DNS")
-        members.append(config_files.Member(name, tuple(addresses.split(","))))
+    members = [config_files.Member(*name_and_addresses(word)) for word in nodes]
     names = [m.name for m in members]
     twice = next((name for name in names if names.count(name) > 1), None)
     if twice is not None:

@@ -5,7 +5,10 @@ from __future__ import annotations
 from typing import Annotated, Final
 
 from hashell.cluster import config_files
+from hashell.cluster.by_hand import RESTARTS, table_of
 from hashell.cluster.machines import machines_of
+from hashell.cluster.node_words import name_and_addresses
+from hashell.cluster.waiting import await_status
 from hashell.commands.cluster.init import Folder, NodeAddress, PrintOnly
 from hashell.commands.cluster.quorum import arbiter_wish, change_third_vote
 from hashell.configuration.objects import carry_out
@@ -15,12 +18,11 @@ from hashell.grammar.kinds import Cascade, Kind, flag, host_candidates, node_can
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome
-from hashell.retry import EventClock, NotYet, wait_until
+from hashell.retry import EventClock, NotYet
 from hashell.session import Session
-from hashelld.model.address import is_address
-from hashelld.model.ids import NodeId, is_id
+from hashelld.model.ids import NodeId
 from hashelld.model.text import TOML
-from hashelld.wire.client import QuorumStatus
+from hashelld.wire.client import QuorumStatus, StatusIs
 
 
 SETTLE_S: Final = 10.0
@@ -91,24 +93,19 @@ def cluster_add(
         return _add_arbiter(session, node, port, dir_)
     if port is not None:
         raise Usage("--port is for an arbiter: add --arbiter, or leave it out.")
-    name, equals, addresses = node.partition("=")
-    links = tuple(addresses.split(","))
-    if not equals or not is_id(name) or not all(map(is_address, links)):
-        raise Usage(f"'{node}' is not NAME=ADDRESS[,ADDRESS…]; an address is an IP address")
+    name, links = name_and_addresses(node)
     path = machines_of(session).config_to_change(dir_)
     before = read_file(str(path), TOML)
     after = config_files.with_member(before, config_files.Member(name, links))
     config_files.replace_config(path, after)  # A dry run writes no file, but tells if it could not.
-    text = (
-        f"{path} names {name}{' after this' if dry_run else ' now'}. Then:\n\n"
-        f"  on every other node        hashell cluster add {node}\n"
-        f"  once                       hashell maintenance on\n"
-        f"  on each, one by one        systemctl restart hashelld\n"
-        f"  once                       hashell maintenance off\n"
-        f"  here, for the new node     hashell cluster token\n"
-        f"  on {name:<24}hashell cluster join TOKEN, and start hashelld\n"
-        f"  once                       hashell configure node {name}"
+    steps = table_of(
+        ("on every other node", f"hashell cluster add {node}"),
+        *RESTARTS,
+        ("here, for the new node", "hashell cluster token"),
+        (f"on {name}", "hashell cluster join TOKEN, and start hashelld"),
+        ("once", f"hashell configure node {name}"),
     )
+    text = f"{path} names {name}{' after this' if dry_run else ' now'}. Then:\n\n{steps}"
     return Message(text=text, data={"config": str(path), "node": name, "changed": not dry_run})
 
 
@@ -177,10 +174,8 @@ def cluster_remove(session: Session, node: MemberRef, *, cascade: Cascade = Fals
 def _without(session: Session, node: NodeId) -> QuorumStatus:
     """The votes once this node has none any more; or as they are after a while."""
 
-    def look() -> NotYet | None:
-        session.forget()
-        return NotYet() if node in session.status().quorum.voters else None
+    def judge(status: StatusIs) -> NotYet | None:
+        return NotYet() if node in status.quorum.voters else None
 
-    with session.progress.waiting(f"waiting until {node} has no vote"):
-        wait_until(look, SETTLE_S, EventClock(session.client))
+    await_status(session, f"waiting until {node} has no vote", judge, SETTLE_S, EventClock(session.client))
     return session.status().quorum

@@ -10,15 +10,15 @@ from typing import TYPE_CHECKING, Annotated, Final
 
 import msgspec
 
+from hashell.cluster.node_words import name_and_addresses
 from hashell.errors import Incomplete, Usage
 from hashell.grammar.kinds import Kind, choice, host_candidates, node_candidates
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome
 from hashell.session import Session
-from hashelld.model.address import is_address
 from hashelld.model.duration import format_duration, parse_duration
-from hashelld.model.ids import NodeId, is_id
+from hashelld.model.ids import NodeId
 from hashelld.model.number import is_number
 from hashelld.model.wording import counted
 from hashelld.wire.client import ChangeQuorum, Done, ForceStart, QuorumStatus, StatusIs, WatchdogStatus
@@ -274,10 +274,9 @@ def arbiter_wish(word: str, port: int | None = None) -> Wish:
     """The arbiter that NAME or NAME=ADDRESS[,ADDRESS…] names."""
     from hashell.cluster.arbiters.wish import ARBITER, Wish
 
-    name, equals, given = word.partition("=")
-    addresses = tuple(given.split(",")) if equals else ()
-    if not is_id(name) or name in ("on", "off") or not all(map(is_address, addresses)):
-        raise Usage(f"'{word}' is not an arbiter: write NAME or NAME=ADDRESS[,ADDRESS…]; an address is an IP address")
+    name, addresses = name_and_addresses(word, needs_address=False)
+    if name in ("on", "off"):
+        raise Usage(f"'{word}' is not an arbiter: write NAME or NAME=ADDRESS[,ADDRESS…]")
     if port is not None and not 1 <= port <= 65_535:
         raise Usage(f"{port} is not a port")
     return Wish(kind=ARBITER, name=name, addresses=addresses, port=port)

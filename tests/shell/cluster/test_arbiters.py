@@ -134,7 +134,7 @@ def test_a_user_who_may_not_change_the_votes_changes_no_file(tmp_path: Path) -> 
     [
         ("quorum set arbiter", Usage, "a node, or off"),
         ("quorum set arbiter on", Usage, "is not an arbiter"),
-        ("quorum set arbiter third=example.org", Usage, "an address is an IP address"),
+        ("quorum set arbiter third=example.org", Usage, "is not an IP address"),
         ("quorum set arbiter third two_node on", Usage, "exclude each other"),
         ("quorum set arbiter off two_node", Usage, "a node, or off"),
         ("quorum set arbiter off disk off", Usage, "a node, or off"),

@@ -130,7 +130,8 @@ def test_with_a_folder_only_that_file_is_changed(folder: Path):
         ("n2=10.0.0.9", "already names n2"),
         ("far=10.0.0.2", "listed twice"),
         ("far=10.0.0.9 FAR=10.0.0.8", "named twice"),
-        ("far=somewhere", "is not NAME=ADDRESS"),
+        ("far=somewhere", "'somewhere' is not an IP address"),
+        ("far=", "is not NAME or NAME=ADDRESS"),
         (" ".join(f"r{at}=10.0.1.{at}" for at in range(1, 32)), "32"),
     ],
 )
