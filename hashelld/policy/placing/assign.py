@@ -19,6 +19,7 @@ from hashelld.policy.placing.clones import assign_clone
 from hashelld.policy.placing.colocation_scores import Colocations
 from hashelld.policy.placing.location_scores import ban
 from hashelld.policy.placing.placement import Placement
+from hashelld.policy.placing.tickets import inherit_lack
 from hashelld.policy.placing.utilization import ban_where_too_small, emptiest, sort_by_scores
 from hashelld.policy.state.items import ColocationPair, Item
 from hashelld.policy.state.node import Node
@@ -157,6 +158,8 @@ class Placer(Placement):
         if parent is None and item.ties_with:
             self._assign_chain(item)
         self._apply_ties(item)
+        if not self.situation.view.may_start:
+            inherit_lack(item, self.colocations.this_with(item))
         if not item.is_assigned:
             self._decide(item, prefer, is_trial=is_trial)
         item.is_assigning = False
@@ -324,5 +327,8 @@ def _is_numbered(item: Item) -> bool:
 
 
 def is_held(situation: Situation, item: Item) -> bool:
-    """Must a healthy resource stay where it is, because it could not be started again now?"""
-    return not situation.view.may_start and bool(item.active) and not item.is_failed
+    """Must a healthy resource stay where it is, because it could not be started again now?
+
+    One without its ticket does not: another site may start it (hashelld-safety(7), A lost ticket waits for no node).
+    """
+    return not situation.view.may_start and bool(item.active) and not item.is_failed and not item.lacks_ticket

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from hashelld.cib.view import TicketState
 from hashelld.model.constraint import TicketConstraint
+from hashelld.model.score import INFINITY
 from hashelld.policy.placing.location_scores import ban
-from hashelld.policy.state.items import Item
+from hashelld.policy.state.items import ColocationPair, Item
 from hashelld.policy.state.situation import Situation, members_of, stands_for
 from hashelld.policy.state.stages import STAGES, Stage
 
@@ -47,10 +50,10 @@ def _lack(situation: Situation, item: Item, constraint: TicketConstraint, stage:
     if policy == "fence" and not situation.settings.has_fencing:
         policy = "stop"
     reason = state.told(constraint.ticket)
+    item.lacks_ticket_for_promotion |= stage is Stage.PROMOTED
     if state.is_granted or not item.active:
         if stage is not Stage.PROMOTED or policy == "stop":
-            ban(situation, item, reason)
-            item.why_stopped = item.why_stopped or reason
+            _ban(situation, item, reason)
         return
     has_role = stage in {Stage.UNKNOWN, item.stage} or (stage < Stage.PROMOTED and item.stage is Stage.STARTED)
     match policy:
@@ -59,8 +62,7 @@ def _lack(situation: Situation, item: Item, constraint: TicketConstraint, stage:
         case "fence" | "freeze" if not has_role:
             return
         case "fence":
-            ban(situation, item, reason)
-            item.why_stopped = item.why_stopped or reason
+            _ban(situation, item, reason)
             for node in item.active:
                 situation.nodes[node].condemn(f"{reason}, and {item.called} ran there")
         case "freeze":
@@ -68,8 +70,27 @@ def _lack(situation: Situation, item: Item, constraint: TicketConstraint, stage:
             item.is_blocked = True
             item.block_reason = reason
         case _:
-            ban(situation, item, reason)
-            item.why_stopped = item.why_stopped or reason
+            _ban(situation, item, reason)
+
+
+def _ban(situation: Situation, item: Item, reason: str) -> None:
+    ban(situation, item, reason)
+    item.why_stopped = item.why_stopped or reason
+    item.lacks_ticket = True
+
+
+def inherit_lack(item: Item, ties: Iterable[ColocationPair]) -> None:
+    """Mark a primitive that must run with one that lacks a ticket. The primaries of `ties` have to be placed."""
+    for tie in ties:
+        needs_promoted = tie.primary_stage is Stage.PROMOTED
+        if tie.score >= INFINITY and any(
+            part.lacks_ticket or (needs_promoted and part.lacks_ticket_for_promotion)
+            for part in tie.primary.primitives()
+        ):
+            if tie.dependent_stage is Stage.PROMOTED:
+                item.lacks_ticket_for_promotion = True
+            else:
+                item.lacks_ticket = True
 
 
 def ban_promotion_without_ticket(situation: Situation, clone: Item) -> None:

@@ -137,6 +137,10 @@ class Item(msgspec.Struct, eq=False):
     # Written by the constraints' phase
     is_exclusive: bool = False
     """A location has resource-discovery=exclusive: on other nodes it is neither probed nor started."""
+    lacks_ticket: bool = False
+    """It may not run without a ticket that is missing. While nothing may start, `place` marks its dependents, too."""
+    lacks_ticket_for_promotion: bool = False
+    """The same for its promoted role."""
     # Written by place
     home: int | None = None
     is_assigned: bool = False

@@ -3,7 +3,11 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 
+from hashelld.cib.view import EXPIRED, TicketState
+from hashelld.policy.plan import plan
+from tests.build import cluster
 from tests.policy.situations import homes, placed, scored
 
 
@@ -87,3 +91,60 @@ def test_all_tickets_are_needed() -> None:
     text = described("rsc_ticket r T: a\n  rsc_ticket r2 U: a", "ticket T granted")
     assert "a" not in homes(placed(text))
     assert "a" in homes(placed(f"{text}\nticket U granted"))
+
+
+# -- while a new DC waits for a node, and nothing may start
+
+
+def going_down(lines: str, ticket: TicketState, *, may_start: bool) -> set[str]:
+    """The stops, demotes and fencings. `x` has no ticket, and waits for its move until it could start again."""
+    text = "\n".join(
+        [
+            "cluster nodes=n1,n2 fencing=yes",
+            *(f"  primitive {name} {DUMMY}" for name in "abcpqx"),
+            "  clone k p meta promotable=true",
+            "  clone l q meta promotable=true",
+            "  rsc_defaults resource-stickiness=1000",
+            "  location away x -inf: n1",
+            *(f"  {line}" for line in lines.split("; ")),
+            *(f"active {name} on n1" for name in "abcx"),
+            *(state for name in "pq" for state in (f"attribute n1 master-{name}=10", f"promoted {name} on n1")),
+            "active p on n2",
+            "active q on n2",
+        ]
+    )
+    actions = plan(replace(cluster(text), tickets={"T": ticket}, may_start=may_start)).actions
+    return {one.label for one in actions if one.node and one.operation in {"stop", "demote", "reboot"}}
+
+
+@pytest.mark.parametrize("ticket", [TicketState(lapse=EXPIRED), TicketState(is_granted=True, is_standby=True)])
+@pytest.mark.parametrize(
+    "lines",
+    [
+        "rsc_ticket r T: a",
+        "rsc_ticket r T: a loss-policy=demote",
+        "group g a b; rsc_ticket r T: g",
+        "group g a b c; rsc_ticket r T: b",
+        "rsc_ticket r T: a; order o Mandatory: a b",
+        "rsc_ticket r T: a; colocation w inf: b a; colocation v inf: c b",
+        "group g b c; rsc_ticket r T: a; colocation w inf: g a",
+        "group g a b; rsc_ticket r T: a; colocation w inf: c g",
+        "rsc_ticket r T: a; colocation w 100: b a",
+        "rsc_ticket r T: a; colocation w inf: k a",
+        "rsc_ticket r T: a; colocation w inf: k:Promoted a",
+        "rsc_ticket r T: k",
+        "rsc_ticket r T: k; colocation w inf: a k",
+        "rsc_ticket r T: k; colocation w inf: l k",
+        "rsc_ticket r T: k:Promoted loss-policy=stop",
+        "rsc_ticket r T: k:Promoted loss-policy=demote",
+        "rsc_ticket r T: k:Promoted loss-policy=demote; colocation w inf: a k:Promoted; colocation v inf: b k",
+        "rsc_ticket r T: k:Promoted loss-policy=demote; colocation w inf: l:Promoted k:Promoted",
+        "rsc_ticket r T: k:Promoted loss-policy=demote; order o Mandatory: k:promote a:start",
+        "rsc_ticket r T: k:Promoted loss-policy=demote; colocation w inf: l:Promoted k:Promoted;"
+        " colocation v inf: a l:Promoted",
+    ],
+)
+def test_a_lost_ticket_does_not_wait_for_a_missing_node(lines: str, ticket: TicketState) -> None:
+    at_once = going_down(lines, ticket, may_start=True)
+    assert at_once > {"x_stop_0@n1"}
+    assert going_down(lines, ticket, may_start=False) == at_once - {"x_stop_0@n1"}

@@ -52,7 +52,7 @@ from tests.sim.checks.checkers import Checkers
 from tests.sim.checks.promises import Promises
 from tests.sim.features.arbiters import unguarded as arbiters
 from tests.sim.features.remote import unguarded as remote
-from tests.sim.features.tickets.unguarded import WITHOUT_BOOTS, WITHOUT_EXPIRY, WITHOUT_OWN_STOPS
+from tests.sim.features.tickets.unguarded import WITHOUT_BOOTS, WITHOUT_EXPIRY, WITHOUT_OWN_STOPS, WITHOUT_PROMPT_STOPS
 from tests.sim.machines.disk import Disk
 from tests.sim.machines.qdisk import QuorumDisk, Round
 
@@ -102,6 +102,8 @@ class Guard(Enum):
     """The grant of a ticket counts until somebody revokes it."""
     GRANT_WITHOUT_DC = "grant-without-dc"
     """Only a DC stops what needs a ticket that has ended."""
+    GRANT_WHILE_WAITING = "grant-while-waiting"
+    """While a new DC waits for a node, it keeps resources running whose ticket has ended."""
     GRANT_OUTLIVES_SITE = "grant-outlives-site"
     """A grant in the log counts although every node has booted since."""
     KEPT_DEVICES = "kept-devices"
@@ -335,6 +337,7 @@ REPLACED: Final[dict[Guard, tuple[Replacement, ...]]] = {
     Guard.OWN_CLUSTER: ((BeatContent, "is_foreign_to", lambda *_: False),),
     Guard.GRANT_EXPIRY: WITHOUT_EXPIRY,
     Guard.GRANT_WITHOUT_DC: WITHOUT_OWN_STOPS,
+    Guard.GRANT_WHILE_WAITING: WITHOUT_PROMPT_STOPS,
     Guard.GRANT_OUTLIVES_SITE: WITHOUT_BOOTS,
     Guard.KEPT_DEVICES: ((StartedDevices, "__contains__", _never),),
     Guard.KEPT_ATTRIBUTES: ((Attributes, "restore", _silent),),

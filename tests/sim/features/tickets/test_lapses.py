@@ -34,6 +34,7 @@ from tests.sim.features.tickets.steps import (
 )
 from tests.sim.features.tickets.watch import TicketWatch
 from tests.sim.modes import Mode
+from tests.sim.scenarios.quorum_steps import power_off
 from tests.sim.scenarios.role_steps import add_database, promote, promoted_on
 from tests.sim.scenarios.steps import leave, other, shots, starts, switch_off_all_but
 from tests.sim.world import SimWorld
@@ -259,6 +260,16 @@ def hang_without_quorum(world: SimWorld, watch: TicketWatch) -> None:
     world.run(20_000)
 
 
+def hang_while_a_node_is_awaited(world: SimWorld, watch: TicketWatch) -> None:
+    """No daemon has heard the node that is off, so the new DC waits for `initdead`."""
+    world.committed(world.dc(), with_attribute(world.known_cib, "n3", "standby", "on"))
+    watch.write("n1", written(wall_s(world, "n1") + 3, is_granted=True))
+    runs(world)
+    restart_daemons(world)
+    power_off(world, "n3")
+    world.run(20_000)
+
+
 def lose_power(world: SimWorld, watch: TicketWatch) -> None:
     watch.write("n1", written(wall_s(world, "n1") + 600, is_granted=True))
     runs(world)
@@ -271,6 +282,7 @@ def lose_power(world: SimWorld, watch: TicketWatch) -> None:
     [
         (Guard.GRANT_EXPIRY, hang, "runs alpha on without the ticket: the grant has expired"),
         (Guard.GRANT_WITHOUT_DC, hang_without_quorum, "runs alpha on without the ticket: the grant has expired"),
+        (Guard.GRANT_WHILE_WAITING, hang_while_a_node_is_awaited, "runs alpha on without the ticket"),
         (Guard.GRANT_OUTLIVES_SITE, lose_power, "starts alpha without the ticket: the whole site has been off"),
     ],
 )
@@ -283,7 +295,8 @@ def test_a_missing_guard_is_found(guard: Guard, script: Callable[[SimWorld, Tick
 
 
 @pytest.mark.seeds
-@pytest.mark.parametrize("seed", range(6))
+@pytest.mark.parametrize("seed", [*range(6), 20143])
 def test_random_runs(seed: int) -> None:
+    """In 20143, the grant expired while a new DC waited for a node."""
     verdict = PLAY.run(seed)
     assert not verdict.failure, verdict.trace
