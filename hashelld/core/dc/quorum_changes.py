@@ -130,7 +130,7 @@ class QuorumChanges:
         if after.arbiter is not None and after.arbiter != before.arbiter:
             yield from disk_awaits(state, self._disk, wish.asked_ms, wish.version)
         for node in sorted(state.membership.heard & after.votes.keys()):
-            if (state.membership.heard_ms(node) or 0) <= wish.asked_ms:
+            if not state.membership.has_answered_since(node, wish.asked_ms):
                 yield f"{node} does not answer"
 
     def _order(self, now: Millis, wish: _Wish, after: Electorate) -> None:

@@ -56,6 +56,7 @@ class _Peer:
     __slots__ = (
         "content",
         "deaf_ms",
+        "echoed_ms",
         "expected_ms",
         "heard_ms",
         "incarnation",
@@ -75,6 +76,8 @@ class _Peer:
         self.content: BeatContent | None = None
         self.heard_ms: Millis | None = None
         """When the newest beat arrived that proves a connection in both directions."""
+        self.echoed_ms: Millis | None = None
+        """When this node sent the beat that that one echoes."""
         self.refused_ms: Millis | None = None
         self.message_ms: Millis = now
         self.is_still = False
@@ -184,6 +187,11 @@ class Membership:
         """When it was last heard."""
         return self._peers[peer].heard_ms
 
+    def has_answered_since(self, peer: NodeId, moment_ms: Millis) -> bool:
+        """Has it echoed a beat that was sent after this time? A beat that only arrived later may have outlived it."""
+        echoed_ms = self._peers[peer].echoed_ms
+        return echoed_ms is not None and echoed_ms > moment_ms
+
     def wall_offset_ms(self, peer: NodeId) -> int | None:
         """Its clock minus this node's CLOCK_BOOTTIME; None if it is not heard."""
         return self._peers[peer].wall_offset_ms if self.is_heard(peer) else None
@@ -257,7 +265,7 @@ class Membership:
             return self._moved(now, beat.sender, peer, Presence.SILENT, is_new=True)
         if has_turned_deaf:
             peer.deaf_ms = now  # It echoes the beats of this node, so it can only miss its messages.
-        peer.heard_ms, peer.refused_ms = beat.at_ms, None
+        peer.heard_ms, peer.echoed_ms, peer.refused_ms = beat.at_ms, beat.echoed_ms, None
         peer.read_clock(beat.wall_ms - beat.at_ms)
         if beat.content.is_quorate_dc:
             self._quorate_dc_ms = beat.at_ms

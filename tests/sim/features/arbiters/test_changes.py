@@ -14,7 +14,18 @@ from hashelld.wire.features import ARBITER_CHANGES
 from hashelld.wire.log import LOWEST
 from hashelld.wire.sector import BLOCK_BYTES, Sector, encode_sector, offset_of
 from tests.sim.configuration import mark
-from tests.sim.features.arbiters.steps import Kind, asked, done, having, member, notices, prepare, restart, running
+from tests.sim.features.arbiters.steps import (
+    ANSWER_MS,
+    Kind,
+    asked,
+    done,
+    having,
+    member,
+    notices,
+    prepare,
+    restart,
+    running,
+)
 from tests.sim.features.arbiters.world import PATH, ChangingWorld
 from tests.sim.machines.clients import Commission
 from tests.sim.machines.qdisk import Path
@@ -182,6 +193,22 @@ def test_a_new_arbiter_does_not_inherit_the_vote_of_its_namesake() -> None:
     assert (content.version, content.may_vote) == (world.newest.disk.content.version, False)
     done(world, Kind.ARBITER.on(world))
     assert world.host("n3").disk.content.may_vote
+
+
+def test_a_heartbeat_that_was_sent_before_the_request_proves_nothing() -> None:
+    """The arbiter dies with a heartbeat on its way, which arrives after the request."""
+    world = running()
+    prepare(world, Kind.ARBITER)
+    dc, under_way = world.dc(), []
+    while not under_way:
+        world.run(1)
+        under_way = [
+            beat for at_ms, beat in world.daemon(dc).socket if beat.sender == "n3" and at_ms > world.timeline.now
+        ]
+    world.renew_extra()
+    answer = world.answer(dc, Kind.ARBITER.on(world), ANSWER_MS)
+    assert isinstance(answer, Refused)
+    assert "does not hear n3" in answer.text
 
 
 def test_an_absent_arbiter_is_removed_after_a_force_start() -> None:

@@ -120,8 +120,9 @@ def test_a_removal_that_needs_a_dead_node_is_withdrawn(kind: Kind) -> None:
 
 
 @pytest.mark.seeds
-@pytest.mark.parametrize("seed", [2, 6, 7, 26])
+@pytest.mark.parametrize("seed", [2, 6, 7, 26, 20162])
 def test_random_runs(seed: int) -> None:
+    """In 20162, the arbiter's machine was replaced at the moment of the request."""
     verdict = PLAY.run(seed)
     assert not verdict.failure, verdict.trace
 
