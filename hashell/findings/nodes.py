@@ -11,7 +11,7 @@ from hashell.outcomes import CRITICAL, NOTE, WARNING, Finding, NodeLine
 from hashell.views.times import TIME_OF_DAY, local_time, since
 from hashelld.model.incident import ASSUMED_OFF, LOST
 from hashelld.model.wording import by_count, stated
-from hashelld.wire.client import LinkStatus
+from hashelld.wire.client import LinkStatus, told_outside
 from hashelld.wire.work import CONFIRMATION, RESTART_GRACE, Takeover
 
 
@@ -34,7 +34,7 @@ def absent(facts: Facts) -> Iterator[Finding]:
             text = f"{node.node} {state}. {_wait(takeover, facts.status.wall_ms)}"
             label = "SILENT" if takeover.waits_for == RESTART_GRACE else "LOST"
             yield Finding(WARNING, "node", label, text, node=node.node, advice=_UNHEARD)
-        elif node.state in _ABSENT and not _is_unused(facts, node):
+        elif node.state in _ABSENT and not _is_unused(facts, node) and not _is_outside(facts, node):
             yield _absent(facts, node, links.get(node.node))
 
 
@@ -43,6 +43,11 @@ def _is_unused(facts: Facts, node: NodeLine) -> bool:
     found = facts.cib.node(node.node)
     is_known = any(link.node == node.node for link in facts.status.links)
     return facts.view.is_of_hashelld and found is not None and found.kind == "remote" and not is_known
+
+
+def _is_outside(facts: Facts, node: NodeLine) -> bool:
+    """Is it off, and only named in hashelld.toml? It may have been removed, so nobody is told to start it."""
+    return node.state == "offline" and any(text.startswith(told_outside(node.node)) for text in facts.status.notices)
 
 
 def _lost(node: NodeLine) -> str:

@@ -498,3 +498,8 @@ class Tell(msgspec.Struct, frozen=True, array_like=True):
     protocol: int
     ticket: int
     answer: Answer
+
+
+def told_outside(name: str) -> str:
+    """How the notice about a node that only hashelld.toml names begins. Shells recognise it, so keep the words."""
+    return f"hashelld.toml on this node names {name}, which is not in the cluster"

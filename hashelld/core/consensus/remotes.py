@@ -13,7 +13,7 @@ from hashelld.core.log import members_of
 from hashelld.core.state import NodeState
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
-from hashelld.wire.client import Refused
+from hashelld.wire.client import Refused, told_outside
 from hashelld.wire.features import REMOTE_NODES, missing_text
 from hashelld.wire.log import Checkpoint
 
@@ -66,10 +66,7 @@ def told_of_remotes(state: NodeState, applied: Checkpoint) -> Iterator[str]:
             if node is not None and node.is_remote and not is_remote:
                 yield f"{name} is configured as a remote node, but was added as a full node: its type is ignored"
         elif node is None:
-            yield (
-                f"hashelld.toml on this node names {name}, which is not in the cluster (to add it: configure node"
-                f" {name}:remote)"
-            )
+            yield f"{told_outside(name)} (to add it: configure node {name}:remote)"
         elif name not in settings.names:
             yield (
                 f"{name} is configured as a remote node, but hashelld.toml on this node does not name it, so nothing"

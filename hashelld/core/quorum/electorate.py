@@ -11,6 +11,7 @@ from hashelld.core.log import members_of
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import counted
+from hashelld.wire.client import told_outside
 from hashelld.wire.log import DISK, Checkpoint, Electorate
 
 
@@ -101,10 +102,7 @@ def disagreements(file: Electorate, state: Checkpoint, remotes: tuple[NodeId, ..
         if name in arbiters or name in state.remotes or (name not in members and state.cib.node(name) is not None):
             continue  # `_other_arbiter`, `told_of_remotes` and `awaited` tell of these.
         if name not in members:
-            yield (
-                f"hashelld.toml on this node names {name}, which is not in the cluster (to add it: "
-                f"configure node {name})"
-            )
+            yield f"{told_outside(name)} (to add it: configure node {name})"
         elif members.get(name, votes) != votes:
             given = counted(votes, "vote")
             yield f"hashelld.toml on this node gives {name} {given}, but in the cluster it has {members[name]}"

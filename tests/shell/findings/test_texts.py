@@ -226,3 +226,13 @@ def test_only_hashelld_knows_that_an_absent_node_has_left(feature_set: str, told
     links = tuple(replace(one, presence="left") if one.node == "node3" else one for one in status.links)
     found = report_of(replace(status, links=links, view=view), shell.client.cib).findings
     assert [one.text for one in found if one.label == "OFFLINE"] == [told]
+
+
+@pytest.mark.parametrize("way", ["one of three nodes has left", "one of five nodes was lost and fenced"])
+def test_nobody_is_told_to_start_a_node_that_was_removed(way: str) -> None:
+    scene = situations.SITUATIONS[way].make()
+    gone = scene.peer()
+    assert f"cluster start {gone}" in screen(scene)
+    scene.run(f"node delete {gone} --yes")
+    assert f"cluster start {gone}" not in screen(scene)
+    assert f"names {gone}, which is not in the cluster" in screen(scene)
