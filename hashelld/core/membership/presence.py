@@ -77,7 +77,7 @@ class _Peer:
         self.heard_ms: Millis | None = None
         """When the newest beat arrived that proves a connection in both directions."""
         self.echoed_ms: Millis | None = None
-        """When this node sent the beat that that one echoes."""
+        """When this node sent the newest beat that the peer has echoed."""
         self.refused_ms: Millis | None = None
         self.message_ms: Millis = now
         self.is_still = False
@@ -188,7 +188,7 @@ class Membership:
         return self._peers[peer].heard_ms
 
     def has_answered_since(self, peer: NodeId, moment_ms: Millis) -> bool:
-        """Has it echoed a beat that was sent after this time? A beat that only arrived later may have outlived it."""
+        """Has it echoed a beat that was sent after this time? Then it was alive after this time."""
         echoed_ms = self._peers[peer].echoed_ms
         return echoed_ms is not None and echoed_ms > moment_ms
 
