@@ -13,6 +13,7 @@ from hashelld.model.history import OCF_NOT_RUNNING, OCF_RUNNING_PROMOTED
 from hashelld.policy.actions.unfencing import Unfencing
 from hashelld.policy.ordering.make_steps import Maker
 from hashelld.policy.ordering.steps import BUSY, RUNNABLE, Edge, Step
+from hashelld.policy.placing.tickets import cannot_wait
 from hashelld.policy.state.items import Item, is_discovered
 from hashelld.policy.state.node import Node
 from hashelld.policy.state.operation import Op
@@ -38,6 +39,9 @@ class Prober:
             for node in maker.nodes
             if (node.is_online or node.is_pending) and not node.is_unclean and node.discovers
         ]
+        if cannot_wait(maker.situation):
+            # Stops would wait for these probes (hashelld-safety(7), A lost ticket waits for no node).
+            self._asked = [node for node in self._asked if not node.is_awaited]
         self._deferred: list[tuple[Item, str, Item]] = []
         """(guest, task, item): the item starts after that step of the guest node on which it runs."""
         self._probed: list[tuple[Item, Item, list[Step]]] = []

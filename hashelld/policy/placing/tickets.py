@@ -93,6 +93,18 @@ def inherit_lack(item: Item, ties: Iterable[ColocationPair]) -> None:
                 item.lacks_ticket = True
 
 
+def cannot_wait(situation: Situation) -> bool:
+    """Does the DC wait for a node, while another has to stop or demote a resource that lacks a ticket?
+
+    It is known once the resources are placed.
+    """
+    return not situation.view.may_start and any(
+        item.next < item.stage and any(situation.nodes[node].is_online for node in item.active)
+        for item in situation.primitives()
+        if item.lacks_ticket or item.lacks_ticket_for_promotion
+    )
+
+
 def ban_promotion_without_ticket(situation: Situation, clone: Item) -> None:
     """Ban the promotion of a clone whose promoted role needs a ticket that is not granted."""
     for name, stage in clone.tickets:

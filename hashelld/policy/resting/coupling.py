@@ -7,6 +7,7 @@ it here, too. The load of the nodes is not among them, because `Turn` records it
 from __future__ import annotations
 
 from hashelld.model.resource import Bundle
+from hashelld.policy.placing.tickets import cannot_wait
 from hashelld.policy.state.build_items import ITEMS_MAX
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
@@ -22,6 +23,7 @@ def is_coupled(situation: Situation) -> bool:
         or len(situation.items) + sum(one.size for one in situation.resting.values()) > ITEMS_MAX
         or any(map(_is_shared, situation.nodes))
         or any(map(_needs_others, situation.items))
+        or cannot_wait(situation)
     )
 
 

@@ -100,10 +100,10 @@ def going_down(lines: str, ticket: TicketState, *, may_start: bool) -> set[str]:
     """The stops, demotes and fencings. `x` has no ticket, and waits for its move until it could start again."""
     text = "\n".join(
         [
-            "cluster nodes=n1,n2 fencing=yes",
+            "cluster nodes=n1,n2,n3 fencing=yes",
             *(f"  primitive {name} {DUMMY}" for name in "abcpqx"),
-            "  clone k p meta promotable=true",
-            "  clone l q meta promotable=true",
+            "  clone k p meta promotable=true notify=true",
+            "  clone l q meta promotable=true interleave=true",
             "  rsc_defaults resource-stickiness=1000",
             "  location away x -inf: n1",
             *(f"  {line}" for line in lines.split("; ")),
@@ -111,6 +111,7 @@ def going_down(lines: str, ticket: TicketState, *, may_start: bool) -> set[str]:
             *(state for name in "pq" for state in (f"attribute n1 master-{name}=10", f"promoted {name} on n1")),
             "active p on n2",
             "active q on n2",
+            f"node n3 {'offline' if may_start else 'pending'}",
         ]
     )
     actions = plan(replace(cluster(text), tickets={"T": ticket}, may_start=may_start)).actions
@@ -132,6 +133,9 @@ def going_down(lines: str, ticket: TicketState, *, may_start: bool) -> set[str]:
         "rsc_ticket r T: a; colocation w 100: b a",
         "rsc_ticket r T: a; colocation w inf: k a",
         "rsc_ticket r T: a; colocation w inf: k:Promoted a",
+        "rsc_ticket r T: a; order o Mandatory: a b; order n Mandatory: b c",
+        "rsc_ticket r T: a; order o Mandatory: a k",
+        "rsc_ticket r T: k; order o Mandatory: k l",
         "rsc_ticket r T: k",
         "rsc_ticket r T: k; colocation w inf: a k",
         "rsc_ticket r T: k; colocation w inf: l k",

@@ -295,8 +295,8 @@ def test_a_missing_guard_is_found(guard: Guard, script: Callable[[SimWorld, Tick
 
 
 @pytest.mark.seeds
-@pytest.mark.parametrize("seed", [*range(6), 20143])
+@pytest.mark.parametrize("seed", [*range(6), 20143, 30145])
 def test_random_runs(seed: int) -> None:
-    """In 20143, the grant expired while a new DC waited for a node."""
+    """In the last two, the grant expired while a new DC waited for a node."""
     verdict = PLAY.run(seed)
     assert not verdict.failure, verdict.trace
