@@ -82,8 +82,12 @@ def test_a_site_that_is_back_before_its_grant_has_expired_waits_for_booth(tmp_pa
         assert [list(places) for places in sites.history("db")] == [[], [A], []]
         assert sites.ticket(A, "T").lapse == REBOOTED
 
+        # boothd asks the others only once, when it starts. They do not answer if its predecessor ended in the middle
+        # of an election, and the question is lost if it waits for an ARP request that was sent during the cut.
+        sites.shell(A, "--wait", "resource", "stop", "booth-daemon").ok()
+        sites.run(A, "ip", "neighbour", "flush", "dev", "eth0").ok()
         sites.mend()
-        sites.shell(A, "--wait", "resource", "restart", "booth-daemon").ok()
+        sites.shell(A, "--wait", "resource", "start", "booth-daemon").ok()
         sites.await_places("db", A)
         assert [list(places) for places in sites.history("db") if places] == [[A], [A]]
 
