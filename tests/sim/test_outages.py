@@ -154,6 +154,23 @@ def test_a_move_has_its_true_length_after_the_clock_of_the_dc_was_set_back() -> 
     assert abs(moved.ended_ms - moved.at_ms - (back_ms - began_ms)) < SLACK_MS / 5
 
 
+def test_a_stop_that_only_the_next_dc_sees_counts_after_the_clock_of_its_node_was_set_back() -> None:
+    world = settled(3)
+    dc, member = pair(world)
+    name = resource_of(world, member)
+    say(world, f"resource restart {name}")  # Its monitor is now the node's newest result, which the stop will replace.
+    world.host(member).agents.slow_ms[name, "stop"] = 300
+    world.host(member).jump_wall(-3_600_000)
+    world.run(1_000)
+    target = other(world, dc, member)
+    world.commit(dc, *map(Put, configuration(f"location there {name} inf: {target}").objects))
+    world.run(200)
+    world.host(dc).crash_daemon(restart_after_ms=300)
+    world.run(3 * SOON_MS)
+    assert told(world, member, DOUBLE) == []
+    assert (member, target) in {(one.node, one.to) for one in told(world, member, OUTAGE, name)}
+
+
 def test_a_change_of_parameters_and_a_move_are_planned() -> None:
     world = settled(3)
     say(world, "resource param disk set state on --force")

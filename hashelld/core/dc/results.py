@@ -28,6 +28,17 @@ class Bookmark(msgspec.Struct, frozen=True, array_like=True):
 
     call: int
     ended_ms: int
+    highest_call: int | None = None
+    """Among all that were read: operations do not end in the order of their calls. An older DC does not tell it."""
+
+    def is_at(self, result: ActionResult) -> bool:
+        """Is this the marked result?"""
+        return (result.call, result.ended_ms) == (self.call, self.ended_ms)
+
+    def is_before(self, result: ActionResult) -> bool:
+        """Is another result newer? Times mislead after a clock was set back, and calls after a daemon's restart."""
+        is_higher = self.highest_call is not None and result.call > self.highest_call
+        return is_higher or result.ended_ms > self.ended_ms
 
 
 class Known(Enum):
@@ -50,6 +61,7 @@ class Results:
         self._state = state
         self.statuses: dict[NodeId, StatusTable] = {}
         self.bookmarks: dict[NodeId, Bookmark] = {}
+        self._highest_calls: dict[NodeId, int] = {}
         self._waiting: list[Timed] = []
         self._known: list[Timed] = []
         self._early: defaultdict[NodeId, set[ActionResult]] = defaultdict(set)
@@ -67,13 +79,16 @@ class Results:
         fresh: Sequence[ActionResult]
         if before is table and added is not None:
             fresh = added
-        elif before is not None:
-            fresh = new_results(before.status().operations, table.status().operations)
+            self._highest_calls[node] = max(self._highest_calls[node], _highest_call(added))
         else:
-            status = table.status()
-            count = _count_read(status.operations, self.bookmarks.get(node))
-            self._known += self._timed(node, status.operations[:count])
-            fresh = status.operations[count:]
+            results = table.status().operations
+            self._highest_calls[node] = _highest_call(results)
+            if before is None:
+                count = _count_read(results, self.bookmarks.get(node))
+                self._known += self._timed(node, results[:count])
+                fresh = results[count:]
+            else:
+                fresh = new_results(before.status().operations, results)
         early = self._early.pop(node, set())
         self._waiting += self._timed(node, [result for result in fresh if not early or result not in early])
 
@@ -99,7 +114,7 @@ class Results:
         for node in {node for _, node, _ in waiting} & self.statuses.keys():
             newest = next((one for one in reversed(self.statuses[node].results.items.values()) if is_result(one)), None)
             if newest is not None:
-                self.bookmarks[node] = Bookmark(newest.call, newest.ended_ms)
+                self.bookmarks[node] = Bookmark(newest.call, newest.ended_ms, self._highest_calls[node])
         until_ms = self._known_until_ms(waiting)
         return [
             *((timed, Known.WHOLLY) for timed in in_order(known)),
@@ -118,15 +133,19 @@ class Results:
         return [(self._state.own_wall_ms(node, one.ended_ms), node, one) for one in results if is_result(one)]
 
 
+def _highest_call(results: Sequence[ActionResult]) -> int:
+    return max((one.call for one in results if is_result(one)), default=0)
+
+
 def _count_read(results: Sequence[ActionResult], bookmark: Bookmark | None) -> int:
-    """How many of a node's results were read. If a newer result has replaced the marked one, their times tell."""
+    """How many of a node's results were read. The marked one may be gone: a newer result can replace it."""
     if bookmark is None:
         return 0
     ended = [(at, one) for at, one in enumerate(results) if is_result(one)]
-    marked = next((at + 1 for at, one in ended if Bookmark(one.call, one.ended_ms) == bookmark), None)
+    marked = next((at + 1 for at, one in ended if bookmark.is_at(one)), None)
     if marked is not None:
         return marked
-    return next((at for at, one in ended if one.ended_ms > bookmark.ended_ms), len(results))
+    return next((at for at, one in ended if bookmark.is_before(one)), len(results))
 
 
 def in_order(results: list[Timed]) -> list[Timed]:

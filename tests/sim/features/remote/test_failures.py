@@ -210,7 +210,7 @@ def test_after_a_shutdown_of_all_full_nodes_it_stops_or_says_that_it_does_not(po
 
 
 @pytest.mark.seeds
-@pytest.mark.parametrize("seed", range(1, 4))
+@pytest.mark.parametrize("seed", [1, 2, 3, 40191])
 def test_random_runs(seed: int) -> None:
     verdict = REMOTE.run(seed)
     assert not verdict.failure, verdict.trace
