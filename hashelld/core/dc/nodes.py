@@ -26,6 +26,7 @@ from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.consensus.replication import DcReplication
 from hashelld.core.dc.arrivals import Arrivals
 from hashelld.core.dc.fabric import FabricPaths
+from hashelld.core.dc.handover import successors
 from hashelld.core.dc.locks import with_locks
 from hashelld.core.dc.orders import Orders
 from hashelld.core.dc.rejoin import Rejoins
@@ -288,7 +289,10 @@ class ClusterNodes:
         side, tail = frozenset({target, *hearing}), state.log.tail
         was_quorum = tail is not None and not state.log.is_settled and is_quorum(tail.previous_electorate, side)
         has_quorum = was_quorum or is_quorum(state.electorate, side)
-        return min(hearing, key=lambda peer: rank(state, peer)) if has_quorum else None
+        if not has_quorum:
+            return None
+        able = successors(state, self)  # A node that is leaving, for example, would not stand.
+        return min(hearing, key=lambda peer: (peer not in able, rank(state, peer)))
 
     def _waits_for_disk(self, target: NodeId) -> bool:
         """Does this DC need the quorum disk's vote, and has the disk not confirmed it since the loss?

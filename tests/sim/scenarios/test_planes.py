@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
+from hashelld.core.events import Terminate
 from hashelld.wire.client import ChangeQuorum, Done
 from tests.sim.checks.convergence import converge
 from tests.sim.configuration import properties
@@ -145,6 +146,24 @@ def test_bridge_partition_of_five_does_not_fence() -> None:
     world.run(20_000)
     assert shots(world, began) == []
     assert world.dc() != lost or world.dc() != dc
+    finish(world)
+
+
+def test_a_dc_that_does_not_hear_a_node_hands_over_to_none_that_is_leaving() -> None:
+    """That one would not stand, so the cluster would be without a DC until an election."""
+    world = settled(5)
+    dc = world.dc()
+    leaving, staying, _, lost = (name for name in world.names if name != dc)
+    world.host(leaving).agents.slow_ms["*", "stop"] = 8_000
+    world.daemon(leaving).take(Terminate())
+    world.run(1_000)
+    began = world.timeline.now
+    world.partition([dc], [lost])
+    world.until(lambda: dc not in world.dcs(), 5_000, "the DC hands over")
+    assert world.host(leaving).daemon is not None
+    world.run(100)
+    assert world.dcs() == [staying]
+    assert shots(world, began) == []
     finish(world)
 
 
