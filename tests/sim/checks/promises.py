@@ -95,6 +95,8 @@ class Promises:
         self._last: dict[NodeId, Incarnation] = {}
         self._unquorate_ms: dict[NodeId, Millis] = {}
         self._healed_ms: Millis | None = None
+        self.fenced_with_ticket: set[str] = set()
+        """The resources with loss-policy=fence. Each start may cost its node one more fencing, also without a fault."""
         world.timeline.after(WATCH_EVERY_MS, self._watch)
 
     # -- what shells are told
@@ -361,7 +363,11 @@ class Promises:
         for moment, _, target, action in self._world.checkers.fencings:
             if moment > self._healed_ms and action != "on":
                 shot[target] = shot.get(target, 0) + 1
-        often = {target: count for target, count in shot.items() if count > FENCED_ONCE_HEALED_MAX}
+        starts = self._world.checkers.starts
+        risks = [
+            node for moment, node, name, _ in starts if moment > self._healed_ms and name in self.fenced_with_ticket
+        ]
+        often = {node: count for node, count in shot.items() if count > FENCED_ONCE_HEALED_MAX + risks.count(node)}
         self._healed_ms = None
         if often:
             raise Violation("L2", f"calls of fencing devices after everything was healed: {often}")

@@ -121,6 +121,7 @@ def _configure_tickets(world: SimWorld) -> None:
     world.run(3_000)
     if policy == "fence":
         world.checkers.excused.update(world.names)
+        world.promises.fenced_with_ticket.add(GUARDED)
     _commit(world, need(policy=policy))
 
 

@@ -295,8 +295,8 @@ def test_a_missing_guard_is_found(guard: Guard, script: Callable[[SimWorld, Tick
 
 
 @pytest.mark.seeds
-@pytest.mark.parametrize("seed", [*range(6), 20143, 30145])
+@pytest.mark.parametrize("seed", [*range(6), 20143, 30145, 40132])
 def test_random_runs(seed: int) -> None:
-    """In the last two, the grant expired while a new DC waited for a node."""
+    """In 20143 and 30145, the grant expired while a new DC waited. In 40132, three grants ended in fencing."""
     verdict = PLAY.run(seed)
     assert not verdict.failure, verdict.trace
