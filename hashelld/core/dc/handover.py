@@ -33,13 +33,7 @@ def successor(state: NodeState, cluster_nodes: ClusterNodes) -> NodeId | None:
 
 def successors(state: NodeState, cluster_nodes: ClusterNodes) -> list[NodeId]:
     """The voters that could be DC once they have the whole log, best first."""
-    voters = (peer for peer in state.membership.heard if peer in state.electorate.votes)
-    able = (p for p in voters if not state.is_forgetful(p) and not _is_leaving(state, cluster_nodes, p))
-    return sorted(able, key=lambda peer: rank(state, peer))
-
-
-def _is_leaving(state: NodeState, cluster_nodes: ClusterNodes, peer: NodeId) -> bool:
-    return state.off_nodes.has_left(peer) or peer in cluster_nodes.leaving or peer in state.membership.leaving
+    return sorted(filter(cluster_nodes.could_be_dc, state.membership.heard), key=lambda peer: rank(state, peer))
 
 
 def heir(now: Millis, arbiter: Arbiter, state: NodeState, cluster_nodes: ClusterNodes) -> NodeId | None:
@@ -57,8 +51,8 @@ def heir(now: Millis, arbiter: Arbiter, state: NodeState, cluster_nodes: Cluster
 
 def _is_able(state: NodeState, cluster_nodes: ClusterNodes, peer: NodeId) -> bool:
     content = state.membership.content(peer)
-    if content is None or not content.is_voter or state.is_forgetful(peer) or _is_leaving(state, cluster_nodes, peer):
+    if content is None or not content.is_voter or not cluster_nodes.could_be_dc(peer):
         return False
     has_log = cluster_nodes.replication.matched(peer) == state.log.version.serial
-    is_voter = peer in state.electorate.votes and cluster_nodes.is_joined(peer)
-    return is_voter and has_log and {state.node, *state.membership.heard} <= {peer, *content.hears}
+    hears_all = {state.node, *state.membership.heard} <= {peer, *content.hears}
+    return cluster_nodes.is_joined(peer) and has_log and hears_all

@@ -26,7 +26,6 @@ from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.consensus.replication import DcReplication
 from hashelld.core.dc.arrivals import Arrivals
 from hashelld.core.dc.fabric import FabricPaths
-from hashelld.core.dc.handover import successors
 from hashelld.core.dc.locks import with_locks
 from hashelld.core.dc.orders import Orders
 from hashelld.core.dc.rejoin import Rejoins
@@ -289,10 +288,13 @@ class ClusterNodes:
         side, tail = frozenset({target, *hearing}), state.log.tail
         was_quorum = tail is not None and not state.log.is_settled and is_quorum(tail.previous_electorate, side)
         has_quorum = was_quorum or is_quorum(state.electorate, side)
-        if not has_quorum:
-            return None
-        able = successors(state, self)  # A node that is leaving, for example, would not stand.
-        return min(hearing, key=lambda peer: (peer not in able, rank(state, peer)))
+        return min(hearing, key=lambda peer: (not self.could_be_dc(peer), rank(state, peer))) if has_quorum else None
+
+    def could_be_dc(self, peer: NodeId) -> bool:
+        """Would this peer stand if the DC handed over to it? It has a vote, has lost no stored data, and stays."""
+        state = self._state
+        is_leaving = state.off_nodes.has_left(peer) or peer in self.leaving or peer in state.membership.leaving
+        return peer in state.electorate.votes and not state.is_forgetful(peer) and not is_leaving
 
     def _waits_for_disk(self, target: NodeId) -> bool:
         """Does this DC need the quorum disk's vote, and has the disk not confirmed it since the loss?
