@@ -184,7 +184,7 @@ def test_a_busy_loop_serves_agents_peers_and_shells_in_turn(tmp_path: Path) -> N
     def has_message() -> bool:
         one.gatekeeper.on_ready()
         if not one.peers.socket.poll(0):
-            two.carry_out([Send(envelope("b", "a"))] * 3)
+            two.carry_out([Send(envelope("b", "a"))])
         return bool(one.peers.socket.poll(0))
 
     machine = Recorder([RunAgent(run=run, argv=("/bin/true",), timeout_ms=5_000) for run in range(3)], answer)
@@ -195,6 +195,7 @@ def test_a_busy_loop_serves_agents_peers_and_shells_in_turn(tmp_path: Path) -> N
         for ticket in range(3):
             shell.send(encode_ask(Ask(PROTOCOL, ticket, GetStatus())))
         until(has_message)
+        two.carry_out([Send(envelope("b", "a"))] * 2)  # Only now: what is sent before the connection stands is dropped.
         assert one.clients.socket.poll(WITHIN_MS)
         Loop(one, machine).run()
     assert [type(event) for event in handled()] == [*kinds] * 3
