@@ -1,7 +1,7 @@
 """The machine from which a command comes, if it was started there with --host.
 
 The command then runs on a node, but the files that its user has named are those of the caller. `hashell.files` asks
-here whose file a path means; `hashell.remote.far` is the only one that sets `CALLER`.
+here whose file a path means; `hashell.api.host.server` is the only one that sets `CALLER`.
 """
 
 from __future__ import annotations

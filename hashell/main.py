@@ -15,16 +15,16 @@ from hashell.client.connect import FILE, BackEnd, choose, connect, keep_files_in
 from hashell.client.variables import FILE as CIB_FILE
 from hashell.client.variables import SHADOW, file_named, refuse_others, shadow_named
 from hashell.errors import HashellError, Refused, TimedOut, Usage, error_for, report_of
-from hashell.outlet.streams import complain, complain_in_json, say
 from hashell.settings import HASHELLD, HOST, PACEMAKER, SERVE, prefer
 from hashell.start import EXIT_INTERRUPTED, EXIT_PIPE, collect_less_often, report_errors_of_threads
+from hashell.views.redaction.streams import complain, complain_in_json, say
 
 
 if TYPE_CHECKING:
+    from hashell.api.host.command import Hosts
     from hashell.grammar.scope import Scope
-    from hashell.remote.command import Hosts
     from hashell.run import Ran
-    from hashell.session import Session
+    from hashell.session.session import Session
 
 
 EXIT_UNKNOWN: Final = 3
@@ -172,7 +172,7 @@ def _run(argv: list[str]) -> int:
     if argv[:1] == [TAB] and len(argv) > 2:
         return _tab(argv[1], argv[2], argv[3:])
     if argv == [SERVE]:
-        from hashell.remote.far import serve
+        from hashell.api.host.server import serve
 
         prefer(os.environ)
         return serve(main, lambda line: _back_end(parse(line)))
@@ -215,15 +215,15 @@ def _hosts(arguments: Arguments, environment: Mapping[str, str] = os.environ) ->
     """The other machines that the line is for; None if it is for this one, or has come from another one."""
     if CALLER.get() is not None or not ("host" in arguments.values or environment.get(HOST)):
         return None
-    from hashell.remote.command import hosts_for
+    from hashell.api.host.command import hosts_for
 
     return hosts_for(arguments.values, environment)
 
 
 def _on_host(hosts: Hosts, argv: list[str], arguments: Arguments) -> int | None:
     """The exit code of the line on another machine; None if it needs no cluster, and so stays here."""
-    from hashell.remote.command import run_there
-    from hashell.remote.tab import answer_from
+    from hashell.api.host.command import run_there
+    from hashell.api.host.tab import answer_from
 
     if "complete" in arguments.values:
         say(answer_from(hosts, argv, TAB_LIMIT_S) or "")
@@ -289,8 +289,8 @@ def _run_line(session: Session, line: str) -> Ran:
 
 
 def _session(arguments: Arguments, back_end: BackEnd) -> Session:
-    from hashell.options import Options
-    from hashell.session import Session
+    from hashell.session.options import Options
+    from hashell.session.session import Session
 
     is_terminal = sys.stdout.isatty()
     given = dict.fromkeys(arguments.flags & {"json", "yes", "force", "wait", "dry_run", "shows_secrets"}, True)
@@ -438,7 +438,7 @@ def _tab(shell: str, line: str, details: list[str]) -> int:
     def scope_of(options: list[str]) -> Scope:
         arguments = parse([*options, "--complete", line])
         if (hosts := _hosts(arguments, environment)) is not None:
-            from hashell.remote.tab import Elsewhere
+            from hashell.api.host.tab import Elsewhere
 
             return cast("Scope", Elsewhere(lambda: wanted.append(hosts)))
         back_end = _back_end(arguments)
@@ -460,7 +460,7 @@ def _tab(shell: str, line: str, details: list[str]) -> int:
             signal.setitimer(signal.ITIMER_REAL, 0)
     told = None
     if wanted:
-        from hashell.remote.tab import answer_from
+        from hashell.api.host.tab import answer_from
 
         told = answer_from(wanted[0], [TAB, shell, line, *details], TAB_LIMIT_S)
     say(told or "".join(f"{one}\n" for one in answer(shell, choice, line, details)))

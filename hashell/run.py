@@ -6,14 +6,14 @@ from typing import cast
 
 import msgspec
 
-from hashell.changing.gate import Gate
+from hashell.configuration.gate.gate import Gate
 from hashell.errors import Failed, HashellError, Refused, report_of
 from hashell.grammar.bind import Call, Target, call_of
 from hashell.grammar.registry import EVERYWHERE, Command
-from hashell.options import Options
 from hashell.outcomes import Checked, FencingHealth, Listing, Message, Outcome, Planned, Readiness, Simulation
-from hashell.outlet.typed import without_secrets
-from hashell.session import Session
+from hashell.session.options import Options
+from hashell.session.session import Session
+from hashell.views.redaction.typed import without_secrets
 from hashelld.model.secrecy.known import Known
 from hashelld.model.secrecy.texts import secrets_of_command
 from hashelld.model.unplannable import Unplannable
@@ -134,7 +134,7 @@ def _through_gate(session: Session, call: Call) -> Outcome | None:
 
             outcome = msgspec.structs.replace(outcome, warnings=(*outcome.warnings, *awaited_tickets(session)))
         return gate.told(session, outcome)
-    from hashell.changing.dry_run import rehearse
+    from hashell.configuration.gate.dry_run import rehearse
 
     session.options.wait = False
     options = {name: value for name, value in call.options.items() if name not in (DRY_RUN, "wait")}

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from typing import Final, NoReturn
 
 from hashell.errors import report_of
-from hashell.outlet.streams import complain
+from hashell.views.redaction.streams import complain
 
 
 EXIT_INTERRUPTED: Final = 130

@@ -65,11 +65,11 @@ def connect(
 def _way(named: dict[str, str], hosts: str | None) -> Way:
     environment = dict(os.environ)
     if hosts is not None or environment.get(HOST):
-        from hashell.api.there import there
+        from hashell.api.by_ssh import by_ssh
 
-        if way := there(named if hosts is None else {**named, "host": hosts}, environment):
+        if way := by_ssh(named if hosts is None else {**named, "host": hosts}, environment):
             return way
-    from hashell.api.here import Here
+    from hashell.api.local import Local
 
     prefer(environment)
     shadow = "" if "cib" in named else shadow_named(environment)
@@ -77,7 +77,7 @@ def _way(named: dict[str, str], hosts: str | None) -> Way:
         named = {"cib": file}
     back_end = choose(environment, **named)
     keep_files_in_demo(environment, back_end)
-    return Here(back_end, environment, shadow)
+    return Local(back_end, environment, shadow)
 
 
 class Cluster:

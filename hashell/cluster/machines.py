@@ -19,7 +19,7 @@ from hashell.cluster.service import PLAIN, UNIT, Service, service_line
 from hashell.cluster.ssh import COMMAND_S, READ_S, error_of, scp_to, ssh_to, unreachable
 from hashell.errors import HashellError, Refused, Unreachable
 from hashell.files import read_file
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.settings import SOCKET_DEFAULT
 from hashelld.config.instances import is_instance
 from hashelld.model.text import TOML

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from hashell.cluster.crash_test.snapshot import is_member
 from hashell.errors import HashellError
-from hashell.retry import NotYet, wait_until
-from hashell.session import Session
+from hashell.session.retry import NotYet, wait_until
+from hashell.session.session import Session
 from hashelld.wire.client import StatusIs
 
 

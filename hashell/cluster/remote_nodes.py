@@ -18,11 +18,11 @@ from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Member
 from hashell.cluster.host_names import reachable_address_of
 from hashell.cluster.init.checks import is_same_cluster
 from hashell.cluster.init.facts import Facts
-from hashell.cluster.init.steps import Plan, Steps
+from hashell.cluster.init.steps import InitPlan, Steps
 from hashell.cluster.keys import key_of_cluster
 from hashell.cluster.machines import InstanceMachines, OtherMachines, machines_of
 from hashell.cluster.node_words import name_and_addresses
-from hashell.cluster.reconfigure.plan import Wish
+from hashell.cluster.reconfigure.plan import ReconfigureRequest
 from hashell.cluster.reconfigure.run import reconfigure
 from hashell.cluster.reconfigure.texts import config_of
 from hashell.cluster.sbd.one_node import shared_disks
@@ -32,9 +32,9 @@ from hashell.configuration.objects import carry_out
 from hashell.errors import Refused, TimedOut, Unreachable, Usage
 from hashell.files import read_file
 from hashell.outcomes import Message
-from hashell.refusals import refuse_missing
-from hashell.retry import EventClock, NotYet
-from hashell.session import Session
+from hashell.session.refusals import refuse_missing
+from hashell.session.retry import EventClock, NotYet
+from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld import __version__
 from hashelld.cib.diff import difference
@@ -75,7 +75,9 @@ def add_remote_nodes(session: Session, words: tuple[str, ...], folder: str | Non
         raise Refused("Only root can add a remote node: it writes files and restarts services on all nodes.")
     everybody = config_files.members_in(after)
     own, port = str(config.node), config.own.port
-    plan = Plan(name=config.cluster_name, members=everybody, own=own, port=port, folder=Path(DEFAULT_DIR), text=after)
+    plan = InitPlan(
+        name=config.cluster_name, members=everybody, own=own, port=port, folder=Path(DEFAULT_DIR), text=after
+    )
     return _Addition(session, plan, members).carry_out()
 
 
@@ -134,7 +136,7 @@ class _Addition:
 
     __slots__ = ("_members", "_names", "_plan", "_session", "_steps")
 
-    def __init__(self, session: Session, plan: Plan, members: tuple[Member, ...]) -> None:
+    def __init__(self, session: Session, plan: InitPlan, members: tuple[Member, ...]) -> None:
         self._session = session
         self._plan = plan
         self._steps = Steps(session, plan)
@@ -148,7 +150,7 @@ class _Addition:
         new = [member for member in self._members if member.name not in online]
         if not new:
             return self._answer(f"{stated(self._names, 'is')} in the cluster already.", is_changed=False)
-        wish = Wish(remotes=self._members)
+        wish = ReconfigureRequest(remotes=self._members)
         if session.options.dry_run:
             reconfigure(session, wish, FORM_S)  # Only for its refusals.
         session.intend(

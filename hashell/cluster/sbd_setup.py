@@ -21,15 +21,15 @@ from hashell.cluster.reconfigure.run import reconfigure
 from hashell.cluster.sbd.device import fencing_edits, pill_devices
 from hashell.cluster.sbd.examine import examine, hosts_of, nodes_of
 from hashell.cluster.sbd.one_node import shared_disks
-from hashell.cluster.sbd.prepare import Preparation, Wish
+from hashell.cluster.sbd.prepare import Preparation, SbdRequest
 from hashell.cluster.sbd.service import TIE, has_mode
 from hashell.cluster.service import service_line
 from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.outcomes import CRITICAL, Message
 from hashell.planning.wait import settle
-from hashell.refusals import refuse_missing
-from hashell.retry import Clock, NotYet, wait_until
-from hashell.session import Session
+from hashell.session.refusals import refuse_missing
+from hashell.session.retry import Clock, NotYet, wait_until
+from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
@@ -49,7 +49,7 @@ HEAD_START_S: Final = 5
 _AGAIN: Final = "SBD is not set up yet. Mend the cause, and run: hashell cluster sbd setup"
 
 
-def set_up_sbd(session: Session, wish: Wish, *, is_agreed_to: bool = False) -> Message:
+def set_up_sbd(session: Session, wish: SbdRequest, *, is_agreed_to: bool = False) -> Message:
     """Check all nodes, and do what is missing. `is_agreed_to`: the user was asked about the disks already."""
     machines = machines_of(session)
     machines.require_system("cluster sbd setup")
@@ -82,7 +82,7 @@ def set_up_sbd(session: Session, wish: Wish, *, is_agreed_to: bool = False) -> M
         work.carry_out()
         warnings: tuple[str, ...] = ()
         if restarts:
-            warnings = reconfigure(session, reconfiguring.Wish(sets_up_sbd=True), FORM_S).warnings
+            warnings = reconfigure(session, reconfiguring.ReconfigureRequest(sets_up_sbd=True), FORM_S).warnings
         else:
             hosts.run("starting sbd", dict.fromkeys(work.machines, f"{TIE}{service_line('start')}"))
         _await_nodes(session, tuple(work.machines))
@@ -94,7 +94,7 @@ def set_up_sbd(session: Session, wish: Wish, *, is_agreed_to: bool = False) -> M
     return _result(session, work, warnings)
 
 
-def after_init(session: Session, made: Message, wish: Wish) -> Message:
+def after_init(session: Session, made: Message, wish: SbdRequest) -> Message:
     """Set SBD up in the cluster that was just created. Its token changes with its files."""
     session.progress.heading("Set up SBD")
     session.forget()

@@ -6,8 +6,8 @@ from collections.abc import Callable
 from typing import TypeVar
 
 from hashell.errors import HashellError
-from hashell.retry import Clock, NotYet, wait_until
-from hashell.session import Session
+from hashell.session.retry import Clock, NotYet, wait_until
+from hashell.session.session import Session
 from hashelld.wire.client import StatusIs
 
 

@@ -6,13 +6,13 @@ from collections.abc import Sequence
 from typing import Annotated, Final
 
 from hashell.errors import NoSuch, Refused
-from hashell.findings.facts import DAY_MS
-from hashell.findings.past import WORDS, counts_of, is_open_to_acknowledge, summary_of
 from hashell.grammar.kinds import DryRun, Kind, node_candidates, resource_candidates
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message
-from hashell.session import Session
+from hashell.session.session import Session
+from hashell.status.findings.facts import DAY_MS
+from hashell.status.findings.past import WORDS, counts_of, is_open_to_acknowledge, summary_of
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import suggest
 from hashelld.cib.resources import containers_of
@@ -39,7 +39,7 @@ What = Annotated[
     "",
     "acknowledge",
     examples=("acknowledge", "acknowledge double web", "acknowledge node2 --dry-run"),
-    remote=True,
+    in_web=True,
 )
 def acknowledge(session: Session, *what: What, dry_run: DryRun = False) -> Message:
     """Take note of what went wrong and is over, so that status, check and the page no longer show it.

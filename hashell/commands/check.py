@@ -5,15 +5,15 @@ from __future__ import annotations
 from typing import Annotated, Final
 
 from hashell.errors import HashellError, NoSuch, Refused, TimedOut, Unreachable
-from hashell.findings.labels import KINDS
 from hashell.grammar.kinds import BadWord, Kind, always, choice, node_candidates, resource_candidates, span
 from hashell.grammar.offers import Hint, pair
 from hashell.grammar.registry import command
-from hashell.monitoring.ranges import Range, parse_range
-from hashell.monitoring.time_limit import time_limit
-from hashell.monitoring.verdict import judge
 from hashell.outcomes import Checked, CheckState
-from hashell.session import Session
+from hashell.session.session import Session
+from hashell.status.findings.labels import KINDS
+from hashell.status.monitoring.ranges import Range, parse_range
+from hashell.status.monitoring.time_limit import time_limit
+from hashell.status.monitoring.verdict import judge
 from hashell.status.overview import report
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import members_of

@@ -19,7 +19,7 @@ from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Planned, Table
 from hashell.problems import problems_of
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.views.times import local_time
 from hashelld.cib.diff import difference, rebase, unified
 from hashelld.cib.document import Cib

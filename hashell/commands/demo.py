@@ -10,7 +10,7 @@ from hashell.grammar.kinds import Kind, choice, node_candidates
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.settings import DEMO_FOLDER
 
 

@@ -10,7 +10,7 @@ from hashell.errors import Usage
 from hashell.grammar.kinds import Limit, flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 
 
 Follow = Annotated[bool, flag("print new events as they happen, until Ctrl-C")]

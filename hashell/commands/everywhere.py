@@ -14,7 +14,7 @@ from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import EVERYWHERE, LEVELS, command, commands_of, exact_command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, HelpPart, Message, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 
 
 def _levels(_scope: Scope, _before: tuple[str, ...]) -> list[Candidate]:

@@ -8,7 +8,7 @@ from typing import Annotated
 from hashell.grammar.kinds import Kind, ResourceRef, node_candidates
 from hashell.grammar.registry import command
 from hashell.outcomes import Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.model.ids import NodeId
 
 
@@ -30,7 +30,7 @@ WaitLonger = Annotated[
     "failback",
     stops=True,
     examples=("failback", "failback web --dry-run", "failback --node node1"),
-    remote=True,
+    in_web=True,
 )
 def failback(
     session: Session,

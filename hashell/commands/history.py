@@ -17,9 +17,9 @@ from hashell.grammar.kinds import Kind, Limit, ShowSecrets, always, flag, node_c
 from hashell.grammar.offers import Stem
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
-from hashell.options import Window
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
-from hashell.session import Session
+from hashell.session.options import Window
+from hashell.session.session import Session
 from hashell.status.entries import at_version, author_of, find, ids_of, in_words, told
 from hashell.status.events import events, logged
 from hashell.status.results import answer_of, answer_told, operations_between

@@ -11,7 +11,7 @@ from hashell.grammar.kinds import Kind, Limit, node_candidates, object_candidate
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Incidents, Outcome, Table
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.status.events import happened
 from hashell.status.window import is_shown
 from hashell.views.times import WITHOUT_YEAR, local_time

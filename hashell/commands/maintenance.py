@@ -11,7 +11,7 @@ from hashell.errors import Refused
 from hashell.grammar.kinds import ResourceRef, Wait, choice
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.change import set_property, unset_property
 from hashelld.cib.edit import Edit
 from hashelld.cib.properties import MAINTENANCE, is_set, properties
@@ -35,7 +35,7 @@ Action = Annotated[
 
 
 @command(
-    "maintenance", "on", examples=("maintenance on", "maintenance on web", "maintenance on --dry-run"), remote=True
+    "maintenance", "on", examples=("maintenance on", "maintenance on web", "maintenance on --dry-run"), in_web=True
 )
 def maintenance_on(session: Session, *resources: ResourceRef, wait: Wait = False) -> Outcome:
     """Put the whole cluster, or some resources, into maintenance: nothing is started, stopped or monitored."""
@@ -47,7 +47,7 @@ def maintenance_on(session: Session, *resources: ResourceRef, wait: Wait = False
     return _done(session, edits, resources, "in maintenance", wait=wait)
 
 
-@command("maintenance", "off", examples=("maintenance off", "maintenance off web"), remote=True)
+@command("maintenance", "off", examples=("maintenance off", "maintenance off web"), in_web=True)
 def maintenance_off(session: Session, *resources: ResourceRef, wait: Wait = False) -> Outcome:
     """End the maintenance of the whole cluster, or of some resources."""
     cib = session.applied().cib

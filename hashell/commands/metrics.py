@@ -11,13 +11,13 @@ from hashell.errors import HashellError, Refused, Usage
 from hashell.grammar.kinds import always, flag, word
 from hashell.grammar.offers import words
 from hashell.grammar.registry import command
-from hashell.monitoring.cluster_metrics import cluster_metrics
-from hashell.monitoring.exposition import Metric, exposition
-from hashell.monitoring.own_metrics import finding_metrics, incident_metrics, own_metrics, up
 from hashell.outcomes import Listing, Message, Outcome
-from hashell.outlet.typed import without_controls, without_secrets
-from hashell.session import Session
+from hashell.session.session import Session
+from hashell.status.monitoring.cluster_metrics import cluster_metrics
+from hashell.status.monitoring.exposition import Metric, exposition
+from hashell.status.monitoring.own_metrics import finding_metrics, incident_metrics, own_metrics, up
 from hashell.status.overview import report
+from hashell.views.redaction.typed import without_controls, without_secrets
 from hashelld.config.reading import text_in
 from hashelld.wire.client import GetHistory, GetStatus, HistoryIs
 
@@ -55,14 +55,14 @@ def metrics(session: Session, *, listen: Address = "", rules: Rules = False, das
         raise Refused("metrics needs a running cluster, not a file")
     if not listen:
         return Listing(text=_text(session, time.monotonic()).rstrip("\n"), language="text")
-    from hashell.monitoring.exporter import parse_address, serve
+    from hashell.status.monitoring.exporter import parse_address, serve
 
     serve(parse_address(listen), lambda: current(session))
     return Message(text="")
 
 
 def _file(name: str) -> Outcome:
-    return Listing(text=text_in(str(files("hashell.monitoring") / name)).rstrip("\n"), language="text")
+    return Listing(text=text_in(str(files("hashell.status.monitoring") / name)).rstrip("\n"), language="text")
 
 
 def current(session: Session) -> str:

@@ -8,7 +8,7 @@ import sys
 from hashell.errors import Usage
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.settings import read
 
 

@@ -13,7 +13,7 @@ from hashell.grammar.offers import FILES, Hint
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome, Table
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.settings import KNOWN, read_settings, settings_path, unused_settings, write_settings
 
 

@@ -8,7 +8,7 @@ from hashell.grammar.kinds import Kind
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 
 
 def _offered(scope: Scope, before: tuple[str, ...]) -> list[Candidate]:

@@ -14,7 +14,7 @@ from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.grammar.value_kinds import AgentParameter
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.model.metadata import Metadata, Parameter, how_to_ask
 from hashelld.model.wording import counted
 

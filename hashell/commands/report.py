@@ -19,8 +19,8 @@ from hashell.files import create_file, install_file, is_pipe_or_terminal, write_
 from hashell.grammar.kinds import Use, number, path
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
-from hashell.outlet.typed import without_secrets
-from hashell.session import Session
+from hashell.session.session import Session
+from hashell.views.redaction.typed import without_secrets
 from hashelld import __version__
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.format import format_cib

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hashell.grammar.registry import command
 from hashell.outcomes import Listing, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 
 
 @command("", "schema", examples=("schema", "schema > hashell.schema.json"))

@@ -11,6 +11,9 @@ import msgspec
 from msgspec.structs import replace
 
 from hashell.cluster.machines import machines_of
+from hashell.cluster.recipes.cluster_checks import Cluster
+from hashell.cluster.recipes.recipe import Recipe, Wanted, filled, read_recipe
+from hashell.cluster.recipes.survey import Point, survey
 from hashell.configuration.checks import Origin, check_change, refuse, resolver
 from hashell.configuration.objects import carry_out
 from hashell.configuration.older_agents import address_agent
@@ -21,12 +24,9 @@ from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.offers import Hint, Stem, unused
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
-from hashell.intent import Foreseen
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Planned, Table
-from hashell.recipes.cluster_checks import Cluster
-from hashell.recipes.recipe import Recipe, Wanted, filled, read_recipe
-from hashell.recipes.survey import Point, survey
-from hashell.session import Session
+from hashell.session.intent import Foreseen
+from hashell.session.session import Session
 from hashell.settings import settings_path
 from hashelld.cib.edit import Edit, apply
 from hashelld.cib.lang.lower import Mode, lower
@@ -38,7 +38,7 @@ from hashelld.takeover.coverage import Coverage
 LEVEL = "script"
 OWN = "hashell"
 SUFFIX = ".crm"
-BUILT_IN = f"{__file__.rsplit('/', 2)[0]}/recipes/built_in"
+BUILT_IN = f"{__file__.rsplit('/', 2)[0]}/cluster/recipes/built_in"
 FOLDER = "/etc/hashell/scripts"
 """Recipes of this machine; those of the user are in `scripts`, beside the file of preferences."""
 

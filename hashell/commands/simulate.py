@@ -11,7 +11,7 @@ from hashell.grammar.offers import Offers
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.model.number import is_number
 from hashelld.model.resource import Primitive
 from hashelld.policy.dates import parse_date

@@ -7,7 +7,7 @@ from typing import Annotated
 from hashell.grammar.kinds import Flag, choice
 from hashell.grammar.registry import command
 from hashell.outcomes import Listing, Message, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.status.overview import report
 
 

@@ -14,7 +14,7 @@ from hashell.errors import Refused
 from hashell.grammar.kinds import Use, choice, flag, path
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome, Table
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.settings import SOCKET_DEFAULT, read
 from hashelld.agents.shims.scripts import Installed
 from hashelld.model.wording import counted

@@ -8,7 +8,7 @@ from hashell.errors import HashellError
 from hashell.grammar.kinds import choice
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld import __version__
 from hashelld.wire.client import PROTOCOL
 

@@ -9,7 +9,7 @@ from hashell.compat.preferences import home_of
 from hashell.compat.run import ERROR, Answer
 from hashell.compat.services import services
 from hashell.errors import Unreachable
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.agents.shims.options import ANY, HELP, Command, Known, Options, OptionsRefused
 
 

@@ -12,7 +12,7 @@ from zlib import crc32
 from hashell.compat.members import Member, cman_members
 from hashell.compat.run import ERROR, Answer
 from hashell.compat.services import Service, services
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.agents.shims.options import HELP, NOT_READ, Command, Known, Options
 from hashelld.cib.xml.tree import Element, text_of
 from hashelld.model.ids import NodeId

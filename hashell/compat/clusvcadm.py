@@ -12,7 +12,7 @@ from hashell.compat.services import Service, services
 from hashell.errors import HashellError
 from hashell.grammar.words import join
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.agents.shims.options import HELP, Command, Known, Options
 from hashelld.cib.properties import properties
 from hashelld.model.ids import NodeId

@@ -9,8 +9,8 @@ from typing import Final
 from hashell.compat.clustat import cluster_number
 from hashell.compat.members import Member, cman_members
 from hashell.compat.run import ERROR, Answer
-from hashell.retry import Clock, NotYet, wait_until
-from hashell.session import Session
+from hashell.session.retry import Clock, NotYet, wait_until
+from hashell.session.session import Session
 from hashelld.agents.shims.options import ANY, HELP, NO_LOG, NOT_READ, Command, Known, Options, OptionsRefused
 from hashelld.model.number import is_number
 

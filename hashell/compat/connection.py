@@ -7,8 +7,8 @@ from collections.abc import Callable
 
 from hashell.client.connect import BackEnd, choose, connect
 from hashell.client.variables import file_named, refuse_others
-from hashell.options import Options
-from hashell.session import Session
+from hashell.session.options import Options
+from hashell.session.session import Session
 from hashell.settings import prefer
 
 

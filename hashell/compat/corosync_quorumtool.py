@@ -10,7 +10,7 @@ from hashell.cluster.config_files import addresses_in
 from hashell.cluster.machines import machines_of
 from hashell.compat.members import full_members
 from hashell.compat.run import Answer
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.agents.shims.options import HELP, VERSION, Command, Known, Options, OptionsRefused
 
 

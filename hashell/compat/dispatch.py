@@ -22,8 +22,8 @@ from hashell.compat.run import (
 )
 from hashell.compat.run import NOT_CONNECTED as NO_CONNECTION
 from hashell.errors import HashellError, Unreachable
-from hashell.options import Options
-from hashell.session import Session
+from hashell.session.options import Options
+from hashell.session.session import Session
 
 
 _PLACES: Final = {

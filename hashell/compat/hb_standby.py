@@ -12,7 +12,7 @@ from hashell.errors import Refused
 from hashell.grammar.words import join
 from hashell.outcomes import Message
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.agents.shims.options import HELP, Command, Known, Options
 from hashelld.model.ids import NodeId
 

@@ -6,7 +6,7 @@ from itertools import count
 
 import msgspec
 
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.status.overview import node_lines
 from hashelld.cib.numbers import node_numbers
 from hashelld.model.ids import NodeId

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from hashell.compat.services import Service
 from hashell.configuration.objects import CLI_PREFER
 from hashell.planning.engine import whole_plan
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.edit import Put, apply
 from hashelld.cib.resources import members_of
 from hashelld.model.constraint import Location

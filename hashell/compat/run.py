@@ -9,8 +9,8 @@ from typing import Final
 
 import msgspec
 
-from hashell.outlet.clear_text import ALWAYS, is_clear
-from hashell.outlet.streams import complain, say
+from hashell.views.redaction.clear_text import ALWAYS, is_clear
+from hashell.views.redaction.streams import complain, say
 from hashelld.agents.shims.options import Known, OptionsRefused, read_options
 from hashelld.agents.shims.parse import about
 

@@ -12,7 +12,7 @@ from typing import Final
 
 import msgspec
 
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.model.ids import NodeId
 from hashelld.policy.active import observed
 from hashelld.policy.state.items import Item

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 from functools import cache
 
 from hashell.configuration.agents import agents_of
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import Diagnostic
 from hashelld.cib.resources import effective_agent, members_of

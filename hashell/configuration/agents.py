@@ -7,7 +7,7 @@ from typing import Final
 from hashell.client.port import Ended
 from hashell.configuration.objects import resource_of
 from hashell.errors import Refused
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.agents.outlet import without_advice
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import effective_agent, template_of

@@ -1,4 +1,4 @@
-"""Turn the objects of a configuration into the data of `hashell.object_data`."""
+"""Turn the objects of a configuration into the data of `hashell.outcomes.objects`."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Any, Final
 
 from msgspec.structs import asdict
 
-from hashell import object_data as data
+from hashell.outcomes import objects as data
 from hashelld.cib.attribute_sets import AttributeSets
 from hashelld.cib.document import OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Object, Properties
 from hashelld.cib.lang.format import statements

@@ -7,9 +7,9 @@ from typing import TYPE_CHECKING, TypeAlias
 import msgspec
 
 from hashell.configuration.objects import UNCHANGED, carry_out
-from hashell.names import refuse_new_options
 from hashell.outcomes import Message
-from hashell.session import Session
+from hashell.session.names import refuse_new_options
+from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, apply
 from hashelld.model.node import Node

@@ -14,7 +14,7 @@ from hashell.configuration import older_agents
 from hashell.configuration.secret_references import findings
 from hashell.errors import NEXT_ERROR, Refused, Unreachable
 from hashell.problems import problems_of
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld.cib.document import OP_DEFAULTS, Cib, Properties
 from hashelld.cib.edit import Edit, EditRefused

@@ -11,16 +11,11 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashell.configuration.objects import CLI_PREFER, leftovers_of, node_of, resource_of
-from hashell.draft import Conflicted
 from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.outcomes import Change, Message, Outcome, Table
-from hashell.planning.failback import Away, away_from_home, temporary_constraints
-from hashell.planning.failovers import Past, read_past
-from hashell.planning.failures import failures_of
-from hashell.planning.interruptions import Interruption, interrupted, measured
-from hashell.planning.preview import active, planned, until_idle
-from hashell.planning.wait import settle
-from hashell.planning.way_home import (
+from hashell.planning.failback.away import Away, away_from_home, temporary_constraints
+from hashell.planning.failback.failovers import Past, read_past
+from hashell.planning.failback.way_home import (
     Way,
     at_rest,
     lost_services,
@@ -28,7 +23,12 @@ from hashell.planning.way_home import (
     way_home,
     with_constraints,
 )
-from hashell.session import COMMIT_ATTEMPTS_MAX, Session
+from hashell.planning.failures import failures_of
+from hashell.planning.interruptions import Interruption, interrupted, measured
+from hashell.planning.preview import active, planned, until_idle
+from hashell.planning.wait import settle
+from hashell.session.draft import Conflicted
+from hashell.session.session import COMMIT_ATTEMPTS_MAX, Session
 from hashell.views.times import TIME_OF_DAY, local_time
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, Put, apply

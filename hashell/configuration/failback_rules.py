@@ -18,10 +18,10 @@ from hashell.configuration.lifetimes import now_of
 from hashell.configuration.objects import CLI_BAN, CLI_PREFER, resource_of
 from hashell.errors import Refused
 from hashell.outcomes import Message
-from hashell.planning.failback import away_from_home
-from hashell.planning.failovers import read_past
-from hashell.planning.homes import dependents_of, primaries_of, seats
-from hashell.session import Session
+from hashell.planning.failback.away import away_from_home
+from hashell.planning.failback.failovers import read_past
+from hashell.planning.failback.homes import dependents_of, primaries_of, seats
+from hashell.session.session import Session
 from hashelld.cib.diff import difference
 from hashelld.cib.document import DEFAULT_SETS, PROPERTY, Cib, Properties
 from hashelld.cib.edit import Delete, Put, apply

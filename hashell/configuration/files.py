@@ -10,11 +10,11 @@ import msgspec
 
 from hashell.configuration.checks import Origin, refuse, resolver, told
 from hashell.configuration.connections import as_nodes, connections_in
-from hashell.draft import refuse_stars
 from hashell.errors import Refused
 from hashell.files import name_of, read_file
 from hashell.grammar.kinds import choice
-from hashell.session import Session
+from hashell.session.draft import refuse_stars
+from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld.cib.document import Cib, Object, Properties, key_of
 from hashelld.cib.edit import Put, apply

@@ -14,7 +14,7 @@ from hashell.grammar.kinds import Kind, node_candidates
 from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.model.constraint import Location
 from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.ids import NodeId
@@ -28,7 +28,7 @@ _STRONGEST: Final = "INFINITY"
 _DURATIONS: Final = ("10min", "30min", "1h", "2h", "8h")
 
 
-class Wish(msgspec.Struct, frozen=True, kw_only=True):
+class LifetimeRequest(msgspec.Struct, frozen=True, kw_only=True):
     """The parsed words of `node1 node2 off for 30min`. `is_on` is None if neither on nor off was given."""
 
     nodes: tuple[NodeId, ...] = ()
@@ -72,7 +72,7 @@ NodesFor = Annotated[
 NodeFor = Annotated[str, Kind(name="node", help="a node, optionally followed by: for 30min", offer=_offer_one)]
 
 
-def read_wish(session: Session, words: tuple[str, ...]) -> Wish:
+def read_wish(session: Session, words: tuple[str, ...]) -> LifetimeRequest:
     """Parse `NODE … [on|off] [for DURATION|reboot]`; raises `Usage`."""
     for_ms, until_reboot = None, False
     known = session.node_names()
@@ -89,7 +89,7 @@ def read_wish(session: Session, words: tuple[str, ...]) -> Wish:
     for word in words:
         if word not in known:
             raise Usage(f"no node '{word}'. {did_you_mean(word, known)}".strip())
-    return Wish(
+    return LifetimeRequest(
         nodes=tuple(NodeId(word) for word in dict.fromkeys(words)),
         is_on=is_on,
         for_ms=for_ms,

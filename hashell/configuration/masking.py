@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hashell.grammar.secrecy import masked_pair
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.model.secrecy.values import masked
 

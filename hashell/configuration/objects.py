@@ -6,7 +6,7 @@ from msgspec.structs import replace
 
 from hashell.errors import NoSuch, Refused
 from hashell.outcomes import Message
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from hashell.errors import Unreachable
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity

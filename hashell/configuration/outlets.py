@@ -10,7 +10,7 @@ from hashell.client.device_calls import passed_to, plugin_call
 from hashell.client.port import AgentCall, Ended
 from hashell.configuration.agents import cause_of, made_of
 from hashell.errors import Refused
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.agents.fence import input_of, plug_argument
 from hashelld.agents.kinds import AgentRefused, file_name
 from hashelld.agents.outlet import host_map, listed_in, plug_of, target_lines

@@ -13,7 +13,7 @@ from hashell.grammar.offers import Stem
 from hashell.grammar.scope import Scope
 from hashell.grammar.syntax import type_of
 from hashell.outcomes import Candidate
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.references import names_in, referrers
 from hashelld.model.resource import Tag

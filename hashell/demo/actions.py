@@ -13,11 +13,11 @@ from hashell.client.demo_folder import demo_of, node_of, sockets_of
 from hashell.cluster.crash_test.snapshot import is_member
 from hashell.configuration.objects import carry_out
 from hashell.errors import NoSuch, Refused, TimedOut, Unreachable
-from hashell.intent import Event
 from hashell.outcomes import Message, Outcome, Table
 from hashell.planning.wait import settle
-from hashell.retry import Clock, NotYet, wait_until
-from hashell.session import Session
+from hashell.session.intent import Event
+from hashell.session.retry import Clock, NotYet, wait_until
+from hashell.session.session import Session
 from hashelld.cib.change import delete, set_property
 from hashelld.cib.edit import Edit, Put
 from hashelld.cib.lang.lower import read_cib

@@ -9,8 +9,8 @@ from hashell.client.zmq import ZmqClient
 from hashell.demo.nodes import ADDRESS, DemoCluster, DemoNode
 from hashell.errors import TimedOut, Unreachable
 from hashell.planning.wait import settle
-from hashell.retry import Clock, NotYet, wait_until
-from hashell.session import Session
+from hashell.session.retry import Clock, NotYet, wait_until
+from hashell.session.session import Session
 from hashell.views.progress import Progress
 from hashelld.cib.edit import Put
 from hashelld.cib.lang.lower import read_cib

@@ -17,7 +17,7 @@ from hashell.client.one_shot import OneShotClient
 from hashell.cluster.crash_test.snapshot import is_member
 from hashell.demo.nodes import DemoCluster, DemoNode
 from hashell.errors import HashellError, Refused
-from hashell.retry import Clock, NotYet, wait_until
+from hashell.session.retry import Clock, NotYet, wait_until
 from hashelld.wire.client import ISOLATION_MAX_MS, ISOLATION_MIN_MS, Done, GetStatus, Isolate, StatusIs
 from hashelld.wire.undecodable import UNDECODABLE
 

@@ -141,7 +141,7 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
         Limit("hashelld.config.limits.USERS_CLIENTS_MAX", "Shells of all other users together", "The next is refused."),
         Limit("hashelld.core.clients.connections.USER_REQUESTS_MAX", "Waiting requests of a user other than root",
               "The next is refused."),
-        Limit("hashell.monitoring.exporter.CONNECTIONS_MAX", "Connections to `metrics --listen`",
+        Limit("hashell.status.monitoring.exporter.CONNECTIONS_MAX", "Connections to `metrics --listen`",
               "The address with the most loses its oldest."),
         Limit("hashelld.wire.codec.TELL_BYTES_MAX", "An answer of hashelld", "The command fails.", Unit.BYTES),
     ),
@@ -193,7 +193,7 @@ TOPICS: Final[dict[str, tuple[Limit, ...]]] = {
         Limit("hashelld.cib.xml.tree.LENGTH_MAX", "A text in XML", "The XML is refused.", Unit.BYTES),
         Limit("hashelld.cib.xml.tree.ELEMENTS_MAX", "Elements in XML", "The XML is refused."),
         Limit("hashelld.io.keys._FILE_BYTES_MAX", "A key file", "The file is refused.", Unit.BYTES),
-        Limit("hashell.recipes.facts.BYTES_MAX", "A server's file that a recipe checks",
+        Limit("hashell.cluster.recipes.facts.BYTES_MAX", "A server's file that a recipe checks",
               "That point is reported as not checked.", Unit.BYTES),
     ),
     "History": (

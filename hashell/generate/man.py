@@ -16,7 +16,7 @@ from hashell.grammar.registry import EVERYWHERE, Command, all_commands, commands
 from hashell.grammar.shells import GLOBAL_OPTIONS
 from hashell.grammar.statements import STATEMENTS
 from hashell.grammar.syntax import syntax_of, words_of
-from hashell.outlet.clear_text import ALWAYS, IN_PIPE
+from hashell.views.redaction.clear_text import ALWAYS, IN_PIPE
 from hashelld.model.option import Option
 from hashelld.model.options import CLUSTER_PROPERTIES, META_ATTRIBUTES, NODE_ATTRIBUTES, OPERATION_ATTRIBUTES
 

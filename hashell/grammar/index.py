@@ -8,7 +8,7 @@ from typing import Final
 ROWS: Final = r"""
 - acknowledge hashell.commands.acknowledge
   Take note of what went wrong and is over, so that status, check and the page no longer show it.
-- apply hashell.commands.apply
+- apply hashell.commands.apply.command
   Make the configuration what files say, in one commit; what an administrator did by hand stays.
 - check hashell.commands.check
   Check the cluster for a monitoring system such as Nagios, Icinga or Checkmk.

@@ -38,7 +38,7 @@ LEVELS: Final[dict[str, Level]] = {
     "": Level(
         help="the top",
         modules=(
-            "hashell.commands.apply",
+            "hashell.commands.apply.command",
             "hashell.commands.verify",
             "hashell.commands.status",
             "hashell.commands.check",
@@ -213,7 +213,7 @@ _DRY_RUN: Final = Parameter(name="dry-run", variable="dry_run", kind=DRY_RUN, is
 class Command:
     """One command: its level, names and function."""
 
-    __slots__ = ("_parameters", "aliases", "changes", "examples", "function", "is_exact", "is_remote", "level", "name")
+    __slots__ = ("_parameters", "aliases", "changes", "examples", "function", "in_web", "is_exact", "level", "name")
 
     def __init__(
         self,
@@ -224,7 +224,7 @@ class Command:
         aliases: tuple[str, ...],
         examples: tuple[str, ...],
         is_exact: bool,
-        is_remote: bool = False,
+        in_web: bool = False,
         changes: bool = False,
     ) -> None:
         self.level = level
@@ -233,7 +233,7 @@ class Command:
         self.aliases = aliases
         self.examples = examples
         self.is_exact = is_exact
-        self.is_remote = is_remote
+        self.in_web = in_web
         self.changes = changes
         """Can it change the cluster, the draft, a file or a machine? Then it takes --dry-run."""
         self._parameters: tuple[Parameter, ...] | None = None
@@ -299,17 +299,17 @@ def command(
     examples: tuple[str, ...] = (),
     stops: bool = False,
     destroys: bool = False,
-    remote: bool = False,
+    in_web: bool = False,
     changes: bool = False,
 ) -> Callable[[Callable[P, R]], Callable[P, R]]:
     """Register a function as a command; `path` is its level and name, or only its name at the top.
 
     With `changes` it can change the cluster, the draft, a file or a machine, and so takes --dry-run. `stops`,
-    `destroys` and `remote` imply that.
+    `destroys` and `in_web` imply that.
 
     With `stops` (it interrupts a service) or `destroys` (it deletes something) the command cannot be abbreviated.
 
-    With `remote` it changes the cluster and nothing else: it reads and writes no files, and starts no programs, on the
+    With `in_web` it changes the cluster and nothing else: it reads and writes no files, and starts no programs, on the
     machine where it is run. Only such commands are run for people who are elsewhere, in a browser.
     """
     level, name = (path[0], path[1]) if len(path) == 2 else ("", path[0])
@@ -325,8 +325,8 @@ def command(
             aliases=aliases,
             examples=examples,
             is_exact=stops or destroys,
-            is_remote=remote,
-            changes=changes or stops or destroys or remote,
+            in_web=in_web,
+            changes=changes or stops or destroys or in_web,
         )
         return function
 

@@ -29,7 +29,7 @@ class AgentSource(Protocol):
 
 
 class Scope(Protocol):
-    """Implemented by `hashell.session.Session`, and by the prompt's cached copy of it."""
+    """Implemented by `hashell.session.session.Session`, and by the prompt's cached copy of it."""
 
     @property
     def level(self) -> str:

@@ -15,7 +15,7 @@ from typing import Final
 
 import msgspec
 
-from hashell.migration.findings import Gaps
+from hashell.migration.notices import Gaps
 from hashell.views.layout import one_line
 from hashelld.model.wording import shortened
 

@@ -10,7 +10,7 @@ import msgspec
 
 from hashell.cluster.config_files import DEFAULT_DIR, DEFAULT_PORT, Member, config_text
 from hashell.migration.account import Account, Entry
-from hashell.migration.findings import Gaps
+from hashell.migration.notices import Gaps
 from hashelld.model.address import is_address
 from hashelld.model.duration import format_duration
 from hashelld.model.number import is_number

@@ -6,8 +6,8 @@ from collections.abc import Mapping
 
 import msgspec
 
-from hashell.migration.findings import Findings
 from hashell.migration.names import Names, attributes
+from hashell.migration.notices import Findings
 from hashelld.cib.document import DEFAULT_SETS, PROPERTY, Properties
 from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId

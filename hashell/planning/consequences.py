@@ -7,12 +7,12 @@ from collections.abc import Collection
 import msgspec
 from msgspec.structs import replace
 
-from hashell.draft import edited
-from hashell.intent import Intent
 from hashell.outcomes import Planned
 from hashell.planning.changes import Placement
 from hashell.planning.engine import briefly
 from hashell.planning.preview import active_of, planned, until_idle
+from hashell.session.draft import edited
+from hashell.session.intent import Intent
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import is_device, is_promotable, members_of
 from hashelld.cib.view import ClusterView, NodeView

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import NodeId, without_number
 from hashelld.policy.history.report import failure_text

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from hashell.errors import Failed, TimedOut
-from hashell.retry import EventClock, NotYet, wait_until
-from hashell.session import Session
+from hashell.session.retry import EventClock, NotYet, wait_until
+from hashell.session.session import Session
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import Fenced, StatusIs

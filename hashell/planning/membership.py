@@ -6,7 +6,7 @@ from collections.abc import Collection
 
 from msgspec.structs import replace
 
-from hashell.intent import Event
+from hashell.session.intent import Event
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId
 from hashelld.policy import whatif

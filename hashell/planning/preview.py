@@ -6,11 +6,11 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from hashell.intent import Event
 from hashell.outcomes import Planned, Why
 from hashell.planning.changes import Placement, changes_of, steps_of, untouched
 from hashell.planning.engine import briefly, plan
-from hashell.session import Session
+from hashell.session.intent import Event
+from hashell.session.session import Session
 from hashelld.cib.maintenance import may_leave_running
 from hashelld.cib.view import ClusterView
 from hashelld.model.action import LEFT_RUNNING, Action, ActionKind

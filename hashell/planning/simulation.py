@@ -8,13 +8,13 @@ from msgspec.structs import replace
 
 from hashell.errors import Refused, Usage, report_of
 from hashell.files import name_of, read_file
-from hashell.graphs.transition import transition_graph
 from hashell.outcomes import Listing, Outcome, Simulated, Simulation
 from hashell.planning.assumptions import Assumptions
 from hashell.planning.engine import plan
 from hashell.planning.preview import active, planned
 from hashell.planning.unfenced import without_fencing
-from hashell.session import Session
+from hashell.session.session import Session
+from hashell.views.graphs.transition import transition_graph
 from hashelld.cib.document import Cib
 from hashelld.cib.opening import opened
 from hashelld.cib.view import ClusterView
@@ -47,7 +47,7 @@ def run(session: Session, files: tuple[str, ...], assumptions: Assumptions, pict
         found = [_of_file(path, assumptions, is_brief=is_brief) for path in files]
     if picture is None or found[0].error:
         return Simulation(files=tuple(found))
-    from hashell.graphs.files import draw
+    from hashell.client.dot import draw
 
     text = draw(transition_graph(found[0].plans[0].transition), picture)
     return Listing(text=text, language="text") if text else Simulation(files=tuple(found))

@@ -105,7 +105,7 @@ def tickets_of(view: ClusterView, resource: str) -> tuple[TicketLine, ...]:
 
 def needing(view: ClusterView, line: TicketLine) -> frozenset[str]:
     """The resources that a constraint ties to a ticket, with their members."""
-    from hashell.graphs.dependencies import needs_of
+    from hashell.views.graphs.dependencies import needs_of
 
     named = [need.resource for need in needs_of(view.cib) if need.needed == f"ticket {line.ticket}"]
     return frozenset(part for name in named for part in (name, *members_of(view.cib, name)))
@@ -116,7 +116,7 @@ def depending(view: ClusterView, tickets: Iterable[TicketLine]) -> frozenset[str
     found = {name for one in tickets if not one.is_usable for name in needing(view, one)}
     if not found:
         return frozenset()
-    from hashell.graphs.dependencies import needs_of
+    from hashell.views.graphs.dependencies import needs_of
 
     needs = tuple(needs_of(view.cib))
     while more := {need.resource for need in needs if need.needed in found} - found:

@@ -12,8 +12,8 @@ from hashell.planning.activity import ended, under_way
 from hashell.planning.engine import plan
 from hashell.planning.failures import fresh_failures
 from hashell.planning.promotions import clone_with_roles, is_score_awaited
-from hashell.retry import EventClock, NotYet, wait_until
-from hashell.session import Session
+from hashell.session.retry import EventClock, NotYet, wait_until
+from hashell.session.session import Session
 from hashell.views.steps import fitting
 from hashelld.cib.properties import properties
 from hashelld.cib.view import TicketState

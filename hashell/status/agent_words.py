@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from hashell.errors import HashellError
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import members_of
 from hashelld.cib.view import NodeView

@@ -13,7 +13,7 @@ from hashell.outcomes import UNKNOWN, Instance
 from hashell.planning.failures import Failure, failures_of
 from hashell.planning.tickets import tickets_of, waiting_in
 from hashell.problems import Problem
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashell.status.overview import active_nodes, instances, node_lines
 from hashell.status.roles import unmet_roles

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hashell.outcomes import OperationLine
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.status.results import answer_of, answer_told
 from hashell.views.times import local_time
 from hashelld.model.duration import format_duration

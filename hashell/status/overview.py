@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from hashell.configuration.objects import CLI_BAN, leftovers_of, node_of
 from hashell.outcomes import UNKNOWN, Instance, Leftover, NodeLine, StatusReport
-from hashell.session import Session, view_of
+from hashell.session.session import Session, view_of
 from hashell.status.unknown import unknown_nodes
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.quoting import format_agent
@@ -29,7 +29,7 @@ from hashelld.model.wording import listed
 
 
 if TYPE_CHECKING:
-    from hashell.planning.failovers import Past
+    from hashell.planning.failback.failovers import Past
     from hashelld.model.unsupported import Unsupported
     from hashelld.policy.history.report import InstanceState
     from hashelld.wire.client import StatusIs
@@ -46,7 +46,7 @@ def report(
 
     A thorough search begins no plan for a further loss after `within_ms`.
     """
-    from hashell.planning.failovers import read_past
+    from hashell.planning.failback.failovers import read_past
 
     end_s = time.monotonic() + within_ms / 1000
     has_cluster, status = session.client.has_cluster, session.status()
@@ -74,10 +74,10 @@ def report_of(
     has_time: Callable[[], bool] = lambda: True,
 ) -> StatusReport:
     """The same from values. With a way to look at the secrets of this machine, the search for findings is thorough."""
-    from hashell.findings.facts import Facts
-    from hashell.findings.find import find, find_without_resources
-    from hashell.planning.failovers import past_in
+    from hashell.planning.failback.failovers import past_in
     from hashell.planning.tickets import ticket_lines
+    from hashell.status.findings.facts import Facts
+    from hashell.status.findings.find import find, find_without_resources
     from hashelld.policy.certainty import certain_instances_of
     from hashelld.policy.history.report import instances_of
     from hashelld.policy.prospects import located

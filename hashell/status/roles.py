@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from hashell.configuration.objects import CLI_BAN, leftovers_of, node_of
 from hashell.planning.promotions import clone_with_roles
 from hashell.planning.tickets import waiting_in
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.status.overview import active_nodes, instances
 from hashelld.cib.resources import members_of
 from hashelld.model.history import Role

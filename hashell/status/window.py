@@ -6,7 +6,7 @@ import time
 from typing import Final
 
 from hashell.errors import Usage
-from hashell.options import Window
+from hashell.session.options import Window
 from hashell.views.events import Event
 from hashelld.model.duration import parse_duration
 from hashelld.model.regex.matching import TooManySteps, first_match, matches_whole, regex

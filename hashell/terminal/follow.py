@@ -9,12 +9,12 @@ import msgspec
 
 from hashell.errors import HashellError, Refused
 from hashell.outcomes import StatusReport
-from hashell.outlet.typed import without_controls
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.status.changes import Changes
 from hashell.status.events import events, logged
 from hashell.views.events import Event, line_of, lines_of
+from hashell.views.redaction.typed import without_controls
 from hashell.views.render import theme_of
 from hashelld.model.controls import clean_json
 from hashelld.model.ids import Version

@@ -7,7 +7,7 @@ import sys
 from typing import TextIO
 
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.views.render import show
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from hashell.outcomes import CRITICAL, WARNING, FencingHealth, Finding, Table
-from hashell.power import LastFenced, PowerState
+from hashell.outcomes.fencing import LastFenced, PowerState
 from hashell.views.layout import one_line, paragraph
 from hashell.views.tables import render_table
 from hashell.views.theme import Style, Theme

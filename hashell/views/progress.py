@@ -10,9 +10,9 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING, Final, TextIO
 
 from hashell.outcomes import Outcome
-from hashell.outlet.streams import complain, safe
-from hashell.outlet.typed import without_controls
 from hashell.views.layout import one_line, pad, paragraph
+from hashell.views.redaction.streams import complain, safe
+from hashell.views.redaction.typed import without_controls
 from hashell.views.render import render, theme_of
 from hashell.views.steps import Step, StepState
 from hashell.views.theme import Style

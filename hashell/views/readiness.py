@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from hashell.outcomes import Readiness
-from hashell.survival import Fate, FateKind, Loss, LossKind, Survival
+from hashell.outcomes.readiness import Fate, FateKind, Loss, LossKind, Survival
 from hashell.views.layout import Cell, columns, one_line, paragraph
 from hashell.views.theme import Style, Theme
 from hashelld.model.wording import by_count, shortened

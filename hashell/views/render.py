@@ -27,8 +27,8 @@ from hashell.outcomes import (
     Table,
     Why,
 )
-from hashell.outlet.streams import complain, safe
-from hashell.outlet.typed import without_controls
+from hashell.views.redaction.streams import complain, safe
+from hashell.views.redaction.typed import without_controls
 from hashell.views.theme import Theme
 from hashelld.model.controls import clean_json
 

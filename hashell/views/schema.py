@@ -10,11 +10,11 @@ from typing import Annotated, Any, Final, Literal, NewType, Union, get_args, get
 
 import msgspec
 
-from hashell.object_data import ObjectData
 from hashell.outcomes import Incidents, Listing, Outcome, Simulated, Simulation, Table
-from hashell.power import LastFenced, PowerAnswer
+from hashell.outcomes.fencing import LastFenced, PowerAnswer
+from hashell.outcomes.objects import ObjectData
+from hashell.outcomes.readiness import Loss
 from hashell.problems import Problem
-from hashell.survival import Loss
 from hashell.views.as_json import SCHEMA, SIMULATED
 from hashell.views.codes import CODES
 from hashell.views.events import Event

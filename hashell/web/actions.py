@@ -1,6 +1,6 @@
 """What a user of the page or of the HTTP API does: lines of the shell's language, foretold and run.
 
-Only commands that are registered with `remote` are possible: they change the cluster, and touch no file and start no
+Only commands that are registered with `in_web` are possible: they change the cluster, and touch no file and start no
 program of the machine on which this process runs.
 """
 
@@ -13,22 +13,22 @@ from typing import Final
 
 import msgspec
 
-from hashell.changing import dry_run
 from hashell.client.port import Client
 from hashell.configuration.checks import check_preview
-from hashell.draft import edited
+from hashell.configuration.gate import dry_run
 from hashell.errors import HashellError, Refused, Usage
 from hashell.grammar.bind import Call, call_of
 from hashell.grammar.scope import AgentSource
-from hashell.intent import Intent
 from hashell.outcomes import Message, Outcome, Planned
 from hashell.planning import preview as planning
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.draft import edited
+from hashell.session.intent import Intent
+from hashell.session.session import Session
 from hashell.status.entries import read_version
 from hashell.views.render import show
 from hashell.web.proxy_clients import ChangingClient, CollectingClient, ReadOnlyClient, Stopped, word_to_type
-from hashell.web.remote_session import session_for
+from hashell.web.user_session import session_for
 from hashell.web.values import Question, Result
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
@@ -145,7 +145,7 @@ def _admit(session: Session, line: str) -> Call:
     call = call_of(line, session)
     if not isinstance(call, Call):
         raise Usage(f"'{line.strip()}' is not a command")
-    if not call.command.is_remote:
+    if not call.command.in_web:
         raise Refused(f"{call.command.path} is possible only in the shell, on a node.")
     return call
 

@@ -18,7 +18,7 @@ from hashell.grammar.kinds import Kind, always, choice, host_candidates, path, s
 from hashell.grammar.offers import words
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 
 
 Action = Annotated[

@@ -8,9 +8,9 @@ from hashlib import sha256
 import msgspec
 
 from hashell.client.port import Client
-from hashell.draft import Conflicted
 from hashell.errors import Refused
-from hashell.intent import is_change
+from hashell.session.draft import Conflicted
+from hashell.session.intent import is_change
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import EditRefused, apply

@@ -25,6 +25,7 @@ from hashell.client.daemon import DaemonSocket
 from hashell.client.pacemaker.corosync import votes_here
 from hashell.client.shadow import FileShadows
 from hashell.cluster import config_files
+from hashell.cluster.recipes.recipe import read_recipe
 from hashell.cluster.sbd.disks import read_header, read_slots
 from hashell.cluster.sbd.settings import for_hashelld, for_pacemaker, settings_of
 from hashell.compat.crmsh import lines as crm
@@ -37,10 +38,9 @@ from hashell.grammar.lines import first_step
 from hashell.grammar.pasted import as_typed, is_unfinished, script, unfolded
 from hashell.grammar.words import join, split
 from hashell.migration.sources import Order, convert
-from hashell.options import Options
-from hashell.recipes.recipe import read_recipe
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.options import Options
+from hashell.session.session import Session
 from hashell.settings import prefer
 from hashell.views.render import show
 from hashelld.agents.shims.parse import understand

@@ -9,9 +9,9 @@ from pathlib import Path
 from hashell.client.port import Client
 from hashell.client.shadow import FileShadows
 from hashell.errors import HashellError
-from hashell.options import Options
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.options import Options
+from hashell.session.session import Session
 from tests.shell.lines import INIT, LINES, LOCAL, LOCAL_LEVELS
 from tests.shell.patience import Hasty
 

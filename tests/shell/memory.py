@@ -7,10 +7,10 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from msgspec.structs import replace
 
 from hashell.client.port import AgentCall, Ended, Shadows
-from hashell.options import Options
 from hashell.outcomes import Outcome
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.options import Options
+from hashell.session.session import Session
 from hashell.settings import SOCKET_DEFAULT
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 
-from hashell.retry import Patience
+from hashell.session.retry import Patience
 
 
 class Hasty(Patience):

@@ -27,7 +27,7 @@ from hashell.outcomes import (
     Why,
 )
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.views.as_json import SCHEMA, to_json
 from hashelld.wire import client as wire
 from tests.shell.data.schema import check_schema

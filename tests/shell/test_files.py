@@ -24,7 +24,7 @@ from hashell.compat import install
 from hashell.compat.pacemaker.run import run as run_tool
 from hashell.errors import Refused
 from hashell.migration.live import record
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.settings import write_settings
 from hashell.terminal.prompt.history import open_history
 from hashelld.cib.document import Cib
@@ -83,7 +83,7 @@ GUARDED: dict[str, tuple[Writer, int]] = {
     "report": (command("report {} --force"), 0o600),
     "resource secret": (secret, 0o600),
     "cluster key": (lambda path: write_all({path: (b"key" * 9, 0o600)}, replaces=True), 0o600),
-    "record of a move": (lambda path: record.save(record.Record(to="pacemaker", own="a", members=()), path), 0o600),
+    "record of a move": (lambda path: record.save(record.MoveRecord(to="pacemaker", own="a", members=()), path), 0o600),
     "shadow": (lambda path: FileShadows(path.parent).put(path.name, SHADOW), 0o600),
     "draft": (lambda path: FileDraftStore(path).save(SHADOW.base, Cib(), Cib()), 0o600),
     "tools install": (lambda path: install.write(path.parent, {path.name: "#!/bin/sh\nexit 0\n"}), 0o755),

@@ -11,8 +11,8 @@ import pytest
 from hashell.client.shadow import FileShadows
 from hashell.errors import Refused
 from hashell.grammar.words import glue
-from hashell.options import Options
 from hashell.outcomes import Listing
+from hashell.session.options import Options
 from hashell.views.render import render, theme_of
 from tests.shell.conftest import Run
 from tests.shell.memory import Shell

@@ -10,8 +10,8 @@ from hashell.client.port import AgentCall, Ended
 from hashell.client.programs import LocalPrograms
 from hashell.client.secret_files import keep_secret, read_secret, secret_flaw, secrets_dir
 from hashell.errors import Refused
-from hashell.options import Options
 from hashell.outcomes import Listing, Message, Table
+from hashell.session.options import Options
 from hashelld.model.secret import Parameters, SecretRefused, told
 from tests.shell.memory import WEB, Shell
 

@@ -6,7 +6,7 @@ import re
 
 from hashell.outcomes import StatusReport, Table
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.terminal.follow import News
 from hashell.views.events import Event
 from hashelld.model.ids import NodeId

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.edit import Put
 from hashelld.model.ids import NodeId
 from hashelld.model.incident import DOUBLE, FAILURE, LOST, OUTAGE, Incident

@@ -6,7 +6,7 @@ import pytest
 
 from hashell.errors import Failed, Refused
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.model.ids import NodeId
 from tests.sim.checks.witness import SimClient
 from tests.sim.scenarios.role_steps import add_database, promote, promoted_on, say

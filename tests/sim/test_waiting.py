@@ -7,7 +7,7 @@ import pytest
 from hashell.errors import Failed, Refused, TimedOut
 from hashell.planning.wait import settle
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.edit import Put
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import Answer, Cleanup, MakeCommit, Request

@@ -20,7 +20,7 @@ HARMLESS = {
     "bounds the text of a number": {"DIGITS"},
 }
 """Words in names. `…_MAX_MS` is harmless, too: it caps a timer."""
-DISPLAYS = ("hashell.views", "hashell.terminal", "hashell.graphs", "hashell.web.pages")
+DISPLAYS = ("hashell.views", "hashell.terminal", "hashell.views.graphs", "hashell.web.pages")
 _NAME = re.compile(r"[A-Z_0-9]+")
 
 

@@ -15,7 +15,7 @@ OURS = {
     "hashelld.model.text": "the table of formats",
     "hashelld.cib.rights.shortcuts": "the table of shortcuts",
     "hashelld.model.names": "the table of names",
-    "hashell.readiness.causes": "an escaped name",
+    "hashell.planning.readiness.causes": "an escaped name",
     "hashell.views.help": "the table of styles",
     "hashell.migration.export.words": "the table of places",
     "hashell.migration.keepalived.vocabulary": "the table of keywords",

@@ -10,10 +10,10 @@ from pathlib import Path
 import pytest
 
 from hashell import main
-from hashell.findings.labels import LABELS
 from hashell.generate.__main__ import files
 from hashell.grammar.bind import call_of
 from hashell.grammar.registry import LEVELS
+from hashell.status.findings.labels import LABELS
 from hashelld import cli
 from tests.shell.grammar.scene import session_of
 from tests.tidy.sources import ROOT

@@ -9,19 +9,19 @@ from msgspec.structs import replace
 from hashell.cluster import config_files
 from hashell.cluster.arbiters import by_hand
 from hashell.cluster.arbiters.change import refuse_older
+from hashell.cluster.arbiters.request import ArbiterRequest, called, removal
 from hashell.cluster.arbiters.votes import electorate_of
-from hashell.cluster.arbiters.wish import Wish, called, removal
 from hashell.cluster.config_files import Member
 from hashell.cluster.machines import machines_of
 from hashell.cluster.reconfigure.texts import config_of
 from hashell.errors import Refused, Unreachable
 from hashell.files import read_file
 from hashell.outcomes import Message
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.model.text import TOML
 
 
-def add_to_file(session: Session, wish: Wish, folder: str | None, why: str = "") -> Message:
+def add_to_file(session: Session, wish: ArbiterRequest, folder: str | None, why: str = "") -> Message:
     """Name the arbiter in this machine's hashelld.toml, and print the other steps. `why` says why that is all."""
     machines = machines_of(session)
     path = machines.config_to_change(folder)
@@ -45,7 +45,7 @@ def add_to_file(session: Session, wish: Wish, folder: str | None, why: str = "")
     return Message(text=f"{text}\n\n{steps}", data=data, warnings=(f"Only this file was changed: {why}.",) * bool(why))
 
 
-def _is_free(session: Session, wish: Wish, *, is_own: bool) -> bool:
+def _is_free(session: Session, wish: ArbiterRequest, *, is_own: bool) -> bool:
     """Is the cluster of the file known to have no third vote? `Refused` if it has another one, or is too old."""
     with suppress(Unreachable):
         if is_own and session.client.has_cluster:

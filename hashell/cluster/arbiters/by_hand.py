@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import shlex
 
-from hashell.cluster.arbiters.wish import ARBITER, Wish
+from hashell.cluster.arbiters.request import ARBITER, ArbiterRequest
 from hashell.cluster.by_hand import RESTARTS, table_of
 
 
-def to_add(wish: Wish, cluster: str, *, is_written_here: bool = False) -> str:
+def to_add(wish: ArbiterRequest, cluster: str, *, is_written_here: bool = False) -> str:
     """What gives an arbiter or a disk its vote."""
     last = ("once", shlex.join(("hashell", "cluster", "quorum", "set", wish.kind, wish.name)))
     if wish.kind == ARBITER:

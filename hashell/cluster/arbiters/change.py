@@ -24,15 +24,24 @@ from hashell.cluster.arbiters import by_hand, votes
 from hashell.cluster.arbiters.disk import NewDisk
 from hashell.cluster.arbiters.files import Edit, Files
 from hashell.cluster.arbiters.host import ArbiterHost, left_running, retire
-from hashell.cluster.arbiters.wish import ARBITER, DISK, Wish, called, can_bridge, is_heard, refuse_hopeless, removal
+from hashell.cluster.arbiters.request import (
+    ARBITER,
+    DISK,
+    ArbiterRequest,
+    called,
+    can_bridge,
+    is_heard,
+    refuse_hopeless,
+    removal,
+)
 from hashell.cluster.by_hand import table_of
 from hashell.cluster.config_files import Member, with_third_vote
 from hashell.cluster.host_names import reachable_address_of
 from hashell.cluster.machines import machines_of
-from hashell.cluster.reconfigure.plan import Plan
+from hashell.cluster.reconfigure.plan import ReconfigurePlan
 from hashell.errors import Failed, HashellError, Refused, TimedOut
-from hashell.refusals import refuse_missing
-from hashell.session import Session
+from hashell.session.refusals import refuse_missing
+from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld.model.wording import listed
 from hashelld.wire.client import HIDDEN_QUORUM, ChangeQuorum
@@ -65,7 +74,7 @@ def refuse_older(session: Session) -> None:
     refuse_missing(status.missing(ARBITER_CHANGES))
 
 
-def change(session: Session, wish: Wish) -> Result:
+def change(session: Session, wish: ArbiterRequest) -> Result:
     """Carry a wish out, as far as this shell can."""
     if not session.client.has_cluster or session.client.software != HASHELLD:
         if session.client.has_cluster:
@@ -81,7 +90,7 @@ def change(session: Session, wish: Wish) -> Result:
 
 
 class _Change:
-    def __init__(self, session: Session, wish: Wish) -> None:
+    def __init__(self, session: Session, wish: ArbiterRequest) -> None:
         self._session, self._wish = session, wish
         self._before, self._status = votes.electorate_of(session), session.status()
         if self._status.dc is None or not self._status.quorum.has_quorum:
@@ -259,7 +268,7 @@ class _Change:
         with self._resumable():
             return self._finish(edit)
 
-    def _check(self, edit: Edit, deeds: list[str], question: str = "") -> Plan:
+    def _check(self, edit: Edit, deeds: list[str], question: str = "") -> ReconfigurePlan:
         """All that can be checked before the first change, where a dry run ends."""
         assert self.files is not None
         plan = self.files.plan(edit)

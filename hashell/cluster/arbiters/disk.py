@@ -13,7 +13,7 @@ from hashell.cluster.backup.disk import content_at, creation, image_in, is_writt
 from hashell.cluster.machines import machines_of
 from hashell.cluster.ssh import error_of
 from hashell.errors import Refused
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld.config.values import DaemonConfig
 from hashelld.model.duration import format_duration

@@ -14,11 +14,11 @@ from hashell.cluster.machines import machines_of
 from hashell.cluster.reconfigure import checks
 from hashell.cluster.reconfigure.change import Change
 from hashell.cluster.reconfigure.nodes import Nodes, Survey, text_in
-from hashell.cluster.reconfigure.plan import Plan, Planner, Wish
+from hashell.cluster.reconfigure.plan import Planner, ReconfigurePlan, ReconfigureRequest
 from hashell.cluster.reconfigure.run import alone
 from hashell.cluster.service import UNIT
 from hashell.errors import Refused
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.config.file import DEFAULT_PATH
 from hashelld.model.wording import stated
 
@@ -71,12 +71,12 @@ class Files:
         with nullcontext() if self._session.options.dry_run else alone():
             yield
 
-    def plan(self, edit: Edit) -> Plan:
+    def plan(self, edit: Edit) -> ReconfigurePlan:
         """Check the change; `Refused` names all that stands in its way."""
         self._session.forget()
         with self._session.progress.waiting("checking the nodes"):
             here = replace(self.nodes.survey_here(), is_locked=False)  # By this command.
-            return Planner(self._session, self.nodes, Wish(third_vote=edit)).plan(here)
+            return Planner(self._session, self.nodes, ReconfigureRequest(third_vote=edit)).plan(here)
 
     def change(self, edit: Edit) -> list[str]:
         """Write the files and restart the daemons, unless they run with such files. Returns warnings."""

@@ -12,11 +12,11 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashell.cluster import config_files, instances
-from hashell.cluster.arbiters.wish import Wish
+from hashell.cluster.arbiters.request import ArbiterRequest
 from hashell.cluster.backup import scripts
 from hashell.cluster.config_files import DEFAULT_DIR, KEY_NAME, Member
 from hashell.cluster.init.run import check_all
-from hashell.cluster.init.steps import Plan, Steps
+from hashell.cluster.init.steps import InitPlan, Steps
 from hashell.cluster.instances import Host
 from hashell.cluster.keys import key_of_cluster
 from hashell.cluster.machines import machines_of
@@ -24,8 +24,8 @@ from hashell.cluster.reconfigure.nodes import RECORD_NAME
 from hashell.cluster.service import Service, service_line
 from hashell.cluster.ssh import error_of
 from hashell.errors import Refused
-from hashell.refusals import refuse_missing
-from hashell.session import Session
+from hashell.session.refusals import refuse_missing
+from hashell.session.session import Session
 from hashelld import __version__
 from hashelld.config.instances import state_path
 from hashelld.config.tables import SYSTEM_STATE
@@ -54,7 +54,7 @@ class ArbiterHost:
         """The node that this cluster has on the machine; empty if it has none."""
         return "" if self._ours is None else self._host.node_of(self._ours)
 
-    def placed(self, wish: Wish, member: Member) -> Member:
+    def placed(self, wish: ArbiterRequest, member: Member) -> Member:
         """The arbiter with a port that is free here; `Refused` if the machine cannot be it."""
         host, ours, usual = self._host, self._ours, config_files.port_in(self._toml)
         if any(view.node.casefold() == self.node.casefold() for view in self._session.status().nodes):
@@ -93,7 +93,7 @@ class ArbiterHost:
         return replace(self._host, files=files, stores=self._host.stores - {self._ours.instance if self._ours else ""})
 
     def _steps(self, member: Member, toml: str) -> Steps:
-        plan = Plan(
+        plan = InitPlan(
             name=instances.cluster_of(toml),
             members=tuple(member if one.name == member.name else one for one in config_files.members_in(toml)),
             own=self._machines.own_node(),

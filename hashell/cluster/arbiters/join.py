@@ -11,7 +11,7 @@ from hashell.cluster.instances import Host
 from hashell.cluster.service import Service
 from hashell.errors import Refused, Usage
 from hashell.outcomes import Message
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.config.instances import NAME_RULE, is_instance, socket_path
 
 

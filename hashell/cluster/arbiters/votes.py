@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Final
 
-from hashell.cluster.arbiters.wish import removal
+from hashell.cluster.arbiters.request import removal
 from hashell.cluster.waiting import await_status
 from hashell.errors import Refused, TimedOut
-from hashell.retry import NOT_DONE, Clock, NotYet, wait_until
-from hashell.session import Session
+from hashell.session.retry import NOT_DONE, Clock, NotYet, wait_until
+from hashell.session.session import Session
 from hashelld.wire.client import ChangeQuorum, Done, StatusIs
 from hashelld.wire.log import Electorate
 

@@ -14,7 +14,7 @@ from typing import Final
 from hashell.cluster.backup import scripts
 from hashell.cluster.backup.scripts import Read, answer_of
 from hashell.errors import Refused
-from hashell.retry import Clock, NotYet, wait_until
+from hashell.session.retry import Clock, NotYet, wait_until
 from hashelld.config.values import DaemonConfig
 from hashelld.model.duration import format_duration
 from hashelld.wire.codec import ProtocolError

@@ -13,8 +13,8 @@ from hashell.cluster.waiting import await_status
 from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.outcomes import Message
 from hashell.planning.wait import settle
-from hashell.retry import Clock, NotYet, wait_until
-from hashell.session import Session
+from hashell.session.retry import Clock, NotYet, wait_until
+from hashell.session.session import Session
 from hashell.status.failed_actions import troubles
 from hashell.status.overview import instances
 from hashelld.cib.diff import difference

@@ -27,13 +27,13 @@ from hashell.cluster.backup.survey import Machine, Survey, Surveyor, arbiter_ser
 from hashell.cluster.backup.words import about_agents, contents_data, contents_text, made_text
 from hashell.cluster.machines import machines_of
 from hashell.cluster.sbd.hosts import Hosts
-from hashell.cluster.sbd.prepare import Preparation, Wish
+from hashell.cluster.sbd.prepare import Preparation, SbdRequest
 from hashell.cluster.sbd.service import RENEW
 from hashell.cluster.service import service_line
 from hashell.cluster.ssh import error_of
 from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.outcomes import Message
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.settings import HASHELLD, SOCKET_DEFAULT
 from hashelld.model.wording import listed
 
@@ -133,7 +133,7 @@ class _Restore:
         workers = (name for name, node in self._layout.nodes.items() if not node.config.own.is_arbiter)
         places = {name: self._survey.nodes[name].place for name in workers}
         hosts = Hosts(self._session, {name: () if place is None else (place,) for name, place in places.items()})
-        wish, cib = Wish(saved=self._backup.sbd), self._backup.configuration
+        wish, cib = SbdRequest(saved=self._backup.sbd), self._backup.configuration
         try:
             self._sbd = hosts, Preparation(self._session, hosts, wish, cib, self._config.deadtime_ms)
         except Refused as refusal:

@@ -22,8 +22,8 @@ from hashell.cluster.service import PLAIN, Service
 from hashell.cluster.ssh import error_of
 from hashell.cluster.votes import present
 from hashell.errors import Refused
-from hashell.findings.nodes import ROLLING
-from hashell.session import Session
+from hashell.session.session import Session
+from hashell.status.findings.nodes import ROLLING
 from hashelld import __version__
 from hashelld.cib.agents_values import keeping
 from hashelld.cib.digest import digest

@@ -16,8 +16,8 @@ from hashell.configuration.objects import resource_of
 from hashell.errors import NoSuch, Refused, TimedOut, Usage
 from hashell.outcomes import Message, Outcome
 from hashell.planning.wait import settle
-from hashell.retry import Clock
-from hashell.session import Session
+from hashell.session.retry import Clock
+from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import containers_of, fencing_devices, template_of

@@ -10,7 +10,7 @@ import msgspec
 
 from hashell.planning.activity import under_way
 from hashell.planning.preview import active
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
 from hashelld.cib.view import ClusterView

@@ -9,8 +9,8 @@ import msgspec
 
 from hashell.errors import TimedOut, Unreachable
 from hashell.planning.wait import settle
-from hashell.retry import Clock, NotYet, wait_until
-from hashell.session import Session
+from hashell.session.retry import Clock, NotYet, wait_until
+from hashell.session.session import Session
 from hashelld.wire.client import StatusIs
 
 

@@ -13,7 +13,7 @@ from hashell.configuration.agents import cause_of
 from hashell.configuration.outlets import call_of
 from hashell.errors import Refused
 from hashell.files import read_file
-from hashell.power import PowerState
+from hashell.outcomes.fencing import PowerState
 from hashelld.agents.fence import STATUS_OFF, STATUS_ON
 from hashelld.agents.outlet import listed_in
 from hashelld.model.device import ASKS_CLUSTER

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from hashell.power import LastFenced
+from hashell.outcomes.fencing import LastFenced
 from hashelld.model.incident import DONE, FAILED, FENCING, Incident
 from hashelld.wire.client import NODE_LEVEL, StatusIs
 

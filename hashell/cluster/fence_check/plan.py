@@ -20,7 +20,7 @@ Question = tuple[NodeId, Device]
 """A node, and a device that would fence it."""
 
 
-class Plan:
+class FenceCheckPlan:
     """The fencing of a running cluster. `described` has the abilities of the agents whose metadata is known."""
 
     def __init__(self, cib: Cib, status: StatusIs, described: Mapping[str, Abilities], *, is_pacemaker: bool) -> None:

@@ -16,13 +16,13 @@ from hashell.cluster import config_files
 from hashell.cluster.fence_check import verdict
 from hashell.cluster.fence_check.asking import ACTIONS, Asker
 from hashell.cluster.fence_check.last import last_fenced
-from hashell.cluster.fence_check.plan import Plan, Question
+from hashell.cluster.fence_check.plan import FenceCheckPlan, Question
 from hashell.cluster.machines import machines_of
 from hashell.cluster.ssh import READ_S
 from hashell.errors import Refused, Usage
 from hashell.outcomes import CRITICAL, NOTE, WARNING, FencingHealth, Finding
-from hashell.power import PowerAnswer, PowerState
-from hashell.session import Session
+from hashell.outcomes.fencing import PowerAnswer, PowerState
+from hashell.session.session import Session
 from hashelld.agents.shims import CLUSTER_MAP
 from hashelld.config.tables import SYSTEM_STATE
 from hashelld.model.abilities import Abilities, abilities_of
@@ -49,7 +49,9 @@ class _Heard(msgspec.Struct, frozen=True):
 def check_fencing(session: Session, *, is_local: bool) -> FencingHealth:
     """Ask, and judge the answers. `is_local`: only this node asks."""
     before = _fit_status(session)
-    plan = Plan(session.applied().cib, before, _described(session), is_pacemaker=session.client.software != "hashelld")
+    plan = FenceCheckPlan(
+        session.applied().cib, before, _described(session), is_pacemaker=session.client.software != "hashelld"
+    )
     is_demo = bool(machines_of(session).demo)
     wanted = [node for node in plan.nodes if node == before.node or not (is_local or is_demo)]
     callers = [node for node in wanted if node in _online(before) or node == before.node]
@@ -122,7 +124,7 @@ def _of_silent(heard: dict[NodeId, _Heard], offline: Sequence[str]) -> Iterator[
 class _Questioning:
     """All nodes ask at once. Its threads do not use the session."""
 
-    def __init__(self, session: Session, plan: Plan) -> None:
+    def __init__(self, session: Session, plan: FenceCheckPlan) -> None:
         machines = machines_of(session)
         self._progress, self._programs = session.progress, session.probes
         self._own = session.status().node

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
-from hashell.cluster.fence_check.plan import Plan
+from hashell.cluster.fence_check.plan import FenceCheckPlan
 from hashell.outcomes import CRITICAL, NOTE, WARNING, CheckState, Finding
-from hashell.power import PowerAnswer, PowerState
+from hashell.outcomes.fencing import PowerAnswer, PowerState
 from hashelld.agents.fence import does_fence
 from hashelld.agents.outlet import target_lines
 from hashelld.cib.properties import properties
@@ -29,7 +29,7 @@ def finding(state: CheckState, text: str, *, node: str = "", device: str = "", a
     return Finding(state, "device", label, text, resource=device, node=node, advice=advice)
 
 
-def of_configuration(plan: Plan) -> Iterator[Finding]:
+def of_configuration(plan: FenceCheckPlan) -> Iterator[Finding]:
     """What is known without a question."""
     if len(plan.nodes) < 2:
         return
@@ -76,7 +76,7 @@ def _outlet(device: Device) -> frozenset[tuple[str, str]]:
     return frozenset(told.items()) if abilities.argument and told.keys() & {"plug", "port"} else frozenset()
 
 
-def of_answers(plan: Plan, answers: Sequence[PowerAnswer], running: Collection[str]) -> Iterator[Finding]:
+def of_answers(plan: FenceCheckPlan, answers: Sequence[PowerAnswer], running: Collection[str]) -> Iterator[Finding]:
     """What the devices said. The `running` nodes were online before and after."""
     for node in plan.nodes:
         about = [one for one in answers if one.node == node]
@@ -89,7 +89,7 @@ def of_answers(plan: Plan, answers: Sequence[PowerAnswer], running: Collection[s
         yield finding(NOTE, text, device=name, advice="only fencing shows that it switches the right machine")
 
 
-def _of_device(plan: Plan, about: Sequence[PowerAnswer], name: str, *, is_running: bool) -> Iterator[Finding]:
+def _of_device(plan: FenceCheckPlan, about: Sequence[PowerAnswer], name: str, *, is_running: bool) -> Iterator[Finding]:
     said = [one for one in about if one.device == name]
     node, states = NodeId(said[0].node), {one.state for one in said}
     device = plan.used[node, name]
@@ -113,7 +113,7 @@ def _of_device(plan: Plan, about: Sequence[PowerAnswer], name: str, *, is_runnin
         yield finding(CRITICAL, text, node=node, device=name, advice=advice)
 
 
-def _left(plan: Plan, about: Sequence[PowerAnswer], callers: Sequence[str]) -> str:
+def _left(plan: FenceCheckPlan, about: Sequence[PowerAnswer], callers: Sequence[str]) -> str:
     """Whether these nodes have another level of which all devices have answered. Pacemaker asks other nodes."""
     if plan.is_pacemaker:
         return ""
@@ -125,7 +125,7 @@ def _left(plan: Plan, about: Sequence[PowerAnswer], callers: Sequence[str]) -> s
     return f". {stated(without, 'has')} no other way to fence {node}" if without else ". Another device answers"
 
 
-def _of_unknown(plan: Plan, node: NodeId, about: Sequence[PowerAnswer]) -> Iterator[Finding]:
+def _of_unknown(plan: FenceCheckPlan, node: NodeId, about: Sequence[PowerAnswer]) -> Iterator[Finding]:
     """Devices that do not know the node. That is in order if others do, unless the topology names them."""
     unknown = [one for one in about if one.state is PowerState.NOT_ITS_NODE]
     names = tuple(dict.fromkeys(one.device for one in unknown))

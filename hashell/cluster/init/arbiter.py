@@ -5,12 +5,12 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from hashell.cluster import config_files, instances
-from hashell.cluster.init.steps import Plan
+from hashell.cluster.init.steps import InitPlan
 from hashell.cluster.machines import Machines
 from hashell.errors import Refused
 
 
-def with_arbiter_placed(machines: Machines, plan: Plan) -> Plan:
+def with_arbiter_placed(machines: Machines, plan: InitPlan) -> InitPlan:
     """The plan with an instance for its arbiter, which ssh reaches. One from an earlier run stays as it is."""
     arbiter = next((member for member in plan.others if member.is_arbiter), None)
     if arbiter is None:

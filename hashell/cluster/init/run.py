@@ -15,19 +15,19 @@ from hashell.cluster.init.arbiter import with_arbiter_placed
 from hashell.cluster.init.checks import Finding
 from hashell.cluster.init.facts import Facts
 from hashell.cluster.init.questions import Ask, ask_members, ask_name, first_address, is_agreed
-from hashell.cluster.init.steps import Plan, Steps
+from hashell.cluster.init.steps import InitPlan, Steps
 from hashell.cluster.machines import machines_of
 from hashell.cluster.sbd.hosts import Hosts
-from hashell.cluster.sbd.prepare import Preparation, Wish
+from hashell.cluster.sbd.prepare import Preparation, SbdRequest
 from hashell.cluster.waiting import await_status
 from hashell.errors import Refused, TimedOut
 from hashell.files import typed_line
 from hashell.outcomes import Message
-from hashell.outlet.streams import complain
-from hashell.retry import Clock, NotYet
-from hashell.session import Session
+from hashell.session.retry import Clock, NotYet
+from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashell.views.progress import Progress
+from hashell.views.redaction.streams import complain
 from hashelld import __version__
 from hashelld.cib.document import Cib
 from hashelld.model.wording import listed
@@ -47,19 +47,19 @@ def init_cluster(
     own: str,
     port: int,
     timers: str | None = None,
-    sbd: Wish | None = None,
+    sbd: SbdRequest | None = None,
 ) -> Message:
     """Create a cluster. Without members, the user is asked for them."""
     if os.geteuid() != 0:
         raise Refused("Only root can set up a cluster: it writes to /etc/hashell and starts a service.")
     ask = _ask_on_terminal if session.is_interactive else None
-    plan = Plan(name=name, members=members, own=own, port=port, folder=Path(DEFAULT_DIR), timers=timers, sbd=sbd)
+    plan = InitPlan(name=name, members=members, own=own, port=port, folder=Path(DEFAULT_DIR), timers=timers, sbd=sbd)
     if not members:
         plan = asked(session, _ask_on_terminal, plan)
     return carry_out(session, plan, ask, is_agreed_to=bool(members))
 
 
-def carry_out(session: Session, plan: Plan, ask: Ask | None, *, is_agreed_to: bool = True) -> Message:
+def carry_out(session: Session, plan: InitPlan, ask: Ask | None, *, is_agreed_to: bool = True) -> Message:
     """Create the cluster of a plan. Without `ask`, nobody is there to answer.
 
     `is_agreed_to`: the user has already said that the other nodes are to be set up by ssh.
@@ -99,7 +99,7 @@ def carry_out(session: Session, plan: Plan, ask: Ask | None, *, is_agreed_to: bo
     return Message(text=_next_steps(status, has_sbd=plan.sbd is not None), data={**data, "dc": status.dc})
 
 
-def set_up(steps: Steps, plan: Plan, facts: Mapping[str, Facts], progress: Progress) -> str:
+def set_up(steps: Steps, plan: InitPlan, facts: Mapping[str, Facts], progress: Progress) -> str:
     """Install hashell on these machines, and write the files of each. Returns the token for further nodes."""
     progress.heading("Set up the nodes")
     reached = [member for member in plan.members if member.name in facts]
@@ -122,18 +122,18 @@ def _ask_on_terminal(question: str, default: str) -> str:
     return line.strip() or default
 
 
-def asked(session: Session, ask: Ask, begun: Plan) -> Plan:
+def asked(session: Session, ask: Ask, begun: InitPlan) -> InitPlan:
     """Ask for the cluster's name and its nodes."""
     printed = session.probes.run(("ip", "-o", "address", "show", "scope", "global")).out
     name = ask_name(ask, begun.name)
     return msgspec.structs.replace(begun, name=name, members=ask_members(ask, begun.own, first_address(printed)))
 
 
-def _question(plan: Plan) -> str:
+def _question(plan: InitPlan) -> str:
     return f"Set up {', '.join(member.name for member in plan.others)} from here, by ssh?"
 
 
-def _reach_all(steps: Steps, plan: Plan, progress: Progress, *, may_ask: bool) -> dict[str, str]:
+def _reach_all(steps: Steps, plan: InitPlan, progress: Progress, *, may_ask: bool) -> dict[str, str]:
     """The nodes that ssh cannot reach, and why."""
     if not plan.others:
         return {}
@@ -163,7 +163,7 @@ def check_all(steps: Steps, members: list[Member], progress: Progress) -> dict[s
     return facts
 
 
-def _check_sbd(session: Session, plan: Plan, wish: Wish, by_hand: Mapping[str, str]) -> None:
+def _check_sbd(session: Session, plan: InitPlan, wish: SbdRequest, by_hand: Mapping[str, str]) -> None:
     """SBD is set up when the cluster runs, but nothing is changed if that cannot succeed."""
     if by_hand:
         raise Refused(f"Nothing was changed: SBD needs ssh to {listed(by_hand)}. Or use cluster sbd setup later.")
@@ -181,7 +181,7 @@ def _tell_by_hand(progress: Progress, by_hand: dict[str, str], token: str) -> No
     )
 
 
-def _await_cluster(session: Session, plan: Plan, limit_s: float) -> StatusIs:
+def _await_cluster(session: Session, plan: InitPlan, limit_s: float) -> StatusIs:
     """Wait until all nodes are online and there is a DC."""
     wanted = {member.name for member in plan.members if not member.is_arbiter}
     if session.client.software != HASHELLD:  # Before there was a hashelld.toml, Pacemaker seemed to be the cluster.

@@ -17,12 +17,12 @@ from hashell.cluster.init.facts import Facts, probe, read_facts
 from hashell.cluster.init.packages import install_line
 from hashell.cluster.machines import machines_of
 from hashell.cluster.sbd.one_node import shared_disks
-from hashell.cluster.sbd.prepare import Wish
+from hashell.cluster.sbd.prepare import SbdRequest
 from hashell.cluster.service import PLAIN, Service, service_line
 from hashell.cluster.ssh import error_of, login, ssh_to
 from hashell.errors import Refused
 from hashell.files import read_file
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.model.text import LINES
 
 
@@ -35,7 +35,7 @@ ssh-keygen -F {name} >/dev/null ||
 """
 
 
-class Plan(msgspec.Struct, frozen=True, kw_only=True):
+class InitPlan(msgspec.Struct, frozen=True, kw_only=True):
     """The cluster to be."""
 
     name: str
@@ -46,7 +46,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     """Where hashelld.toml and the key are, on every node."""
     timers: str | None = None
     """The name of a set of timers."""
-    sbd: Wish | None = None
+    sbd: SbdRequest | None = None
     text: str = ""
     """hashelld.toml, if it has more than the nodes."""
     arbiter_service: Service = PLAIN
@@ -80,7 +80,7 @@ class Steps:
 
     __slots__ = ("_machines", "_plan", "_progress", "_session", "_wanted")
 
-    def __init__(self, session: Session, plan: Plan) -> None:
+    def __init__(self, session: Session, plan: InitPlan) -> None:
         self._session = session
         self._machines = machines_of(session)
         self._plan = plan

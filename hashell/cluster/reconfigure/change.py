@@ -20,16 +20,16 @@ from typing import Final
 
 from hashell.cluster.reconfigure import checks
 from hashell.cluster.reconfigure.nodes import FAILED, OLD, Nodes
-from hashell.cluster.reconfigure.plan import Plan
+from hashell.cluster.reconfigure.plan import ReconfigurePlan
 from hashell.cluster.reconfigure.watch import interruptions, missing, places_of, status_now
 from hashell.cluster.rejoin import missing_of
-from hashell.draft import Conflicted
 from hashell.errors import Failed, HashellError
-from hashell.intent import Intent
-from hashell.outlet.streams import safe
-from hashell.retry import Clock, NotYet, wait_until
-from hashell.session import COMMIT_ATTEMPTS_MAX, Session
+from hashell.session.draft import Conflicted
+from hashell.session.intent import Intent
+from hashell.session.retry import Clock, NotYet, wait_until
+from hashell.session.session import COMMIT_ATTEMPTS_MAX, Session
 from hashell.views.layout import one_line
+from hashell.views.redaction.streams import safe
 from hashelld.cib.change import set_property, unset_property
 from hashelld.cib.edit import Edit
 from hashelld.cib.properties import MAINTENANCE, properties
@@ -75,7 +75,7 @@ class Change:
         "warnings",
     )
 
-    def __init__(self, session: Session, nodes: Nodes, plan: Plan, within_s: float) -> None:
+    def __init__(self, session: Session, nodes: Nodes, plan: ReconfigurePlan, within_s: float) -> None:
         self._session = session
         self._nodes = nodes
         self._plan = plan

@@ -23,7 +23,7 @@ from hashell.cluster.config_files import own_name_in
 from hashell.cluster.init.facts import Facts, probe, read_facts
 from hashell.cluster.instances import LOOK, read_host
 from hashell.cluster.machines import Machines
-from hashell.cluster.reconfigure.record import Record
+from hashell.cluster.reconfigure.record import ReconfigureRecord
 from hashell.cluster.sbd.service import following
 from hashell.cluster.service import PLAIN, Service
 from hashell.cluster.ssh import error_of
@@ -83,7 +83,7 @@ class Survey(msgspec.Struct, frozen=True, kw_only=True):
     addresses: tuple[str, ...] = ()
     """Empty if the machine cannot tell."""
     config: bytes = b""
-    record: Record | None = None
+    record: ReconfigureRecord | None = None
 
     def is_of(self, node: str) -> bool:
         """Is this the machine of that node? A name or an address may lead to another one."""
@@ -200,7 +200,7 @@ class Nodes:
             found += [f"{node} does not hear {peer}" for peer in silent]
         return found
 
-    def note(self, record: Record, limit_s: float) -> list[str]:
+    def note(self, record: ReconfigureRecord, limit_s: float) -> list[str]:
         """Write the record. This and the following methods return what has failed."""
         script = f'{_PUT}put "$record" private {_input(msgspec.json.encode(record))}'
         return self._change(dict.fromkeys(self.routes, script), limit_s)
@@ -250,7 +250,7 @@ def read_survey(output: str) -> Survey:
     config, record = b"", None
     with suppress(*UNDECODABLE):  # A damaged record is none: the cluster then counts as it is.
         config = b64decode(found.get("config", ""))
-        record = msgspec.json.decode(b64decode(found.get("record", "")), type=Record)
+        record = msgspec.json.decode(b64decode(found.get("record", "")), type=ReconfigureRecord)
     return Survey(
         is_root=found.get("user") == "0",
         host=found.get("host", ""),

@@ -14,7 +14,7 @@ from hashell.cluster import instances
 from hashell.cluster.config_files import Member, addresses_in, arbiter_in, with_remote
 from hashell.cluster.reconfigure import checks, texts
 from hashell.cluster.reconfigure.nodes import OLD, Nodes, Survey, text_in
-from hashell.cluster.reconfigure.record import Before, Record, digest_of
+from hashell.cluster.reconfigure.record import Before, ReconfigureRecord, digest_of
 from hashell.cluster.reconfigure.watch import interruptions, places_of, status_now
 from hashell.cluster.sbd.checks import unprepared
 from hashell.cluster.sbd.device import pill_devices
@@ -23,11 +23,11 @@ from hashell.cluster.sbd.service import with_mode
 from hashell.cluster.service import UNIT
 from hashell.cluster.ssh import error_of
 from hashell.errors import HashellError, Refused
-from hashell.findings.nodes import ROLLING
-from hashell.intent import Intent
-from hashell.refusals import refuse_missing
-from hashell.retry import Clock, NotYet, wait_until
-from hashell.session import Session
+from hashell.session.intent import Intent
+from hashell.session.refusals import refuse_missing
+from hashell.session.retry import Clock, NotYet, wait_until
+from hashell.session.session import Session
+from hashell.status.findings.nodes import ROLLING
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import MAINTENANCE, properties
 from hashelld.config.file import DEFAULT_PATH, to_settings
@@ -43,7 +43,7 @@ _TRIAL: Final = re.compile(rf"hashelld: {re.escape(DEFAULT_PATH)}\.\w+(:\d+)?: "
 """How `hashelld check` names the copy that it was given. Its lines are not those of the user's file."""
 
 
-class Wish(msgspec.Struct, frozen=True, kw_only=True):
+class ReconfigureRequest(msgspec.Struct, frozen=True, kw_only=True):
     """What the user asks for."""
 
     text: str | None = None
@@ -59,10 +59,10 @@ class Wish(msgspec.Struct, frozen=True, kw_only=True):
     """Remote nodes that the files are to name. Their own machines are not touched."""
 
 
-class Plan(msgspec.Struct, frozen=True, kw_only=True):
+class ReconfigurePlan(msgspec.Struct, frozen=True, kw_only=True):
     """What is to be done."""
 
-    record: Record
+    record: ReconfigureRecord
     new: dict[str, bytes]
     configs: dict[str, DaemonConfig]
     """The new files, as the daemons will read them."""
@@ -84,7 +84,7 @@ class Planner:
 
     __slots__ = ("_cib", "_nodes", "_notes", "_session", "_status", "_surveys", "_wish")
 
-    def __init__(self, session: Session, nodes: Nodes, wish: Wish) -> None:
+    def __init__(self, session: Session, nodes: Nodes, wish: ReconfigureRequest) -> None:
         self._session = session
         self._nodes = nodes
         self._wish = wish
@@ -93,7 +93,7 @@ class Planner:
         self._cib: Cib | None = None
         self._notes: list[str] = []
 
-    def plan(self, here: Survey) -> Plan:
+    def plan(self, here: Survey) -> ReconfigurePlan:
         """The plan; `Refused` names all that stands in its way."""
         own = str(texts.config_of(text_in(here.config, here.host), here.host, DEFAULT_PATH).node)
         if self._wish.text is not None:
@@ -121,8 +121,10 @@ class Planner:
             self._check_cluster(old_configs)
         known = (*self._present().values(), *old.values(), *new.values())
         digests, before = tuple(map(digest_of, known)), self._before(begun)
-        record = Record(id=os.urandom(8).hex(), old=old, known=digests, before=before, is_in_turns=is_in_turns)
-        return Plan(
+        record = ReconfigureRecord(
+            id=os.urandom(8).hex(), old=old, known=digests, before=before, is_in_turns=is_in_turns
+        )
+        return ReconfigurePlan(
             record=record if begun is None else _continued(begun, record),
             new=new,
             configs=configs,
@@ -142,7 +144,7 @@ class Planner:
         left_out = status.quorum.arbiter if self._wish.third_vote is not None else None
         return tuple(node for node in checks.members_of(status) if node != left_out)
 
-    def _survey(self, own: str, here: Survey, members: tuple[str, ...]) -> Record | None:
+    def _survey(self, own: str, here: Survey, members: tuple[str, ...]) -> ReconfigureRecord | None:
         """Ask all machines. Returns the change that has begun, if there is one."""
         files = [text_in(here.config, own), *([text_in(here.record.old.get(own, b""), own)] if here.record else ())]
         known = [addresses_in(text) for text in (*files, self._wish.text or "")]
@@ -168,7 +170,7 @@ class Planner:
             return self._survey(own, msgspec.structs.replace(here, record=None), present)
         return None
 
-    def _counts(self, record: Record) -> bool:
+    def _counts(self, record: ReconfigureRecord) -> bool:
         """A record is out of date if a node lacks it or has a foreign file, or the cluster was put in order by hand."""
         surveys = self._surveys.values()
         if not all(
@@ -305,7 +307,7 @@ class Planner:
         if has_failures and (harm := interruptions(session, Intent(requests=(Cleanup(),)))):
             self._doubt(f"a restart forgets failures, and then the cluster would {harm}: use resource cleanup first")
 
-    def _before(self, begun: Record | None) -> Before:
+    def _before(self, begun: ReconfigureRecord | None) -> Before:
         """How the cluster is now; or how it was, while the maintenance of a change that has begun lasts."""
         status, cib = self._status, self._cib
         if status is None or cib is None or (begun is not None and properties(cib).is_in_maintenance):
@@ -329,7 +331,7 @@ class Planner:
         self._notes += (risk for risk in risks if risk not in self._notes)
 
 
-def _continued(begun: Record, now: Record) -> Record:
+def _continued(begun: ReconfigureRecord, now: ReconfigureRecord) -> ReconfigureRecord:
     """Nodes that cannot be reached keep the first record, which has to count when they are back."""
     return msgspec.structs.replace(now, id=begun.id, known=tuple(dict.fromkeys((*begun.known, *now.known))))
 

@@ -23,7 +23,7 @@ class Before(msgspec.Struct, frozen=True, kw_only=True):
     """The boot id of each node."""
 
 
-class Record(msgspec.Struct, frozen=True, kw_only=True):
+class ReconfigureRecord(msgspec.Struct, frozen=True, kw_only=True):
     """One change. It is on all nodes before anything else happens, and is removed last."""
 
     id: str

@@ -12,16 +12,16 @@ import msgspec
 from hashell.cluster.machines import machines_of
 from hashell.cluster.reconfigure.change import SCRIPT_S, STEPS, STEPS_BACK, Change
 from hashell.cluster.reconfigure.nodes import LOCK, OLD, Nodes
-from hashell.cluster.reconfigure.plan import Plan, Planner, Wish
+from hashell.cluster.reconfigure.plan import Planner, ReconfigurePlan, ReconfigureRequest
 from hashell.errors import Refused
 from hashell.files import create_file
 from hashell.outcomes import Message
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.config.file import DEFAULT_PATH
 from hashelld.model.wording import listed
 
 
-def reconfigure(session: Session, wish: Wish, within_s: float) -> Message:
+def reconfigure(session: Session, wish: ReconfigureRequest, within_s: float) -> Message:
     """Check a change of hashelld.toml and, unless this is a dry run, carry it out."""
     machines = machines_of(session)
     machines.require_system("cluster reconfigure")
@@ -56,7 +56,7 @@ def reconfigure(session: Session, wish: Wish, within_s: float) -> Message:
     )
 
 
-def _foreseen(plan: Plan, wish: Wish) -> Message:
+def _foreseen(plan: ReconfigurePlan, wish: ReconfigureRequest) -> Message:
     if not plan.is_needed:
         text = "The nodes have these settings already. Nothing was changed."
         return Message(text=text, data=_data(plan, is_changed=False), warnings=plan.notes)
@@ -70,7 +70,7 @@ def _foreseen(plan: Plan, wish: Wish) -> Message:
     )
 
 
-def _differences(plan: Plan) -> Iterator[str]:
+def _differences(plan: ReconfigurePlan) -> Iterator[str]:
     width = max((len(one.setting) for one in plan.differences), default=0)
     for one in plan.differences:
         where = "" if len(one.nodes) == len(plan.new) else f"  (on {listed(one.nodes)})"
@@ -79,7 +79,7 @@ def _differences(plan: Plan) -> Iterator[str]:
         yield ""
 
 
-def _data(plan: Plan, *, is_changed: bool) -> dict[str, object]:
+def _data(plan: ReconfigurePlan, *, is_changed: bool) -> dict[str, object]:
     return {
         "changed": is_changed,
         "needed": plan.is_needed,

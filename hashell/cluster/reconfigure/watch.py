@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from hashell.intent import Intent
 from hashell.planning.changes import Placement
 from hashell.planning.consequences import forecast
 from hashell.planning.interruptions import interrupted
 from hashell.planning.preview import active
-from hashell.session import Session
+from hashell.session.intent import Intent
+from hashell.session.session import Session
 from hashelld.cib.resources import is_device
 from hashelld.model.ids import without_number
 from hashelld.model.wording import listed

@@ -19,7 +19,7 @@ from hashell.client.port import Ended
 from hashell.cluster.machines import machines_of
 from hashell.cluster.service import UNIT, programs_folder
 from hashell.cluster.ssh import error_of
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.model.number import is_number
 
 

@@ -7,11 +7,11 @@ from collections.abc import Iterator
 import msgspec
 from msgspec.structs import replace
 
-from hashell.cluster.rolling.record import Record, Stage
-from hashell.cluster.rolling.scene import STANDBY, Objection, Scene, has_lasting_standby
+from hashell.cluster.rolling.record import RollingRecord, Stage
+from hashell.cluster.rolling.snapshot import STANDBY, Objection, Snapshot, has_lasting_standby
 from hashell.outcomes import Change
-from hashell.planning.homes import PROMOTION_SCORE
-from hashell.readiness.recovery import scored_by_agents
+from hashell.planning.failback.homes import PROMOTION_SCORE
+from hashell.planning.readiness.recovery import scored_by_agents
 from hashelld.cib.resources import copies_of
 from hashelld.model.history import Role
 from hashelld.model.ids import NodeId
@@ -30,7 +30,7 @@ class Turn(msgspec.Struct, frozen=True, kw_only=True):
     stays_in_standby: bool = False
 
 
-def next_node(record: Record, scene: Scene, own: str) -> str:
+def next_node(record: RollingRecord, scene: Snapshot, own: str) -> str:
     """The node whose turn it is; empty if all are done.
 
     The node that runs the command comes last, because its reboot ends the shell. Before it come nodes with a promoted
@@ -47,7 +47,7 @@ def next_node(record: Record, scene: Scene, own: str) -> str:
     return record.node or min((node for node in record.waiting if node in scene.members), key=rank, default="")
 
 
-def with_turn(record: Record, scene: Scene, node: str) -> Record:
+def with_turn(record: RollingRecord, scene: Snapshot, node: str) -> RollingRecord:
     """The record in which the turn of a node begins, with what has to be the same at its end."""
     return replace(
         record,
@@ -59,7 +59,7 @@ def with_turn(record: Record, scene: Scene, node: str) -> Record:
     )
 
 
-def rehearse(record: Record, scene: Scene, own: str) -> Iterator[tuple[Turn, tuple[Objection, ...]]]:
+def rehearse(record: RollingRecord, scene: Snapshot, own: str) -> Iterator[tuple[Turn, tuple[Objection, ...]]]:
     """Each turn that is left, if every action succeeds, and what would speak against it."""
     scored = scored_by_agents(scene.view)
     while node := next_node(record, scene, own):
@@ -69,16 +69,16 @@ def rehearse(record: Record, scene: Scene, own: str) -> Iterator[tuple[Turn, tup
         if record.stage in (Stage.COMMAND, Stage.REBOOT):
             leaving = scene.with_standby(node, is_on=True)
             before, objections = leaving.planned.changes, tuple(scene.objections_to(node, leaving))
-            scene = _with_scores(Scene(scene.status, leaving.after), node, scored)
-        scene = Scene(scene.status, whatif.node_up(scene.view, NodeId(node)))
+            scene = _with_scores(Snapshot(scene.status, leaving.after), node, scored)
+        scene = Snapshot(scene.status, whatif.node_up(scene.view, NodeId(node)))
         back = scene.with_standby(node, is_on=record.keeps_standby)
-        scene = _with_scores(Scene(scene.status, back.after), node, scored)
+        scene = _with_scores(Snapshot(scene.status, back.after), node, scored)
         stays = scene.has_flag(node, STANDBY)
         yield Turn(node=node, before=before, after=back.planned.changes, stays_in_standby=stays), objections
         record = record.after_turn()
 
 
-def _with_scores(scene: Scene, node: str, scored: frozenset[str]) -> Scene:
+def _with_scores(scene: Snapshot, node: str, scored: frozenset[str]) -> Snapshot:
     """What the agents of `scored` do on a node: a stop deletes the promotion score, and a start gives the lowest."""
     active = {one.resource for found in scene.running.services.values() for one in found if one.node == node}
     attributes = dict(scene.transient(node))
@@ -89,4 +89,4 @@ def _with_scores(scene: Scene, node: str, scored: frozenset[str]) -> Scene:
         replace(view, status=replace(view.status, attributes=attributes)) if view.node == node else view
         for view in scene.view.nodes
     )
-    return Scene(scene.status, replace(scene.view, nodes=tuple(views)))
+    return Snapshot(scene.status, replace(scene.view, nodes=tuple(views)))

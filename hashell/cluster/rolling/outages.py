@@ -11,9 +11,9 @@ from collections.abc import Iterable, Iterator
 import msgspec
 from msgspec.structs import replace
 
-from hashell.cluster.rolling.record import Gap, Record
-from hashell.cluster.rolling.scene import Scene
-from hashell.planning.failovers import Past
+from hashell.cluster.rolling.record import Gap, RollingRecord
+from hashell.cluster.rolling.snapshot import Snapshot
+from hashell.planning.failback.failovers import Past
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import containers_of, is_promotable
 from hashelld.model.history import ActionResult, Role
@@ -32,7 +32,7 @@ class Outage(msgspec.Struct, frozen=True, kw_only=True):
     longest_ms: int = 0
 
 
-def places_of(scene: Scene) -> dict[str, str]:
+def places_of(scene: Snapshot) -> dict[str, str]:
     """The node of each primitive that works on exactly one. A promotable one works where it is promoted."""
     nodes: dict[str, list[str]] = {}
     for service, active in scene.running.services.items():
@@ -43,7 +43,7 @@ def places_of(scene: Scene) -> dict[str, str]:
     return {name: found[0] for name, found in nodes.items() if len(found) == 1}
 
 
-def with_gaps(record: Record, scene: Scene) -> Record:
+def with_gaps(record: RollingRecord, scene: Snapshot) -> RollingRecord:
     """The record with the gaps that the operations show, and that it does not have yet."""
     if not record.homes:
         return record
@@ -85,14 +85,14 @@ def _next_gap(
     return Gap(at_ms, max(up.started_ms, at_ms + (0 if stop is None else stop.duration_ms)) + up.duration_ms, place)
 
 
-def incidents_of(record: Record) -> Iterator[Incident]:
+def incidents_of(record: RollingRecord) -> Iterator[Incident]:
     """The gaps as hashelld would have recorded them."""
     for name, gaps in record.gaps.items():
         for gap in (gap for gap in gaps if gap.ended_ms != gap.at_ms):
             yield Incident(id="", kind=OUTAGE, resource=name, at_ms=gap.at_ms, ended_ms=gap.ended_ms)
 
 
-def past_of(record: Record, scene: Scene) -> Past | None:
+def past_of(record: RollingRecord, scene: Snapshot) -> Past | None:
     """From where the run has moved resources, for a failback; None if the cluster knows that itself."""
     moves = (
         Incident(
@@ -111,7 +111,7 @@ def past_of(record: Record, scene: Scene) -> Past | None:
     return Past(incidents=tuple(moves)) if record.homes else None
 
 
-def outages_of(incidents: Iterable[Incident], scene: Scene, began_ms: int) -> tuple[Outage, ...]:
+def outages_of(incidents: Iterable[Incident], scene: Snapshot, began_ms: int) -> tuple[Outage, ...]:
     """The outages since `began_ms` of every service that runs or had one. Those of its parts that overlap are one.
 
     A service that was down before, and still is, has none.

@@ -13,7 +13,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hashell.errors import Refused
-from hashell.findings.nodes import ROLLING
+from hashell.status.findings.nodes import ROLLING
 from hashelld.cib.document import PROPERTY, Cib, Properties
 from hashelld.model.resource import AttributeSet, NvPair
 from hashelld.wire.undecodable import UNDECODABLE
@@ -45,7 +45,7 @@ class Gap(msgspec.Struct, frozen=True, array_like=True):
     to: str = ""
 
 
-class Record(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, rename="kebab"):
+class RollingRecord(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, rename="kebab"):
     """One run over the nodes."""
 
     began_ms: int
@@ -96,11 +96,11 @@ class Record(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, rena
         """The nodes on which the command has not succeeded yet."""
         return (self.node, *self.waiting) if self.node and self.stage is Stage.COMMAND else self.waiting
 
-    def after_turn(self) -> Record:
+    def after_turn(self) -> RollingRecord:
         """The node is done."""
         return replace(self.without_turn(), done=(*self.done, self.node))
 
-    def without_turn(self) -> Record:
+    def without_turn(self) -> RollingRecord:
         """It is nobody's turn."""
         return replace(
             self,
@@ -114,7 +114,7 @@ class Record(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, rena
         )
 
 
-def record_in(cib: Cib) -> Record | None:
+def record_in(cib: Cib) -> RollingRecord | None:
     """The run that has begun, if any."""
     found = cib.find(SET)
     if found is None:
@@ -122,7 +122,7 @@ def record_in(cib: Cib) -> Record | None:
     pairs = found.set.pairs if isinstance(found, Properties) else ()
     try:
         values = {pair.name.removeprefix(_PREFIX): pair.value or "" for pair in pairs}
-        return msgspec.convert({name: _read(name, text) for name, text in values.items()}, Record, strict=False)
+        return msgspec.convert({name: _read(name, text) for name, text in values.items()}, RollingRecord, strict=False)
     except UNDECODABLE as error:
         raise Refused(
             f"The record of a rolling run is damaged ({error}). See it with configure show {SET}, and delete it with "
@@ -130,7 +130,7 @@ def record_in(cib: Cib) -> Record | None:
         ) from None
 
 
-def as_object(record: Record) -> Properties:
+def as_object(record: RollingRecord) -> Properties:
     """The record as it stands in the configuration."""
     values: dict[str, object] = msgspec.to_builtins(record)
     pairs = tuple(NvPair(f"{_PREFIX}{name}", _written(value)) for name, value in values.items())

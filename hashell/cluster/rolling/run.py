@@ -11,19 +11,19 @@ from msgspec.structs import replace
 
 from hashell.caller import go_on_with
 from hashell.cluster.rolling.hosts import AFTER_BOOT, Hosts, Silence
-from hashell.cluster.rolling.ledger import Displaced, Ledger
 from hashell.cluster.rolling.order import Turn, rehearse
 from hashell.cluster.rolling.outages import incidents_of, outages_of, past_of, places_of, with_gaps
-from hashell.cluster.rolling.record import SET, Record, Stage, record_in
-from hashell.cluster.rolling.scene import STANDBY, Kind, Objection, Scene
+from hashell.cluster.rolling.record import SET, RollingRecord, Stage, record_in
+from hashell.cluster.rolling.record_store import Displaced, RecordStore
+from hashell.cluster.rolling.snapshot import STANDBY, Kind, Objection, Snapshot
 from hashell.cluster.rolling.summary import BY_INCIDENTS, BY_OPERATIONS, Summary, advice_of, message_of, position_of
 from hashell.cluster.rolling.turn import Rebooting, Turns, counting
 from hashell.configuration.failback import fail_back
 from hashell.errors import Failed, HashellError, Refused, TimedOut, Usage
-from hashell.findings.facts import DAY_MS
 from hashell.outcomes import Message
-from hashell.retry import Clock, NotYet
-from hashell.session import Session
+from hashell.session.retry import Clock, NotYet
+from hashell.session.session import Session
+from hashell.status.findings.facts import DAY_MS
 from hashell.views.layout import one_line
 from hashell.views.times import local_time
 from hashelld.cib.edit import Delete
@@ -42,7 +42,7 @@ ALIVE_S: Final = 10.0
 FAILURE_LENGTH: Final = 500
 
 
-class Wish(msgspec.Struct, frozen=True, kw_only=True):
+class RollingRequest(msgspec.Struct, frozen=True, kw_only=True):
     """What the user has asked for."""
 
     line: str = ""
@@ -58,10 +58,10 @@ class Wish(msgspec.Struct, frozen=True, kw_only=True):
         return hashlib.sha256(self.line.encode(errors="surrogateescape")).hexdigest()[:4]
 
 
-class Plan(msgspec.Struct, frozen=True, kw_only=True):
+class RollingPlan(msgspec.Struct, frozen=True, kw_only=True):
     """A run that has passed its checks."""
 
-    record: Record
+    record: RollingRecord
     turns: tuple[Turn, ...]
     excused: frozenset[Objection]
     warnings: tuple[str, ...]
@@ -72,17 +72,17 @@ class Run:
 
     __slots__ = ("_hosts", "_ledger", "_session", "_wish")
 
-    def __init__(self, session: Session, hosts: Hosts, wish: Wish, clock: Clock) -> None:
+    def __init__(self, session: Session, hosts: Hosts, wish: RollingRequest, clock: Clock) -> None:
         self._session = session
         self._hosts = hosts
         self._wish = wish
-        self._ledger = Ledger(session, clock, wish.within_ms)
+        self._ledger = RecordStore(session, clock, wish.within_ms)
         session.options.tells_effects = session.options.wait = False  # It tells each step, and waits for it.
         session.options.wait_ms = wish.within_ms
 
     # Before anything changes.
 
-    def plan(self) -> Plan:
+    def plan(self) -> RollingPlan:
         """Check everything that can be known now. Raises `Refused`."""
         ledger = self._ledger
         scene = ledger.scene()
@@ -98,9 +98,11 @@ class Run:
                 raise Refused(f"Nothing was done, {late}. See: status") from None
         record = self._new(scene) if begun is None else self._resumed(begun)
         turns, excused = self._checked(record, scene)
-        return Plan(record=record, turns=turns, excused=excused, warnings=self._warnings(record, scene, begun, excused))
+        return RollingPlan(
+            record=record, turns=turns, excused=excused, warnings=self._warnings(record, scene, begun, excused)
+        )
 
-    def _taken(self, record: Record, scene: Scene) -> str:
+    def _taken(self, record: RollingRecord, scene: Snapshot) -> str:
         """Who carries the run out, as a sentence; empty if nobody does."""
         node = record.runner
         insists = self._session.options.force and not self._wish.only_goes_on
@@ -116,14 +118,14 @@ class Run:
             return ""
         return f"A rolling run may be under way on {node} ({is_alive.reason}). If you know that it is not, add --force."
 
-    def _new(self, scene: Scene) -> Record:
+    def _new(self, scene: Snapshot) -> RollingRecord:
         wish = self._wish
         if wish.only_goes_on:
             raise Refused("There is no rolling run to go on with.")
         if others := [name for name in wish.nodes if name not in scene.nodes]:
             raise Refused(f"{stated(others, 'is no full member')} of the cluster. Use cluster run for such nodes.")
         has_record = self._session.expect(GetHistory(1, with_incidents=True), HistoryIs).incidents is not None
-        return Record(
+        return RollingRecord(
             began_ms=scene.status.wall_ms,
             nodes=tuple(name for name in scene.nodes if name in (wish.nodes or scene.nodes)),
             command=wish.digest,
@@ -132,7 +134,7 @@ class Run:
             homes={} if has_record else places_of(scene),
         )
 
-    def _resumed(self, begun: Record) -> Record:
+    def _resumed(self, begun: RollingRecord) -> RollingRecord:
         wish = self._wish
         record = replace(begun, fails_back=begun.fails_back or wish.fails_back, failure="")
         if self._session.options.force and not wish.only_goes_on:
@@ -149,7 +151,7 @@ class Run:
             raise Refused(f"A rolling run {how} --reboot has not ended: go on {how} it.\n{advice_of(begun)}")
         return replace(record, command=wish.digest, reboots=wish.reboots)
 
-    def _checked(self, record: Record, scene: Scene) -> tuple[tuple[Turn, ...], frozenset[Objection]]:
+    def _checked(self, record: RollingRecord, scene: Snapshot) -> tuple[tuple[Turn, ...], frozenset[Objection]]:
         """The turns, and the damage that --force accepts. A node that is on its way back is never held up."""
         is_forced, own = self._session.options.force, self._hosts.own
         found = list(scene.troubles(record.node))
@@ -171,7 +173,7 @@ class Run:
         return tuple(turns), excused | {one for one in found if one.kind is Kind.LOSS and is_forced}
 
     def _warnings(
-        self, record: Record, scene: Scene, begun: Record | None, excused: frozenset[Objection]
+        self, record: RollingRecord, scene: Snapshot, begun: RollingRecord | None, excused: frozenset[Objection]
     ) -> tuple[str, ...]:
         found = sorted(one.text for one in excused)
         if begun is not None and begun.done and begun.command != record.command:
@@ -204,7 +206,7 @@ class Run:
         stored = self._ledger.stored
         return stored is not None and stored.process == self._hosts.process()
 
-    def _lead(self, plan: Plan) -> Message:
+    def _lead(self, plan: RollingPlan) -> Message:
         session, ledger = self._session, self._ledger
         for warning in plan.warnings:
             session.progress.warn(warning)
@@ -233,7 +235,7 @@ class Run:
                 )
             raise
 
-    def _question(self, plan: Plan) -> str:
+    def _question(self, plan: RollingPlan) -> str:
         """A script is asked only if nodes would be skipped because of a run that may have been forgotten."""
         session, record = self._session, plan.record
         if self._wish.only_goes_on:
@@ -299,7 +301,7 @@ class Run:
             return str(error), False
         return said.text, not said.is_bad
 
-    def _summary(self, record: Record, scene: Scene) -> Summary:
+    def _summary(self, record: RollingRecord, scene: Snapshot) -> Summary:
         if record.homes:
             incidents = tuple(incidents_of(with_gaps(record, scene)))
         else:
@@ -322,7 +324,7 @@ class Run:
     def _follow(self) -> Message | None:
         """Wait while another shell carries the run out. Returns its summary; None if nobody does."""
         ledger, clock = self._ledger, self._ledger.clock
-        seen: Record | None = None
+        seen: RollingRecord | None = None
         asked_s = clock.now()
         with self._session.progress.waiting("waiting for the shell that carries the run out"):
             while True:
@@ -341,7 +343,7 @@ class Run:
                 seen = record
                 clock.rest()
 
-    def _joined(self) -> Scene | NotYet:
+    def _joined(self) -> Snapshot | NotYet:
         """After a boot, the configuration of this node is out of date until it has joined."""
         try:
             scene = self._ledger.scene()
@@ -353,7 +355,7 @@ class Run:
         )
         return scene if has_joined else NotYet("this node has not joined it")
 
-    def _last_summary(self, scene: Scene, seen: Record | None) -> Message:
+    def _last_summary(self, scene: Snapshot, seen: RollingRecord | None) -> Message:
         """The summary of the run that was `seen`, or the newest. It is on the node on which that ended."""
         found, unread = [], []
         for node in dict.fromkeys((self._hosts.own, *scene.nodes)):
@@ -398,14 +400,14 @@ class Run:
         return said
 
 
-def deed_of(plan: Plan) -> str:
+def deed_of(plan: RollingPlan) -> str:
     """What the run does, to follow "will"."""
     names = [turn.node for turn in plan.turns]
     deed = f"run the command on {listed(names)}" + ", and reboot each" * plan.record.reboots
     return f"{deed}, one after the other" if names else "end the rolling run"
 
 
-def check_wish(wish: Wish, *, aborts: bool) -> None:
+def check_wish(wish: RollingRequest, *, aborts: bool) -> None:
     """Raise `Usage` for words that do not go together."""
     if aborts and (wish.line or wish.reboots or wish.fails_back or wish.only_goes_on):
         raise Usage("--abort takes no command and no other option of cluster rolling.")

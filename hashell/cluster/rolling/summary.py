@@ -7,9 +7,9 @@ from typing import Final
 import msgspec
 
 from hashell.cluster.rolling.outages import Outage
-from hashell.cluster.rolling.record import Record, Stage
-from hashell.findings.facts import some
+from hashell.cluster.rolling.record import RollingRecord, Stage
 from hashell.outcomes import Message
+from hashell.status.findings.facts import some
 from hashell.views.times import local_time
 from hashelld.model.wording import listed, stated, times
 from hashelld.policy.incident_text import span_text
@@ -82,14 +82,14 @@ def _outages(summary: Summary) -> list[str]:
     return [*lines, _MEASURED[summary.measured_by]]
 
 
-def position_of(record: Record) -> str:
+def position_of(record: RollingRecord) -> str:
     """How far a run has come, in sentences."""
     parts = [stated(record.done, "is done.")] * bool(record.done)
     parts += [f"It is the turn of {record.node}: {_NEXT[record.stage]}."] * bool(record.node)
     return " ".join(parts + [f"Still to come: {listed(record.waiting)}."] * bool(record.waiting))
 
 
-def advice_of(record: Record) -> str:
+def advice_of(record: RollingRecord) -> str:
     """How to go on with a run that has stopped."""
     again = (
         "give the command again, on any node; you may correct it" if record.unpatched else "cluster rolling --continue"

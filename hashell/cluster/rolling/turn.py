@@ -8,14 +8,14 @@ from typing import Final
 from msgspec.structs import replace
 
 from hashell.cluster.rolling.hosts import COMMAND, PIECE_BYTES, REBOOT, Hosts, Job, Silence
-from hashell.cluster.rolling.ledger import Displaced, Ledger
 from hashell.cluster.rolling.order import next_node, with_turn
 from hashell.cluster.rolling.outages import with_gaps
 from hashell.cluster.rolling.record import Stage
-from hashell.cluster.rolling.scene import STANDBY, Kind, Objection, Scene, has_lasting_standby, standby_edits
+from hashell.cluster.rolling.record_store import Displaced, RecordStore
+from hashell.cluster.rolling.snapshot import STANDBY, Kind, Objection, Snapshot, has_lasting_standby, standby_edits
 from hashell.errors import Failed, Refused, TimedOut
-from hashell.findings.facts import some
-from hashell.retry import NotYet
+from hashell.session.retry import NotYet
+from hashell.status.findings.facts import some
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import Done, SetAttribute
 
@@ -37,7 +37,7 @@ class Turns:
 
     __slots__ = ("_excused", "_hosts", "_is_forced", "_ledger", "_line", "_progress")
 
-    def __init__(self, ledger: Ledger, hosts: Hosts, line: str, excused: Iterable[Objection]) -> None:
+    def __init__(self, ledger: RecordStore, hosts: Hosts, line: str, excused: Iterable[Objection]) -> None:
         self._ledger = ledger
         self._hosts = hosts
         self._line = line
@@ -117,14 +117,14 @@ class Turns:
         self._ledger.save(with_gaps(record, scene).without_turn(), lambda cib: standby_edits(cib, node, is_on=False))
         return some(missed)
 
-    def _against(self, scene: Scene) -> str:
+    def _against(self, scene: Snapshot) -> str:
         record = self._ledger.record
         found = list(scene.troubles(record.node))
         if node := next_node(record, scene, self._hosts.own):
             found += scene.objections_to(node, scene.with_standby(node, is_on=True))
         return self._judged(found)
 
-    def _undrained(self, scene: Scene) -> str:
+    def _undrained(self, scene: Snapshot) -> str:
         record = self._ledger.record
         if missing := self._judged(scene.troubles(record.node)):
             return missing
@@ -261,7 +261,7 @@ class Turns:
     def _join(self, node: str) -> None:
         ledger = self._ledger
 
-        def unready(scene: Scene) -> str:
+        def unready(scene: Snapshot) -> str:
             """What is wrong elsewhere is no reason to keep this node from helping."""
             self._judged(one for one in scene.failures() if one.node == node)
             return "" if node in scene.members else "it is not in the cluster"
@@ -284,7 +284,7 @@ class Turns:
     def _settle(self, node: str) -> None:
         ledger = self._ledger
 
-        def unsettled(scene: Scene) -> str:
+        def unsettled(scene: Snapshot) -> str:
             found = counting(scene.troubles(), self._excused, is_forced=self._is_forced)
             if any(one.node == node for one in found):
                 self._put_back(node, scene)
@@ -295,7 +295,7 @@ class Turns:
         ledger.save(with_gaps(ledger.record, scene).after_turn())
         self._progress.event(f"{node} is {'back, and stays in standby' if scene.has_flag(node, STANDBY) else 'online'}")
 
-    def _put_back(self, node: str, scene: Scene) -> None:
+    def _put_back(self, node: str, scene: Snapshot) -> None:
         """A resource fails on the patched node: that goes back into standby, unless a service needs it."""
         if not any(scene.objections_to(node, scene.with_standby(node, is_on=True))):
             record = replace(with_gaps(self._ledger.record, scene), stage=Stage.JOIN, moved_ms=scene.status.wall_ms)
@@ -307,6 +307,6 @@ def counting(objections: Iterable[Objection], excused: frozenset[Objection], *, 
     return [one for one in objections if one not in excused and not (is_forced and one.kind is Kind.LOSS)]
 
 
-def _down(scene: Scene, before: tuple[str, ...]) -> str:
+def _down(scene: Snapshot, before: tuple[str, ...]) -> str:
     names = [name for name in scene.down if name not in before]
     return f"{some(names)} should work by now: see resource why {names[0]}" if names else ""

@@ -15,7 +15,7 @@ from hashell.cluster.sbd.service import has_mode
 from hashell.cluster.sbd.survey import Machine
 from hashell.cluster.service import UNIT
 from hashell.outcomes import CRITICAL, NOTE, Finding, Readiness
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld.cib.document import Cib
 from hashelld.model.ids import NodeId

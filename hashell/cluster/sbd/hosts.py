@@ -11,7 +11,7 @@ from hashell.cluster.sbd.service import block
 from hashell.cluster.sbd.survey import DISK_S, MACHINE, Machine, asking_disks, read_machine, with_disks
 from hashell.cluster.ssh import error_of
 from hashell.errors import Refused
-from hashell.session import Session
+from hashell.session.session import Session
 
 
 _READ_S: Final = 6.0 * DISK_S

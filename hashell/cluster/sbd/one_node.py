@@ -15,7 +15,7 @@ from hashell.cluster.sbd.service import TIE, needs_sbd, writing
 from hashell.cluster.sbd.settings import for_hashelld
 from hashell.cluster.sbd.survey import Machine
 from hashell.errors import Refused
-from hashell.session import Session
+from hashell.session.session import Session
 
 
 _HERE: Final = "this node"

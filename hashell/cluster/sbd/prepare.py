@@ -16,7 +16,7 @@ from hashell.cluster.sbd.service import OUTDATED, writing
 from hashell.cluster.sbd.settings import for_hashelld, settings_of
 from hashell.cluster.sbd.survey import Machine
 from hashell.errors import Refused
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.model.wording import listed
 from hashelld.takeover.pills import disks_of
@@ -34,7 +34,7 @@ class SavedSbd(msgspec.Struct, frozen=True, kw_only=True):
     timeouts: Timeouts | None = None
 
 
-class Wish(msgspec.Struct, frozen=True, kw_only=True):
+class SbdRequest(msgspec.Struct, frozen=True, kw_only=True):
     """What the user asks for. What is left out stays as the nodes have it."""
 
     disks: tuple[str, ...] = ()
@@ -47,7 +47,7 @@ class Wish(msgspec.Struct, frozen=True, kw_only=True):
 class Preparation:
     """One set-up, from the look at the machines on. It raises `Refused` with all that stands in its way."""
 
-    def __init__(self, session: Session, hosts: Hosts, wish: Wish, cib: Cib, deadtime_ms: int) -> None:
+    def __init__(self, session: Session, hosts: Hosts, wish: SbdRequest, cib: Cib, deadtime_ms: int) -> None:
         self._session = session
         self._hosts = hosts
         self._wish = wish

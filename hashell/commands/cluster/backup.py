@@ -10,7 +10,7 @@ from hashell.files import create_file, is_pipe_or_terminal, make_folder, name_of
 from hashell.grammar.kinds import Use, flag, path
 from hashell.grammar.registry import command
 from hashell.outcomes import Listing, Message, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 
 
 if TYPE_CHECKING:

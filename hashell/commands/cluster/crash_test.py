@@ -8,8 +8,8 @@ from hashell.grammar.kinds import Kind, choice, node_candidates, resource_candid
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Outcome
-from hashell.retry import Clock
-from hashell.session import Session
+from hashell.session.retry import Clock
+from hashell.session.session import Session
 
 
 CUT_OFF_MS: Final = 10_000

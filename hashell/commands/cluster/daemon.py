@@ -16,10 +16,10 @@ from hashell.cluster.waiting import await_status
 from hashell.errors import Failed, HashellError, Refused, TimedOut, Usage
 from hashell.grammar.kinds import flag, span
 from hashell.grammar.registry import command
-from hashell.intent import Event
 from hashell.outcomes import Message, Outcome
-from hashell.retry import Clock, NotYet
-from hashell.session import Session
+from hashell.session.intent import Event
+from hashell.session.retry import Clock, NotYet
+from hashell.session.session import Session
 from hashelld.cib.maintenance import why_kept
 from hashelld.cib.resources import resource_names_of
 from hashelld.model.ids import NodeId
@@ -239,7 +239,7 @@ def _about_turns(session: Session, nodes: tuple[str, ...]) -> str:
         status = session.status()
     except HashellError:
         return ""
-    from hashell.readiness.voters import Voters
+    from hashell.planning.readiness.voters import Voters
 
     voters = Voters(status, {view.node for view in status.nodes if view.online})
     needed = [node for node in nodes if not voters.has_quorum(voters.present - {NodeId(node)})]

@@ -17,9 +17,9 @@ from hashell.grammar.registry import command
 from hashell.migration.export.kinds import NEXT, WRITERS
 from hashell.migration.export.origin import File, Origin, read_origin
 from hashell.migration.export.pacemaker_cib import AGENTS, own_agents
-from hashell.migration.findings import Findings
+from hashell.migration.notices import Findings
 from hashell.outcomes import Message, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.settings import PACEMAKER
 from hashelld.config.reading import text_in
 from hashelld.model.text import TOML

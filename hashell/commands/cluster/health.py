@@ -10,7 +10,7 @@ from hashell.errors import Usage
 from hashell.grammar.kinds import flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Finding, Message, Outcome, Table
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.status.overview import report
 
 
@@ -36,8 +36,8 @@ def cluster_health(session: Session, *, fencing: Fencing = False, local: Local =
     if local:
         raise Usage("--local belongs to --fencing: cluster health --fencing --local")
     from hashell.cluster.sbd.examine import sbd_findings, with_sbd
-    from hashell.findings.find import in_order
-    from hashell.findings.risks import without_address
+    from hashell.status.findings.find import in_order
+    from hashell.status.findings.risks import without_address
 
     shown = report(session, is_thorough=True)
     names = sorted({*shown.status.quorum.voters, *(one.node for one in shown.nodes)})

@@ -24,7 +24,7 @@ from hashell.migration.account import without_effect
 from hashell.migration.imported import Imported
 from hashell.migration.sources import KINDS, STOP, Order, convert, kind_of, own_name
 from hashell.outcomes import Candidate, Listing, Message, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.settings import HASHELLD, PACEMAKER
 from hashell.views.layout import one_line
 from hashelld.cib.lang.format import format_cib

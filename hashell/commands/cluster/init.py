@@ -19,7 +19,7 @@ from hashell.grammar.kinds import Use, choice, flag, host_candidates, number, pa
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.config.timers import TIMER_SETS
 from hashelld.model.text import LINES, TOML
 

@@ -18,8 +18,8 @@ from hashell.grammar.kinds import Cascade, Kind, flag, host_candidates, node_can
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome
-from hashell.retry import EventClock, NotYet
-from hashell.session import Session
+from hashell.session.retry import EventClock, NotYet
+from hashell.session.session import Session
 from hashelld.model.ids import NodeId
 from hashelld.model.text import TOML
 from hashelld.wire.client import QuorumStatus, StatusIs
@@ -142,9 +142,9 @@ def cluster_remove(session: Session, node: MemberRef, *, cascade: Cascade = Fals
     from hashelld.cib.change import delete
 
     if node == session.status().quorum.arbiter:
-        from hashell.cluster.arbiters.wish import ARBITER, Wish
+        from hashell.cluster.arbiters.request import ARBITER, ArbiterRequest
 
-        return change_third_vote(session, Wish(kind=ARBITER, question=f"Remove the arbiter {node}?"))
+        return change_third_vote(session, ArbiterRequest(kind=ARBITER, question=f"Remove the arbiter {node}?"))
     view = next((one for one in session.status().nodes if one.node == node), None)
     if view is not None and view.online:
         raise Refused(f"{node} is online. Stop it first: cluster stop {node}")

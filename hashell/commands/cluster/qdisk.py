@@ -14,7 +14,7 @@ from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import Use, choice, number, path, span, word
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.views.times import TO_THE_MINUTE, local_time
 from hashelld.model.duration import format_duration
 from hashelld.model.ids import NO_EPOCH, NO_VERSION

@@ -16,7 +16,7 @@ from hashell.grammar.kinds import Kind, choice, host_candidates, node_candidates
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.ids import NodeId
 from hashelld.model.number import is_number
@@ -26,7 +26,7 @@ from hashelld.wire.log import HIGHEST, LOWEST
 
 
 if TYPE_CHECKING:
-    from hashell.cluster.arbiters.wish import Wish
+    from hashell.cluster.arbiters.request import ArbiterRequest
 
 
 RESOLVE_S = 1.0
@@ -204,7 +204,7 @@ Value = Annotated[str, Kind(name="value", help="a number of votes, or the value 
         "cluster quorum set disk /dev/disk/by-id/wwn-0x5000c500a1b2c3d4",
         "cluster quorum force-start",
     ),
-    remote=True,
+    in_web=True,
 )
 def cluster_quorum(
     session: Session, action: QuorumAction | None = None, option: Subject | None = None, *values: Value
@@ -262,7 +262,7 @@ def _told(session: Session, done: str, warnings: tuple[str, ...] = ()) -> Messag
     )
 
 
-def change_third_vote(session: Session, wish: Wish) -> Message:
+def change_third_vote(session: Session, wish: ArbiterRequest) -> Message:
     """Add, replace or remove the arbiter or the quorum disk, and show the votes."""
     from hashell.cluster.arbiters.change import change
 
@@ -270,20 +270,20 @@ def change_third_vote(session: Session, wish: Wish) -> Message:
     return _told(session, result.done, result.warnings)
 
 
-def arbiter_wish(word: str, port: int | None = None) -> Wish:
+def arbiter_wish(word: str, port: int | None = None) -> ArbiterRequest:
     """The arbiter that NAME or NAME=ADDRESS[,ADDRESS…] names."""
-    from hashell.cluster.arbiters.wish import ARBITER, Wish
+    from hashell.cluster.arbiters.request import ARBITER, ArbiterRequest
 
     name, addresses = name_and_addresses(word, needs_address=False)
     if name in ("on", "off"):
         raise Usage(f"'{word}' is not an arbiter: write NAME or NAME=ADDRESS[,ADDRESS…]")
     if port is not None and not 1 <= port <= 65_535:
         raise Usage(f"{port} is not a port")
-    return Wish(kind=ARBITER, name=name, addresses=addresses, port=port)
+    return ArbiterRequest(kind=ARBITER, name=name, addresses=addresses, port=port)
 
 
-def _third_vote(words: tuple[str, ...]) -> Wish:
-    from hashell.cluster.arbiters.wish import DISK, Wish
+def _third_vote(words: tuple[str, ...]) -> ArbiterRequest:
+    from hashell.cluster.arbiters.request import DISK, ArbiterRequest
 
     given = dict(zip(words[::2], words[1::2], strict=False))
     kind = next(word for word in words[::2] if word in _THIRD)
@@ -292,14 +292,14 @@ def _third_vote(words: tuple[str, ...]) -> Wish:
         raise Incomplete(f"cluster quorum set {kind}", f"a {what.lower()}, or off", f"{what} | off [two_node on]")
     two_node = _switch("two_node", given["two_node"]) if "two_node" in given else None
     if given[kind] == "off":
-        return Wish(kind=kind, two_node=two_node)
+        return ArbiterRequest(kind=kind, two_node=two_node)
     if two_node:
         raise Usage(f"two_node and {'an arbiter' if kind == 'arbiter' else 'a quorum disk'} exclude each other")
     if kind != DISK:
         return arbiter_wish(given[kind])
     if not given[kind].startswith("/") or not given[kind].isprintable():
         raise Usage(f"'{given[kind]}' is not an absolute path, which all nodes need for the disk; off removes the disk")
-    return Wish(kind=DISK, name=os.path.normpath(given[kind]))
+    return ArbiterRequest(kind=DISK, name=os.path.normpath(given[kind]))
 
 
 def _force_start(session: Session) -> Outcome:

@@ -9,13 +9,13 @@ from hashell.grammar.kinds import Kind
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Outcome
-from hashell.session import Session
-from hashell.survival import QUORUM_DISK
+from hashell.outcomes.readiness import QUORUM_DISK
+from hashell.session.session import Session
 from hashelld.cib.resources import fencing_devices
 
 
 if TYPE_CHECKING:
-    from hashell.readiness.losses import Part
+    from hashell.planning.readiness.losses import Part
 
 
 def _parts(scope: Scope, _before: tuple[str, ...]) -> list[Candidate]:
@@ -48,7 +48,7 @@ def cluster_readiness(session: Session, *part: PartName) -> Outcome:
     of a cluster's only link is shown, but does not count. See hashelld-operation(7).
     """
     from hashell.cluster.sbd.examine import sbd_findings, with_sbd
-    from hashell.readiness.report import examine
+    from hashell.planning.readiness.report import examine
 
     def go_on(lost: Part, number: int, count: int) -> bool:
         session.progress.update(f"planning for the loss of {lost.name} ({number} of {count})")

@@ -10,7 +10,7 @@ from hashell.files import name_of, read_file
 from hashell.grammar.kinds import Use, flag, path, span
 from hashell.grammar.registry import command
 from hashell.outcomes import Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.model.text import TOML
 
 
@@ -52,7 +52,7 @@ def cluster_reconfigure(
     one of each node. Nodes, votes, the cluster's name and its key are not changed this way; for the arbiter and the
     quorum disk, use `cluster quorum set`. See hashelld-operation(7).
     """
-    from hashell.cluster.reconfigure.plan import Wish
+    from hashell.cluster.reconfigure.plan import ReconfigureRequest
     from hashell.cluster.reconfigure.run import reconfigure
 
     if back and (file is not None or timers is not None):
@@ -63,5 +63,5 @@ def cluster_reconfigure(
         raise Usage("--within needs some time, such as 1min: no cluster forms at once.")
     text = None if file is None else read_file(file, TOML)
     return reconfigure(
-        session, Wish(text=text, called=name_of(file or ""), timers=timers, goes_back=back), within / 1000
+        session, ReconfigureRequest(text=text, called=name_of(file or ""), timers=timers, goes_back=back), within / 1000
     )

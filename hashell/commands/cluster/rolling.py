@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING, Annotated, Final
 from hashell.grammar.kinds import DryRun, NodeRef, flag, program, span
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
-from hashell.retry import Clock
-from hashell.session import Session
+from hashell.session.retry import Clock
+from hashell.session.session import Session
 from hashelld.model.resource import Group
 
 
 if TYPE_CHECKING:
-    from hashell.cluster.rolling.run import Plan
+    from hashell.cluster.rolling.run import RollingPlan
 
 
 WITHIN_MS: Final = 1_800_000
@@ -63,9 +63,9 @@ def cluster_rolling(
     it has ended. See hashelld-operation(7).
     """
     from hashell.cluster.rolling.hosts import SshHosts
-    from hashell.cluster.rolling.run import LOOK_S, Run, Wish, check_wish
+    from hashell.cluster.rolling.run import LOOK_S, RollingRequest, Run, check_wish
 
-    wish = Wish(
+    wish = RollingRequest(
         line=line or "", nodes=nodes, reboots=reboot, fails_back=failback, only_goes_on=continue_, within_ms=within
     )
     check_wish(wish, aborts=abort)
@@ -75,11 +75,11 @@ def cluster_rolling(
     return foreseen(session, run.plan()) if dry_run else run.carry_out()
 
 
-def foreseen(session: Session, plan: Plan) -> Message:
+def foreseen(session: Session, plan: RollingPlan) -> Message:
     """The answer of a dry run."""
-    from hashell.changing.sentences import actions
     from hashell.cluster.rolling.run import deed_of
     from hashell.cluster.rolling.summary import position_of
+    from hashell.configuration.gate.sentences import actions
 
     record = plan.record
     groups = [one for one in session.applied().cib.resources if isinstance(one, Group)]

@@ -14,7 +14,7 @@ from hashell.errors import Refused
 from hashell.grammar.kinds import Use, flag, path, program
 from hashell.grammar.registry import command
 from hashell.outcomes import Listing, Message, Outcome, Table
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.model.wording import listed
 
 

@@ -11,11 +11,11 @@ from hashell.errors import Usage
 from hashell.grammar.kinds import Use, choice, path, span
 from hashell.grammar.registry import command
 from hashell.outcomes import CRITICAL, Message, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 
 
 if TYPE_CHECKING:
-    from hashell.cluster.sbd.prepare import Wish
+    from hashell.cluster.sbd.prepare import SbdRequest
     from hashell.cluster.sbd.survey import Machine
 
 
@@ -71,22 +71,22 @@ def cluster_sbd(
     return set_up_sbd(session, wish_of(disks, watchdog, watchdog_timeout))
 
 
-def wish_of(disks: Sequence[str], watchdog: str | None, timeout_ms: int | None) -> Wish:
+def wish_of(disks: Sequence[str], watchdog: str | None, timeout_ms: int | None) -> SbdRequest:
     """What these words ask for; `Usage` if sbd cannot take them."""
     from hashell.cluster.sbd.checks import check_path, disks_in
-    from hashell.cluster.sbd.prepare import Wish
+    from hashell.cluster.sbd.prepare import SbdRequest
 
     if watchdog is not None:
         check_path(watchdog, "a watchdog device, such as /dev/watchdog (modprobe loads its driver)")
     # sbd gives a disk three seconds to answer, and asks every second.
     if timeout_ms is not None and (timeout_ms % 1000 or not 5 <= timeout_ms // 1000 <= _LONGEST_S):
         raise Usage(f"--watchdog-timeout takes whole seconds, from 5s to {_LONGEST_S}s.")
-    return Wish(disks=disks_in(disks), watchdog=watchdog or "", watchdog_s=timeout_ms and timeout_ms // 1000)
+    return SbdRequest(disks=disks_in(disks), watchdog=watchdog or "", watchdog_s=timeout_ms and timeout_ms // 1000)
 
 
 def wish_for_init(
     disks: Sequence[str], watchdog: str | None, timeout_ms: int | None, *, reaches_all: bool
-) -> Wish | None:
+) -> SbdRequest | None:
     """The same for `cluster init`; None if it is to set up no SBD."""
     if not disks and (watchdog is not None or timeout_ms is not None):
         raise Usage("--watchdog and --watchdog-timeout belong to --sbd-device. Without disks, see hashelld-fencing(7).")
@@ -98,7 +98,7 @@ def wish_for_init(
 def _shown(session: Session) -> Message:
     from hashell.cluster.sbd.device import pill_devices
     from hashell.cluster.sbd.examine import examine, is_used
-    from hashell.findings.find import in_order
+    from hashell.status.findings.find import in_order
 
     session.status()
     devices = [one.id for one in pill_devices(session.applied().cib)]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hashell.grammar.registry import command
 from hashell.outcomes import Outcome, Table
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.status.overview import node_lines
 
 

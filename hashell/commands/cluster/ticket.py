@@ -8,11 +8,11 @@ from hashell.errors import Incomplete
 from hashell.grammar.kinds import Kind, choice, ticket_candidates
 from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import command
-from hashell.names import refuse_option
 from hashell.outcomes import Message, Outcome, Table, TicketLine
 from hashell.planning.tickets import ticket_lines
-from hashell.refusals import refuse_missing
-from hashell.session import Session
+from hashell.session.names import refuse_option
+from hashell.session.refusals import refuse_missing
+from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld.wire.client import Done, SetTicket
 from hashelld.wire.features import TICKETS
@@ -34,7 +34,7 @@ Ticket = Annotated[str, Kind(name="ticket", help="a ticket's name", offer=ticket
     "cluster",
     "ticket",
     examples=("cluster ticket", "cluster ticket grant site-a", "cluster ticket revoke site-a"),
-    remote=True,
+    in_web=True,
 )
 def cluster_ticket(session: Session, action: Action | None = None, ticket: Ticket | None = None) -> Outcome:
     """Show the tickets of the cluster, or grant and revoke one by hand.

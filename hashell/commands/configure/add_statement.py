@@ -10,10 +10,10 @@ from msgspec.structs import replace
 from hashell.configuration.changes import CONFIGURE, change_draft
 from hashell.configuration.checks import Origin, attempt, check_change, refuse, resolver, told
 from hashell.configuration.redefinition import redefined
-from hashell.draft import refuse_stars
 from hashell.grammar.secrecy import unmasked
 from hashell.outcomes import Outcome
-from hashell.session import Session
+from hashell.session.draft import refuse_stars
+from hashell.session.session import Session
 from hashelld.cib.containing import following
 from hashelld.cib.diff import difference
 from hashelld.cib.document import DEFAULT_SETS, PROPERTY, RSC_DEFAULTS, Cib, Properties, key_of

@@ -16,7 +16,7 @@ from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Message, Outcome, Table
 from hashell.problems import Problem
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put
 from hashelld.cib.resources import is_promotable

@@ -8,7 +8,7 @@ from hashell.configuration.masking import shown_pair
 from hashell.grammar.kinds import ShowSecrets
 from hashell.grammar.registry import command
 from hashell.outcomes import Listing, Message, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.diff import unified
 from hashelld.cib.lang.format import format_cib
 from hashelld.model.wording import counted
@@ -41,7 +41,7 @@ def configure_verify(session: Session) -> Outcome:
 @command(CONFIGURE, "preview", aliases=("simulate", "ptest"), examples=("configure preview",))
 def configure_preview(session: Session) -> Outcome:
     """Show what the cluster would do if the draft were committed, and why; nothing is changed."""
-    from hashell.changing.dry_run import preview_draft
+    from hashell.configuration.gate.dry_run import preview_draft
 
     return preview_draft(session)
 

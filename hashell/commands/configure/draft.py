@@ -9,7 +9,7 @@ from hashell.errors import Refused, Usage
 from hashell.grammar.kinds import flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.views.times import TO_THE_MINUTE, local_time
 from hashelld.model.secrecy.texts import masked_command
 

@@ -16,7 +16,7 @@ from hashell.errors import Incomplete, Refused, Usage
 from hashell.grammar.kinds import program
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.settings import read
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.edit import Edit, Put, apply

@@ -6,7 +6,7 @@ from typing import Annotated
 
 import msgspec
 
-from hashell.commands.apply import ExitCode, IfVersion, Prune, ShowSecrets, Source
+from hashell.commands.apply.command import ExitCode, IfVersion, Prune, ShowSecrets, Source
 from hashell.configuration.changes import CONFIGURE, noted, replace_draft, with_agents_values, with_other_nodes
 from hashell.configuration.files import LoadMode, as_xml, in_old_order, read_text
 from hashell.configuration.masking import shown_pair
@@ -15,9 +15,9 @@ from hashell.files import PRIVATE, replace_file
 from hashell.grammar.kinds import DryRun, OutputPath, Path, flag
 from hashell.grammar.registry import command
 from hashell.grammar.secrecy import obscured
-from hashell.intent import Intent
 from hashell.outcomes import Listing, Message, Outcome
-from hashell.session import Session
+from hashell.session.intent import Intent
+from hashell.session.session import Session
 from hashelld.cib.diff import difference, unified
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.format import format_cib
@@ -60,19 +60,19 @@ def configure_apply(
     --keep, this is the command `apply`. Its longer answer also comes with several files, a folder, a selection,
     --exit-code or --if-version.
     """
-    from hashell.applying.run import apply_files, apply_to_draft
-    from hashell.applying.sources import is_folder
-    from hashell.applying.wanted import Wish
+    from hashell.commands.apply.run import apply_files, apply_to_draft
+    from hashell.commands.apply.sources import is_folder
+    from hashell.commands.apply.wanted import ApplyRequest
 
     if not (keep or more or prune or exit_code or if_version is not None or is_folder(path)):
         return _apply_plainly(session, path, prune=prune is not None, dry_run=dry_run)
     carry_out = apply_to_draft if session.level == CONFIGURE else apply_files
-    return carry_out(session, (path, *more), Wish(keeps=keep, prune=prune, if_version=if_version))
+    return carry_out(session, (path, *more), ApplyRequest(keeps=keep, prune=prune, if_version=if_version))
 
 
 def _apply_plainly(session: Session, path: str, *, prune: bool, dry_run: bool) -> Outcome:
     """One file, with the short answer that scripts read."""
-    from hashell.applying.answer import fates
+    from hashell.commands.apply.answer import fates
 
     before = session.draft.cib
     loaded = read_text(session, path, "replace" if prune else "update")
@@ -94,8 +94,8 @@ def _apply_plainly(session: Session, path: str, *, prune: bool, dry_run: bool) -
 
 def _as_diff(session: Session, before: Cib, after: Cib, name: str) -> Listing:
     """The dry run for scripts, which read nothing but the difference."""
-    from hashell.changing.dry_run import preview
-    from hashell.changing.sentences import would
+    from hashell.configuration.gate.dry_run import preview
+    from hashell.configuration.gate.sentences import would
 
     planned = preview(session, Intent(edits=difference(before, after)))
     session.drafts.set_aside()

@@ -14,7 +14,7 @@ from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.grammar.value_kinds import ValueAtPath, value_paths
 from hashell.outcomes import Candidate, Message, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib import change
 from hashelld.cib.document import Cib, Properties, key_of
 from hashelld.cib.edit import Delete, Put
@@ -53,7 +53,7 @@ Membership = Annotated[str, choice("add:put primitives into the group", "remove:
         "configure set web.meta.priority 10",
         "configure set web.monitor.timeout 30s",
     ),
-    remote=True,
+    in_web=True,
 )
 def configure_set(session: Session, path: ValuePath, value: ValueAtPath) -> Outcome:
     """Change one value by its path: RESOURCE.NAME, RESOURCE.params.NAME, RESOURCE.OPERATION.[INTERVAL.]OPTION."""
@@ -61,7 +61,7 @@ def configure_set(session: Session, path: ValuePath, value: ValueAtPath) -> Outc
     return change_draft(session, edits, f"{path} is {masked_value(path.rpartition('.')[2], value)}.")
 
 
-@command(CONFIGURE, "unset", examples=("configure unset web.port", "configure unset web.monitor.timeout"), remote=True)
+@command(CONFIGURE, "unset", examples=("configure unset web.port", "configure unset web.monitor.timeout"), in_web=True)
 def configure_unset(session: Session, path: ValuePath) -> Outcome:
     """Remove one value by its path: the default applies again."""
     return change_draft(session, attempt(lambda: change.unset_path(session.draft.cib, path)), f"{path} is not set.")
@@ -75,7 +75,7 @@ def configure_unset(session: Session, path: ValuePath) -> Outcome:
         "configure modgroup apps add vip before fs",
         "configure modgroup apps remove vip",
     ),
-    remote=True,
+    in_web=True,
 )
 def configure_modgroup(session: Session, group: GroupRef, action: Membership, member: Member, *more: Member) -> Outcome:
     """Add primitives to a group (at its end, or `before MEMBER`, `after MEMBER`), or remove them from it."""
@@ -93,7 +93,7 @@ def configure_modgroup(session: Session, group: GroupRef, action: Membership, me
     return change_draft(session, edits, f"{' '.join(added)} joined {group}.")
 
 
-@command(CONFIGURE, "ungroup", examples=("configure ungroup apps",), remote=True)
+@command(CONFIGURE, "ungroup", examples=("configure ungroup apps",), in_web=True)
 def configure_ungroup(session: Session, group: GroupRef, *more: GroupRef, cascade: Cascade = False) -> Outcome:
     """Dissolve groups but keep their members. Refused while other objects refer to the group."""
     edits = attempt(lambda: change.delete(session.draft.cib, (group, *more), cascade=cascade))
@@ -106,7 +106,7 @@ def configure_ungroup(session: Session, group: GroupRef, *more: GroupRef, cascad
     aliases=("rm",),
     destroys=True,
     examples=("configure delete web", "configure delete web --cascade"),
-    remote=True,
+    in_web=True,
 )
 def configure_delete(session: Session, id_: ObjectRef, *more: ObjectRef, cascade: Cascade = False) -> Outcome:
     """Delete objects. The cluster stops running resources first.
@@ -121,13 +121,13 @@ def configure_delete(session: Session, id_: ObjectRef, *more: ObjectRef, cascade
     return change_draft(session, edits, f"Deleted {' '.join(gone)}.{also}")
 
 
-@command(CONFIGURE, "rename", examples=("configure rename web www",), remote=True)
+@command(CONFIGURE, "rename", examples=("configure rename web www",), in_web=True)
 def configure_rename(session: Session, id_: ObjectRef, new: NewId) -> Outcome:
     """Rename an object and all references to it. A running resource is restarted under the new name."""
     return change_draft(session, attempt(lambda: change.rename(session.draft.cib, id_, new)), f"{id_} is now {new}.")
 
 
-@command(CONFIGURE, "erase", destroys=True, examples=("configure erase", "configure erase --nodes"), remote=True)
+@command(CONFIGURE, "erase", destroys=True, examples=("configure erase", "configure erase --nodes"), in_web=True)
 def configure_erase(session: Session, *, nodes: WithNodes = False) -> Outcome:
     """Delete the whole configuration but nodes and cluster properties; with --nodes also delete attributes of nodes."""
     cib = session.draft.cib

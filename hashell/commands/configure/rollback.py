@@ -8,7 +8,7 @@ from hashell.configuration.masking import shown_pair
 from hashell.errors import Refused
 from hashell.grammar.registry import command
 from hashell.outcomes import Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.status.entries import at_version, find
 from hashelld.cib.diff import Conflict, difference, rebase, unified
 from hashelld.cib.document import Cib
@@ -21,7 +21,7 @@ from hashelld.wire.client import CibIs, GetCib
     CONFIGURE,
     "rollback",
     examples=("configure rollback -2", "configure rollback 3.node1:17", "configure rollback 17 --dry-run"),
-    remote=True,
+    in_web=True,
 )
 def configure_rollback(session: Session, version: VersionRef) -> Outcome:
     """Make the configuration what it was at an earlier version; `history log` lists them, and -2 is the one before.
@@ -51,7 +51,7 @@ def configure_rollback(session: Session, version: VersionRef) -> Outcome:
     CONFIGURE,
     "revert",
     examples=("configure revert -1", "configure revert 3.node1:17", "configure revert 17 --dry-run"),
-    remote=True,
+    in_web=True,
 )
 def configure_revert(session: Session, version: VersionRef) -> Outcome:
     """Take back one commit; `history log` lists them, and -1 is the newest. Later changes of other objects stay.

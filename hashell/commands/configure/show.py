@@ -15,7 +15,7 @@ from hashell.grammar.scope import Scope
 from hashell.grammar.secrecy import obscured
 from hashell.grammar.syntax import type_of
 from hashell.outcomes import Candidate, Listing, Message, Outcome, Table
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.properties import properties
@@ -80,8 +80,8 @@ def configure_graph(session: Session, file: PictureFile | None = None) -> Outcom
 
     The file's suffix chooses the format: .svg (needs graphviz), .dot or .txt.
     """
-    from hashell.graphs.configuration import configuration_graph
-    from hashell.graphs.files import draw
+    from hashell.client.dot import draw
+    from hashell.views.graphs.configuration import configuration_graph
 
     drawing = configuration_graph(session.cib())
     text = draw(drawing, file or "-")

@@ -9,7 +9,7 @@ from hashell.errors import Refused
 from hashell.grammar.kinds import Rest
 from hashell.grammar.registry import command, commands_of
 from hashell.outcomes import Message, Outcome, Table
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld.cib.document import OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Properties
 from hashelld.cib.properties import properties
@@ -23,7 +23,7 @@ from hashelld.model.resource import pairs_of
     CONFIGURE,
     "node",
     examples=("configure node node1 attributes rack=7", "configure node node2 utilization cpu=8"),
-    remote=True,
+    in_web=True,
 )
 def configure_node(session: Session, statement: Rest) -> Outcome:
     """Describe a node: its attributes and capacities.
@@ -51,7 +51,7 @@ def configure_node(session: Session, statement: Rest) -> Outcome:
         "configure primitive web @web-template params port=8080",
         "configure primitive fence1 stonith:fence_ipmilan params ip=10.0.0.8 username=ha password=secret:bmc1",
     ),
-    remote=True,
+    in_web=True,
 )
 def configure_primitive(session: Session, statement: Rest) -> Outcome:
     """Define a resource that an agent starts, stops and monitors.
@@ -70,7 +70,7 @@ def configure_primitive(session: Session, statement: Rest) -> Outcome:
         "configure rsc_template web-template ocf:hashell:WebServer op monitor interval=10s",
         "configure rsc_template vm ocf:heartbeat:VirtualDomain params hypervisor=qemu:///system",
     ),
-    remote=True,
+    in_web=True,
 )
 def configure_rsc_template(session: Session, statement: Rest) -> Outcome:
     """Define settings that several primitives share; a primitive takes them with @TEMPLATE."""
@@ -81,7 +81,7 @@ def configure_rsc_template(session: Session, statement: Rest) -> Outcome:
     CONFIGURE,
     "group",
     examples=("configure group apps fs db vip", "configure group apps fs db vip meta target-role=Stopped"),
-    remote=True,
+    in_web=True,
 )
 def configure_group(session: Session, statement: Rest) -> Outcome:
     """Put primitives into a group: on one node, started in order, stopped in reverse order."""
@@ -92,7 +92,7 @@ def configure_group(session: Session, statement: Rest) -> Outcome:
     CONFIGURE,
     "clone",
     examples=("configure clone dlm-clone dlm", "configure clone dlm-clone dlm meta clone-max=3 interleave=true"),
-    remote=True,
+    in_web=True,
 )
 def configure_clone(session: Session, statement: Rest) -> Outcome:
     """Run copies of a primitive or group on several nodes."""
@@ -104,7 +104,7 @@ def configure_clone(session: Session, statement: Rest) -> Outcome:
     "ms",
     aliases=("master",),
     examples=("configure ms db-clone db meta promoted-max=1", "configure ms disk-clone disk meta notify=true"),
-    remote=True,
+    in_web=True,
 )
 def configure_ms(session: Session, statement: Rest) -> Outcome:
     """Define a promotable clone: `clone` with meta promotable=true, in crmsh's older spelling."""
@@ -115,7 +115,7 @@ def configure_ms(session: Session, statement: Rest) -> Outcome:
     CONFIGURE,
     "promotable",
     examples=("configure promotable db-clone db", "configure promotable db-clone db meta notify=true"),
-    remote=True,
+    in_web=True,
 )
 def configure_promotable(session: Session, statement: Rest) -> Outcome:
     """Define a promotable clone: `clone` with meta promotable=true."""
@@ -130,7 +130,7 @@ def configure_promotable(session: Session, statement: Rest) -> Outcome:
         "configure location never web -inf: node3",
         "configure location in-rack-b web rule 50: rack eq b",
     ),
-    remote=True,
+    in_web=True,
 )
 def configure_location(session: Session, statement: Rest) -> Outcome:
     """Prefer or avoid a node for a resource, by a score; inf and -inf are mandatory."""
@@ -146,7 +146,7 @@ def configure_location(session: Session, statement: Rest) -> Outcome:
         "configure colocation fs-with-db inf: fs db-clone:Promoted",
         "configure colocation apart -inf: web1 web2",
     ),
-    remote=True,
+    in_web=True,
 )
 def configure_colocation(session: Session, statement: Rest) -> Outcome:
     """Run the first resource on the same node as the second, or (negative score) on another one."""
@@ -157,7 +157,7 @@ def configure_colocation(session: Session, statement: Rest) -> Outcome:
     CONFIGURE,
     "order",
     examples=("configure order fs-first Mandatory: fs web", "configure order db-first db-clone:promote web:start"),
-    remote=True,
+    in_web=True,
 )
 def configure_order(session: Session, statement: Rest) -> Outcome:
     """Start one resource before another, and stop them in reverse order."""
@@ -171,14 +171,14 @@ def configure_order(session: Session, statement: Rest) -> Outcome:
         "configure bundle web-bundle podman image=web replicas=2 network ip-range-start=10.0.0.20 primitive web",
         "configure bundle cache docker image=redis replicas=3",
     ),
-    remote=True,
+    in_web=True,
 )
 def configure_bundle(session: Session, statement: Rest) -> Outcome:
     """Run a primitive in containers: their image, network and storage are part of it."""
     return _add(session, "bundle", statement)
 
 
-@command(CONFIGURE, "tag", examples=("configure tag shop: web db vip", "configure tag disks: fs1 fs2"), remote=True)
+@command(CONFIGURE, "tag", examples=("configure tag shop: web db vip", "configure tag disks: fs1 fs2"), in_web=True)
 def configure_tag(session: Session, statement: Rest) -> Outcome:
     """Define a tag: a common name for several objects, for constraints and `show tag:NAME`."""
     return _add(session, "tag", statement)
@@ -192,7 +192,7 @@ def configure_tag(session: Session, statement: Rest) -> Outcome:
         "configure fencing_topology node1: ipmi1 pdu1,pdu2 node2: ipmi2",
         "configure fencing_topology ipmi pdu",
     ),
-    remote=True,
+    in_web=True,
 )
 def configure_fencing_topology(session: Session, statement: Rest) -> Outcome:
     """Define which fencing devices are used for a node, level by level. Devices joined by commas must all succeed."""
@@ -206,7 +206,7 @@ def configure_fencing_topology(session: Session, statement: Rest) -> Outcome:
         "configure rsc_ticket db-needs-a ticketA: db loss-policy=stop",
         "configure rsc_ticket primary-site ticketA: db-clone:Promoted loss-policy=demote",
     ),
-    remote=True,
+    in_web=True,
 )
 def configure_rsc_ticket(session: Session, statement: Rest) -> Outcome:
     """Run a resource only while the cluster holds a ticket."""
@@ -220,7 +220,7 @@ def configure_rsc_ticket(session: Session, statement: Rest) -> Outcome:
         "configure alert mail /usr/local/bin/mail.sh to admin@example.com",
         "configure alert log /usr/local/bin/log.sh select nodes fencing",
     ),
-    remote=True,
+    in_web=True,
 )
 def configure_alert(session: Session, statement: Rest) -> Outcome:
     """Define a program that is called when something happens in the cluster."""
@@ -231,7 +231,7 @@ def configure_alert(session: Session, statement: Rest) -> Outcome:
     CONFIGURE,
     "role",
     examples=("configure role operator read xpath:/cib write ref:web", "configure role guest read status"),
-    remote=True,
+    in_web=True,
 )
 def configure_role(session: Session, statement: Rest) -> Outcome:
     """Define a role: what its holders may read and write of the configuration."""
@@ -242,7 +242,7 @@ def configure_role(session: Session, statement: Rest) -> Outcome:
     CONFIGURE,
     "acl_target",
     examples=("configure acl_target anna operator", "configure acl_target ben guest operator"),
-    remote=True,
+    in_web=True,
 )
 def configure_acl_target(session: Session, statement: Rest) -> Outcome:
     """Give a user roles."""
@@ -253,7 +253,7 @@ def configure_acl_target(session: Session, statement: Rest) -> Outcome:
     CONFIGURE,
     "acl_group",
     examples=("configure acl_group staff operator", "configure acl_group support guest"),
-    remote=True,
+    in_web=True,
 )
 def configure_acl_group(session: Session, statement: Rest) -> Outcome:
     """Give a group of users roles."""
@@ -267,7 +267,7 @@ def configure_acl_group(session: Session, statement: Rest) -> Outcome:
         'configure xml \'<tag id="t"><obj_ref id="web"/></tag>\'',
         'configure xml \'<node id="node1" uname="node1"/>\'',
     ),
-    remote=True,
+    in_web=True,
 )
 def configure_xml(session: Session, statement: Rest) -> Outcome:
     """Add objects that are written as Pacemaker's XML."""
@@ -281,7 +281,7 @@ def configure_xml(session: Session, statement: Rest) -> Outcome:
         "configure update primitive web ocf:hashell:WebServer params port=8080",
         "configure update group apps web",
     ),
-    remote=True,
+    in_web=True,
 )
 def configure_update(session: Session, statement: Rest) -> Outcome:
     """Write a whole statement anew: it replaces the object with its id, or adds it if there is none."""
@@ -293,7 +293,7 @@ def configure_update(session: Session, statement: Rest) -> Outcome:
 
 
 @command(
-    CONFIGURE, "monitor", examples=("configure monitor web 10s:20s", "configure monitor db:Promoted 5s"), remote=True
+    CONFIGURE, "monitor", examples=("configure monitor web 10s:20s", "configure monitor db:Promoted 5s"), in_web=True
 )
 def configure_monitor(session: Session, statement: Rest) -> Outcome:
     """Add a recurring monitor to a primitive."""
@@ -308,7 +308,7 @@ def configure_monitor(session: Session, statement: Rest) -> Outcome:
         "configure property -no-quorum-policy",
         "configure property",
     ),
-    remote=True,
+    in_web=True,
 )
 def configure_property(session: Session, statement: Rest = "") -> Outcome:
     """Set cluster properties, or remove them with a hyphen before the name; without any, list them all."""
@@ -319,14 +319,14 @@ def configure_property(session: Session, statement: Rest = "") -> Outcome:
     CONFIGURE,
     "rsc_defaults",
     examples=("configure rsc_defaults resource-stickiness=100", "configure rsc_defaults"),
-    remote=True,
+    in_web=True,
 )
 def configure_rsc_defaults(session: Session, statement: Rest = "") -> Outcome:
     """Set defaults of meta attributes, or remove them (-NAME); without any, list them all with their values."""
     return _add(session, RSC_DEFAULTS, statement) if statement else _options(session, RSC_DEFAULTS, META_ATTRIBUTES)
 
 
-@command(CONFIGURE, "op_defaults", examples=("configure op_defaults timeout=60s", "configure op_defaults"), remote=True)
+@command(CONFIGURE, "op_defaults", examples=("configure op_defaults timeout=60s", "configure op_defaults"), in_web=True)
 def configure_op_defaults(session: Session, statement: Rest = "") -> Outcome:
     """Set defaults of operations, or remove them (-NAME); without any, list them all with their values."""
     return _add(session, OP_DEFAULTS, statement) if statement else _options(session, OP_DEFAULTS, OPERATION_ATTRIBUTES)

@@ -5,12 +5,12 @@ from __future__ import annotations
 from hashell.configuration.changes import CONFIGURE, replace_draft
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.document import key_of
 from hashelld.cib.upgrade import upgraded
 
 
-@command(CONFIGURE, "upgrade", examples=("configure upgrade",), remote=True)
+@command(CONFIGURE, "upgrade", examples=("configure upgrade",), in_web=True)
 def configure_upgrade(session: Session) -> Outcome:
     """Convert old spellings to current ones: ms, Master and Slave, renamed and moved options."""
     before = session.draft.cib

@@ -20,7 +20,7 @@ from hashell.grammar.value_kinds import (
     TransientValue,
 )
 from hashell.outcomes import Message, Outcome, Table
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.edit import Edit, Put
 from hashelld.model.node import Node
 from hashelld.model.resource import pairs_of, value_of, with_value
@@ -32,7 +32,7 @@ from hashelld.wire.client import Done, SetAttribute
     "node",
     "attribute",
     examples=("node attribute node1 set rack 7", "node attribute node1 show", "node attribute node1 delete rack"),
-    remote=True,
+    in_web=True,
 )
 def node_attribute(
     session: Session,
@@ -57,7 +57,7 @@ def node_attribute(
     "node",
     "utilization",
     examples=("node utilization node1 set memory 4096", "node utilization node1 show"),
-    remote=True,
+    in_web=True,
 )
 def node_utilization(
     session: Session,
@@ -85,7 +85,7 @@ def node_utilization(
     "status-attr",
     aliases=("status_attr",),
     examples=("node status-attr node1 set pingd 100", "node status-attr node1 show"),
-    remote=True,
+    in_web=True,
 )
 def node_status_attr(
     session: Session,

@@ -9,7 +9,7 @@ from hashell.errors import Refused
 from hashell.grammar.kinds import Cascade, NodeRef
 from hashell.grammar.registry import command
 from hashell.outcomes import Outcome, Table
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.model.resource import Primitive, value_of
 

@@ -9,7 +9,7 @@ from hashell.grammar.kinds import NodeRef, flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome, Table
 from hashell.planning.fencing import await_off
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.views.times import local_time
 from hashelld.cib.properties import properties
 from hashelld.wire.client import Done, FenceNode
@@ -25,7 +25,7 @@ Reboot = Annotated[bool, flag("restart the node, whatever stonith-action says")]
     "fence",
     destroys=True,
     examples=("node fence node2", "node fence node2 --off --wait 1min", "node fence node2 --confirm"),
-    remote=True,
+    in_web=True,
 )
 def node_fence(
     session: Session, node: NodeRef, *, confirm: Confirm = False, off: Off = False, reboot: Reboot = False
@@ -96,7 +96,7 @@ def node_fence_history(session: Session, *nodes: NodeRef) -> Outcome:
     return Table(columns=columns, rows=rows, note="" if rows else "No node was fenced.")
 
 
-@command("node", "clearstate", destroys=True, examples=("node clearstate node2",), remote=True)
+@command("node", "clearstate", destroys=True, examples=("node clearstate node2",), in_web=True)
 def node_clearstate(session: Session, node: NodeRef) -> Outcome:
     """Confirm that a lost node is powered off, so that its resources start elsewhere (`node fence NODE --confirm`)."""
     return node_fence(session, node, confirm=True)

@@ -10,7 +10,7 @@ from hashell.grammar.kinds import Kind, NodeRef, choice
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Outcome, Table
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import fencing_devices
 from hashelld.model.ids import NodeId

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from hashell.grammar.kinds import NodeRef
 from hashell.grammar.registry import command
 from hashell.outcomes import Outcome, Table
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.status.overview import node_lines
 from hashelld.model.resource import pairs_of
 from hashelld.model.secrecy.texts import masked_value

@@ -6,14 +6,14 @@ from typing import Annotated
 
 from msgspec.structs import replace
 
-from hashell.configuration.lifetimes import NodesFor, Wish, end_of, read_wish, with_timed, without_timed
+from hashell.configuration.lifetimes import LifetimeRequest, NodesFor, end_of, read_wish, with_timed, without_timed
 from hashell.configuration.objects import carry_out
 from hashell.errors import Failed, Refused, Usage
 from hashell.grammar.kinds import NodeRef, Wait, flag
 from hashell.grammar.registry import command
-from hashell.intent import Intent
 from hashell.outcomes import Message, Outcome
-from hashell.session import Session
+from hashell.session.intent import Intent
+from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put
 from hashelld.model.ids import NodeId
@@ -38,7 +38,7 @@ Failback = Annotated[bool, flag("then move back the resources that are at home t
         "node standby node1 off",
         "node standby --all --dry-run",
     ),
-    remote=True,
+    in_web=True,
 )
 def node_standby(session: Session, *nodes: NodesFor, all_: AllNodes = False, wait: Wait = False) -> Outcome:
     """Put nodes into standby: their resources move to other nodes, or stop.
@@ -53,7 +53,7 @@ def node_standby(session: Session, *nodes: NodesFor, all_: AllNodes = False, wai
 
 
 @command(
-    "node", "online", examples=("node online node1", "node online node1 --failback", "node online --all"), remote=True
+    "node", "online", examples=("node online node1", "node online node1 --failback", "node online --all"), in_web=True
 )
 def node_online(
     session: Session, *nodes: NodeRef, all_: AllNodes = False, failback: Failback = False, wait: Wait = False
@@ -71,7 +71,7 @@ def node_online(
     return replace(said, text=f"{said.text}\n{staying}") if staying and isinstance(said, Message) else said
 
 
-def _end_of_standby(session: Session, wish: Wish) -> Intent:
+def _end_of_standby(session: Session, wish: LifetimeRequest) -> Intent:
     cib = session.applied().cib
     return Intent(
         edits=tuple(edit for node in wish.nodes for edit in _edits(session, cib, node, wish, "standby", "on")),
@@ -79,14 +79,14 @@ def _end_of_standby(session: Session, wish: Wish) -> Intent:
     )
 
 
-def _staying_away(session: Session, wish: Wish) -> str:
+def _staying_away(session: Session, wish: LifetimeRequest) -> str:
     """For a user at a terminal: what is at home on these nodes, and will not come back by itself."""
     if not session.is_interactive or session.options.is_script or not session.client.has_cluster:
         return ""
-    from hashell.findings.facts import some
     from hashell.planning.consequences import forecast
-    from hashell.planning.failback import away_from_home
-    from hashell.planning.failovers import read_past
+    from hashell.planning.failback.away import away_from_home
+    from hashell.planning.failback.failovers import read_past
+    from hashell.status.findings.facts import some
 
     view = forecast(session.applied_view(), _end_of_standby(session, wish), frozenset()).after
     away = away_from_home(view, read_past(session.client, session.status(), view.cib))
@@ -95,7 +95,7 @@ def _staying_away(session: Session, wish: Wish) -> str:
     return f"{some(names)} {stay} home." if names else ""
 
 
-def _online_with_failback(session: Session, wish: Wish) -> Outcome:
+def _online_with_failback(session: Session, wish: LifetimeRequest) -> Outcome:
     from hashell.configuration.failback import check_cluster, fail_back, foresee_failback
     from hashell.planning.consequences import changed
 
@@ -120,7 +120,7 @@ def _online_with_failback(session: Session, wish: Wish) -> Outcome:
     "node",
     "maintenance",
     examples=("node maintenance node1", "node maintenance node1 node2 for 2h", "node maintenance --all off"),
-    remote=True,
+    in_web=True,
 )
 def node_maintenance(session: Session, *nodes: NodesFor, all_: AllNodes = False, wait: Wait = False) -> Outcome:
     """Put nodes into maintenance: nothing is started, stopped or monitored there.
@@ -132,7 +132,7 @@ def node_maintenance(session: Session, *nodes: NodesFor, all_: AllNodes = False,
     return _switch(session, wish, "maintenance", "true", told, wait=wait)
 
 
-@command("node", "ready", examples=("node ready node1", "node ready --all"), remote=True)
+@command("node", "ready", examples=("node ready node1", "node ready --all"), in_web=True)
 def node_ready(session: Session, *nodes: NodeRef, all_: AllNodes = False, wait: Wait = False) -> Outcome:
     """End the maintenance of nodes.
 
@@ -142,7 +142,7 @@ def node_ready(session: Session, *nodes: NodeRef, all_: AllNodes = False, wait: 
     return _switch(session, wish, "maintenance", "true", "managed again", wait=wait)
 
 
-def _wish(session: Session, words: tuple[str, ...], *, is_all: bool) -> Wish:
+def _wish(session: Session, words: tuple[str, ...], *, is_all: bool) -> LifetimeRequest:
     """What is asked for which nodes: those named, all, or the one that answers."""
     wish = read_wish(session, words)
     if is_all and wish.nodes:
@@ -157,7 +157,7 @@ def _wish(session: Session, words: tuple[str, ...], *, is_all: bool) -> Wish:
     return wish if wish.nodes else replace(wish, nodes=(here,))
 
 
-def _switch(session: Session, wish: Wish, name: str, value: str, told: str, *, wait: bool) -> Outcome:
+def _switch(session: Session, wish: LifetimeRequest, name: str, value: str, told: str, *, wait: bool) -> Outcome:
     text = stated(wish.nodes, f"is {told}{wish.told}.")
     passing = _passing(session, wish, name)
     session.touched |= set(wish.nodes)
@@ -184,13 +184,13 @@ def _set_passing(session: Session, nodes: tuple[NodeId, ...], name: str, value: 
     return Message(text=text, data={"changed": True})
 
 
-def _passing(session: Session, wish: Wish, name: str) -> tuple[NodeId, ...]:
+def _passing(session: Session, wish: LifetimeRequest, name: str) -> tuple[NodeId, ...]:
     """The nodes whose transient attribute must go, for it would win over what is configured."""
     views = {view.node: view.status.attributes for view in session.status().nodes}
     return () if wish.until_reboot else tuple(node for node in wish.nodes if name in views.get(node, {}))
 
 
-def _edits(session: Session, cib: Cib, node: NodeId, wish: Wish, name: str, value: str) -> tuple[Edit, ...]:
+def _edits(session: Session, cib: Cib, node: NodeId, wish: LifetimeRequest, name: str, value: str) -> tuple[Edit, ...]:
     found = cib.node(node) or Node(id=node)
     sets = without_timed(found.attributes, name)
     if wish.is_on is False:

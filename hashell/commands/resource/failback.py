@@ -13,7 +13,7 @@ from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 
 
 AUTO, MANUAL = "auto", "manual"
@@ -53,7 +53,7 @@ Between = Annotated[
         "resource failback web auto --between 02:00 04:00",
         "resource failback web manual",
     ),
-    remote=True,
+    in_web=True,
 )
 def resource_failback(
     session: Session,

@@ -13,7 +13,7 @@ from hashell.grammar.registry import command
 from hashell.grammar.scope import Scope
 from hashell.grammar.value_kinds import intervals, operations
 from hashell.outcomes import Candidate, Message, Outcome, Table
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import members_of, template_of
 from hashelld.model.duration import parse_duration
@@ -108,7 +108,7 @@ def _meant(session: Session, first: str | None, node: NodeId | None) -> tuple[Re
     "resource",
     "cleanup",
     examples=("resource cleanup", "resource cleanup web node1"),
-    remote=True,
+    in_web=True,
 )
 def resource_cleanup(
     session: Session, resource: ResourceOrNode | None = None, node: NodeRef | None = None, *, wait: Wait = False
@@ -131,7 +131,7 @@ def resource_cleanup(
     "refresh",
     aliases=("reprobe",),
     examples=("resource refresh", "resource refresh node1", "resource refresh web node1"),
-    remote=True,
+    in_web=True,
 )
 def resource_refresh(
     session: Session, resource: ResourceOrNode | None = None, node: NodeRef | None = None, *, wait: Wait = False
@@ -162,7 +162,7 @@ def resource_refresh(
         "resource failcount web delete node1",
         "resource failcount web delete node1 monitor 10s",
     ),
-    remote=True,
+    in_web=True,
 )
 def resource_failcount(
     session: Session, resource: ResourceRef, action: CountVerb, node: NodeRef | None = None, *words: CountWord

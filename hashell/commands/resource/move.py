@@ -7,7 +7,7 @@ from typing import Annotated
 import msgspec
 from msgspec.structs import replace
 
-from hashell.configuration.lifetimes import NodeFor, Wish, end_of, read_wish, until
+from hashell.configuration.lifetimes import LifetimeRequest, NodeFor, end_of, read_wish, until
 from hashell.configuration.objects import (
     CLI_BAN,
     CLI_PREFER,
@@ -22,7 +22,7 @@ from hashell.errors import Failed, Refused, Usage
 from hashell.grammar.kinds import NodeRef, ResourceRef, Wait, flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.status.overview import active_nodes, whereabouts
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, Edit, Put, apply
@@ -74,7 +74,7 @@ class _Moved(msgspec.Struct, frozen=True):
         "resource move web node2 --dry-run",
         "resource move db-ha node2",
     ),
-    remote=True,
+    in_web=True,
 )
 def resource_move(
     session: Session, resource: ResourceRef, *node: NodeFor, keep: Keep = False, wait: Wait = False
@@ -116,7 +116,7 @@ def resource_move(
     "ban",
     stops=True,
     examples=("resource ban web node1", "resource ban web", "resource ban web node1 for 30min"),
-    remote=True,
+    in_web=True,
 )
 def resource_ban(session: Session, resource: ResourceRef, *node: NodeFor, wait: Wait = False) -> Outcome:
     """Ban a resource from a node (by default where it runs) until `resource clear`, or for a time (`for 30min`)."""
@@ -124,7 +124,7 @@ def resource_ban(session: Session, resource: ResourceRef, *node: NodeFor, wait: 
     return _ban(session, _Moved(resource), _one(session, node), wait=wait)
 
 
-@command("resource", "clear", aliases=("unmove", "unmigrate", "unban"), examples=("resource clear web",), remote=True)
+@command("resource", "clear", aliases=("unmove", "unmigrate", "unban"), examples=("resource clear web",), in_web=True)
 def resource_clear(
     session: Session, resource: ResourceRef, node: NodeRef | None = None, *, wait: Wait = False
 ) -> Outcome:
@@ -136,7 +136,7 @@ def resource_clear(
     return carry_out(session, gone, f"Removed {listed(tuple(edit.id for edit in gone))}.", wait=wait)
 
 
-def _one(session: Session, words: tuple[str, ...]) -> Wish:
+def _one(session: Session, words: tuple[str, ...]) -> LifetimeRequest:
     """At most one node, and perhaps a time."""
     wish = read_wish(session, words)
     if len(wish.nodes) > 1 or wish.is_on is not None or wish.until_reboot:
@@ -144,11 +144,11 @@ def _one(session: Session, words: tuple[str, ...]) -> Wish:
     return wish
 
 
-def _until(resource: str, wish: Wish) -> str:
+def _until(resource: str, wish: LifetimeRequest) -> str:
     return wish.told.strip() + "." if wish.for_ms else f"until: resource clear {resource}"
 
 
-def _is_switchover(session: Session, resource: ResourceId, wish: Wish) -> bool:
+def _is_switchover(session: Session, resource: ResourceId, wish: LifetimeRequest) -> bool:
     """Is this a promotable clone of which no instance has to move, because one is on the node, or several run?"""
     if not promoted_max_of(session.applied().cib, resource):
         return False
@@ -156,11 +156,11 @@ def _is_switchover(session: Session, resource: ResourceId, wish: Wish) -> bool:
     return wish.nodes[0] in running if wish.nodes else len(running) > 1
 
 
-def _bound(session: Session, cib: Cib, moved: _Moved, node: NodeId, wish: Wish) -> tuple[Edit, ...]:
+def _bound(session: Session, cib: Cib, moved: _Moved, node: NodeId, wish: LifetimeRequest) -> tuple[Edit, ...]:
     return _replacing(session, cib, moved.location(f"{CLI_PREFER}{moved.resource}", node, INFINITY), wish)
 
 
-def _ban(session: Session, moved: _Moved, wish: Wish, *, wait: bool) -> Outcome:
+def _ban(session: Session, moved: _Moved, wish: LifetimeRequest, *, wait: bool) -> Outcome:
     nodes = wish.nodes or moved.nodes(session)
     if len(nodes) != 1:
         raise Refused(f"{moved} runs {moved.whereabouts(session)}: name the node.")
@@ -170,7 +170,7 @@ def _ban(session: Session, moved: _Moved, wish: Wish, *, wait: bool) -> Outcome:
     return carry_out(session, edits, told, wait=wait)
 
 
-def _replacing(session: Session, cib: Cib, made: Location, wish: Wish) -> tuple[Edit, ...]:
+def _replacing(session: Session, cib: Cib, made: Location, wish: LifetimeRequest) -> tuple[Edit, ...]:
     """The edits for a constraint, in the place of others for the same resource and node."""
     assert made.resource is not None
     old = leftovers_of(cib, made.resource)

@@ -15,7 +15,7 @@ from hashell.grammar.kinds import ResourceRef, SetVerb
 from hashell.grammar.registry import command
 from hashell.grammar.value_kinds import MetaName, MetaValue, NeedName, NeedValue, ParameterName, ParameterValue
 from hashell.outcomes import Outcome, Table
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.edit import Edit, Put
 from hashelld.model.ids import ResourceId
 from hashelld.model.resource import (
@@ -58,7 +58,7 @@ UTILIZATION: Final = _Kind("utilization", "utilization", "utilization")
         "resource meta web show",
         "resource meta web delete priority",
     ),
-    remote=True,
+    in_web=True,
 )
 def resource_meta(
     session: Session,
@@ -75,7 +75,7 @@ def resource_meta(
     "resource",
     "param",
     examples=("resource param web set port 8080", "resource param web show", "resource param web delete port"),
-    remote=True,
+    in_web=True,
 )
 def resource_param(
     session: Session,
@@ -92,7 +92,7 @@ def resource_param(
     "resource",
     "utilization",
     examples=("resource utilization web set memory 512", "resource utilization web show"),
-    remote=True,
+    in_web=True,
 )
 def resource_utilization(
     session: Session,

@@ -12,7 +12,7 @@ from hashell.errors import Failed, Refused
 from hashell.grammar.kinds import NodeRef, ResourceRef
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.status.overview import active_nodes, instances, whereabouts
 from hashelld.cib.edit import Delete, Edit, Put, apply
 from hashelld.cib.resources import containers_of, members_of
@@ -32,7 +32,7 @@ _BAN_MARGIN_MS: Final = 60_000
     "restart",
     stops=True,
     examples=("resource restart web", "resource restart proxies node2"),
-    remote=True,
+    in_web=True,
 )
 def resource_restart(session: Session, resource: ResourceRef, node: NodeRef | None = None) -> Outcome:
     """Stop a resource, wait until it is stopped, and start it again.

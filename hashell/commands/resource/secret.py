@@ -17,7 +17,7 @@ from hashell.grammar.kinds import choice
 from hashell.grammar.registry import command
 from hashell.grammar.value_kinds import ParameterName
 from hashell.outcomes import Message, Outcome, Table
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Put
 from hashelld.model.resource import value_of, with_value

@@ -8,7 +8,7 @@ from hashell.configuration.objects import node_of, resource_of
 from hashell.grammar.kinds import NodeRef, ResourceRef
 from hashell.grammar.registry import command
 from hashell.outcomes import Instance, Outcome, Table, Why
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.status.overview import instances
 from hashell.status.results import answer_told, interval_of, interval_told
 from hashelld.cib.resources import containers_of, members_of

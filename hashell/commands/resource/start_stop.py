@@ -9,7 +9,7 @@ from hashell.errors import Failed, Refused
 from hashell.grammar.kinds import OnOff, ResourceRef, Wait
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.status.overview import active_nodes, instances, whereabouts
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit
@@ -23,7 +23,7 @@ from hashelld.model.wording import by_count, listed, stated
 TARGET_ROLE = "target-role"
 
 
-@command("resource", "start", examples=("resource start web", "resource start web --wait"), remote=True)
+@command("resource", "start", examples=("resource start web", "resource start web --wait"), in_web=True)
 def resource_start(session: Session, resource: ResourceRef, *more: ResourceRef, wait: Wait = False) -> Outcome:
     """Start resources by setting their target-role. Members that were stopped one by one start, too."""
     cib = session.applied().cib
@@ -47,14 +47,14 @@ def resource_start(session: Session, resource: ResourceRef, *more: ResourceRef, 
     return _as_it_is(session, said, (resource, *more), "Started", advice)
 
 
-@command("resource", "stop", stops=True, examples=("resource stop web", "resource stop web --wait"), remote=True)
+@command("resource", "stop", stops=True, examples=("resource stop web", "resource stop web --wait"), in_web=True)
 def resource_stop(session: Session, resource: ResourceRef, *more: ResourceRef, wait: Wait = False) -> Outcome:
     """Stop resources, and keep them stopped until `resource start`."""
     session.meant_to_stop = frozenset((resource, *more))
     return _set_role(session, (resource, *more), "Stopped", "is to stop", wait=wait)
 
 
-@command("resource", "promote", examples=("resource promote db-clone",), remote=True)
+@command("resource", "promote", examples=("resource promote db-clone",), in_web=True)
 def resource_promote(session: Session, resource: ResourceRef, *, wait: Wait = False) -> Outcome:
     """Allow a promotable clone to have promoted instances.
 
@@ -65,7 +65,7 @@ def resource_promote(session: Session, resource: ResourceRef, *, wait: Wait = Fa
     return _set_role(session, (resource,), "Promoted", "is to be promoted", wait=wait)
 
 
-@command("resource", "demote", stops=True, examples=("resource demote db-clone",), remote=True)
+@command("resource", "demote", stops=True, examples=("resource demote db-clone",), in_web=True)
 def resource_demote(session: Session, resource: ResourceRef, *, wait: Wait = False) -> Outcome:
     """Demote all instances of a promotable clone."""
     _check_promotable(session, resource)
@@ -73,20 +73,20 @@ def resource_demote(session: Session, resource: ResourceRef, *, wait: Wait = Fal
     return _set_role(session, (resource,), "Unpromoted", "is to be demoted", wait=wait)
 
 
-@command("resource", "manage", examples=("resource manage web",), remote=True)
+@command("resource", "manage", examples=("resource manage web",), in_web=True)
 def resource_manage(session: Session, resource: ResourceRef, *more: ResourceRef) -> Outcome:
     """Let the cluster manage resources again: it starts, stops and monitors them."""
     return _set_meta(session, (resource, *more), "is-managed", None, "is managed again")
 
 
-@command("resource", "unmanage", examples=("resource unmanage web",), remote=True)
+@command("resource", "unmanage", examples=("resource unmanage web",), in_web=True)
 def resource_unmanage(session: Session, resource: ResourceRef, *more: ResourceRef) -> Outcome:
     """Do not manage resources: the cluster neither starts nor stops them."""
     return _set_meta(session, (resource, *more), "is-managed", "false", "is not managed")
 
 
 @command(
-    "resource", "maintenance", examples=("resource maintenance web on", "resource maintenance web off"), remote=True
+    "resource", "maintenance", examples=("resource maintenance web on", "resource maintenance web off"), in_web=True
 )
 def resource_maintenance(session: Session, resource: ResourceRef, state: OnOff | None = None) -> Outcome:
     """Put a resource into maintenance (it is not started, stopped or monitored), or end it with off."""

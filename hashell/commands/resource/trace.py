@@ -14,7 +14,7 @@ from hashell.grammar.kinds import word
 from hashell.grammar.registry import command
 from hashell.grammar.value_kinds import intervals, operations
 from hashell.outcomes import Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.edit import Put
 from hashelld.model.duration import parse_duration
 from hashelld.model.resource import (
@@ -36,7 +36,7 @@ Interval = Annotated[str, word("only the operation with this interval, such as 1
     "resource",
     "trace",
     examples=("resource trace web", "resource trace web monitor", "resource trace web monitor 10s"),
-    remote=True,
+    in_web=True,
 )
 def resource_trace(
     session: Session, primitive: PrimitiveRef, operation: Traced | None = None, interval: Interval | None = None
@@ -58,7 +58,7 @@ def resource_trace(
     return set_at_once(session, (Put(changed),) if changed != found else (), f"{what} of {primitive} is traced.")
 
 
-@command("resource", "untrace", examples=("resource untrace web", "resource untrace web monitor"), remote=True)
+@command("resource", "untrace", examples=("resource untrace web", "resource untrace web monitor"), in_web=True)
 def resource_untrace(
     session: Session, primitive: PrimitiveRef, operation: Traced | None = None, interval: Interval | None = None
 ) -> Outcome:

@@ -7,10 +7,10 @@ from collections.abc import Sequence
 from hashell.configuration.objects import resource_of
 from hashell.grammar.kinds import ResourceRef
 from hashell.grammar.registry import command
-from hashell.graphs.dependencies import forest_of, tree_of
 from hashell.outcomes import Branch, Dependencies, Instance, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.status.overview import instances
+from hashell.views.graphs.dependencies import forest_of, tree_of
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import members_of
 from hashelld.model.resource import Bundle, Clone, Group

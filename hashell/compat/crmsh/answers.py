@@ -20,7 +20,7 @@ from hashell.configuration.objects import resource_of
 from hashell.errors import NoSuch, Refused, Usage
 from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.syntax import type_of
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.numbers import node_numbers

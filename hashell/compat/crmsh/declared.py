@@ -14,7 +14,7 @@ import msgspec
 from hashell.compat.run import Answer
 from hashell.errors import Refused
 from hashell.grammar.bind import WAIT, is_time
-from hashell.session import Session
+from hashell.session.session import Session
 
 
 ANY: Final = 1_000

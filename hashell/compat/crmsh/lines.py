@@ -14,10 +14,10 @@ from hashell.grammar.bind import resolve
 from hashell.grammar.registry import EVERYWHERE, LEVELS
 from hashell.grammar.words import join, split
 from hashell.outcomes import Message
-from hashell.outlet.streams import complain, say
-from hashell.outlet.typed import without_secrets
 from hashell.run import Ran, mask_error, run_line
-from hashell.session import Session
+from hashell.session.session import Session
+from hashell.views.redaction.streams import complain, say
+from hashell.views.redaction.typed import without_secrets
 from hashell.views.render import show
 
 

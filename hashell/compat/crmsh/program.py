@@ -17,10 +17,10 @@ from hashell.errors import HashellError, Usage
 from hashell.files import name_of, read_file, typed_line
 from hashell.grammar.pasted import script
 from hashell.grammar.words import join
-from hashell.options import Options
-from hashell.outlet.streams import complain, say
-from hashell.session import Session
+from hashell.session.options import Options
+from hashell.session.session import Session
 from hashell.settings import HOST
+from hashell.views.redaction.streams import complain, say
 from hashelld.model.text import COMMANDS
 
 

@@ -11,7 +11,7 @@ from hashell.compat.run import Answer
 from hashell.configuration.files import from_xml
 from hashell.errors import Refused
 from hashell.files import read_file
-from hashell.session import Session
+from hashell.session.session import Session
 
 
 LIVE: Final = "live"

@@ -10,7 +10,7 @@ from hashell.compat.crmsh.declared import Call, Reply, Words
 from hashell.compat.members import removal_words
 from hashell.compat.run import Answer
 from hashell.errors import Refused
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.settings import KNOWN
 from hashell.status.overview import active_nodes
 from hashelld.model.ids import ResourceId

@@ -12,8 +12,8 @@ from hashell.compat.pacemaker.cluster import LiveCluster
 from hashell.compat.pacemaker.documents import parsed, xml_in
 from hashell.compat.run import ERROR, INVALID, NOT_CONNECTED, ToolFailed
 from hashell.files import NotWritten, write_file
-from hashell.options import Options
-from hashell.session import Session
+from hashell.session.options import Options
+from hashell.session.session import Session
 from hashelld.answers.times import LastChange
 from hashelld.cib.edit import Edit
 from hashelld.cib.reasons import heard_nodes

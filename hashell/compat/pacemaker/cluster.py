@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hashell.compat.run import ERROR, NOT_CONNECTED, TIMED_OUT, ToolFailed
 from hashell.errors import HashellError, TimedOut, Unreachable
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.answers.roles import with_first_monitors
 from hashelld.answers.times import LastChange, last_change
 from hashelld.cib.view import ClusterView

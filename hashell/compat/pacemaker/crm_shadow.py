@@ -13,9 +13,9 @@ from hashell.compat.pacemaker.documents import document_here
 from hashell.compat.run import ERROR, NOT_FOUND, USAGE, Answer, ToolFailed
 from hashell.files import read_file
 from hashell.outcomes import Listing, Message
-from hashell.outlet.streams import say
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.session import Session
+from hashell.views.redaction.streams import say
 from hashelld.agents.shims.declared import COMMON, VERBOSE
 from hashelld.agents.shims.options import Command, Known, Options
 from hashelld.cib.xml.tree import text_of

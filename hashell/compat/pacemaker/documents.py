@@ -5,10 +5,10 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from hashell.compat.run import ERROR, INVALID, ToolFailed
-from hashell.draft import edited
 from hashell.errors import Refused
 from hashell.files import read_bytes
-from hashell.session import Session
+from hashell.session.draft import edited
+from hashell.session.session import Session
 from hashelld.answers.own_properties import without_own
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib, key_of

@@ -20,8 +20,8 @@ from hashell.compat.run import (
     run_tool,
 )
 from hashell.errors import NoSuch, Refused
-from hashell.options import Options
-from hashell.session import Session
+from hashell.session.options import Options
+from hashell.session.session import Session
 from hashelld.agents import shims
 from hashelld.agents.shims.declared_resource import RESOURCE
 from hashelld.agents.shims.parse import understand

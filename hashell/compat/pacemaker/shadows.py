@@ -7,7 +7,7 @@ from hashell.compat.pacemaker.documents import document_here, empty_document
 from hashell.errors import NoSuch
 from hashell.grammar.words import join
 from hashell.run import Ran, run_line
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.xml.tree import Element, text_of
 
 

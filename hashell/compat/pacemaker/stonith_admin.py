@@ -9,7 +9,7 @@ from hashell.compat.pacemaker.arguments import time_ms
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.pacemaker.output import delivered
 from hashell.compat.run import ERROR, NOT_CONNECTED, TIMED_OUT, USAGE, Answer, ToolFailed
-from hashell.retry import Clock, NotYet, wait_until
+from hashell.session.retry import Clock, NotYet, wait_until
 from hashelld.agents.shims.declared import COMMON, VERBOSE
 from hashelld.agents.shims.declared_resource import OUTPUT
 from hashelld.agents.shims.options import NOT_READ, SILENT, Command, Known, Options

@@ -7,8 +7,8 @@ from functools import partial
 from hashell.compat.pcs.job import Asking, Changed, Job, Own, Reply, Shown, own
 from hashell.compat.pcs.refusal import PcsUsage
 from hashell.errors import TimedOut
-from hashell.retry import Clock, NotYet, wait_until
-from hashell.session import Session
+from hashell.session.retry import Clock, NotYet, wait_until
+from hashell.session.session import Session
 from hashelld.model.duration import format_duration
 from hashelld.model.wording import listed
 from hashelld.wire.client import StatusIs

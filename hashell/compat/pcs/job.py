@@ -8,7 +8,7 @@ import msgspec
 
 from hashell.compat.pcs.refusal import PcsRefused
 from hashell.grammar.scope import AgentSource
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.answers.times import LastChange
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties

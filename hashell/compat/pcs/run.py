@@ -27,7 +27,7 @@ from hashell.errors import Failed, HashellError, Refused, TimedOut, Unreachable
 from hashell.grammar.words import join
 from hashell.outcomes import Listing, Message, Outcome
 from hashell.run import Ran, run_line
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import EditRefused

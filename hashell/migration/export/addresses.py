@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from hashell.migration.findings import Findings
+from hashell.migration.notices import Findings
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.resources import effective_agent, template_of
 from hashelld.model.floating import ADDRESS, IPADDR2, WATCH_LINK

@@ -9,7 +9,7 @@ from typing import Final
 from hashell.cluster.sbd.service import FOR_PACEMAKER
 from hashell.migration.export.origin import HASHELLD_ALONE, Origin
 from hashell.migration.export.words import COROSYNC_VALUE
-from hashell.migration.findings import Findings
+from hashell.migration.notices import Findings
 from hashelld.config.limits import DEFAULT_PORT
 from hashelld.config.timers import DEFAULT_TIMERS, TIMER_SETS
 from hashelld.model.duration import format_duration, parse_duration

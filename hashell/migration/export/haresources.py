@@ -10,9 +10,9 @@ from typing import Final
 from hashell.migration.export.origin import File
 from hashell.migration.export.services import Member
 from hashell.migration.export.words import FILE_NAME, HARESOURCES_WORD, VARIABLE
-from hashell.migration.findings import Findings
 from hashell.migration.heartbeat.instances import PREFIX, PROVIDER, path_of
 from hashell.migration.heartbeat.parameters import ADDRESS_SCRIPTS, TWINS
+from hashell.migration.notices import Findings
 
 
 _IN_ADDRESS: Final = ("ip", "cidr_netmask", "nic", "broadcast")

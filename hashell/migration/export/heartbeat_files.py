@@ -9,9 +9,9 @@ from hashell.migration.export.haresources import resource_words
 from hashell.migration.export.origin import HASHELLD_ALONE, File, Origin
 from hashell.migration.export.services import Ledger, Member, Service, name_details
 from hashell.migration.export.words import HA_CF_ARGUMENT, HA_CF_REST, HA_CF_WORD, check_lines
-from hashell.migration.findings import Findings
 from hashell.migration.heartbeat.hacf import CLUSTER_DEFAULT
 from hashell.migration.heartbeat.parameters import STONITH_PARAMETERS
+from hashell.migration.notices import Findings
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import FENCING, properties
 from hashelld.config.limits import DEFAULT_PORT

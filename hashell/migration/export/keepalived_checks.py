@@ -11,9 +11,9 @@ import msgspec
 from hashell.migration.export.keepalived_scripts import quoted
 from hashell.migration.export.services import Ledger, Member, Service
 from hashell.migration.export.words import KEEPALIVED_STRING, KEEPALIVED_WORD
-from hashell.migration.findings import Findings
 from hashell.migration.keepalived.checks import WEIGHT_HIGHEST, Kind, seconds
 from hashell.migration.keepalived.scores import LIMIT, UNAME
+from hashell.migration.notices import Findings
 from hashelld.cib.document import Cib
 from hashelld.model.constraint import Location, Order
 from hashelld.model.duration import parse_duration

@@ -12,11 +12,11 @@ from hashell.migration.export.keepalived_scripts import check_state, notify_line
 from hashell.migration.export.origin import HASHELLD_ALONE, File, Origin
 from hashell.migration.export.services import Ledger, Member, Service, name_details, told_scores
 from hashell.migration.export.words import KEEPALIVED_WORD, check_lines
-from hashell.migration.findings import Findings
 from hashell.migration.keepalived.checks import Kind
 from hashell.migration.keepalived.priorities import limited
 from hashell.migration.keepalived.routers import OWNER, PRIORITY
 from hashell.migration.keepalived.scripts import DEFAULT_USER
+from hashell.migration.notices import Findings
 from hashelld.cib.properties import FENCING, properties
 from hashelld.config.values import NodeEntry
 from hashelld.model.constraint import Colocation, Location, Order

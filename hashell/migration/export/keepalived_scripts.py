@@ -10,9 +10,9 @@ from typing import Final
 
 from hashell.migration.export.services import Ledger, Member, Service
 from hashell.migration.export.words import KEEPALIVED_WORD
-from hashell.migration.findings import Findings
 from hashell.migration.keepalived.routers import GROUP
 from hashell.migration.keepalived.scripts import NOTIFIES
+from hashell.migration.notices import Findings
 from hashelld.cib.document import Cib
 from hashelld.model.constraint import Colocation, Location, Order
 from hashelld.model.resource import Clone, Primitive

@@ -15,7 +15,7 @@ from hashell.migration.export.heartbeat_files import heartbeat_files
 from hashell.migration.export.keepalived_conf import keepalived_files
 from hashell.migration.export.origin import File, Origin
 from hashell.migration.export.pacemaker_cib import for_pacemaker
-from hashell.migration.findings import Findings
+from hashell.migration.notices import Findings
 
 
 _NO_STATUS: Final = "  <status/>\n"

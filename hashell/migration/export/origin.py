@@ -10,7 +10,7 @@ import msgspec
 from hashell.cluster.config_files import names_in, own_name_in, tables_in
 from hashell.cluster.votes import present
 from hashell.errors import Refused
-from hashell.migration.findings import Findings
+from hashell.migration.notices import Findings
 from hashelld.cib.document import Cib
 from hashelld.config.file import parse
 from hashelld.config.problems import ConfigError, Lines

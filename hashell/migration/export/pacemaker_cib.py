@@ -9,7 +9,7 @@ from typing import Final
 import msgspec
 
 from hashell.migration.export.addresses import with_ipaddr2
-from hashell.migration.findings import Findings
+from hashell.migration.notices import Findings
 from hashelld.cib.document import Cib, Object
 from hashelld.model.device import FENCING_DEVICE
 from hashelld.model.ids import NodeId

@@ -7,9 +7,9 @@ from typing import Final
 
 import msgspec
 
-from hashell.migration.findings import Findings
 from hashell.migration.keepalived.routers import OWNER
 from hashell.migration.keepalived.scores import STEP, TIE, UNAME
+from hashell.migration.notices import Findings
 from hashelld.cib.document import OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Object, Properties, key_of
 from hashelld.cib.properties import WRITTEN_BY_CLUSTER, names_in, properties
 from hashelld.model.constraint import Location

@@ -8,7 +8,7 @@ from typing import Final
 
 import msgspec
 
-from hashell.migration.findings import Findings
+from hashell.migration.notices import Findings
 
 
 class Place(msgspec.Struct, frozen=True):

@@ -8,11 +8,11 @@ from ipaddress import AddressValueError, IPv4Address, IPv6Address, NetmaskValueE
 from typing import Final
 
 from hashell.migration.account import Entry
-from hashell.migration.findings import Findings
 from hashell.migration.heartbeat.haresources import Word
 from hashell.migration.heartbeat.instances import Instance, path_of
 from hashell.migration.heartbeat.parameters import ADDRESS_SCRIPTS, SLOW, TWINS
 from hashell.migration.names import Names, Pairs, attributes
+from hashell.migration.notices import Findings
 from hashelld.model.floating import ADDRESS, WATCH_LINK
 from hashelld.model.ids import ResourceId
 from hashelld.model.resource import Agent, NvPair, Operation, Primitive

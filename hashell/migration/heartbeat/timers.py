@@ -7,8 +7,8 @@ from typing import Final
 
 import msgspec
 
-from hashell.migration.findings import Findings
 from hashell.migration.heartbeat.lexer import HA_CF
+from hashell.migration.notices import Findings
 from hashelld.model.duration import format_duration
 from hashelld.model.wording import listed
 

@@ -18,8 +18,8 @@ from hashell.errors import Refused
 from hashell.migration.live.stacks import Stack, hashelld_stack
 from hashell.outcomes import TicketLine
 from hashell.planning.tickets import is_booth
-from hashell.retry import Clock, NotYet, wait_until
-from hashell.session import Session
+from hashell.session.retry import Clock, NotYet, wait_until
+from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.verify.findings import REMOTE
 from hashelld.model.wording import stated

@@ -16,7 +16,7 @@ from hashelld.wire.undecodable import UNDECODABLE
 FILE: Final = Path("/etc/hashell/move.json")
 
 
-class Record(msgspec.Struct, kw_only=True):
+class MoveRecord(msgspec.Struct, kw_only=True):
     """One move. It is written before each step that depends on it."""
 
     to: str
@@ -37,17 +37,17 @@ class Record(msgspec.Struct, kw_only=True):
     """The names of the steps that are complete."""
 
 
-def load(path: Path = FILE) -> Record | None:
+def load(path: Path = FILE) -> MoveRecord | None:
     """The move that has begun on this node, if any."""
     try:
-        return msgspec.json.decode(content_of(path), type=Record)
+        return msgspec.json.decode(content_of(path), type=MoveRecord)
     except FileNotFoundError:
         return None
     except (OSError, *UNDECODABLE) as error:
         raise Refused(f"{path}: {error}. It says how far a move has come: see hashell-pacemaker(7)") from None
 
 
-def save(record: Record, path: Path = FILE) -> None:
+def save(record: MoveRecord, path: Path = FILE) -> None:
     """Write it; only root can read it, because it contains the configuration with its passwords."""
     write_all({path: (msgspec.json.encode(record), 0o600)}, replaces=True)
 

@@ -11,12 +11,12 @@ from hashell.configuration.connections import as_nodes, connections_in
 from hashell.errors import Refused
 from hashell.migration.live import record as records
 from hashell.migration.live.nodes import Nodes
-from hashell.migration.live.record import Record
+from hashell.migration.live.record import MoveRecord
 from hashell.migration.live.stacks import HASHELLD_STACK, PACEMAKER_STACK, Stack
 from hashell.migration.live.steps import Move, is_frozen, steps_of
 from hashell.migration.live.targets import ToHashelld, ToPacemaker
 from hashell.outcomes import Message, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld.cib.document import Cib
 from hashelld.cib.verify.ignored import beyond_hashelld
@@ -37,7 +37,7 @@ def move_cluster(session: Session, to: str, *, own: str | None, is_trial: bool) 
         raise Refused(f"{new.title} already runs this cluster, and manages its resources.")
     # A cluster that acts by itself has no use for what an earlier attempt remembered.
     record = None if acts(cib) else turned(begun, to)
-    record = record or Record(to=to, own=here, members=members)
+    record = record or MoveRecord(to=to, own=here, members=members)
     moved, dropped = as_nodes(cib, nodes.remotes) if cib is not None and to == HASHELLD else (Cib(), ())
     notices = (*target.notices, *dropped, *(found.message for found in beyond_hashelld(moved)))
     if is_trial:
@@ -62,14 +62,14 @@ def move_cluster(session: Session, to: str, *, own: str | None, is_trial: bool) 
     return Message(text=text, data=data, warnings=notices, notes=target.notes)
 
 
-def _servers(cib: Cib | None, begun: Record | None) -> dict[str, str]:
+def _servers(cib: Cib | None, begun: MoveRecord | None) -> dict[str, str]:
     """Pacemaker's remote nodes, with their hosts. Once it has ended, only the record knows them."""
     if cib is not None:
         return connections_in(cib)
     return {one.name: one.addresses[0] for one in (begun.members if begun else ()) if one.is_remote}
 
 
-def _named(cib: Cib | None, begun: Record | None) -> frozenset[str]:
+def _named(cib: Cib | None, begun: MoveRecord | None) -> frozenset[str]:
     """The nodes of hashelld's cluster; its file may still name a remote node that was removed."""
     if begun is not None and not acts(cib):
         return frozenset(one.name for one in begun.members)
@@ -81,7 +81,7 @@ def acts(cib: Cib | None) -> bool:
     return cib is not None and bool(cib.resources) and not is_frozen(cib)
 
 
-def turned(begun: Record | None, to: str) -> Record | None:
+def turned(begun: MoveRecord | None, to: str) -> MoveRecord | None:
     """The move that has begun. If it went the other way, it turns round: what is frozen stays frozen meanwhile."""
     if begun is None or begun.to == to:
         return begun
@@ -98,7 +98,7 @@ def _own(names: tuple[str, ...]) -> str:
     return found
 
 
-def _plan(old: Stack, new: Stack, nodes: Nodes, record: Record, notices: tuple[str, ...]) -> Message:
+def _plan(old: Stack, new: Stack, nodes: Nodes, record: MoveRecord, notices: tuple[str, ...]) -> Message:
     steps = steps_of(old, new, nodes.workers, nodes.remotes)
     lines = [
         f"{number}. {step.text}{' (done)' if step.name in record.done else ''}"

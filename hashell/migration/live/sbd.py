@@ -17,7 +17,7 @@ from hashell.cluster.sbd.survey import Machine
 from hashell.files import read_file
 from hashell.migration.live.nodes import Nodes
 from hashell.outcomes import CRITICAL
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
 from hashelld.cib.properties import WATCHDOG_TIMEOUT, properties

@@ -19,10 +19,10 @@ from hashell.configuration.files import as_xml, from_xml
 from hashell.errors import Refused
 from hashell.migration.live import record as records
 from hashell.migration.live.nodes import Nodes, Snapshot
-from hashell.migration.live.record import Record
+from hashell.migration.live.record import MoveRecord
 from hashell.migration.live.stacks import Stack
 from hashell.migration.live.targets import Target
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
 from hashelld.cib.properties import MAINTENANCE
@@ -50,7 +50,7 @@ class Move:
 
     __slots__ = ("_new", "_nodes", "_old", "_progress", "_record", "_session", "_target")
 
-    def __init__(self, session: Session, nodes: Nodes, record: Record, old: Stack, target: Target) -> None:
+    def __init__(self, session: Session, nodes: Nodes, record: MoveRecord, old: Stack, target: Target) -> None:
         self._session = session
         self._nodes = nodes
         self._record = record

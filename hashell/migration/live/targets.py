@@ -13,7 +13,7 @@ from hashell.cluster.host_names import reachable_address_of
 from hashell.cluster.init.arbiter import with_arbiter_placed
 from hashell.cluster.init.checks import is_same_cluster
 from hashell.cluster.init.run import check_all, set_up
-from hashell.cluster.init.steps import Plan, Steps
+from hashell.cluster.init.steps import InitPlan, Steps
 from hashell.cluster.machines import machines_of
 from hashell.cluster.reconfigure.texts import config_of
 from hashell.configuration.connections import as_nodes, lost_tickets, name_clashes, with_connections
@@ -27,13 +27,13 @@ from hashell.migration.export.addresses import name_watched_links
 from hashell.migration.export.corosync_conf import corosync_conf, numbers_of
 from hashell.migration.export.origin import read_origin
 from hashell.migration.export.pacemaker_cib import AGENTS, for_pacemaker, own_agents
-from hashell.migration.findings import Findings
 from hashell.migration.live import sbd
 from hashell.migration.live.nodes import Nodes
 from hashell.migration.live.stacks import HASHELLD_STACK, PACEMAKER_STACK, Stack
 from hashell.migration.membership import Membership, add_remotes, complete, members_of, toml_of
+from hashell.migration.notices import Findings
 from hashell.migration.sbd import keep_sbd
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import errors
 from hashelld.cib.unsupported import unsupported, unsupported_findings
@@ -132,7 +132,7 @@ class ToHashelld:
 
     def prepare(self, nodes: Nodes) -> None:
         """As `cluster init --ssh` does, but without a start."""
-        plan = Plan(
+        plan = InitPlan(
             name=self._found.cluster,
             members=nodes.members,
             own=nodes.own,

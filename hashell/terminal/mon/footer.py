@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from hashell.changing.sentences import losses
+from hashell.configuration.gate.sentences import losses
 from hashell.outcomes import Planned
 from hashell.terminal.mon.fitting import cut, shown_width
 from hashell.terminal.mon.keys import Proposal, changes_for

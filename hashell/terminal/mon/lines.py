@@ -9,7 +9,7 @@ from hashell.grammar.bind import Call, Target, call_of
 from hashell.grammar.lines import first_sign
 from hashell.outcomes import Listing
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.terminal.mon.jobs import Result
 from hashell.views.render import written
 from hashell.views.theme import Theme

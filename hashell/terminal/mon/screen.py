@@ -32,7 +32,7 @@ from prompt_toolkit.layout.processors import AppendAutoSuggestion, BeforeInput
 from prompt_toolkit.output import ColorDepth
 
 from hashell.grammar.lines import first_sign
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.settings import Settings
 from hashell.terminal.mon.drawing import Drawing
 from hashell.terminal.mon.jobs import Told

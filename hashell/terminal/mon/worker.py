@@ -19,14 +19,14 @@ from hashell.client.follow import Follower
 from hashell.client.port import Client
 from hashell.errors import HashellError, message_of
 from hashell.outcomes import StatusReport
-from hashell.outlet.streams import complain, safe
-from hashell.outlet.typed import without_controls
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.terminal.follow import News
 from hashell.terminal.mon.jobs import Asks, Done, Happened, Job, Looked, Lost, Result, Said, Told, Waits
 from hashell.terminal.mon.lines import result_of
 from hashell.views.progress import Progress
+from hashell.views.redaction.streams import complain, safe
+from hashell.views.redaction.typed import without_controls
 from hashelld.wire.client import Changed, GetStatus, StatusIs
 
 

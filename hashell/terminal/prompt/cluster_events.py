@@ -14,9 +14,9 @@ from hashell.client.port import Client
 from hashell.errors import Unreachable, message_of
 from hashell.grammar.scope import AgentSource
 from hashell.outcomes import StatusReport
-from hashell.outlet.free_text import heard
-from hashell.outlet.typed import without_controls
-from hashell.session import Session
+from hashell.session.session import Session
+from hashell.views.redaction.free_text import heard
+from hashell.views.redaction.typed import without_controls
 from hashelld.cib.document import Cib
 from hashelld.model.ids import Version
 from hashelld.model.metadata import Metadata
@@ -100,7 +100,7 @@ class Watch(Follower):
             self.status, self.cib, self.trouble = status, cib, ""
             self._looked.set()
             if cib is not None and is_news:
-                from hashell.planning.failovers import read_past
+                from hashell.planning.failback.failovers import read_past
                 from hashell.status.overview import report_of
 
                 told, past = heard(status, lambda: cib.cib), read_past(client, status, cib.cib)

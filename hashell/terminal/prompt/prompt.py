@@ -20,14 +20,14 @@ from prompt_toolkit.output import ColorDepth
 from prompt_toolkit.patch_stdout import patch_stdout
 
 from hashell.client.port import Client
-from hashell.draft import Stayed
 from hashell.errors import HashellError
 from hashell.files import typed_line
 from hashell.grammar.lines import CLEAR, Step, first_step
 from hashell.grammar.pasted import statements, unfolded
 from hashell.outcomes import Message, Outcome, Planned
 from hashell.run import Ran
-from hashell.session import Session
+from hashell.session.draft import Stayed
+from hashell.session.session import Session
 from hashell.settings import Settings, read
 from hashell.terminal.pager import run_program, show_in_file, show_paged, show_piped
 from hashell.terminal.prompt.check_line import LiveCheck

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from hashell.errors import Incomplete, NoSuch, Refused, Usage
 from hashell.outcomes import Message, Outcome, Table
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.views.times import TO_THE_MINUTE, local_time
 from hashell.web.access.values import ADDRESS
 from hashelld.config.reading import text_in

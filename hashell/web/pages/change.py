@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hashell.commands.history import history_diff, history_transition
 from hashell.outcomes import Listing, Message, Table
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.status.entries import author_of, find, in_words
 from hashell.web.pages.buttons import buttons
 from hashell.web.pages.markup import Html, joined, path, tag

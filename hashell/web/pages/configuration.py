@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from hashell.configuration.changes import CONFIGURE
 from hashell.grammar.classify import classify
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.web.pages.markup import Html, Inside, joined, path, tag
 from hashell.web.pages.parts import Query, anchor, view_of
 from hashell.web.values import Page, Viewer

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Final
 
-from hashell.graphs.configuration import configuration_graph
-from hashell.graphs.drawing import Drawing, Frame, Line, Spot
-from hashell.graphs.placing import LINE_HEIGHT, PAD, PLACES, Arrow, Box, place
-from hashell.session import Session
+from hashell.session.session import Session
+from hashell.views.graphs.configuration import configuration_graph
+from hashell.views.graphs.drawing import Drawing, Frame, Line, Spot
+from hashell.views.graphs.placing import LINE_HEIGHT, PAD, PLACES, Arrow, Box, place
 from hashell.web.pages.markup import Html, Inside, joined, path, tag
 from hashell.web.pages.parts import Query, section, view_of
 from hashell.web.values import Page, Viewer

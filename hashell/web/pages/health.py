@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from hashell.commands.cluster.quorum import quorum_rows
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.status.overview import report
 from hashell.views.theme import Style
 from hashell.web.pages.markup import Html, joined, tag

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from itertools import groupby
 from typing import Final
 
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.views.events import Event
 from hashell.views.times import TIME_OF_DAY, local_time
 from hashell.web.pages.markup import Html, Inside, path, tag

@@ -6,7 +6,7 @@ from typing import Final
 
 from hashell.errors import NoSuch
 from hashell.outcomes import NodeLine, StatusReport
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.status.overview import report
 from hashell.web.pages.buttons import buttons
 from hashell.web.pages.configuration import text_of

@@ -5,11 +5,11 @@ from __future__ import annotations
 from typing import Final
 
 from hashell.errors import Refused
-from hashell.monitoring.figures import figures
 from hashell.outcomes import NOTE, StatusReport
 from hashell.planning.activity import under_way
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.status.events import events
+from hashell.status.monitoring.figures import figures
 from hashell.status.overview import report
 from hashell.views.status import ticket_cells, ticket_style
 from hashell.views.theme import Style

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from hashell.outcomes import Readiness
-from hashell.survival import Survival
+from hashell.outcomes.readiness import Survival
 from hashell.views.readiness import remarks, rows_of
 from hashell.views.theme import Style
 from hashell.web.pages.markup import Html, joined, tag

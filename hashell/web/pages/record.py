@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from hashell.errors import Refused
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.status.events import events
 from hashell.views.events import Event
 from hashell.web.pages.markup import Html, tag

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from hashell.commands.resource.show import resource_constraints
 from hashell.configuration.objects import leftovers_of, resource_of
 from hashell.outcomes import Instance, OperationLine, StatusReport, Table
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.status.overview import report
 from hashell.views.theme import Style
 from hashell.web.pages.buttons import button, buttons

@@ -7,7 +7,7 @@ from typing import Final
 from urllib.parse import unquote
 
 from hashell.errors import NoSuch
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.web.pages.change import change_page
 from hashell.web.pages.configuration import configuration_page
 from hashell.web.pages.dependencies import dependencies_page

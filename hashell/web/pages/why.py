@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from hashell.configuration.objects import resource_of
 from hashell.planning.preview import explain_placement
 from hashell.planning.tickets import tickets_of
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.status.agent_words import agent_words
 from hashell.views.theme import Style
 from hashell.views.why import heading_of, ticket_sentence

@@ -12,7 +12,7 @@ from tornado.web import HTTPError
 
 from hashell.errors import HashellError, Refused, Usage
 from hashell.outcomes import Listing, Outcome
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.status.entries import read_version
 from hashell.views.as_json import SCHEMA, plain, to_json
 from hashell.web.actions import Ran

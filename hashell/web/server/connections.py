@@ -7,7 +7,7 @@ from typing import Any, Final
 from tornado.httpserver import HTTPServer
 from tornado.iostream import IOStream
 
-from hashell.crowd import crowded_out
+from hashell.status.monitoring.crowd import crowded_out
 
 
 CONNECTIONS_MAX: Final = 600

@@ -8,9 +8,9 @@ from urllib.parse import urlsplit
 from tornado.web import HTTPError, RequestHandler
 
 from hashell.errors import HashellError, SignedOut, TimedOut, Unreachable, Usage
-from hashell.web.outlet import on_the_wire
 from hashell.web.pages.document import document, error_page
 from hashell.web.pages.sign_in import sign_in_page
+from hashell.web.redaction import on_the_wire
 from hashell.web.server.context import ServerContext
 from hashell.web.server.sessions import SignedIn
 from hashell.web.values import Page, Viewer

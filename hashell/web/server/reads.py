@@ -17,7 +17,7 @@ from hashell.commands.resource.show import resource_why
 from hashell.commands.status import status
 from hashell.errors import Usage
 from hashell.outcomes import Listing, Message, Outcome, StatusReport, Table, Why
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.model.ids import ResourceId
 
 

@@ -10,8 +10,8 @@ from typing import Final, Protocol
 import msgspec
 
 from hashell.client.port import Client
-from hashell.crowd import crowded_out
 from hashell.errors import Refused
+from hashell.status.monitoring.crowd import crowded_out
 
 
 VALID_S: Final = 8 * 3600.0

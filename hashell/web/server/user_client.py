@@ -10,14 +10,14 @@ from typing import Final, TypeVar
 from hashell.client.port import Client
 from hashell.errors import HashellError, SignedOut
 from hashell.grammar.scope import AgentSource
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.web import actions
 from hashell.web.actions import Ran
-from hashell.web.outlet import known_to, shown
 from hashell.web.pages.routes import page
 from hashell.web.proxy_clients import ProxyClient
-from hashell.web.remote_session import session_for
+from hashell.web.redaction import known_to, shown
 from hashell.web.server.sessions import Person
+from hashell.web.user_session import session_for
 from hashell.web.values import Page, Question, Viewer
 from hashelld.wire import client as wire
 

@@ -12,7 +12,7 @@ from hashell.compat.pcs.line import parse
 from hashell.compat.pcs.table import Row, find
 from hashell.compat.run import command_of
 from hashell.grammar.registry import Command, all_commands
-from hashell.outlet.clear_text import ALWAYS, IN_PIPE
+from hashell.views.redaction.clear_text import ALWAYS, IN_PIPE
 from tests.e2e.leaks.judge import Judge
 from tests.e2e.leaks.runner import Printed
 from tests.shell.compat.pcs.walk import listed

@@ -9,7 +9,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
-from hashell.outlet.clear_text import ALWAYS, is_clear
+from hashell.views.redaction.clear_text import ALWAYS, is_clear
 from hashelld.agents import shims
 from hashelld.cib.lang.format import format_cib
 from hashelld.model.secrecy.values import rewritten

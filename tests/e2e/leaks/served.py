@@ -139,10 +139,7 @@ class Visit:
         """Ask about each command that the service takes, and run those that name a secret."""
         secret = self._judge.scene.marks.secret("a line for the web service")
         lines = [
-            [steps[-1]]
-            for one in all_commands()
-            if one.is_remote and one.path not in ONLY_DRY
-            for steps in lines_of(one)
+            [steps[-1]] for one in all_commands() if one.in_web and one.path not in ONLY_DRY for steps in lines_of(one)
         ]
         lines += [["configure set web.password {secret}", f"configure set {name}.port 2"] for name in ("web", "none")]
         found = set()

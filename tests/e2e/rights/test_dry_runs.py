@@ -19,7 +19,7 @@ acl_target {USER} operator
 property enable-acl=true maintenance-mode=true
 """
 AS_USER = f"""
-import grp, os, pwd, sys, hashell.main, hashell.changing.rights
+import grp, os, pwd, sys, hashell.main, hashell.configuration.gate.rights
 from hashell.files import given_input
 def run(*more):
     with given_input(sys.argv[2].encode()):

@@ -16,7 +16,7 @@ from tornado.web import Application
 
 from hashell.client.port import Client
 from hashell.errors import Refused
-from hashell.monitoring.exporter import Exporter
+from hashell.status.monitoring.exporter import Exporter
 from hashell.web.server.connections import LimitedServer
 from hashell.web.server.context import ServerAddress, ServerContext
 from hashell.web.server.sessions import OwnSignIn, Person
@@ -53,7 +53,7 @@ def waiting_requests(amount: int, _folder: Path) -> str:
     return "" if refused is None else refused.text
 
 
-@trial("hashell.monitoring.exporter.CONNECTIONS_MAX", place="[1]", is_refusal=False)
+@trial("hashell.status.monitoring.exporter.CONNECTIONS_MAX", place="[1]", is_refusal=False)
 def of_the_exporter(amount: int, _folder: Path) -> str:
     """The first connection comes from an address of its own, and stays."""
     with Exporter(("127.0.0.1", 0), str) as server, ExitStack() as stack:

@@ -5,9 +5,9 @@ from __future__ import annotations
 import subprocess
 from pathlib import Path
 
+from hashell.cluster.recipes.facts import Facts, Unknown
 from hashell.cluster.sbd.checks import disks_in
 from hashell.errors import HashellError
-from hashell.recipes.facts import Facts, Unknown
 from tests.limits.trial import trial
 from tests.shell.memory import Shell
 
@@ -30,7 +30,7 @@ def disks_of_sbd(amount: int, _folder: Path) -> str:
     return ""
 
 
-@trial("hashell.recipes.facts.BYTES_MAX", place="my.cnf")
+@trial("hashell.cluster.recipes.facts.BYTES_MAX", place="my.cnf")
 def file_of_a_server(amount: int, folder: Path) -> str:
     path, facts = folder / "my.cnf", Facts("node1")
     path.write_text("#" * amount)

@@ -12,7 +12,7 @@ from hashell.client.programs import LocalPrograms
 from hashell.errors import Refused
 from hashell.main import main
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.model.resource import Agent
 from tests.agents.build import agent
 from tests.shell.grammar.scene import session_of

@@ -9,9 +9,9 @@ import pytest
 
 from hashell.client.offline import OfflineClient
 from hashell.client.zmq import ZmqClient
-from hashell.options import Options
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.options import Options
+from hashell.session.session import Session
 from tests.e2e.harness import LoopbackCluster
 from tests.shell.every_line import WEB, answers
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from hashell.client.port import Ended
 from hashell.cluster.config_files import Member
-from hashell.cluster.init.steps import Plan
+from hashell.cluster.init.steps import InitPlan
 from hashelld import __version__
 from tests.shell.memory import Shell
 
@@ -16,8 +16,8 @@ FACTS = f"time={NOW_MS}\nuser=0\nversion=hashell {__version__}\nsystemd=/bin/sys
 MEMBERS = (Member("node1", ("10.0.0.1",)), Member("node2", ("10.0.0.2",)))
 
 
-def plan_in(folder: Path) -> Plan:
-    return Plan(name="web", members=MEMBERS, own="node1", port=5409, folder=folder)
+def plan_in(folder: Path) -> InitPlan:
+    return InitPlan(name="web", members=MEMBERS, own="node1", port=5409, folder=folder)
 
 
 def shell_with(here: str = FACTS, there: str = FACTS, code: int = 0) -> Shell:

@@ -8,7 +8,7 @@ import pytest
 from msgspec.structs import replace
 
 from hashell.client.port import Ended
-from hashell.cluster.arbiters.wish import can_bridge
+from hashell.cluster.arbiters.request import can_bridge
 from hashell.cluster.config_files import Member, config_text
 from hashell.compat.members import removal_words
 from hashell.errors import Refused, Usage

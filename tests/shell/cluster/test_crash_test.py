@@ -11,8 +11,8 @@ from msgspec.structs import replace
 from hashell.client.port import Ended
 from hashell.cluster.crash_test.run import crash_test
 from hashell.errors import Refused, TimedOut, Unreachable, Usage
-from hashell.options import Options
 from hashell.outcomes import Message
+from hashell.session.options import Options
 from hashell.views.progress import Progress
 from hashelld.model.history import ActionResult, NodeStatus
 from hashelld.model.ids import NodeId, ResourceId

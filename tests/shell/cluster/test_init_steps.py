@@ -16,7 +16,7 @@ from hashell.cluster.init.facts import Facts, probe, read_facts
 from hashell.cluster.init.packages import install_line
 from hashell.cluster.init.questions import first_address
 from hashell.cluster.init.run import asked, carry_out
-from hashell.cluster.init.steps import Plan
+from hashell.cluster.init.steps import InitPlan
 from hashell.errors import Refused, Usage
 from hashell.outcomes import Message
 from hashelld.config.file import load
@@ -121,7 +121,7 @@ def test_the_questions(tmp_path: Path) -> None:
     answers = iter(["web", "10.0.0.1", "node2", "nowhere", "10.0.0.2", "node2", "", ""])
     shell = Shell()
     shell.programs.answers["ip"] = Ended(code=0, out="2: eth0    inet 10.0.0.1/24 brd 10.0.0.255 scope global eth0\n")
-    begun = Plan(name="hashell", members=(), own="node1", port=5409, folder=tmp_path)
+    begun = InitPlan(name="hashell", members=(), own="node1", port=5409, folder=tmp_path)
     assert asked(shell.session, lambda _question, _default: next(answers), begun) == plan_in(tmp_path)
 
 

@@ -14,7 +14,7 @@ from hashell.cluster.reconfigure.nodes import Survey, read_survey
 from hashell.cluster.reconfigure.texts import config_of, differences, for_nodes, with_timers, written_out
 from hashell.cluster.reconfigure.watch import interruptions, missing, places_of
 from hashell.errors import Refused, Usage
-from hashell.intent import Intent
+from hashell.session.intent import Intent
 from hashelld.config.file import to_settings
 from hashelld.config.timers import TIMER_SETS
 from hashelld.config.values import DaemonConfig

@@ -9,16 +9,16 @@ from msgspec.structs import replace
 
 from hashell.commands.cluster.quorum import unresolved
 from hashell.errors import Refused
-from hashell.findings.risks import without_address
 from hashell.outcomes import Listing, Message, Table
+from hashell.status.findings.risks import without_address
 from hashelld.cib.lang.lower import read_cib
 from hashelld.config.file import load
 from hashelld.io import keys
 from hashelld.model.ids import NodeId
 from hashelld.model.score import INFINITY
 from hashelld.wire.client import LinkStatus, QuorumStatus, WatchdogStatus
-from tests.shell.findings.examine import examine
 from tests.shell.memory import Shell
+from tests.shell.status.findings.examine import examine
 
 
 def said(shell: Shell, line: str) -> Message:

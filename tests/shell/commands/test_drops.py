@@ -5,8 +5,8 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from hashelld.wire.drops import DROPS, Dropped
-from tests.shell.findings.examine import examine
 from tests.shell.memory import MemoryClient
+from tests.shell.status.findings.examine import examine
 
 
 def test_every_kind_is_shown_with_its_count() -> None:

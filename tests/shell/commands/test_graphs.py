@@ -9,10 +9,10 @@ from pathlib import Path
 
 import pytest
 
-from hashell.graphs.configuration import configuration_graph
-from hashell.graphs.drawing import Drawing, Frame, Line, Spot, quoted, to_dot
-from hashell.graphs.transition import transition_graph
 from hashell.outcomes import Listing, Message
+from hashell.views.graphs.configuration import configuration_graph
+from hashell.views.graphs.drawing import Drawing, Frame, Line, Spot, quoted, to_dot
+from hashell.views.graphs.transition import transition_graph
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Put, apply
 from hashelld.cib.lang.diagnostic import errors

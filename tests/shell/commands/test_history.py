@@ -6,8 +6,8 @@ import pytest
 from msgspec.structs import replace
 
 from hashell.errors import Refused, Usage
-from hashell.options import Options
 from hashell.outcomes import Listing, Message, Planned, Table
+from hashell.session.options import Options
 from hashell.status.entries import at_version
 from hashell.status.window import moment_of
 from hashelld.cib.document import Cib

@@ -10,8 +10,8 @@ from msgspec.structs import replace
 from hashell.client.port import Ended
 from hashell.client.shadow import shadows_of
 from hashell.errors import Refused, Usage
-from hashell.options import Options
 from hashell.outcomes import Message, Planned, Table
+from hashell.session.options import Options
 from hashelld.model.constraint import Location
 from hashelld.model.resource import Primitive, value_of
 from hashelld.wire.client import SetAttribute

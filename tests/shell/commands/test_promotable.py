@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from hashell.errors import Refused
-from hashell.monitoring.cluster_metrics import cluster_metrics
 from hashell.outcomes import Checked, CheckState, StatusReport
+from hashell.status.monitoring.cluster_metrics import cluster_metrics
 from hashelld.cib.view import ClusterView
 from hashelld.core.dc.services import nature_of
 from hashelld.policy.state.expand import expand

@@ -8,16 +8,16 @@ import pytest
 from msgspec.structs import replace
 
 from hashell.errors import Refused, Usage
-from hashell.options import Options
 from hashell.outcomes import Message
+from hashell.session.options import Options
 from hashelld.core.effects import DiskRound
 from hashelld.core.events import DiskRead
 from hashelld.io.qdisk import QuorumDisk
 from hashelld.model.ids import Epoch, Incarnation, NodeId, Version
 from hashelld.wire.client import QuorumStatus
 from hashelld.wire.sector import BLOCK_BYTES, Sector, image_bytes, offset_of
-from tests.shell.findings.examine import examine
 from tests.shell.memory import Shell
+from tests.shell.status.findings.examine import examine
 
 
 def said(shell: Shell, line: str) -> Message:

@@ -8,9 +8,9 @@ import pytest
 from msgspec.structs import replace
 
 from hashell.errors import NoSuch
-from hashell.monitoring.verdict import judge
 from hashell.outcomes import Checked, CheckState, Message, Planned, Readiness, Table
 from hashell.run import run_line
+from hashell.status.monitoring.verdict import judge
 from hashell.status.overview import report
 from hashell.views.as_json import to_json
 from hashell.views.render import written

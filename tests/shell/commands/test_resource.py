@@ -10,7 +10,7 @@ from hashell.client.offline import OfflineClient
 from hashell.errors import Refused, Usage
 from hashell.outcomes import Message, Planned, Table, Why
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.wire import client as wire
 from tests.shell.memory import WEB, Shell, TestAgents
 

@@ -8,11 +8,11 @@ from pathlib import Path
 
 import pytest
 
+from hashell.cluster.recipes.recipe import read_recipe
 from hashell.commands import script
 from hashell.errors import Refused, Usage
 from hashell.grammar.complete import complete
 from hashell.outcomes import Listing, Message, Table
-from hashell.recipes.recipe import read_recipe
 from hashelld.cib.lang.diagnostic import errors
 from hashelld.cib.lang.lower import read_cib
 from hashelld.model.resource import Primitive, value_of

@@ -7,8 +7,8 @@ import json
 import pytest
 
 from hashell.errors import HashellError
-from hashell.graphs.dependencies import needs_of
 from hashell.views.as_json import to_json
+from hashell.views.graphs.dependencies import needs_of
 from hashell.views.render import render
 from hashell.views.theme import Theme
 from hashelld.cib.lang.lower import read_cib

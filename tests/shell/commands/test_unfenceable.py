@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hashell.outcomes import Simulation
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.views.as_json import to_json
 from hashelld.model.metadata import Metadata
 from hashelld.model.resource import Agent

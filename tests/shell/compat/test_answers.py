@@ -9,8 +9,8 @@ from msgspec.structs import replace
 
 from hashell.compat.dispatch import answered
 from hashell.compat.services import services
-from hashell.options import Options
-from hashell.session import Session
+from hashell.session.options import Options
+from hashell.session.session import Session
 from hashelld.model.ids import NodeId
 from tests.shell.compat.calls import CHANGES, CLUSTAT, CLUSTER, CMAN, COROSYNC, HEARTBEAT, Call
 from tests.shell.memory import MemoryClient

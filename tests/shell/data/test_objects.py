@@ -8,8 +8,8 @@ from typing import get_args
 import pytest
 
 from hashell.configuration.selection import TYPES
-from hashell.object_data import ObjectData
-from hashell.options import Options
+from hashell.outcomes.objects import ObjectData
+from hashell.session.options import Options
 from hashell.views.as_json import to_json
 from hashelld.cib.rights.reading import visible
 from hashelld.cib.rights.rules import Account, rights_of

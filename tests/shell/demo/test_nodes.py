@@ -16,11 +16,11 @@ from hashell.cluster.init.run import carry_out
 from hashell.demo.nodes import DemoCluster
 from hashell.errors import NoSuch, Refused, Unreachable, Usage
 from hashell.grammar.complete import complete
-from hashell.options import Options
 from hashell.outcomes import FencingHealth, Message, Planned, Table
 from hashell.planning.preview import active
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.options import Options
+from hashell.session.session import Session
 from hashell.settings import DEMO_FOLDER, HASHELLD
 from hashell.terminal.prompt.cluster_events import Watch
 from hashelld.wire.client import GetStatus, StatusIs

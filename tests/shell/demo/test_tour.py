@@ -18,7 +18,7 @@ from hashell.demo.nodes import DemoCluster
 from hashell.grammar.complete import complete
 from hashell.planning.wait import settle
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.views.render import written
 from hashell.views.theme import Theme
 from tests.tidy.sources import ROOT

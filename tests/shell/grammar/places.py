@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from hashell.options import Options
-from hashell.session import Session
+from hashell.session.options import Options
+from hashell.session.session import Session
 from hashelld.cib.edit import Put
 from hashelld.cib.view import NodeView
 from hashelld.model.history import ActionResult, FailureCount, NodeStatus

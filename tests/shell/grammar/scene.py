@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from hashell.options import Options
-from hashell.session import Session
+from hashell.session.options import Options
+from hashell.session.session import Session
 from hashelld.cib.digest import digest
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply

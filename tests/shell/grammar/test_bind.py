@@ -11,7 +11,7 @@ from hashell.grammar.kinds import Flag, Integer, OnOff, ResourceRef, Rest, Score
 from hashell.grammar.mistake import BadLine
 from hashell.grammar.registry import Command
 from hashell.grammar.words import split
-from hashell.session import Session
+from hashell.session.session import Session
 from tests.shell.grammar.scene import session_of
 
 

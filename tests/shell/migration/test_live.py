@@ -10,7 +10,7 @@ from hashell.cluster.config_files import Member
 from hashell.errors import Refused, Usage
 from hashell.migration.live import record as records
 from hashell.migration.live.nodes import Snapshot, missing, read_snapshot
-from hashell.migration.live.record import Record
+from hashell.migration.live.record import MoveRecord
 from hashell.migration.live.run import acts, turned
 from hashell.migration.live.stacks import HASHELLD_STACK, PACEMAKER_STACK
 from hashell.migration.live.steps import steps_of, unwanted
@@ -23,8 +23,8 @@ from tests.shell.memory import Shell
 PLACES = {"web Started": ["node1"], "db Promoted": ["node2"]}
 
 
-def record(**more: object) -> Record:
-    return Record(to="hashelld", own="node1", members=(Member("node1", ("10.0.0.1",)),), **more)
+def record(**more: object) -> MoveRecord:
+    return MoveRecord(to="hashelld", own="node1", members=(Member("node1", ("10.0.0.1",)),), **more)
 
 
 def snapshot(**more: object) -> Snapshot:

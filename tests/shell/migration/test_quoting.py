@@ -14,12 +14,12 @@ from lxml import etree
 from msgspec.structs import replace
 
 from hashell.errors import Refused
-from hashell.graphs.drawing import Drawing, Frame, Line, Spot, to_dot
 from hashell.migration.export.kinds import WRITERS
 from hashell.migration.export.origin import read_origin
-from hashell.migration.findings import Findings
 from hashell.migration.heartbeat.parameters import TWINS
+from hashell.migration.notices import Findings
 from hashell.outcomes import Listing
+from hashell.views.graphs.drawing import Drawing, Frame, Line, Spot, to_dot
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Put, apply
 from hashelld.cib.lang.lower import read_cib

@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from hashell.errors import Refused
-from hashell.options import Options
 from hashell.outcomes import Listing, Message
+from hashell.session.options import Options
 from hashelld.cib.lang.diagnostic import errors
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.verify.configuration import verify

@@ -6,9 +6,9 @@ from textwrap import dedent
 
 import pytest
 
-from hashell.planning.at_home import surely_at_home
-from hashell.planning.failback import away_from_home
-from hashell.planning.failovers import Past
+from hashell.planning.failback.at_home import surely_at_home
+from hashell.planning.failback.away import away_from_home
+from hashell.planning.failback.failovers import Past
 from hashelld.policy.plan import plan
 from hashelld.policy.prospects import located
 from tests.build import cluster

@@ -18,7 +18,7 @@ from hashell.demo.cluster import Watcher, configuration
 from hashell.demo.nodes import DemoCluster
 from hashell.errors import Refused
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.format import format_cib
 from hashelld.cib.lang.lower import read_cib

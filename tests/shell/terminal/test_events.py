@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from hashell.errors import Usage
 from hashell.outcomes import StatusReport
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.status.changes import Changes
 from hashell.status.events import logged
 from hashell.terminal.repeat import HOME_AND_CLEAR, watch

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import io
 
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.terminal.follow import follow
 from hashelld.wire import client as wire
 from tests.shell.memory import MemoryClient

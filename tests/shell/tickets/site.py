@@ -9,12 +9,12 @@ from hashell.compat.pacemaker.cluster import LiveCluster
 from hashell.compat.pacemaker.run import answered
 from hashell.compat.run import Answer
 from hashell.outcomes import StatusReport
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.views.render import render
 from hashell.views.theme import Theme
 from hashelld.wire.features import TICKETS
-from tests.shell.findings.situations import Scene
 from tests.shell.patience import Hasty
+from tests.shell.status.findings.situations import Scene
 from tests.sim.checks.witness import runs_on
 from tests.sim.scenarios.steps import status_of
 

@@ -11,7 +11,7 @@ from pathlib import Path
 import pexpect
 import pytest
 
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.views.progress import Progress
 from tests.shell.memory import MemoryClient
 from tests.shell.terminal.screen import LIMIT_S, Terminal, environment

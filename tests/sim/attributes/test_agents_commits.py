@@ -10,7 +10,7 @@ from hashell.client.shadow import FileShadows
 from hashell.errors import Refused as ShellRefused
 from hashell.outcomes import Listing, Message, Outcome, Table
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.values import values_of
 from hashelld.core.log import COMPACT_AT
 from hashelld.model.ids import NodeId

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from hashell.errors import Unreachable
 from hashell.outcomes import UNKNOWN, Instance
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.status.overview import instances
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.client import (

@@ -8,7 +8,7 @@ import pytest
 
 from hashell.outcomes import Listing, StatusReport
 from hashelld.model.incident import FAILURE, IGNORED, OUTAGE
-from tests.shell.findings.situations import DUMMY, Scene, ignored_failure
+from tests.shell.status.findings.situations import DUMMY, Scene, ignored_failure
 from tests.sim.checks.fail_counts import FailCounts
 from tests.sim.checks.witness import runs_on
 from tests.sim.machines.agents import Running

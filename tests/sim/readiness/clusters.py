@@ -5,7 +5,7 @@ from __future__ import annotations
 from random import Random
 from typing import Final
 
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.edit import Put
 from hashelld.core.events import LinksHeard
 from hashelld.core.settings import Watchdog

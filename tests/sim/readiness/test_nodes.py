@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hashell.survival import Survival
+from hashell.outcomes.readiness import Survival
 from tests.sim.readiness.trial import lose_a_node
 
 

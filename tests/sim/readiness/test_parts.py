@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hashell.survival import Survival
+from hashell.outcomes.readiness import Survival
 from tests.sim.machines.qdisk import Path
 from tests.sim.modes import GATEWAY, Mode
 from tests.sim.readiness.clusters import NETWORK, running, switch_off

@@ -10,9 +10,9 @@ from typing import Final
 import msgspec
 
 from hashell.outcomes import Readiness
+from hashell.outcomes.readiness import Loss, LossKind
 from hashell.run import run_line
 from hashell.status.overview import report
-from hashell.survival import Loss, LossKind
 from hashelld.model.ids import Millis
 from tests.sim.machines.agents import Running
 from tests.sim.readiness.clusters import Restless, random_cluster, rest, session_on, switch_off

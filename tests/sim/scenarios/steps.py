@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hashell.outcomes import Outcome
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.core.events import Terminate
 from hashelld.core.settings import Watchdog
 from hashelld.model.ids import Millis, NodeId

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from hashell.intent import Intent
 from hashell.planning.consequences import forecast
 from hashell.planning.preview import active
-from hashell.session import Session
+from hashell.session.intent import Intent
+from hashell.session.session import Session
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import Committed, FenceNode, GetCib
 from tests.sim.checks.witness import SimClient

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hashell.errors import HashellError
-from hashell.options import Options
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.options import Options
+from hashell.session.session import Session
 from hashell.views.as_json import plain
 from hashelld.cib.edit import Put
 from hashelld.model.ids import NodeId

@@ -21,7 +21,7 @@ import pytest
 
 from hashell.client.one_shot import OneShotClient
 from hashell.errors import Refused
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.web.access.passwords import Passwords, token_from
 from hashell.web.access.tokens import link
 from hashell.web.server.token_sign_in import TokenSignIn

@@ -193,7 +193,7 @@ def test_a_command_that_takes_paths_is_never_remote() -> None:
 
     found = list(all_commands())
     assert any(takes_paths(one) for one in found)
-    assert not [one.path for one in found if one.is_remote and takes_paths(one)]
+    assert not [one.path for one in found if one.in_web and takes_paths(one)]
 
 
 def test_secrets_are_masked_in_questions_and_results() -> None:

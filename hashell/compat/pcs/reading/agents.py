@@ -7,7 +7,7 @@ from collections.abc import Callable
 from hashell.compat.pcs.job import Asking, Job, Shown
 from hashell.compat.pcs.refusal import PcsRefused
 from hashell.configuration.agents import agent_of, described
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.model.resource import Agent
 
 

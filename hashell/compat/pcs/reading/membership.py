@@ -13,7 +13,7 @@ from hashell.compat.members import full_members
 from hashell.compat.pcs.job import Asking, Function, Job, Reply, Shown, own
 from hashell.compat.pcs.reading.formats import CMD, JSON, format_of
 from hashell.compat.pcs.refusal import PcsRefused
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld.agents.shims.options import read_options
 from hashelld.wire.setup import Setup

@@ -11,7 +11,7 @@ from hashell.compat.pcs.levels import lines_below_devices
 from hashell.compat.pcs.line import pairs
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashell.errors import TimedOut
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld.agents.shims.options import read_options
 from hashelld.answers.crm_mon import MON, rendered

@@ -11,8 +11,8 @@ from hashell.compat.crmsh.arguments import read_arguments
 from hashell.compat.crmsh.lines import finish, run
 from hashell.compat.crmsh.table import INSTEAD
 from hashell.errors import Usage
-from hashell.options import Options
-from hashell.session import Session
+from hashell.session.options import Options
+from hashell.session.session import Session
 from hashelld.model.constraint import Location
 from hashelld.model.resource import value_of
 from tests.shell.memory import MemoryClient, TestAgents

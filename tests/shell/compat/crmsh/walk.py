@@ -18,8 +18,8 @@ from hashell.compat.crmsh.lines import finish, run
 from hashell.compat.crmsh.table import ROWS
 from hashell.grammar.bind import resolve
 from hashell.grammar.words import split
-from hashell.intent import is_change
-from hashell.options import Options
+from hashell.session.intent import is_change
+from hashell.session.options import Options
 from hashelld.wire.client import MakeCommit
 from tests.shell.memory import WEB, Shell
 

@@ -21,9 +21,9 @@ from hashell.compat.pcs.line import parse
 from hashell.compat.pcs.run import OWN
 from hashell.compat.pcs.table import Row, find
 from hashell.errors import HashellError
-from hashell.options import Options
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.options import Options
+from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.xml.write import write_xml
 from hashelld.model.metadata import AdvisedAction, Metadata, Parameter

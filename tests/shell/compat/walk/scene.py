@@ -17,8 +17,8 @@ from hashell.compat.connection import with_shadows
 from hashell.compat.pacemaker import run as pacemaker
 from hashell.compat.pacemaker.cluster import LiveCluster
 from hashell.compat.run import OK, Answer
-from hashell.options import Options
-from hashell.session import Session
+from hashell.session.options import Options
+from hashell.session.session import Session
 from hashelld.agents import shims
 from hashelld.cib.edit import Put
 from hashelld.cib.lang.format import format_cib

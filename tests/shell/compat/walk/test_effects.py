@@ -10,7 +10,7 @@ import pytest
 
 from hashell.compat.run import Answer
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.session import Session
 from tests.shell.compat.walk.scene import HERE, Scene
 from tests.sim.checks.witness import SimClient
 from tests.sim.scenarios.role_steps import promoted_on

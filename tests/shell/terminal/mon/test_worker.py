@@ -8,7 +8,7 @@ import threading
 import pytest
 
 from hashell.errors import Unreachable
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.terminal.mon.jobs import Asks, Done, Happened, Job, Looked, Lost
 from hashell.terminal.mon.worker import Worker
 from hashelld.cib.lang.lower import read_cib

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from hashell.errors import HashellError
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.session import Session
 from hashell.views.as_json import plain
 from hashelld.cib.edit import Put
 from hashelld.core.settings import Watchdog

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hashell.readiness.takeover import Cluster
+from hashell.planning.readiness.takeover import Cluster
 from hashelld.core.events import Terminate
 from hashelld.core.settings import Watchdog
 from hashelld.wire.client import ForceStart, Refused

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hashell.errors import HashellError
 from hashell.run import run_line
-from hashell.session import Session
+from hashell.session.session import Session
 from hashelld.cib.edit import Put
 from hashelld.model.device import SBD_AGENT, SBD_PLUGIN
 from hashelld.model.ids import NodeId, ResourceId

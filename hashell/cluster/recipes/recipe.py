@@ -1,0 +1,152 @@
+"""Recipes for `hashell script`: statements of the configure language with parameters and preconditions.
+
+The lines that begin with `#:` are the header. The first is the summary; each other one is a parameter, a precondition,
+the advice for the precondition before it, or a next step. hashell-recipes(5) describes them.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from typing import Final
+
+import msgspec
+
+from hashell.cluster.recipes.setting_tests import Or
+from hashell.cluster.recipes.vocabulary import TERMS
+from hashell.errors import Refused, Usage
+from hashell.grammar.mistake import did_you_mean
+from hashell.grammar.words import quote, split
+from hashelld.model.floating import IPADDR2
+from hashelld.model.resource import Agent
+
+
+MARK: Final = "#:"
+THIS_NODE: Final = "this.node"
+"""In a precondition: the node on which it is checked."""
+_PARAMETER: Final = re.compile(r"([a-z][a-z0-9_-]*)(?:=([^:]*))?: *(.+)")
+_PLACE: Final = re.compile(r"\{([a-z][a-z0-9_-]*|cluster\.(?:nodes|nodes-with-commas|size|address-agent)|this\.node)\}")
+
+
+class Wanted(msgspec.Struct, frozen=True):
+    """A parameter of a script; without a default it is required."""
+
+    name: str
+    default: str | None
+    help: str
+
+
+class Precondition(msgspec.Struct, frozen=True, kw_only=True):
+    """What must hold before a script runs, in a word of `TERMS`."""
+
+    term: str
+    arguments: tuple[str, ...]
+    is_required: bool
+    """Otherwise it is only advised."""
+    advice: str = ""
+
+    def with_values(self, values: Mapping[str, str]) -> tuple[str, ...]:
+        """Its arguments. A value stays within its argument, whatever it contains."""
+        return tuple(Or(word) if word == "or" else filled(word, values) for word in self.arguments)
+
+    def sentence(self, values: Mapping[str, str]) -> str:
+        """What must hold."""
+        return TERMS[self.term].sentence(self.with_values({**values, THIS_NODE: "NODE"}))
+
+    def remedy(self, values: Mapping[str, str]) -> str:
+        """What to do if it does not hold."""
+        own = TERMS[self.term].advice.format(*self.with_values(values))
+        return filled(self.advice, values) or own or f"see to it that {self.sentence(values)}"
+
+
+class Recipe(msgspec.Struct, frozen=True, kw_only=True):
+    """A parsed script."""
+
+    name: str
+    summary: str
+    parameters: tuple[Wanted, ...]
+    preconditions: tuple[Precondition, ...]
+    next_steps: tuple[str, ...]
+    text: str
+    """The statements."""
+
+    def values(self, given: Mapping[str, str], nodes: Sequence[str], address_agent: Agent = IPADDR2) -> dict[str, str]:
+        """The value of each parameter in a cluster of these nodes; raises `Usage` for missing or unknown ones."""
+        names = [one.name for one in self.parameters]
+        for name in given:
+            if name not in names:
+                raise Usage(f"{self.name} has no parameter '{name}'. {did_you_mean(name, names)}".strip())
+        missing = [one.name for one in self.parameters if one.default is None and one.name not in given]
+        if missing:
+            raise Usage(f"{self.name} needs {' '.join(f'{name}=…' for name in missing)}: script show {self.name}")
+        values = {
+            "cluster.nodes": " ".join(nodes),
+            "cluster.nodes-with-commas": ",".join(nodes),
+            "cluster.size": str(len(nodes)),
+            "cluster.address-agent": str(address_agent),
+        }
+        for one in self.parameters:
+            values[one.name] = given[one.name] if one.name in given else filled(one.default or "", values)
+        return values
+
+    def statements(self, values: Mapping[str, str]) -> str:
+        """The statements with all values filled in, each as one word."""
+        return filled(self.text, {name: quote(value) for name, value in values.items()})
+
+
+def filled(text: str, values: Mapping[str, str]) -> str:
+    """A text with a value in the place of each {NAME} that has one. Braces in a value stay as they are."""
+    return _PLACE.sub(lambda place: values.get(place[1], place[0]), text)
+
+
+def read_recipe(name: str, text: str) -> Recipe:
+    """Parse a script; raises `Refused` if it is not valid."""
+    lines = text.strip().splitlines()
+    head = [line.removeprefix(MARK).strip() for line in lines if line.startswith(MARK)]
+    if not head:
+        raise Refused(f"{name} is not a script: it must start with a line '{MARK} SUMMARY'.")
+    parameters: list[Wanted] = []
+    preconditions: list[Precondition] = []
+    steps: list[str] = []
+    used = [body := "\n".join(line for line in lines if not line.startswith(MARK))]
+    for line in head[1:]:
+        if found := _PARAMETER.fullmatch(line):
+            parameters.append(Wanted(found[1], found[2], found[3]))
+            continue
+        used.append(line)
+        match line.split(maxsplit=1):
+            case ["needs" | "advises" as word, rest]:
+                preconditions.append(_precondition(name, rest, is_required=word == "needs"))
+            case ["else", rest] if preconditions:
+                advice = f"{preconditions[-1].advice} {rest}".strip()
+                preconditions[-1] = msgspec.structs.replace(preconditions[-1], advice=advice)
+            case ["next", rest]:
+                steps.append(rest)
+            case _:
+                raise Refused(
+                    f"{name}: '{MARK} {line}' is neither '{MARK} NAME: DESCRIPTION', nor a line with needs, advises, "
+                    "else or next: see man hashell-recipes."
+                )
+    places = {place[1] for part in used for place in _PLACE.finditer(part) if "." not in place[1]}
+    if unknown := places - {one.name for one in parameters}:
+        raise Refused(f"{name} uses {' '.join(sorted(unknown))} without a line '{MARK} NAME: DESCRIPTION' for it.")
+    return Recipe(
+        name=name,
+        summary=head[0],
+        parameters=tuple(parameters),
+        preconditions=tuple(preconditions),
+        next_steps=tuple(steps),
+        text=f"{body}\n",
+    )
+
+
+def _precondition(name: str, text: str, *, is_required: bool) -> Precondition:
+    words = split(text)
+    term, *arguments = [word.text for word in words] or [text]
+    if term not in TERMS:
+        hint = did_you_mean(term, TERMS) or "man hashell-recipes lists them."
+        raise Refused(f"{name}: there is no precondition '{term}'. {hint}")
+    found = Precondition(term=term, arguments=tuple(arguments), is_required=is_required)
+    if not words[-1].is_closed or not TERMS[term].accepts(found.with_values({})):
+        raise Refused(f"{name}: '{text}' must have the form '{f'{term} {TERMS[term].usage}'.strip()}'.")
+    return found

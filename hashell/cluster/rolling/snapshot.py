@@ -1,0 +1,201 @@
+"""The cluster as a rolling run judges it: what speaks against taking a node out, and what is not back yet. Pure."""
+
+from __future__ import annotations
+
+import enum
+from collections import Counter
+from collections.abc import Iterator, Mapping
+from functools import cached_property
+from typing import Final
+
+import msgspec
+from msgspec.structs import replace
+
+from hashell.configuration.lifetimes import without_timed
+from hashell.planning.consequences import Forecast, forecast
+from hashell.planning.failback.homes import PROMOTION_SCORE
+from hashell.planning.readiness.services import Running, running_in
+from hashell.planning.readiness.voters import Voters
+from hashell.session.intent import Intent
+from hashell.status.findings.facts import some
+from hashelld.cib.document import Cib
+from hashelld.cib.edit import Edit, Put
+from hashelld.cib.properties import properties
+from hashelld.cib.resources import copies_of, is_promotable, kept_unpromoted, stopped_by
+from hashelld.cib.view import ClusterView
+from hashelld.model.history import Role
+from hashelld.model.ids import NodeId, without_number
+from hashelld.model.node import Node
+from hashelld.model.resource import value_of, with_value
+from hashelld.model.score import parse_score
+from hashelld.policy.attributes import Attributes
+from hashelld.policy.settings import truth
+from hashelld.wire.client import StatusIs
+
+
+STANDBY: Final = "standby"
+_RUNNING, _PROMOTED, _SCORED = "running", "promoted", "promotable"
+
+
+class Kind(enum.Enum):
+    """What a run does about an objection."""
+
+    PASSING = "passing"
+    """It waits a while."""
+    DAMAGE = "damage"
+    """It stops. --force accepts the damage that was there when the command was given."""
+    LOSS = "loss"
+    """A service would not work. It waits a while, because agents set promotion scores late; --force accepts it."""
+    FINAL = "final"
+    """It stops."""
+
+
+class Objection(msgspec.Struct, frozen=True):
+    """One reason not to go on."""
+
+    kind: Kind
+    text: str
+    node: str = ""
+    """The node on which a resource has failed."""
+    count: int = 0
+    """How often: a further failure is a new objection."""
+
+
+class Snapshot:
+    """The cluster at one moment, with the applied configuration."""
+
+    def __init__(self, status: StatusIs, view: ClusterView) -> None:
+        self.status = status
+        self.view = view
+        self.cib = view.cib
+
+    @cached_property
+    def running(self) -> Running:
+        """Where the services run."""
+        return running_in(self.view)
+
+    @cached_property
+    def nodes(self) -> tuple[str, ...]:
+        """The nodes that can have a turn: no arbiter, and no remote node that is not a member."""
+        remote = {node.id for node in self.cib.nodes if node.is_remote} - {*self.status.quorum.remotes}
+        names = (node.node for node in self.view.nodes if not node.is_remote)
+        return tuple(name for name in names if name not in remote and name != self.status.quorum.arbiter)
+
+    @cached_property
+    def members(self) -> frozenset[NodeId]:
+        """Those of them that are in the cluster."""
+        joined = (node for node in self.view.nodes if node.online and not (node.pending or node.unclean))
+        return frozenset(node.node for node in joined if node.node in self.nodes and not node.is_leaving)
+
+    def services_on(self, node: str, role: str = "") -> tuple[str, ...]:
+        """The services of which something is active on a node; with a role, in that role."""
+        found = self.running.services.items()
+        return tuple(name for name, active in found if any(a.node == node and role in ("", a.role) for a in active))
+
+    def has_flag(self, node: str, name: str) -> bool:
+        """Is a node in standby or maintenance, by whichever kind of attribute?"""
+        configured = self.cib.node(NodeId(node))
+        given = Attributes(self.cib, self.view.now_ms).resolve(configured.attributes) if configured else {}
+        return truth({**given, **self.transient(node)}.get(name), default=False)
+
+    def transient(self, node: str) -> Mapping[str, str]:
+        """The transient attributes of a node."""
+        view = self.view.node(NodeId(node))
+        return {} if view is None else view.status.attributes
+
+    @cached_property
+    def down(self) -> tuple[str, ...]:
+        """The services that should work and do not. A promotable clone works where it is promoted."""
+        wanted = (name for name in self.running.services if is_promotable(self.cib, name))
+        unpromoted = [name for name in wanted if name not in kept_unpromoted(self.cib) and not self._is_promoted(name)]
+        return tuple(dict.fromkeys((*self.running.down, *unpromoted)))
+
+    def _is_promoted(self, service: str) -> bool:
+        return any(one.role == Role.PROMOTED.value for one in self.running.services[service])
+
+    @cached_property
+    def instances(self) -> dict[str, int]:
+        """For each primitive of a clone, how many instances are running, promoted, and promotable.
+
+        An agent gives an instance a promotion score when its data are up to date. The scores of all nodes are counted,
+        because some agents give one to a single replica, which may be another one afterwards.
+        """
+        cloned, counts = copies_of(self.cib), Counter[str]()
+        for one in (one for active in self.running.services.values() for one in active):
+            if (name := without_number(one.resource)) in cloned:
+                score = parse_score(self.transient(one.node).get(f"{PROMOTION_SCORE}{one.resource}", "0")) or 0
+                counts[f"{_RUNNING} {name}"] += 1
+                counts[f"{_PROMOTED} {name}"] += one.role == Role.PROMOTED.value
+                counts[f"{_SCORED} {name}"] += score > 0
+        return dict(+counts)
+
+    def lacking(self, before: Mapping[str, int]) -> Iterator[str]:
+        """The clones that have fewer instances than `before`. What a user has stopped or deleted since is left out."""
+        for about, count in before.items():
+            state, _, name = about.partition(" ")
+            is_wanted = self.cib.find(name) is not None and not stopped_by(self.cib, name)
+            if is_wanted and (now := self.instances.get(about, 0)) < count:
+                yield f"{name} has {now} of {count} {state} instances"
+
+    def failures(self) -> Iterator[Objection]:
+        """The failures that nobody has cleaned up."""
+        for view in self.view.nodes:
+            counts = Counter[str]()
+            for one in view.status.failures if view.online else ():
+                counts[without_number(one.resource)] += one.count
+            for name, count in sorted((+counts).items()):
+                text = f"{name} has failed on {view.node}: mend that, then run resource cleanup {name}"
+                yield Objection(Kind.DAMAGE, text, view.node, count)
+
+    def troubles(self, away: str = "") -> Iterator[Objection]:
+        """What is wrong with the cluster. The node `away` has its turn: it may be offline, or have failures."""
+        status = self.status
+        if status.dc is None or not status.quorum.has_quorum:
+            yield Objection(Kind.PASSING, "there is no DC with a quorum")
+        if status.quorum.changing:
+            yield Objection(Kind.PASSING, "the votes are being changed")
+        if properties(self.cib).is_in_maintenance:
+            yield Objection(Kind.FINAL, "the cluster is in maintenance, so nothing would move: maintenance off")
+        for view in (view for view in self.view.nodes if view.node in self.nodes):
+            if view.unclean:
+                yield Objection(Kind.PASSING, f"{view.node} is lost, and not fenced yet")
+            elif view.pending or view.is_leaving:
+                yield Objection(Kind.PASSING, f"{view.node} is {'joining' if view.pending else 'leaving'}")
+            elif not view.online and view.node != away:
+                yield Objection(Kind.DAMAGE, f"{view.node} is offline")
+        yield from (one for one in self.failures() if one.node != away)
+
+    def objections_to(self, node: str, moves: Forecast) -> Iterator[Objection]:
+        """What speaks against taking this node out. `moves` is the forecast of its standby."""
+        voters = Voters(self.status, self.members)
+        if len(self.nodes) > 1 and not voters.has_quorum(voters.present - {NodeId(node)}):
+            yield Objection(Kind.PASSING, f"the other nodes have no quorum without {node}: see cluster quorum")
+        if self.has_flag(node, "maintenance"):
+            yield Objection(Kind.FINAL, f"{node} is in maintenance: node ready {node}")
+        elif staying := Snapshot(self.status, moves.after).services_on(node):
+            yield Objection(Kind.FINAL, f"{some(staying)} would not leave {node}: see resource why {staying[0]}")
+        if lost := moves.planned.nowhere:
+            yield Objection(Kind.LOSS, f"without {node}, {some(lost)} would run nowhere: see resource why {lost[0]}")
+        if lost := moves.planned.unpromoted:
+            text = f"without {node}, {some(lost)} would have no promoted instance"
+            yield Objection(Kind.LOSS, f"{text}: see resource why {lost[0]}")
+
+    def with_standby(self, node: str, *, is_on: bool) -> Forecast:
+        """What the cluster does if a node's standby begins or ends."""
+        return forecast(self.view, Intent(edits=standby_edits(self.cib, node, is_on=is_on)))
+
+
+def has_lasting_standby(cib: Cib, node: str) -> bool:
+    """Does the configuration keep a node in standby until somebody ends it?"""
+    found = cib.node(NodeId(node))
+    return found is not None and truth(value_of(without_timed(found.attributes, STANDBY), STANDBY), default=False)
+
+
+def standby_edits(cib: Cib, node: str, *, is_on: bool) -> tuple[Edit, ...]:
+    """Begin or end a lasting standby. One that ends at a certain time stays as it is."""
+    if has_lasting_standby(cib, node) == is_on:
+        return ()
+    found = cib.node(NodeId(node)) or Node(id=NodeId(node))
+    lasting = without_timed(found.attributes, STANDBY)
+    timed = (one for one in found.attributes if one not in lasting)
+    return (Put(replace(found, attributes=(*with_value(lasting, STANDBY, "on" if is_on else None), *timed))),)

@@ -1,0 +1,45 @@
+"""Warnings about the cluster that a change leaves behind. A dry run and the change itself give the same."""
+
+from __future__ import annotations
+
+import time
+from typing import Final
+
+from hashell.errors import HashellError
+from hashell.planning.consequences import Forecast
+from hashell.planning.engine import briefly
+from hashell.session.session import Session
+from hashelld.model.unplannable import Unplannable
+
+
+BUDGET_S: Final = 0.2
+"""After so much processor time, the loss of no further node is planned for."""
+
+
+def cautions(session: Session, found: Forecast) -> tuple[str, ...]:
+    """What is worse after a change than before it, a sentence each."""
+    if session.options.stages_failure:
+        return ()
+    if session.meant_to_stop:
+        return ()  # What needs a stopped resource stops with it, and is told; all others only get more room.
+    if not found.placement or not found.after.has_quorum or len(found.after.nodes) < 2:
+        return ()
+    if any(change.verb == "fence" for change in found.planned.changes):
+        return ()  # The forecast ends with the node off, but a fenced node usually boots and joins again.
+    from hashell.planning.readiness.worse import worse
+    from hashelld.policy.active import observed
+
+    try:
+        status = session.status()
+    except HashellError:  # The change is made, and may have stopped the daemon that answered.
+        return ()
+
+    def compared() -> tuple[str, ...]:
+        idle = observed(found.after)
+        end_s = time.thread_time() + BUDGET_S
+        return worse(found.before, idle, status, lambda: time.thread_time() < end_s)
+
+    try:
+        return briefly(found.after, compared)
+    except Unplannable:  # It concerns a loss that may never happen, or the configuration before the change.
+        return ()

@@ -1,0 +1,122 @@
+"""The gate of one command. The session brings every change here before it is made, whether the command tells it or not.
+
+With --dry-run the command ends here, with a preview. Otherwise a user at a terminal is asked before a service would run
+nowhere, and the command's message then says what the cluster does.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from msgspec.structs import replace
+
+from hashell.errors import HashellError
+from hashell.outcomes import Message, Outcome
+from hashell.session.intent import Foreseen, Intent
+from hashell.session.session import Session
+from hashelld.cib.view import ClusterView
+from hashelld.model.unplannable import Unplannable
+from hashelld.takeover.upgrades import may_need_features
+from hashelld.wire.client import SetAttribute, SetTicket
+
+
+if TYPE_CHECKING:
+    from hashell.planning.consequences import Forecast
+
+
+WITHOUT_PLAN: Final = "The DC had no plan before this change, so its effect is not known. See: status"
+
+
+class Gate:
+    """Sees the changes of one command."""
+
+    __slots__ = ("_forecast", "_is_told", "_seen", "_unforeseen", "settings")
+
+    def __init__(self) -> None:
+        self._seen: tuple[ClusterView, Intent, frozenset[str]] | None = None
+        """The first change that concerns the cluster, the view before it, and what the user stops by name."""
+        self._forecast: Forecast | None = None
+        self._unforeseen = ""
+        """Why there is no forecast. That hinders no change: it may be the one that lets the cluster plan again."""
+        self._is_told = False
+        self.settings: list[SetAttribute | SetTicket] = []
+        """What was set without a commit, so that no version shows when the cluster has it."""
+
+    def admit(self, session: Session, intent: Intent) -> None:
+        """Return if the change may be made. Raises `Foreseen` in a dry run, and `Refused` if the user says no."""
+        if session.options.dry_run:
+            from hashell.configuration.gate.dry_run import preview
+
+            raise Foreseen(preview(session, intent))
+        if any(map(may_need_features, intent.edits)):
+            from hashell.configuration.gate.refusals import refuse_too_early
+
+            refuse_too_early(session, intent)
+        question = intent.question
+        if intent.concerns_cluster and not self._is_told and (view := _view(session)) is not None:
+            self._is_told = intent.is_whole
+            question = self._look(session, view, intent)
+        if question:
+            session.confirm(question)
+        self.settings += (request for request in intent.requests if isinstance(request, SetAttribute | SetTicket))
+        if self.settings and session.options.wait and session.client.has_cluster:
+            session.before = session.before or session.status()
+
+    def _look(self, session: Session, view: ClusterView, intent: Intent) -> str:
+        """Note a change, and return the question about it. If nobody is asked, the change does not wait for a plan."""
+        seen, found = (view, intent, session.meant_to_stop), None
+        if session.status().unplanned is not None:
+            self._unforeseen = WITHOUT_PLAN
+        elif session.is_interactive and not (session.options.yes or session.options.is_script):
+            found = self._foresee(session, *seen)
+            if self._unforeseen:
+                intent = replace(intent, question=f"{self._unforeseen} {intent.question or 'Do it anyway?'}")
+        if self._seen is None:
+            self._seen, self._forecast = seen, found
+        if found is None:
+            return intent.question
+        from hashell.configuration.gate.sentences import groups_of, losses
+
+        lost = losses(found.planned, "would", groups_of(found))
+        return f"{lost} {intent.question or 'Do it anyway?'}" if lost else intent.question
+
+    def told(self, session: Session, outcome: Outcome | None) -> Outcome | None:
+        """The outcome of the command, with what the cluster does because of it."""
+        if self._seen is None or not isinstance(outcome, Message):
+            return outcome
+        found = self._forecast or self._foresee(session, *self._seen)
+        if found is None:
+            return replace(outcome, warnings=(*outcome.warnings, self._unforeseen)) if self._unforeseen else outcome
+        from hashell.configuration.gate.cautions import cautions
+        from hashell.configuration.gate.sentences import effect, facts
+
+        return replace(
+            outcome,
+            effect=f"{effect(session, self._seen[1], found)}\n{outcome.effect}".strip(),
+            data={**facts(found.planned), **outcome.data},
+            warnings=(*outcome.warnings, *cautions(session, found)),
+        )
+
+    def _foresee(
+        self, session: Session, view: ClusterView, intent: Intent, meant_to_stop: frozenset[str]
+    ) -> Forecast | None:
+        """None if planning fails, or the edits do not fit the configuration any more; the cluster then says why."""
+        from hashell.planning.consequences import forecast, unforeseen
+
+        try:
+            return None if self._unforeseen else forecast(view, intent, meant_to_stop, session.planner)
+        except HashellError:
+            return None
+        except Unplannable as failure:
+            self._unforeseen = unforeseen(failure)
+            return None
+
+
+def _view(session: Session) -> ClusterView | None:
+    """The cluster as it is. None if no cluster acts on the change, or if it cannot be seen: that hinders no change."""
+    if not session.client.has_cluster or not session.options.tells_effects:
+        return None
+    try:
+        return session.applied_view()
+    except HashellError:
+        return None

@@ -1,0 +1,486 @@
+"""The results of commands: only data. Views turn them into text, `--json` prints them unchanged."""
+
+from __future__ import annotations
+
+import enum
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+
+
+if TYPE_CHECKING:
+    # Outcomes are only encoded, which needs no types; most commands need none of these modules.
+    from collections.abc import Collection
+
+    from hashell.outcomes.fencing import LastFenced, PowerAnswer
+    from hashell.outcomes.objects import ObjectData
+    from hashell.outcomes.readiness import Loss
+    from hashelld.model.ids import NodeId
+    from hashelld.model.incident import Incident
+    from hashelld.policy.explanation import Explanation
+    from hashelld.policy.graph import Blocked, Transition
+    from hashelld.wire.client import StatusIs
+    from hashelld.wire.said import Said
+
+
+class Message(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="said"):
+    """A short message; `data` has the same information for programs."""
+
+    text: str
+    data: dict[str, object] = {}
+    warnings: tuple[str, ...] = ()
+    """Printed to standard error."""
+    is_bad: bool = False
+    """The command worked, but it found a problem: the exit code is 1."""
+    notes: tuple[str, ...] = ()
+    """Printed to standard error as they are."""
+    effect: str = ""
+    """What the cluster does because of the command, and what comes next. Without a terminal: to standard error."""
+
+
+class Table(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="table"):
+    """A table of plain text."""
+
+    title: str = ""
+    columns: tuple[str, ...]
+    """The names of the columns in JSON; they stay as they were released."""
+    headings: tuple[str, ...] = ()
+    """What people see above the columns, if it differs."""
+    rows: tuple[tuple[str, ...], ...]
+    told: tuple[tuple[str, ...], ...] = ()
+    """What people see in the rows, if it differs: words instead of codes."""
+    note: str = ""
+
+
+class Incidents(msgspec.Struct, frozen=True, kw_only=True, tag="incidents"):
+    """Incidents, the newest last. People see the table, programs the incidents."""
+
+    incidents: tuple[Incident, ...]
+    table: Table
+    planned_table: Table | None = None
+    """Among outages: the planned interruptions, which people see apart."""
+
+
+class Listing(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="listing"):
+    """Text in the configure language (`language` is crm), XML, a man page or a diff; highlighted on a terminal."""
+
+    text: str
+    language: str = "crm"
+    told: str = ""
+    """For people, beside the text: what the cluster would do because of a difference. Printed to standard error."""
+    exit_code: int = 0
+    """For `pcs`, which answers some questions by its exit code."""
+    data: dict[str, object] = {}
+    """For programs, beside the text."""
+    objects: tuple[ObjectData, ...] | None = None
+    """For programs: the objects of a configuration."""
+
+
+class HelpPart(msgspec.Struct, frozen=True, kw_only=True):
+    """A part of a help: sentences, lines to type, or names with their meanings."""
+
+    title: str = ""
+    text: str = ""
+    is_typed: bool = False
+    """The text is a usage or examples, and its lines stay as they are."""
+    rows: tuple[tuple[str, str], ...] = ()
+
+
+class Help(Listing, frozen=True, kw_only=True, tag="listing"):
+    """A help. Pipes and programs get it as a listing of plain text; a terminal draws its parts."""
+
+    parts: tuple[HelpPart, ...] = ()
+
+
+UNKNOWN: Final = "Unknown"
+"""The role of a resource that may be running or not."""
+
+
+class Instance(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
+    """One primitive in the status: its role and nodes, and its problems."""
+
+    resource: str
+    agent: str
+    group: str = ""
+    """The outermost group or clone that contains it."""
+    container: str = ""
+    """The kind of `group`, for people: "group", "clone", "promotable clone", "clone of group apps"."""
+    clone: str = ""
+    """The clone that contains it, directly or in a group."""
+    member_of: str = ""
+    """The group of which it is a member, which may be inside a clone."""
+    is_promotable: bool = False
+    role: str
+    """Started, Unpromoted, Promoted, Stopped, or Unknown if it may be running on the nodes in `may_run_on`."""
+    nodes: tuple[NodeId, ...] = ()
+    """The nodes on which it has this role."""
+    may_run_on: tuple[NodeId, ...] = ()
+    """Nodes on which it may be running, but this is not known."""
+    unknown_since: int | None = None
+    """Since when this is unknown, in milliseconds since 1970."""
+    is_managed: bool = True
+    failures: tuple[str, ...] = ()
+    """Such as "monitor failed on node1 (rc 7, not running), 12:31:07"."""
+    note: str = ""
+    """Why it does not run as expected: "target-role Stopped", "blocked: …"."""
+    is_to_stop: bool = False
+    """It has target-role=Stopped, or something that contains it has."""
+    is_removed: bool = False
+    """It is active, but not in the configuration."""
+    fail_counts: tuple[tuple[NodeId, int], ...] = ()
+    activity: str = ""
+    """Starting, Stopping, Promoting, Demoting or Migrating, while an agent does that on the nodes in `busy_on`."""
+    busy_on: tuple[NodeId, ...] = ()
+    ignored_failures: tuple[str, ...] = ()
+    """The failures that last, and are not in `failures` because of on-fail=ignore."""
+    is_failure_ignored: bool = False
+    """It has had such a failure since its last cleanup."""
+
+    @property
+    def has_failed(self) -> bool:
+        """Is there anything to clean up?"""
+        return bool(self.failures or self.fail_counts or self.is_failure_ignored)
+
+
+class NodeLine(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
+    """One node in the status. state: online, standby, maintenance, pending, UNCLEAN, offline."""
+
+    node: NodeId
+    state: str
+    is_dc: bool = False
+    resources: int = 0
+    unknown_since: int | None = None
+    """Since when it is unknown what is running there, in milliseconds since 1970."""
+    is_remote: bool = False
+    """It is a remote node: it has no vote, and is never DC."""
+
+    @property
+    def office(self) -> str:
+        """`DC`, `remote` or nothing."""
+        return "DC" if self.is_dc else "remote" if self.is_remote else ""
+
+
+class Leftover(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
+    """A constraint that `resource move` or `ban` created; `resource clear` removes it."""
+
+    constraint: str
+    resource: str
+    node: NodeId
+    is_ban: bool = False
+
+
+class OperationLine(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
+    """The latest result of an operation of a resource on a node."""
+
+    resource: str
+    node: NodeId
+    operation: str
+    """A recurring operation has its interval: "monitor 10s"."""
+    outcome: str
+    answer: str = ""
+    """The outcome in words: `not running` instead of `rc 7`."""
+    is_failed: bool = False
+    when: str = ""
+    duration_ms: int = 0
+
+
+class TicketLine(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
+    """A ticket; state: granted, "granted, in standby", revoked."""
+
+    ticket: str
+    state: str
+    is_granted: bool = False
+    is_standby: bool = False
+    is_of_booth: bool = False
+    """boothd has written it."""
+    lapse: str = ""
+    """Why the grant has ended although nobody revoked it: expired, rebooted or unconfirmed."""
+    granted_ms: int = 0
+    """When it was granted last."""
+    ends_ms: int = 0
+    """When the grant ends unless it is renewed, or when it has expired; 0: never."""
+    resources: tuple[str, ...] = ()
+    """What constraints tie to it."""
+    told: str = ""
+    """The state in words, to follow the name."""
+    advice: str = ""
+    """What to do so that its resources run at this site."""
+
+    @property
+    def is_usable(self) -> bool:
+        """May its resources run?"""
+        return self.is_granted and not self.is_standby
+
+
+class CheckState(enum.Enum):
+    """The verdict of `check`, in the order of the exit codes that monitoring systems expect."""
+
+    OK = "ok"
+    WARNING = "warning"
+    CRITICAL = "critical"
+    UNKNOWN = "unknown"
+
+    @property
+    def exit_code(self) -> int:
+        """0 for OK to 3 for UNKNOWN."""
+        return list(CheckState).index(self)
+
+
+CRITICAL: Final = CheckState.CRITICAL
+WARNING: Final = CheckState.WARNING
+NOTE: Final = CheckState.OK
+"""The severity of a finding that is only told: it changes no verdict."""
+_GRAVE: Final = frozenset({"DOUBLE", "FENCING", "LOST", "FAILED", "NO FENCE", "UNSAFE", "SECRET"})
+
+
+class Finding(msgspec.Struct, frozen=True, omit_defaults=True):
+    """One thing that is wrong. `hashell.status.findings` makes them, and describes all kinds and labels."""
+
+    state: CheckState
+    """The severity: CRITICAL, WARNING or NOTE."""
+    kind: str
+    """A word that `check --ignore` takes."""
+    label: str
+    """The word before it in the status."""
+    text: str
+    resource: str = ""
+    node: str = ""
+    resources: tuple[str, ...] = ()
+    """All resources that it is about, if it may be more than `resource`."""
+    command: str = ""
+    """The command that helps, or tells more."""
+    advice: str = ""
+    """What to do, in words."""
+
+    @property
+    def severity(self) -> str:
+        """critical, warning or note."""
+        return "note" if self.state is NOTE else self.state.value
+
+    @property
+    def is_grave(self) -> bool:
+        """Is it critical, or a warning of something that is broken and not only needs attention? It is shown in red."""
+        return self.state is CRITICAL or (self.state is WARNING and self.label in _GRAVE)
+
+    def is_about(self, names: Collection[str]) -> bool:
+        """Does it concern one of these resources?"""
+        return any(name in names for name in (self.resource, *self.resources))
+
+
+class StatusReport(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="status"):
+    """The status of the cluster."""
+
+    status: StatusIs
+    nodes: tuple[NodeLine, ...]
+    instances: tuple[Instance, ...]
+    leftovers: tuple[Leftover, ...] = ()
+    is_in_maintenance: bool = False
+    """The whole cluster is in maintenance."""
+    words: tuple[str, ...] = ()
+    """The words given to `status`: bynode, full or noheaders, and extra parts: failcounts, ops, timing."""
+    operations: tuple[OperationLine, ...] = ()
+    tickets: tuple[TicketLine, ...] = ()
+    findings: tuple[Finding, ...] = ()
+    """What is wrong, the worst first."""
+    readiness: Readiness | None = None
+    """What each loss would do; only after a thorough search."""
+
+
+class Change(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
+    """What a plan does to one resource or, if `resource` is empty, to a node, and in which steps."""
+
+    verb: str
+    """start, stop, move, migrate, restart, promote, demote, re-promote, reload, start and stop.
+
+    For a node: fence, cut off, unfence, let go.
+    """
+    resource: str = ""
+    nodes: tuple[str, ...] = ()
+    """Where it happens; for a move, the nodes that the resource leaves."""
+    to: str | None = None
+    detail: str = ""
+    """For a node: how it is fenced, or which device cuts it off. For a resource: "Promoted" if it ends up promoted."""
+    reason: str = ""
+    first_step: int = 0
+    last_step: int = 0
+
+
+class Planned(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, tag="plan"):
+    """What the cluster would do."""
+
+    transition: Transition
+    diff: str = ""
+    changes: tuple[Change, ...] = ()
+    steps: tuple[int, ...] = ()
+    """The earliest step of each action, from 1; 0 is for events that need no action."""
+    unchanged: tuple[str, ...] = ()
+    """Active resources that do not change."""
+    nowhere: tuple[str, ...] = ()
+    """Services that are running, and would not run any more because of the change; not those stopped by name."""
+    unpromoted: tuple[str, ...] = ()
+    """Services that would go on running, but without a promoted instance."""
+    deeds: tuple[str, ...] = ()
+    """What hashell itself would do besides a commit, such as "write /etc/hosts"."""
+    has_plan: bool = True
+    """False if the deeds do not concern what the cluster runs."""
+    errors: tuple[str, ...] = ()
+    """Why the draft cannot be committed."""
+    warnings: tuple[str, ...] = ()
+    """Printed to standard error."""
+
+
+class Why(msgspec.Struct, frozen=True, tag="why"):
+    """Why a resource runs where it does."""
+
+    explanation: Explanation
+    said: tuple[Said, ...] = ()
+    """What its agents said last on each node."""
+    tickets: tuple[TicketLine, ...] = ()
+    """The tickets that it needs, or that hold it back."""
+
+
+class Branch(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
+    """A resource, or a ticket, in a tree of dependencies."""
+
+    name: str
+    container: str = ""
+    """For people: "group of cache and queue", "clone of db"."""
+    state: str = ""
+    """For people: "Started on node1"."""
+    nodes: tuple[str, ...] = ()
+    """The nodes on which it is active."""
+    relation: str = ""
+    """How it is related to the resource above it: "web runs with vip and starts after it"."""
+    constraints: tuple[str, ...] = ()
+    """The constraints that say so."""
+    needs: tuple[Branch, ...] = ()
+    needed_by: tuple[Branch, ...] = ()
+    is_repeated: bool = False
+    """Its branches stand where it appears first."""
+    has_more: bool = False
+    """Its branches are left out, because the tree is too deep."""
+
+
+class Dependencies(msgspec.Struct, frozen=True, kw_only=True, tag="tree"):
+    """What a resource needs and what needs it; without `resource`, all resources with what needs them."""
+
+    resource: str = ""
+    trees: tuple[Branch, ...]
+
+
+class Simulated(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
+    """The simulation of one CIB: the actions, their dependencies, and where resources run afterwards."""
+
+    file: str
+    error: str = ""
+    notes: tuple[str, ...] = ()
+    """What was changed to read the file, or is unknown in it."""
+    about: str = ""
+    """The state before: nodes, quorum and time."""
+    placement: tuple[tuple[str, str, str], ...] = ()
+    """The resource, node and role of every active instance."""
+    actions: tuple[str, ...] = ()
+    edges: tuple[tuple[int, int], ...] = ()
+    """Dependencies, as pairs of indexes into `actions`: first, then."""
+    reasons: tuple[str, ...] = ()
+    """The reason for each of `actions`."""
+    blocked: tuple[Blocked, ...] = ()
+    assumed: tuple[str, ...] = ()
+    """The assumed events, as text."""
+    plans: tuple[Planned, ...] = ()
+    """The plan; if actions were made to fail, also the plan that follows."""
+    failed: tuple[str, ...] = ()
+    skipped: tuple[str, ...] = ()
+    """Actions that were not started because an action that they depend on failed."""
+    missed: tuple[str, ...] = ()
+    """Actions that should fail, but that are not in the plan."""
+
+
+class Simulation(msgspec.Struct, frozen=True, kw_only=True, tag="simulation"):
+    """The simulations of several CIBs; with --json, one line for each."""
+
+    files: tuple[Simulated, ...]
+
+
+class Readiness(msgspec.Struct, frozen=True, kw_only=True, tag="readiness"):
+    """The answer to `cluster readiness`."""
+
+    is_ready: bool
+    summary: str
+    losses: tuple[Loss, ...] = ()
+    placement: tuple[tuple[str, str, str], ...] = ()
+    """The resource, node and role of each instance before any loss."""
+    assumed: tuple[str, ...] = ()
+    """Actions whose duration has not been measured."""
+    notes: tuple[str, ...] = ()
+    is_detailed: bool = False
+    """The losses were asked for by name."""
+
+    @property
+    def word(self) -> str:
+        """The verdict in a word or two."""
+        if self.is_ready:
+            return "Ready"
+        is_open = bool(self.losses) and not any(loss.fails for loss in self.losses)
+        return "Readiness unknown" if is_open else "Not ready"
+
+    @property
+    def verdict(self) -> str:
+        """The verdict as a sentence."""
+        return f"{self.word}: {self.summary}."
+
+
+class FencingHealth(msgspec.Struct, frozen=True, kw_only=True, tag="fencing"):
+    """The answer to `cluster health --fencing`."""
+
+    is_working: bool
+    """No finding is critical."""
+    asked_from: tuple[str, ...]
+    """The nodes that have taken part."""
+    answers: tuple[PowerAnswer, ...]
+    last_fenced: tuple[LastFenced, ...]
+    findings: tuple[Finding, ...]
+
+
+class Figure(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
+    """A value for the graphs of a monitoring system, with its thresholds."""
+
+    name: str
+    value: float
+    warning: str = ""
+    critical: str = ""
+    max: float | None = None
+
+
+class Checked(msgspec.Struct, frozen=True, kw_only=True, tag="check"):
+    """The answer to `check`."""
+
+    state: CheckState
+    summary: str
+    findings: tuple[Finding, ...] = ()
+    figures: tuple[Figure, ...] = ()
+    readiness: str = ""
+    """The verdict of `cluster readiness`; empty without quorum, and if only a resource or node was checked."""
+
+
+class Candidate(msgspec.Struct, frozen=True):
+    """One completion: the text to insert, and a short description."""
+
+    text: str
+    description: str = ""
+
+
+Outcome = (
+    Message
+    | Table
+    | Incidents
+    | Listing
+    | StatusReport
+    | Planned
+    | Why
+    | Dependencies
+    | Simulation
+    | Readiness
+    | FencingHealth
+    | Checked
+)

@@ -1,0 +1,114 @@
+"""Why a service would not come back, and what to do about it."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterator
+
+from hashell.planning.readiness.recovery import Recovery
+from hashelld.model.constraint import Location, Order
+from hashelld.model.ids import NodeId
+from hashelld.model.score import INFINITY
+from hashelld.policy.placing.location_scores import is_threshold_reached
+from hashelld.policy.reasons.cannot_run import Objections
+from hashelld.policy.reasons.promotion import why_unpromoted
+from hashelld.policy.state.items import Item
+from hashelld.policy.state.node import Node
+from hashelld.policy.state.situation import Situation
+from hashelld.policy.state.stages import Stage
+
+
+class Causes:
+    """Explains the last plan of a recovery."""
+
+    def __init__(self, recovery: Recovery, lost: Collection[NodeId]) -> None:
+        assert recovery.plan is not None
+        self._situation = recovery.plan.situation
+        self._blocked = {str(one.resource): one.reason for one in reversed(recovery.blocked)}
+        self._others = [node for node in self._situation.nodes if node.id not in lost]
+        self._lost = lost
+
+    def of_stopped(self, service: str, part: str) -> tuple[str, str]:
+        """Why a resource of a service runs nowhere, and what to do."""
+        top = self._situation.by_id[service]
+        item = next((one for one in top.primitives() if one.base_id == part), next(top.primitives()))
+        if self._situation.settings.is_in_maintenance:
+            return "the cluster is in maintenance", "run maintenance off when the work is done"
+        if not item.is_managed and not item.is_blocked:
+            return f"{part} is not managed", f"run resource manage {service}, or end its maintenance"
+        why = self._blocked.get(item.history_id) or Objections(self._situation).why_nowhere(item)
+        for node in self._lost:  # That goes without saying.
+            offline = f"{re.escape(node)} is offline"
+            why = re.sub(rf"; {offline}|(?<![\w.-]){offline}; ", "", why)
+        is_whole = part == service or len({one.base_id for one in top.primitives()}) == 1
+        return why if is_whole else f"{part}: {why}", self._advice(top)
+
+    def of_unpromoted(self, service: str) -> tuple[str, str]:
+        """Why no instance of a clone is promoted, and what to do."""
+        top = self._situation.by_id[service]
+        placed = [one for one in top.primitives() if one.home is not None and one.next is not Stage.STOPPED]
+        if not placed or placed[0].next is Stage.PROMOTED or not placed[0].is_managed:
+            return self.of_stopped(service, next(top.primitives()).base_id)
+        reasons: dict[str, dict[str, None]] = {}
+        for one in placed:
+            assert one.home is not None
+            reasons.setdefault(why_unpromoted(self._situation, one), {})[self._situation.node_id(one.home)] = None
+        why = "; ".join(f"on {', '.join(nodes)}, {reason}" for reason, nodes in reasons.items())
+        return why, f"make another instance fit for promotion; resource why {service} shows the scores"
+
+    def _advice(self, top: Item) -> str:
+        """The first remedy that would open a node: for the service itself, or for what it has to run with."""
+        needed = _needed(self._situation, top)
+        for remedies in (self._failures, self._nodes, self._bans):
+            for item in needed:
+                for remedy in remedies(item):
+                    return remedy
+        if any(item.utilization for item in needed) and self._situation.settings.placement != "default":
+            return "give another node more capacity with node utilization"
+        return f"let it run on another node; simulate --node-fail {next(iter(self._lost), 'NODE')} shows the plan"
+
+    def _failures(self, item: Item) -> Iterator[str]:
+        for node in self._others:
+            if node.index in item.bans or is_threshold_reached(item, node.index):
+                yield f"correct the cause, then run resource cleanup {item.base_id} {node.id}"
+
+    def _nodes(self, item: Item) -> Iterator[str]:
+        for node in self._others:
+            if node.is_usable or next(_forbidding(self._situation, item, node), None):
+                continue
+            if not node.is_online:
+                yield f"bring {node.id} back"
+            elif node.is_standby or node.is_maintenance:
+                yield f"run node {'online' if node.is_standby else 'ready'} {node.id}"
+
+    def _bans(self, item: Item) -> Iterator[str]:
+        for node in self._others:
+            for location in _forbidding(self._situation, item, node):
+                if location.id.startswith("cli-"):
+                    yield f"run resource clear {location.resource}"
+                else:
+                    yield f"if it may run on {node.id}, change or delete {location.id}"
+
+
+def _needed(situation: Situation, top: Item) -> list[Item]:
+    """The primitives of a service, then those of the services that it must run with or after."""
+    services = [top]
+    orders = (one for one in situation.cib.constraints if isinstance(one, Order) and one.kind in (None, "Mandatory"))
+    pairs = [(situation.named(one.first or ""), situation.named(one.then or "")) for one in orders]
+    for service in services:
+        inside = (service, *service.children, *service.primitives())
+        primaries = (tie.primary.top for item in inside for tie in item.ties_with if tie.score >= INFINITY)
+        firsts = (first.top for first, then in pairs if first is not None and then is not None and then.top is service)
+        services += [one for one in dict.fromkeys((*primaries, *firsts)) if one not in services]
+    return [item for service in services for item in service.primitives()]
+
+
+def _forbidding(situation: Situation, item: Item, node: Node) -> Iterator[Location]:
+    """The location constraints that keep a resource away from a node."""
+    around: Item | None = item
+    while around is not None:
+        for source, at in around.against:
+            found = situation.cib.find(source.removeprefix("location ")) if at == node.index else None
+            if isinstance(found, Location):
+                yield found
+        around = around.parent

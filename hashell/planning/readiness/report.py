@@ -1,0 +1,117 @@
+"""Examines the losses one after the other, and says whether the cluster is ready."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterator
+
+from hashell.errors import NoSuch, Refused
+from hashell.grammar.mistake import did_you_mean
+from hashell.outcomes import Readiness
+from hashell.outcomes.readiness import Loss, LossKind, Survival
+from hashell.planning.readiness.losses import Part, parts_of
+from hashell.planning.readiness.takeover import Cluster
+from hashell.views.readiness import NAMES_MAX, some
+from hashelld.cib.view import ClusterView
+from hashelld.model.wording import by_count, listed, stated
+from hashelld.wire.client import HIDDEN_QUORUM, StatusIs
+
+
+GoOn = Callable[[Part, int, int], bool]
+"""Is asked before each part, with its number and the number of all. False leaves the part unexamined."""
+
+
+def examine(
+    view: ClusterView,
+    status: StatusIs,
+    *,
+    names: Collection[str] = (),
+    go_on: GoOn | None = None,
+    is_quick: bool = False,
+) -> Readiness:
+    """The readiness of a cluster for the loss of each of its parts, or of those with these `names`.
+
+    With `is_quick` the verdicts are the same, but a service may end on another node than the one that is named.
+    """
+    if status.quorum == HIDDEN_QUORUM:
+        raise Refused("Access rights hide the state of the cluster from you, so its readiness cannot be told.")
+    if not status.quorum.has_quorum:
+        return Readiness(is_ready=False, summary=f"the cluster has no quorum now ({status.quorum.reason})")
+    cluster = Cluster(view, status, is_quick=is_quick)
+    known = list(parts_of(cluster))
+    _demand(names, [part.name for part in known])
+    parts = [part for part in known if not names or part.name in names]
+    losses = tuple(
+        part.lose(cluster, part.name)
+        if go_on is None or go_on(part, number, len(parts))
+        else Loss(kind=part.kind, name=part.name, survival=Survival.UNEXAMINED)
+        for number, part in enumerate(parts, start=1)
+    )
+    return Readiness(
+        is_ready=all(loss.survival in (Survival.SURVIVES, Survival.WEAKENED) for loss in losses),
+        summary=_summary(cluster, losses, is_whole=not names),
+        losses=losses,
+        placement=tuple(
+            (one.resource, one.node, one.role) for all_ in cluster.running.services.values() for one in all_
+        ),
+        assumed=tuple(cluster.durations.assumed) if any(loss.after_ms is not None for loss in losses) else (),
+        notes=(*_missing(cluster), *_unknown(cluster, losses)),
+        is_detailed=bool(names),
+    )
+
+
+def _demand(names: Collection[str], known: list[str]) -> None:
+    for name in names:
+        if name not in known:
+            hint = did_you_mean(name, known) or f"these are: {', '.join(known)}"
+            raise NoSuch(f"there is no node, link, fencing device or arbiter '{name}' that works now; {hint}")
+
+
+def _summary(cluster: Cluster, losses: tuple[Loss, ...], *, is_whole: bool) -> str:
+    failing = [loss.called for loss in losses if loss.fails]
+    unexamined = [loss.called for loss in losses if loss.survival is Survival.UNEXAMINED]
+    if failing:
+        named = listed(failing, "or") if len(failing) <= NAMES_MAX else f"any of {len(failing)} parts"
+        return f"the cluster would not survive the loss of {named}"
+    if unexamined:
+        return f"{len(unexamined)} of {len(losses)} losses were not examined"
+    if not is_whole:
+        is_harmless = not any(fate.kind.is_down for loss in losses for fate in loss.services)
+        names = listed((loss.called for loss in losses), "or")
+        return f"every service would survive the loss of {names}" if is_harmless else f"{names} is the only one"
+    if not cluster.running.services:
+        return "no service runs that could be lost"
+    return f"every service{' that runs' if cluster.running.down else ''} would survive the loss of any one node"
+
+
+def _missing(cluster: Cluster) -> Iterator[str]:
+    """What is lost already."""
+    status, voters = cluster.status, cluster.voters
+    if down := cluster.running.down:
+        yield f"{some(list(down))} {by_count(len(down), 'is', 'are')} down already; see: status"
+    if absent := [node for node in cluster.coverage.nodes if node not in cluster.nodes]:
+        yield stated(absent, "is not online")
+    if voters.arbiter is not None and not voters.is_arbiter_heard:
+        yield f"{'the quorum disk' if voters.arbiter == voters.disk else voters.arbiter} does not vote now"
+    if cluster.broken:
+        yield stated(sorted(cluster.broken), "has failed")
+    for link in status.setup.links if status.setup is not None else ():
+        if link.silent:
+            yield stated(link.silent, f"is not heard over link {link.address}")
+
+
+def _unknown(cluster: Cluster, losses: tuple[Loss, ...]) -> Iterator[str]:
+    """What the answer cannot tell."""
+    status, voters = cluster.status, cluster.voters
+    if asked := dict.fromkeys(name for loss in losses if loss.kind is LossKind.NODE for name in loss.asked):
+        yield f"{stated(asked, 'has no host list')}: check with node power NODE status that each node is known"
+    if not cluster.has_fencing and status.quorum.unsafe:
+        yield "without fencing, a node that only seems lost may go on running its services"
+    if remote := [node.node for node in status.nodes if node.is_remote]:
+        yield f"remote and guest nodes are not examined: {listed(remote)}"
+    if status.is_restricted:
+        yield "access rights hide parts of the cluster from you: the answer holds only for what you may see"
+    elif status.setup is None and status.quorum.voters:
+        yield "this hashelld is too old to report its timers and links: times and links are left out"
+    elif status.setup is None:
+        pair = ", and two_node" if voters.electorate.two_node else ""
+        yield f"votes, timers and links are not known here: one vote for each node is assumed{pair}"

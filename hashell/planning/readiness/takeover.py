@@ -1,0 +1,260 @@
+"""What happens when some nodes are lost: quorum decides first, then fencing, then the policy engine."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from functools import cached_property, partial, reduce
+
+import msgspec
+from msgspec.structs import replace
+
+from hashell.outcomes.readiness import Fate, FateKind, Wait
+from hashell.planning.readiness.causes import Causes
+from hashell.planning.readiness.durations import Durations
+from hashell.planning.readiness.recovery import Recovery, recover, scored_by_agents
+from hashell.planning.readiness.services import Running, fates, running_in, running_of
+from hashell.planning.readiness.voters import Voters
+from hashelld.cib.properties import NoQuorum, properties
+from hashelld.cib.view import ClusterView
+from hashelld.model.ids import NodeId, without_number
+from hashelld.model.wording import listed
+from hashelld.policy import whatif
+from hashelld.policy.no_quorum import demote_everything, stop_everything
+from hashelld.policy.simulate import carry_out
+from hashelld.policy.state.situation import Situation
+from hashelld.takeover.coverage import Cover, Coverage, Means
+from hashelld.takeover.devices import configured_devices
+from hashelld.takeover.priority_delay import claim_delay_ms
+from hashelld.takeover.votes import Decision
+from hashelld.wire.client import StatusIs
+from hashelld.wire.setup import Timers
+
+
+class Obstacle(msgspec.Struct, frozen=True):
+    """Why no node takes over. `cause` is `quorum` or `fencing`."""
+
+    cause: str
+    text: str
+    advice: str
+
+
+class Takeover(msgspec.Struct, frozen=True, kw_only=True):
+    """What becomes of the services."""
+
+    fates: tuple[Fate, ...] = ()
+    waits: tuple[Wait, ...] = ()
+    obstacle: Obstacle | None = None
+    asked: tuple[str, ...] = ()
+    """The devices on which it relies, although no host list says that they know the node."""
+
+
+class Cluster:
+    """A cluster as it is once it has done what it is about to do."""
+
+    def __init__(
+        self, view: ClusterView, status: StatusIs, *, is_quick: bool = False, idle: Situation | None = None
+    ) -> None:
+        """With `is_quick`, one plan is enough if it brings all services back.
+
+        `idle` is the view with its histories read, if it is known that nothing is left to do.
+        """
+        self.status = status
+        self.is_pacemaker = bool(view.feature_set)
+        self.has_fencing = properties(view.cib).has_fencing
+        self.coverage = Coverage(view.cib, status)
+        self.durations = Durations(view, status)
+        self._is_quick = is_quick
+        self._timers = Timers() if status.setup is None else status.setup.timers
+        self._scored = scored_by_agents(view)
+        self.view = _joined(view, status)
+        if idle is not None and self.view is view:
+            self.running = running_of(idle)
+        else:
+            covers = {cover.node: cover for cover in self.coverage.unfenceable()}
+            self.view = recover(self.view, self.durations, covers, scored=self._scored).view
+            self.durations.assumed.clear()
+            self.running = running_in(self.view)
+        self.nodes = tuple(node.node for node in self.view.nodes if node.online and not node.is_remote)
+        """The nodes that are online."""
+        self.full_nodes = tuple(name for name in self.nodes if not _is_remote(self.view, name))
+        """Those of them that can be DC."""
+        self.voters = Voters(status, frozenset(self.nodes))
+
+    @cached_property
+    def broken(self) -> frozenset[str]:
+        """The fencing devices that have failed, and could not be started again."""
+        failed = {without_number(one.resource) for node in self.view.nodes for one in node.status.failures}
+        return frozenset(one.id for one in configured_devices(self.view.cib) if one.id in failed) - self.running.devices
+
+    def cover(self, node: NodeId, side: frozenset[NodeId], broken: Iterable[str] = ()) -> Cover:
+        """How these voters would fence a node."""
+        return self.coverage.of(node, self.broken.union(broken), frozenset(self.coverage.nodes) - side)
+
+    def going_on_with(self, side: frozenset[NodeId]) -> Takeover:
+        """All voters but these are lost."""
+        lost = tuple(node for node in dict.fromkeys((*self.full_nodes, *self.nodes)) if node not in side)
+        obstacle = self.without_quorum(side)
+        if obstacle is not None:
+            return self._stopped(side, lost, obstacle)
+        covers = {node: self.cover(node, side) for node in lost} if self.has_fencing else {}
+        unfenced = next((cover for cover in covers.values() if cover.means is Means.NONE), None)
+        obstacle = None if unfenced is None else Obstacle("fencing", unfenced.text, unfenced.advice)
+        is_claim = bool(lost) and self.voters.verdict(side).decision is Decision.CLAIM and not self.is_pacemaker
+        if is_claim and obstacle is not None:
+            return self._outcome(Recovery(view=self.view), lost, obstacle)
+        waits = self._waits(side, lost)
+        if is_claim and covers:
+            waits.append(Wait("fencing", self.durations.fencing_ms(covers[lost[0]]) + self._priority_ms(lost[0])))
+        view = reduce(self._lost if covers and not is_claim else whatif.node_down, lost, self.view)
+        began_ms = sum(wait.ms for wait in waits)
+        view = view if view.dc in side else replace(view, dc=min(side.intersection(self.full_nodes)))
+        found = self.recovered(view, lost, covers, began_ms, obstacle)
+        asked = (cover.levels[0] for cover in covers.values() if cover.means is Means.ASKED)
+        return replace(found, waits=(*waits, *found.waits), asked=tuple(one.id for level in asked for one in level))
+
+    def fallen_apart(self) -> Takeover:
+        """All nodes run on, but no side has a quorum."""
+        return self._stopped(frozenset(self.nodes), (), Obstacle("quorum", "no node has a quorum", ""))
+
+    def recovered(
+        self,
+        view: ClusterView,
+        lost: tuple[NodeId, ...] = (),
+        covers: dict[NodeId, Cover] | None = None,
+        began_ms: int = 0,
+        obstacle: Obstacle | None = None,
+    ) -> Takeover:
+        """What the policy engine makes of a view in which something is lost."""
+        planned = partial(recover, view, self.durations, covers or {}, began_ms=began_ms, scored=self._scored)
+        recovery = planned(rounds=1) if self._is_quick else planned()
+        after = running_in(recovery.view).without(lost)
+        if self._is_quick and any(fate.kind.is_down for fate in fates(self.running, after, {})):
+            recovery = planned()
+            after = running_in(recovery.view).without(lost)
+        found = self._outcome(recovery, lost, obstacle, after)
+        fenced_ms = max(recovery.fenced_ms, began_ms)
+        end_ms = max((fate.after_ms or 0 for fate in found.fates), default=0)
+        is_watchdog = any(cover.means is Means.WATCHDOG for cover in (covers or {}).values())
+        waits = (
+            Wait("watchdog" if is_watchdog else "fencing", fenced_ms - began_ms),
+            Wait("starts", end_ms - fenced_ms),
+        )
+        return replace(found, waits=tuple(wait for wait in waits if wait.ms > 0))
+
+    def without_quorum(self, side: frozenset[NodeId], silent_ping: str = "") -> Obstacle | None:
+        """Why these voters may not go on by themselves; None if they may."""
+        voters = self.voters
+        if side.isdisjoint(self.full_nodes):
+            absent = [
+                node for node in self.coverage.nodes if node not in self.nodes and not _is_remote(self.view, node)
+            ]
+            text = "no other node is online" if side.isdisjoint(self.nodes) else "only remote nodes are left"
+            return Obstacle("quorum", text, f"bring {absent[0]} back" if absent else "add a node")
+        if not voters.has_quorum(side):
+            verdict = voters.verdict(side)
+            text = f"the rest has no quorum ({verdict.votes} of {verdict.expected} votes)"
+            return Obstacle("quorum", text, self._more_votes())
+        if voters.lacks_pings(side, silent_ping):
+            return Obstacle("quorum", "too few ping nodes answer", "make the ping nodes answer again")
+        return None
+
+    def _more_votes(self) -> str:
+        voters = self.voters
+        absent = [name for name, votes in voters.electorate.votes.items() if votes and name not in voters.present]
+        if absent:
+            return f"bring {listed(absent, 'or')} back"
+        if voters.disk is not None and not voters.is_arbiter_heard:
+            return "repair the quorum disk, or replace it: cluster quorum set disk PATH"
+        if sorted(voters.electorate.votes.values()) == [1, 1] and voters.electorate.tie_breaker is None:
+            return "add a third voter, or " + (
+                "set two_node" if self.is_pacemaker else "run cluster quorum set two_node on"
+            )
+        return "add a node or an arbiter, so that no node's votes are needed for a quorum"
+
+    def _lost(self, view: ClusterView, node: NodeId) -> ClusterView:
+        """A node is lost. hashelld offers the plan the devices that resources name as their own.
+
+        A DC knows only what nodes have reported to it, so its successor does not know what the lost DC ran.
+        """
+        if node == self.status.dc and not self.is_pacemaker:
+            view = whatif.node_down(view, node)
+        view = whatif.node_failed(view, node)
+        own = () if self.is_pacemaker else self.coverage.cutting(node)
+        can_cut = tuple(name for name in own if name not in self.broken)
+        return replace(view, nodes=tuple(replace(n, can_cut=can_cut) if n.node == node else n for n in view.nodes))
+
+    def _priority_ms(self, node: NodeId) -> int:
+        """How long the survivor of a pair waits, because the lost node ran the more important resources."""
+        view = self.view
+        own = next(one.status for one in view.nodes if one.node in self.full_nodes and one.node != node)
+        return claim_delay_ms(view.cib, view.now_ms, own, node, view.nodes)
+
+    def _waits(self, side: frozenset[NodeId], lost: tuple[NodeId, ...]) -> list[Wait]:
+        """What passes before the first plan."""
+        timers, has_dc = self._timers, self.status.dc in side
+        delay_ms = max(timers.takeover_ms, 0 if {*lost} <= {*self.full_nodes} else timers.remote_takeover_ms)
+        waits = [
+            Wait("token" if self.is_pacemaker else "deadtime", timers.deadtime_ms),
+            Wait("consensus", timers.membership_ms),
+            Wait(
+                "quorum disk", timers.disk_ms - timers.deadtime_ms if self.voters.needs_disk(side) and not has_dc else 0
+            ),
+            Wait("election", 0 if has_dc else timers.election_ms),
+            Wait("takeover delay", 0 if self.has_fencing else delay_ms),
+            Wait("transition delay", properties(self.view.cib).transition_delay_ms if has_dc else 0),
+        ]
+        return [wait for wait in waits if wait.ms > 0 and lost]
+
+    def _stopped(self, side: frozenset[NodeId], lost: tuple[NodeId, ...], obstacle: Obstacle) -> Takeover:
+        """The voters that are left have no quorum: no-quorum-policy decides."""
+        if self.is_pacemaker and not side.isdisjoint(self.nodes):
+            view = reduce(whatif.node_failed if self.has_fencing else whatif.node_down, lost, self.view)
+            covers = {node: self.cover(node, side) for node in lost} if self.has_fencing else {}
+            waits = self._waits(side, lost)
+            found = self.recovered(replace(view, has_quorum=False), lost, covers, sum(w.ms for w in waits), obstacle)
+            is_ignored = properties(view.cib).no_quorum is NoQuorum.IGNORE and not any(
+                f.kind.is_down for f in found.fates
+            )
+            return replace(found, waits=(*waits, *found.waits), obstacle=None if is_ignored else obstacle)
+        view, policy = self.view, properties(self.view.cib).no_quorum
+        down = demote_everything if policy is NoQuorum.DEMOTE else stop_everything
+        for node in self.view.nodes if policy not in (NoQuorum.FREEZE, NoQuorum.IGNORE) else ():
+            if node.online and node.node in side:
+                view = carry_out(view, down(view.cib, node.status, node.node))
+        return self._outcome(Recovery(view=view), lost, obstacle)
+
+    def _outcome(
+        self, recovery: Recovery, lost: tuple[NodeId, ...], obstacle: Obstacle | None, after: Running | None = None
+    ) -> Takeover:
+        """The fates of the services. Those that stay down get their own reason, unless there is one for all."""
+        after = after or running_in(recovery.view).without(lost)
+        causes = Causes(recovery, lost) if obstacle is None else None
+        found = []
+        for fate in fates(self.running, after, recovery.up_ms):
+            why = advice = ""
+            if fate.kind.is_down and obstacle is not None:
+                why, advice = obstacle.text, obstacle.advice
+            elif fate.kind is FateKind.DOWN and causes is not None:
+                why, advice = causes.of_stopped(fate.service, self.running.missing(after, fate.service))
+            elif fate.kind is FateKind.NOT_PROMOTED and causes is not None:
+                why, advice = causes.of_unpromoted(fate.service)
+            after_ms = None if self.status.setup is None else fate.after_ms
+            found.append(replace(fate, why=why, advice=advice, after_ms=after_ms))
+        return Takeover(fates=tuple(found), obstacle=obstacle)
+
+
+def _is_remote(view: ClusterView, name: NodeId) -> bool:
+    node = view.node(name)
+    return node is not None and node.is_remote_member
+
+
+def _joined(view: ClusterView, status: StatusIs) -> ClusterView:
+    """Nodes that are pending have joined if they are heard, and otherwise count as off."""
+    heard = {status.node, *(link.node for link in status.links if link.presence == "alive")}
+    for node in view.nodes:
+        if node.pending and node.node in heard:
+            joined = replace(node, online=True, pending=False)
+            view = replace(view, nodes=tuple(joined if one.node == node.node else one for one in view.nodes))
+        elif node.pending:
+            view = whatif.node_down(view, node.node)
+    return view

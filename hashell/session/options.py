@@ -1,0 +1,49 @@
+"""Options that apply to all commands of a session."""
+
+from __future__ import annotations
+
+import msgspec
+
+from hashell.views.redaction.clear_text import is_clear
+
+
+class Options(msgspec.Struct, kw_only=True):
+    """Options that apply to all commands of a session."""
+
+    json: bool = False
+    yes: bool = False
+    """Answer yes to all questions."""
+    force: bool = False
+    """Ignore objections, but not errors."""
+    dry_run: bool = False
+    """Change nothing, and tell what would happen."""
+    is_script: bool = False
+    """The commands come from a file or a program. They are not asked whether a service may run nowhere."""
+    stages_failure: bool = False
+    """The command breaks a node of the demo on purpose. That is no change to be warned of."""
+    tells_effects: bool = True
+    """Say what the cluster does after a change. Programs that answer as other clusters' commands do not."""
+    wait: bool = False
+    """After a change, wait until the cluster is idle."""
+    wait_ms: int = 600_000
+    """How long to wait at most."""
+    shows_secrets: bool = True
+    """For a session: its output goes to a pipe or a file. While a command runs: that command prints secrets."""
+    asks_for_secrets: bool = False
+    """The user has given --show-secrets. Then every command prints them, also in a dry run."""
+    width: int = 80
+    """The columns for texts that commands lay out themselves, such as help."""
+
+    def choose_secrecy(self, command: str) -> None:
+        """Turn the session's `shows_secrets` into that of a command, given by its full name."""
+        is_listed = not self.dry_run and is_clear(command, is_piped=self.shows_secrets)
+        self.shows_secrets = self.asks_for_secrets or is_listed
+
+
+class Window(msgspec.Struct, frozen=True, kw_only=True):
+    """The period that `history` shows, in wall-clock milliseconds; 0: no limit."""
+
+    since_ms: int = 0
+    until_ms: int = 0
+    hidden: tuple[str, ...] = ()
+    """Regular expressions; matching entries are left out."""

@@ -1,0 +1,70 @@
+"""Findings about resources that could go home."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from hashell.outcomes import NOTE, Finding
+from hashell.planning.failback.away import Away, away_from_home, temporary_constraints
+from hashell.status.findings.facts import Facts, some
+from hashelld.model.wording import by_count, listed
+
+
+SHOWN_APART_MAX: Final = 3
+"""If more services than this have the same home, they are one finding."""
+TRIED_MAX: Final = 60
+"""The status tries failbacks out for no more resources than these, counted once for each failback."""
+
+
+def away(facts: Facts) -> Iterator[Finding]:
+    """What is away while its home is ready; resources that move together are named together.
+
+    While the cluster is at work, it may be about to move them itself.
+    """
+    status = facts.status
+    if facts.is_file or status.in_flight or status.pending:
+        return
+    together: dict[tuple[str, str, str], list[Away]] = {}
+    ready = [one for one in away_from_home(facts.view, facts.past, facts.at_home) if one.is_ready]
+    ready = _able(facts, ready)
+    found = {one.resource: one for one in ready}
+    for one in ready:
+        first, seen = one, {one.resource}
+        while primary := next((name for name in first.follows if name in found and name not in seen), None):
+            first = found[primary]
+            seen.add(primary)
+        together.setdefault((first.resource, one.node, one.home), []).append(one)
+    for home in dict.fromkeys(one.home for one in ready):
+        parties = {key: ones for key, ones in together.items() if key[2] == home}
+        if len(parties) > SHOWN_APART_MAX:
+            told = [([one for one in ready if one.home == home], "", f"failback --node {home}")]
+        else:
+            told = [(ones, name, f"failback {name}") for (name, *_nodes), ones in parties.items()]
+        for ones, name, command in told:
+            is_free = len(ones) == len(ready) or _able(facts, ones, tries=len(together)) == ones
+            yield _finding(facts, ones, name, command if is_free else "failback")  # Others have to make room for it.
+
+
+def _able(facts: Facts, ready: list[Away], tries: int = 1) -> list[Away]:
+    """Those that a failback would really move. Only its plans show that, and a large cluster has no time for them."""
+    if not ready or tries * len(facts.instances) > TRIED_MAX:
+        return ready
+    from hashell.planning.failback.way_home import able
+
+    return able(facts.view, ready)
+
+
+def _finding(facts: Facts, ones: list[Away], name: str, command: str) -> Finding:
+    home, nodes = ones[0].home, listed(dict.fromkeys(one.node for one in ones))
+    subjects = some(one.subject for one in sorted(ones, key=lambda one: one.resource != name))
+    verb, its = by_count(len(ones), "is", "are"), by_count(len(ones), "its", "their")
+    text = f"{subjects} {verb} on {nodes}, and {its} home {home} is ready"
+    return Finding(NOTE, "away", "AWAY", text, name, home, facts.within(one.resource for one in ones), command=command)
+
+
+def unfinished(facts: Facts) -> Iterator[Finding]:
+    """The constraints of a failback. They end by themselves, so they are no reason for a warning."""
+    for name in dict.fromkeys(one.resource or "" for one in temporary_constraints(facts.cib)):
+        text = f"a failback of {name} is under way, or was cut short and has left a constraint that ends by itself"
+        yield Finding(NOTE, "leftover", "MOVED", text, name, command=f"failback {name}")

@@ -1,0 +1,81 @@
+"""Findings about the cluster as a whole: quorum, the DC, maintenance, and what the daemon warns of."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from hashell.outcomes import CRITICAL, WARNING, Finding
+from hashell.status.findings.facts import Facts
+from hashell.views.times import since
+from hashelld.model.wording import times
+from hashelld.wire.work import MEND_PLANNING, PLANNING_FAILED, UNPLANNED
+
+
+def quorum(facts: Facts) -> Iterator[Finding]:
+    """Whether the node that answers may act."""
+    status, votes = facts.status, facts.status.quorum
+    hidden = [node.unknown_since for node in facts.nodes if node.unknown_since is not None]
+    blind = ""
+    if hidden and status.dc is None:
+        blind = f". There has been no DC {since(min(hidden))}: {status.node} only knows what it runs itself"
+    if not votes.has_quorum:
+        text = f"{status.node or 'the cluster'} has no quorum ({votes.reason}){blind}"
+        advice = "start the other nodes; if they are off for good, see: help cluster quorum force-start"
+        yield Finding(CRITICAL, "quorum", "QUORUM", text, command="cluster quorum", advice=advice)
+    elif status.dc is None and not facts.is_file:
+        text = f"there is no DC: nothing is started or moved{blind}"
+        yield Finding(CRITICAL, "quorum", "QUORUM", text, command="cluster quorum")
+    if votes.rule == "joint":
+        text = f"the voters are being changed: {votes.verdict}"
+        yield Finding(WARNING, "quorum", "QUORUM", text, advice="if this lasts, bring back the previous voters")
+    if status.watchdog is not None and status.watchdog.ended:
+        text = f"{status.node} is being ended by its watchdog: {status.watchdog.ended}"
+        yield Finding(CRITICAL, "fencing", "FENCING", text, node=status.node, advice="see the log of hashelld")
+
+
+def unplanned(facts: Facts) -> Iterator[Finding]:
+    """A DC without a plan. That concerns every resource."""
+    found, everything = facts.status.unplanned, facts.within(facts.services)
+    if found is not None:
+        state, advice = (CRITICAL, MEND_PLANNING) if found.failure else (WARNING, "wait, or take the last change back")
+        text = f"there has been no plan {since(found.since_ms)}, because {found.text}. {advice.capitalize()}"
+        yield Finding(state, "unplanned", "NO PLAN", text, resources=everything, command="history log")
+    elif told := next((text for text in facts.status.blocked if text.startswith(UNPLANNED + PLANNING_FAILED)), ""):
+        text = f"{told.removeprefix(UNPLANNED)}. {MEND_PLANNING.capitalize()}"  # An older daemon passes on only this.
+        yield Finding(CRITICAL, "unplanned", "NO PLAN", text, resources=everything, command="history log")
+
+
+def unexamined(facts: Facts) -> Iterator[Finding]:
+    """The shell's own planning has failed."""
+    if facts.failure is not None:
+        text = f"findings may be missing, because the shell cannot plan with this configuration: {facts.failure}"
+        yield Finding(WARNING, "unplanned", "NO PLAN", text, advice=MEND_PLANNING)
+
+
+def replanning(facts: Facts) -> Iterator[Finding]:
+    """Plans that are replaced before they are carried out."""
+    found = facts.status.replanning
+    if found is not None:
+        why = f": {'; '.join(found.reasons)}" if found.reasons else ""
+        text = f"the plan was replaced {times(found.times)} {since(found.since_ms)} before it was carried out{why}"
+        advice = "find what keeps changing, such as an agent or script that sets attributes, and slow it down"
+        yield Finding(WARNING, "replanning", "UNSTABLE", text, command="history events --since 5m", advice=advice)
+
+
+def settings(facts: Facts) -> Iterator[Finding]:
+    """Maintenance, what is unsafe, and the daemon's warnings."""
+    if facts.report.is_in_maintenance:
+        text = "the cluster is in maintenance: it starts, stops and monitors nothing, whatever happens"
+        everything = facts.within(facts.services)
+        yield Finding(WARNING, "maintenance", "PAUSED", text, resources=everything, command="maintenance off")
+    for text in facts.status.quorum.unsafe:
+        advice = "configure fencing, or accept that data may be lost"
+        if any(why and why in text for why in facts.status.pills.values()):
+            advice = "until then, the resources of that node do not start elsewhere if it is lost"
+        yield Finding(WARNING, "unsafe", "UNSAFE", text, advice=advice)
+    # Some notices repeat what has a finding of its own here; they are meant for shells of earlier releases.
+    unclean = [name for name, state in facts.states.items() if state == "UNCLEAN"]
+    told = tuple(text for name in unclean for text in (f"fencing of {name} failed (", f"{name} is lost and may still "))
+    for text in facts.status.notices:
+        if not text.startswith(told):
+            yield Finding(WARNING, "notice", "NOTICE", text, advice="see the log of the cluster's daemon")

@@ -1,0 +1,77 @@
+"""Findings about fencing: what is under way, what failed, and what could not be fenced."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from hashell.outcomes import CRITICAL, WARNING, Finding
+from hashell.status.findings.facts import DAY_MS, Facts
+from hashelld.cib.properties import properties
+from hashelld.cib.resources import effective_agent, fencing_devices, is_device
+from hashelld.model.device import NULL
+from hashelld.model.incident import FAILED, FENCING, Incident
+from hashelld.model.resource import Agent
+from hashelld.wire.client import NODE_LEVEL, Fenced, StatusIs
+
+
+def attempts(facts: Facts) -> Iterator[Finding]:
+    """Fencing that is under way, and nodes whose last fencing failed."""
+    for text in facts.status.fencing:
+        yield Finding(WARNING, "fencing", "FENCING", f"fencing is under way: {text}", advice="see: help node fence")
+    for name, done in failed_fencings(facts.status).items():
+        text = f"fencing of {name} failed: {done.reason or done.device}"
+        if facts.states.get(name) == "UNCLEAN":
+            text += "; its resources are not started elsewhere"
+        elif facts.status.can_acknowledge:
+            tries = [one for one in facts.status.incidents if _is_failure(one, name)]
+            is_old = 0 < done.ended_ms < facts.status.wall_ms - DAY_MS
+            if is_old or (tries and all(one.acknowledged_by for one in tries)):
+                continue
+            text += f". That is over; once you know why, run: acknowledge fencing {name}"
+        yield Finding(CRITICAL, "fencing", "FENCING", text, node=name, command=f"node power {name} status")
+
+
+def failed_fencings(status: StatusIs) -> dict[str, Fenced]:
+    """The nodes whose last fencing failed, each with that attempt."""
+    last = {str(one.target): one for one in status.fenced if one.level == NODE_LEVEL}
+    return {name: one for name, one in last.items() if not one.ok}
+
+
+def _is_failure(one: Incident, node: str) -> bool:
+    return one.kind == FENCING and one.node == node and one.outcome == FAILED
+
+
+def devices(facts: Facts) -> Iterator[Finding]:
+    """Nodes that nothing could fence, devices that only pretend to, and names in host lists that are no nodes."""
+    cib = facts.cib
+    if not any(is_device(cib, one) for one in cib.resources):
+        is_needed = properties(cib).has_fencing and cib.resources and not counts_on_watchdogs(facts.status)
+        if is_needed and not (facts.status.watchdog is None and properties(cib).has_watchdog):
+            text = "fencing is enabled, but there is no device: resources of a lost node are not started elsewhere"
+            if facts.status.is_restricted:
+                text = "no fencing device is visible with your access rights: a lost node may not be fenced"
+            advice = "configure a device (ra list stonith), or property stonith-enabled=false"
+            yield Finding(WARNING, "device", "NO FENCE", text, resources=facts.within(facts.services), advice=advice)
+        return
+    for name in fencing_devices(cib):
+        if effective_agent(cib, cib.find(name)) == Agent("stonith", "", NULL):
+            text = f"{name} is stonith:null, which reports success and fences nothing"
+            yield Finding(WARNING, "unsafe", "UNSAFE", text, advice="replace it by a real device: ra list stonith")
+    from hashelld.takeover.coverage import Coverage
+
+    coverage = Coverage(cib, facts.status)
+    told = set(coverage.unsafe()) & set(facts.status.quorum.unsafe)
+    for cover in (one for one in coverage.unfenceable() if not (one.is_unread and told)):
+        text = f"{cover.text}. If it is lost, its resources do not start elsewhere; {cover.advice}"
+        there = tuple(one.resource for one in facts.instances if cover.node in one.nodes)
+        yield Finding(
+            WARNING, "device", "NO FENCE", text, node=cover.node, resources=there, advice="see: help node power"
+        )
+    for one in coverage.strangers():
+        command = f"configure edit {one.device}"
+        yield Finding(WARNING, "device", "NO FENCE", f"{one.text}; {one.advice}", one.device, command=command)
+
+
+def counts_on_watchdogs(status: StatusIs) -> bool:
+    """Does a lost node count as fenced by its watchdog?"""
+    return status.watchdog is not None and status.watchdog.fenced_after_ms is not None

@@ -1,0 +1,82 @@
+"""Makes the list of findings.
+
+To add a finding, write a function from `Facts` to findings, put it in one of the two tables below, and describe its
+label and kind in `labels.py`. Whatever shows findings then shows it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from typing import Final
+
+from hashell.outcomes import Finding
+from hashell.status.findings import away, cluster, fencing, nodes, past, protection, resources, tickets
+from hashell.status.findings.facts import Facts
+from hashell.status.findings.labels import LABELS
+from hashelld.model.unplannable import Unplannable
+
+
+Source = Callable[[Facts], Iterable[Finding]]
+
+_SOURCES: Final[tuple[Source, ...]] = (
+    cluster.quorum,
+    cluster.unplanned,
+    cluster.replanning,
+    cluster.settings,
+    nodes.links,
+    nodes.absent,
+    nodes.resting,
+    nodes.rolling,
+    fencing.attempts,
+    fencing.devices,
+    resources.doubles,
+    resources.failures,
+    resources.ignored_failures,
+    resources.not_running,
+    resources.idle_bundles,
+    resources.half_supported,
+    resources.unpromoted,
+    resources.held_back,
+    tickets.tickets,
+    protection.used_up,
+    protection.unprotected,
+    away.away,
+    away.unfinished,
+    past.earlier,
+)
+"""These are asked after every change of the cluster, so they plan as little as they can."""
+_PLANNING: Final = frozenset({protection.unprotected, away.away, away.unfinished})
+"""These may plan. They are not asked while the DC has no plan: they would wait for theirs in vain."""
+_OF_NODES: Final = (cluster.quorum, cluster.unplanned, cluster.settings, nodes.links, nodes.absent, fencing.attempts)
+"""These need to know nothing of the resources."""
+
+
+def _thorough_sources() -> tuple[Source, ...]:
+    """These take longer, or tell what is not urgent. The status neither asks nor loads them."""
+    from hashell.status.findings import readiness, risks
+
+    return (risks.secrets, risks.risks, risks.unmonitored, readiness.losses, readiness.unexamined)
+
+
+def find(facts: Facts, *, is_thorough: bool = False) -> tuple[Finding, ...]:
+    """Everything that is wrong, the worst first. A thorough search finds the same, and perhaps more."""
+    sources = (*_SOURCES, *(_thorough_sources() if is_thorough else ()))
+    found: list[Finding] = []
+    for source in sources:
+        try:
+            has_plans = facts.status.unplanned is None and facts.failure is None
+            found += source(facts) if has_plans or source not in _PLANNING else ()
+        except Unplannable as failure:
+            facts.failure = failure
+    return in_order((*found, *cluster.unexamined(facts)))
+
+
+def find_without_resources(facts: Facts) -> tuple[Finding, ...]:
+    """What can be told although the policy engine fails at the configuration."""
+    return in_order(one for source in (*_OF_NODES, cluster.unexamined) for one in source(facts))
+
+
+def in_order(findings: Iterable[Finding]) -> tuple[Finding, ...]:
+    """Each finding once: by severity, then by label."""
+    order = {label: at for at, label in enumerate(LABELS)}
+    return tuple(sorted(dict.fromkeys(findings), key=lambda one: (-one.state.exit_code, order[one.label])))

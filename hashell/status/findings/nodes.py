@@ -1,0 +1,136 @@
+"""Findings about nodes that are lost, offline, in standby or in maintenance."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from math import ceil
+from typing import Final
+
+from hashell.outcomes import CRITICAL, NOTE, WARNING, Finding, NodeLine
+from hashell.status.findings.facts import Facts, some
+from hashell.views.times import TIME_OF_DAY, local_time, since
+from hashelld.model.incident import ASSUMED_OFF, LOST
+from hashelld.model.wording import by_count, stated
+from hashelld.wire.client import LinkStatus, told_outside
+from hashelld.wire.work import CONFIRMATION, RESTART_GRACE, Takeover
+
+
+ROLLING: Final = "hashell-rolling"
+"""The set of properties in which `cluster rolling` keeps its record."""
+_ABSENT: Final = frozenset({"offline", "pending", "arbiter lost"})
+_UNHEARD: Final = "is its daemon running, and do UDP and TCP on the cluster's port reach it?"
+
+
+def absent(facts: Facts) -> Iterator[Finding]:
+    """One finding for each node that is not in the cluster."""
+    links = {link.node: link for link in facts.status.links}
+    takeovers = {one.node: one for one in facts.status.takeovers}
+    for node in facts.nodes:
+        takeover = takeovers.get(node.node)
+        if node.state == "UNCLEAN":
+            yield _unclean(facts, node, takeover)
+        elif takeover is not None:
+            state = "has no running daemon" if takeover.waits_for == RESTART_GRACE else _lost(node)
+            text = f"{node.node} {state}. {_wait(takeover, facts.status.wall_ms)}"
+            label = "SILENT" if takeover.waits_for == RESTART_GRACE else "LOST"
+            yield Finding(WARNING, "node", label, text, node=node.node, advice=_UNHEARD)
+        elif node.state in _ABSENT and not _is_unused(facts, node) and not _is_outside(facts, node):
+            yield _absent(facts, node, links.get(node.node))
+
+
+def _is_unused(facts: Facts, node: NodeLine) -> bool:
+    """Is it a remote node that hashelld does not know? Another finding tells that."""
+    found = facts.cib.node(node.node)
+    is_known = any(link.node == node.node for link in facts.status.links)
+    return facts.view.is_of_hashelld and found is not None and found.kind == "remote" and not is_known
+
+
+def _is_outside(facts: Facts, node: NodeLine) -> bool:
+    """Is it off, and only named in hashelld.toml? It may have been removed, so nobody is told to start it."""
+    return node.state == "offline" and any(text.startswith(told_outside(node.node)) for text in facts.status.notices)
+
+
+def _lost(node: NodeLine) -> str:
+    return f"has been lost {since(node.unknown_since)}" if node.unknown_since else "is lost"
+
+
+def _wait(takeover: Takeover, now_ms: int) -> str:
+    """What the takeover waits for, and how much longer."""
+    text = f"The takeover waits for {takeover.awaited}"
+    if takeover.due_ms <= now_ms:
+        return text
+    return f"{text}: {ceil((takeover.due_ms - now_ms) / 1000)} s left, until {local_time(takeover.due_ms, TIME_OF_DAY)}"
+
+
+def _unclean(facts: Facts, node: NodeLine, takeover: Takeover | None) -> Finding:
+    name = node.node
+    view = facts.view.node(name)
+    state = "has to be fenced" if view is not None and view.online else _lost(node)
+    text = f"{name} {state}, and may still run its resources"
+    if takeover is not None and takeover.waits_for != CONFIRMATION:
+        text += f". {_wait(takeover, facts.status.wall_ms)}"
+    is_automatic = facts.status.fencing or (takeover is not None and takeover.due_ms)
+    would_help = facts.status.dc is not None or facts.status.quorum.two_node
+    if would_help and not is_automatic:
+        text += f". Once you have made sure that it is powered off: node fence {name} --confirm"
+    return Finding(CRITICAL, "unclean", "UNCLEAN", text, node=name, advice="see: help node fence")
+
+
+def _absent(facts: Facts, node: NodeLine, link: LinkStatus | None) -> Finding:
+    name, presence = node.node, "" if link is None else link.presence
+    is_pacemaker = bool(facts.view.feature_set)
+    start = "" if node.state == "arbiter lost" or is_pacemaker else f"cluster start {name}"
+
+    unheard = _UNHEARD + " If it is gone for good: cluster quorum set arbiter NODE|off" * (node.state == "arbiter lost")
+
+    def found(label: str, text: str, command: str = start, advice: str = unheard) -> Finding:
+        advice = f"on {name}, run: systemctl start pacemaker" if is_pacemaker and not advice else advice
+        return Finding(WARNING, "node", label, text, node=name, command=command, advice=advice)
+
+    lost = [one for one in facts.status.incidents if one.kind == LOST and one.node == name and not one.is_over]
+    if presence == "silent" and node.state == "pending":
+        return found("SILENT", f"hashelld does not run on {name}; its resources are left running", advice="")
+    if lost and node.state == "offline":
+        doubt = ". It was not fenced: if it still runs, so do its resources" if lost[-1].outcome == ASSUMED_OFF else ""
+        return found("LOST", f"{name} has been lost {since(lost[-1].at_ms)}{doubt}")
+    if link is not None and presence in ("lost", "silent"):
+        heard = "" if link.silence_ms is None else f": nothing heard for {link.silence_ms / 1000:.1f} s"
+        return found("LOST", f"{name} is lost{heard}")
+    if presence == "never":
+        return found("OFFLINE", f"{name} has never been heard by {facts.status.node}")
+    if presence == "left":  # To Pacemaker, a node that was lost and fenced looks the same.
+        return found("OFFLINE", f"{name} {'is offline' if is_pacemaker else 'left the cluster'}", advice="")
+    if node.state == "pending":
+        return found("OFFLINE", f"{name} is heard but has not joined", "", f"see the log of the daemon on {name}")
+    return found("OFFLINE", f"{name} is offline")
+
+
+def resting(facts: Facts) -> Iterator[Finding]:
+    """Nodes in standby or maintenance."""
+    for node in facts.nodes:
+        name, text = node.node, f"{node.node} is in {node.state}"
+        if node.state == "standby":
+            yield Finding(WARNING, "standby", "STANDBY", text, node=name, command=f"node online {name}")
+        elif node.state == "maintenance":
+            there = tuple(one.resource for one in facts.instances if name in one.nodes)
+            text += f": {some(there)} {by_count(len(there), 'is', 'are')} not managed" if there else ""
+            yield Finding(
+                WARNING, "maintenance", "PAUSED", text, node=name, resources=there, command=f"node ready {name}"
+            )
+
+
+def rolling(facts: Facts) -> Iterator[Finding]:
+    """A rolling run explains a standby. One that was forgotten would make the next one skip nodes."""
+    if facts.cib.find(ROLLING) is not None:
+        text = "a rolling run is under way, or has stopped before its end"
+        yield Finding(NOTE, "notice", "NOTICE", text, command="cluster rolling --continue")
+
+
+def links(facts: Facts) -> Iterator[Finding]:
+    """Links over which a node is not heard, although it is over another one."""
+    status = facts.status
+    for link in () if status.setup is None else status.setup.links:
+        if link.silent:
+            text = stated(link.silent, f"is not heard over link {link.address} of {status.node}")
+            advice = "check cables, switches and firewalls of that network"
+            yield Finding(WARNING, "link", "LINK", text, command="cluster readiness", advice=advice)

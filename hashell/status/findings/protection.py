@@ -1,0 +1,87 @@
+"""Findings about services that run, but have fewer places to go to than it seems."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from hashell.outcomes import WARNING, Finding
+from hashell.status.findings.facts import Facts, some
+from hashell.views.times import WITHOUT_YEAR, local_time
+from hashelld.io.plans.effort import bounded
+from hashelld.model.ids import without_number
+from hashelld.model.incident import FAILURE
+from hashelld.model.wording import by_count
+from hashelld.policy.incident_text import failure_on
+from hashelld.policy.prospects import Stranded
+
+
+TRIED_MAX: Final = 300
+"""The status plans for no more resources than these, counted once for each node whose loss it plans for."""
+
+
+def used_up(facts: Facts) -> Iterator[Finding]:
+    """Nodes on which a resource may not run any more, because it failed there."""
+    if not any(one.fail_counts or one.failures for one in facts.instances):
+        return
+    running = {one.resource: one for one in facts.instances if one.nodes and one.is_managed}
+    failures = (one for one in facts.status.incidents if one.kind == FAILURE)
+    last = {(str(without_number(one.resource)), one.node): one for one in failures}
+    for limit in facts.prospects.limits():
+        name, node = limit.resource, limit.node
+        if name not in running:
+            continue  # It is down, stuck, or meant to be stopped.
+        until = f"resource cleanup {name}"
+        if limit.until_ms:
+            until = f"{local_time(limit.until_ms, WITHOUT_YEAR)}, or {until}"
+        incident = last.get((name, node))
+        is_news = incident is not None and not any(f" on {node}" in text for text in running[name].failures)
+        words = f"; {failure_on(incident, node)}" if incident is not None and is_news else ""
+        text = f"{name} may not run on {node} until {until}: {limit.reason}{words}"
+        yield Finding(WARNING, "limit", "LIMIT", text, name, node, command=f"resource cleanup {name}")
+
+
+def unprotected(facts: Facts) -> Iterator[Finding]:
+    """Services that would run nowhere after the loss of their node. Those with the same reason are one finding."""
+    if not facts.has_state or not facts.status.quorum.has_quorum or not any(one.nodes for one in facts.instances):
+        return
+    alike: dict[tuple[str, bool], list[str]] = {}
+    stranded = bounded(lambda: list(facts.prospects.stranded(_indispensable(facts))))
+    for one in _confirmed(facts, stranded):
+        if facts.states.get(one.node) not in ("UNCLEAN", "pending", "offline"):
+            goal = "no other instance that could be promoted" if one.role else "no other node to go to"
+            alike.setdefault((f"{goal}: {one.reason}" if one.reason else "", one.is_pinned), []).append(one.service)
+    for (trouble, is_pinned), names in alike.items():
+        text, command = f"{some(names)} {by_count(len(names), 'has', 'have')} {trouble}", f"resource why {names[0]}"
+        if not trouble:
+            whose = by_count(len(names), "its", "their")
+            text = f"{some(names)} would stop with the loss of {whose} node: the other nodes would have no quorum"
+            command = "cluster quorum"
+        kind, advice = ("pinned", "if that is intended: check --ignore pinned") if is_pinned else ("unprotected", "")
+        yield Finding(
+            WARNING, kind, "EXPOSED", text, names[0], resources=facts.within(names), command=command, advice=advice
+        )
+
+
+def _confirmed(facts: Facts, stranded: list[Stranded]) -> list[Stranded]:
+    """Without the services that only seem stranded: the plan for the loss of their node makes room for them."""
+    nodes = {one.node for one in stranded if one.is_likely}
+    if not nodes or len(nodes) * len(facts.instances) > TRIED_MAX:
+        return stranded
+    from hashell.planning.readiness.takeover import Cluster
+
+    cluster = Cluster(facts.view, facts.status, is_quick=True)
+    fates = (fate for node in nodes for fate in cluster.going_on_with(cluster.voters.present - {node}).fates)
+    down = {fate.service for fate in fates if fate.kind.is_down}
+    return [one for one in stranded if not one.is_likely or one.service in down]
+
+
+def _indispensable(facts: Facts) -> frozenset[str]:
+    """The nodes without which the others have no majority.
+
+    With tie breakers and the like, this depends on more than votes; `cluster readiness` takes those into account.
+    """
+    quorum = facts.status.quorum
+    if quorum.rule != "majority" or quorum.modes or not quorum.decision:
+        return frozenset()
+    return frozenset(name for name, votes in quorum.voters.items() if quorum.votes - votes < quorum.needed)

@@ -1,0 +1,56 @@
+"""Findings from the plans for each loss. They add only what the quick findings about protection have not told."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from hashell.outcomes import NOTE, WARNING, Finding
+from hashell.outcomes.readiness import Loss, LossKind, Survival
+from hashell.status.findings.facts import Facts, some
+from hashell.status.findings.protection import unprotected
+from hashelld.model.wording import listed
+from hashelld.takeover.coverage import Coverage
+
+
+def losses(facts: Facts) -> Iterator[Finding]:
+    """Services that a single loss would leave down. Those with the same reason are one finding."""
+    readiness = facts.readiness
+    if readiness is None:
+        return
+    failing = [loss for loss in readiness.losses if loss.fails]
+    told = {name for one in unprotected(facts) for name in one.resources} if failing else set()
+    bare = {cover.node for cover in Coverage(facts.cib, facts.status).unfenceable()} if failing else set()
+    alike: dict[tuple[str, str], tuple[list[Loss], list[str]]] = {}
+    for loss in failing:
+        if loss.cause == "fencing" and loss.name in bare:
+            continue
+        down = [fate for fate in loss.services if fate.kind.is_down and fate.is_managed]
+        if not down and loss.cause in ("fencing", "split"):
+            command = f"cluster readiness {loss.name}"
+            text = f"the cluster would not survive the loss of {loss.called}: {loss.text}"
+            yield Finding(WARNING, "unprotected", "EXPOSED", text, command=command, advice=loss.advice)
+        for fate in down:
+            if fate.service not in told or loss.kind is not LossKind.NODE:
+                lost, services = alike.setdefault((fate.why, loss.advice or fate.advice), ([], []))
+                lost += [] if lost and lost[-1] is loss else [loss]
+                services.append(fate.service)
+    for (why, advice), (lost, services) in alike.items():
+        yield Finding(
+            WARNING,
+            "unprotected",
+            "EXPOSED",
+            f"{some(services)} would not survive the loss of {listed((loss.called for loss in lost), 'or')}: {why}",
+            services[0],
+            resources=facts.within(services),
+            command=f"cluster readiness {lost[0].name}",
+            advice=advice,
+        )
+
+
+def unexamined(facts: Facts) -> Iterator[Finding]:
+    """The losses for which there was no time."""
+    found = () if facts.readiness is None else facts.readiness.losses
+    if names := [loss.called for loss in found if loss.survival is Survival.UNEXAMINED]:
+        text = f"there was no time to plan for the loss of {some(names)}"
+        advice = "check --timeout gives it more time"
+        yield Finding(NOTE, "unexamined", "RISK", text, command="cluster readiness", advice=advice)

@@ -1,0 +1,318 @@
+"""Findings about resources that do not run as they should. A group or clone counts once."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from hashell.outcomes import CRITICAL, UNKNOWN, WARNING, CheckState, Finding, Instance
+from hashell.planning.failback.away import BAN, PREFER
+from hashell.planning.promotions import is_score_awaited
+from hashell.status.findings.facts import Facts, some
+from hashell.status.findings.past import counts_of, is_planned, service_of
+from hashell.views.times import WITHOUT_YEAR, local_time, since
+from hashelld.cib.maintenance import is_in_maintenance
+from hashelld.cib.resources import kept_unpromoted, promoted_max_of, stopped_by
+from hashelld.cib.unsupported import unsupported
+from hashelld.model.ids import without_number
+from hashelld.model.incident import DOUBLE, FAILURE, IGNORED, OUTAGE, Incident
+from hashelld.model.option import parse_boolean
+from hashelld.model.resource import Bundle, Resource, value_of
+from hashelld.model.wording import by_count, listed, times
+from hashelld.policy.incident_text import cause_of, failure_on, lasted
+from hashelld.wire.work import PLANNING_FAILED, UNPLANNED
+
+
+_AWAY: Final = frozenset({"offline", "UNCLEAN", "pending"})
+_LIMIT: Final = "reached its failure limit on "
+"""Begins the reason of a blocked resource that other findings tell."""
+_WORKING: Final = ("planning", "executing")
+
+
+def _is_down(facts: Facts, one: Instance) -> bool:
+    """Does it run nowhere although it should?"""
+    is_idle = one.role == "Stopped" and not one.nodes
+    is_down = is_idle and not (one.is_to_stop or one.is_removed) and facts.prospects.is_wanted(one.resource)
+    return is_down and one.resource not in facts.waiting.to_start
+
+
+def doubles(facts: Facts) -> Iterator[Finding]:
+    """Services that run on several nodes, or did so in the last day while nobody has acknowledged it."""
+    alike: dict[tuple[str, bool], list[Incident]] = {}
+    for one in facts.status.incidents:
+        if one.kind == DOUBLE and not one.acknowledged_by:
+            alike.setdefault((service_of(one, facts.cib), one.is_over), []).append(one)
+    told: set[str] = set()
+    for (name, is_over), incidents in alike.items():
+        names = tuple(dict.fromkeys(without_number(one.resource) for one in incidents))
+        told.update(() if is_over else names)
+        yield _double(facts, name if len(names) > 1 else names[0], names, incidents)
+    for found in facts.instances:
+        if len(found.nodes) > 1 and found.resource not in told and len(found.nodes) > _most(facts, found):
+            state = "promoted" if found.role == "Promoted" else "running"
+            text = f"{found.resource} is {state} on {listed(found.nodes)} at the same time: compare its data there"
+            yield Finding(CRITICAL, "double", "DOUBLE", text, found.resource, command=f"resource why {found.resource}")
+
+
+def _double(facts: Facts, service: str, names: tuple[str, ...], incidents: Sequence[Incident]) -> Finding:
+    first, last = incidents[0], incidents[-1]
+    where = f"running on {listed(sorted({node for one in incidents for node in one.nodes}))} at the same time"
+    if not first.is_over:
+        text = f"{service} is {where} {since(first.at_ms)}: compare its data there"
+        return Finding(CRITICAL, "double", "DOUBLE", text, names[0], resources=names, command="history splits")
+    often = counts_of(incidents, facts.status, facts.cib).total()
+    span = f"for {lasted(last)}, from {local_time(last.at_ms, WITHOUT_YEAR)}"
+    text = f"{service} was {where} {span if often == 1 else f'{times(often)}, last {span}'}: compare its data there"
+    command = f"acknowledge double {service}" if facts.status.can_acknowledge else "history splits"
+    return Finding(WARNING, "double", "DOUBLE", text, names[0], resources=names, command=command)
+
+
+def _most(facts: Facts, one: Instance) -> int:
+    """On how many nodes a primitive may have its role. A fencing device that runs twice does no harm."""
+    if one.role == "Promoted" and one.is_promotable:
+        return promoted_max_of(facts.cib, one.group)
+    is_free = one.clone or one.container == "bundle" or one.is_removed or one.agent.startswith("stonith:")
+    return len(one.nodes) if is_free else 1
+
+
+def failures(facts: Facts) -> Iterator[Finding]:
+    """Failed operations that nothing has repaired: the same failure on several nodes is one finding."""
+    alike: dict[tuple[object, ...], list[Incident]] = {}
+    ignored = {(one.resource, text) for one in facts.instances for text in one.ignored_failures}
+    for one in facts.status.incidents:
+        if one.kind != FAILURE or one.is_over or one.outcome == IGNORED or facts.states.get(one.node) in _AWAY:
+            continue
+        if (without_number(one.resource), cause_of(one)) not in ignored:  # An older DC does not say so.
+            alike.setdefault((one.resource, one.operation, one.status, one.rc, one.reason), []).append(one)
+    shown = set()
+    for found in alike.values():
+        first, name = found[0], without_number(found[0].resource)
+        where = f"{', '.join(sorted({one.node for one in found}))} {since(first.at_ms)}"
+        yield _failed(name, failure_on(first, where))
+        shown |= {(name, cause_of(one)) for one in found}
+    for instance in facts.instances:
+        for text in instance.failures:
+            if (instance.resource, text) not in shown:
+                yield _failed(instance.resource, text)
+
+
+def _failed(name: str, text: str) -> Finding:
+    return Finding(WARNING, "failure", "FAILED", f"{name}: {text}", name, command=f"resource cleanup {name}")
+
+
+def ignored_failures(facts: Facts) -> Iterator[Finding]:
+    """Failures that last, and that the cluster does nothing about."""
+    for one in facts.instances:
+        for failure in one.ignored_failures:
+            name = one.resource
+            text = f"{name}: {failure}; the cluster ignores this (on-fail=ignore)"
+            yield Finding(WARNING, "ignored", "IGNORED", text, name, command=f"resource cleanup {name}")
+
+
+def not_running(facts: Facts) -> Iterator[Finding]:
+    """Services that should run, and do not or may not."""
+    if not facts.has_state:
+        return
+    outages = _outages(facts)
+    hidden: dict[tuple[str, ...], list[tuple[str, list[Instance]]]] = {}
+    for name, parts in facts.services.items():
+        missing = [one for one in parts if _is_down(facts, one) or _is_in_doubt(facts, one)]
+        if not missing:
+            continue
+        outage = next((outages[one.resource] for one in missing if one.resource in outages), None)
+        nodes = tuple(sorted({str(node) for one in missing for node in one.may_run_on if node not in one.busy_on}))
+        if outage is None and _is_coming(facts, missing):
+            yield _about(name, missing, WARNING, "starting", "STARTING", _coming(facts, name, missing))
+        elif nodes:
+            hidden.setdefault(nodes, []).append((name, missing))
+        else:
+            state = WARNING if _is_displaced_device(facts, missing) else CRITICAL
+            label = "BLOCKED" if missing[0].resource in facts.obstacles else "DOWN"
+            yield _about(name, missing, state, "stopped", label, _down(facts, name, missing, outage))
+    for nodes, services in hidden.items():
+        names = tuple(one.resource for _, missing in services for one in missing)
+        whether = f"{some(name for name, _ in services)} {by_count(len(services), 'runs', 'run')}"
+        text = f"it is not known whether {whether} on {listed(nodes, 'or')}"
+        yield Finding(CRITICAL, "unknown", "UNKNOWN", text, names[0], resources=names, advice="see: resource why")
+
+
+def _is_displaced_device(facts: Facts, missing: Sequence[Instance]) -> bool:
+    """Is it a fencing device that has not failed, while a node is away? In a pair, each has only one node to run on."""
+    is_node_away = any(state in ("offline", "standby") for state in facts.states.values())
+    return is_node_away and all(one.agent.startswith("stonith:") and not one.failures for one in missing)
+
+
+def idle_bundles(facts: Facts) -> Iterator[Finding]:
+    """Bundles that should run and do not. Only those without a primitive inside: the others are services as usual."""
+    for one in facts.cib.resources if facts.has_state else ():
+        name = one.id
+        is_meant = isinstance(one, Bundle) and one.child is None and stopped_by(facts.cib, name) is None
+        if (
+            is_meant
+            and name not in facts.obstacles
+            and facts.prospects.is_wanted(name)
+            and not facts.prospects.is_active(name)
+        ):
+            yield Finding(CRITICAL, "stopped", "DOWN", f"{name} is not running", name, command=f"resource why {name}")
+
+
+def half_supported(facts: Facts) -> Iterator[Finding]:
+    """Resources and nodes for which hashelld does only a part of what Pacemaker would."""
+    for key, row in unsupported(facts.cib).items() if facts.view.is_of_hashelld else ():
+        found = facts.cib.find(key)
+        if found is not None and not row.is_never_run:
+            resource = found.id if isinstance(found, Resource) else ""
+            yield Finding(WARNING, "unsupported", "NOTICE", f"{found.id}: {row.reason}", resource, advice=row.advice)
+
+
+def _is_in_doubt(facts: Facts, one: Instance) -> bool:
+    """Is it unknown whether it runs? A stop that was asked for, or the first probe of what is to stop, does no harm."""
+    is_unwanted = one.is_to_stop or one.is_removed
+    return one.role == UNKNOWN and not (is_unwanted and _is_calm(facts, [one]))
+
+
+def _outages(facts: Facts) -> dict[str, Incident]:
+    """The outages that last and that nobody asked for, by resource."""
+    lasting = (one for one in facts.status.incidents if one.kind == OUTAGE and not one.is_over)
+    return {without_number(one.resource): one for one in lasting if not is_planned(one, facts.status)}
+
+
+def _is_calm(facts: Facts, parts: Sequence[Instance]) -> bool:
+    """Has none of them failed, and are the nodes that may run them in the cluster?"""
+    nodes = (facts.states.get(node) for one in parts for node in one.may_run_on)
+    return facts.status.dc is not None and _AWAY.isdisjoint(nodes) and not any(one.failures for one in parts)
+
+
+def _is_working(facts: Facts) -> bool:
+    status = facts.status
+    return bool(status.in_flight or status.pending) or status.phase in _WORKING
+
+
+def _is_coming(facts: Facts, missing: Sequence[Instance]) -> bool:
+    """Is the cluster at work to start all of them, and did nothing go wrong?"""
+    if not _is_working(facts) or not _is_calm(facts, missing) or not facts.status.quorum.has_quorum:
+        return False
+    is_whole = all(state not in ("UNCLEAN", "pending") for state in facts.states.values())
+    return all((is_whole or one.activity) and facts.prospects.planned(one.resource) for one in missing)
+
+
+def _coming(facts: Facts, name: str, missing: Sequence[Instance]) -> str:
+    busy = next((one for one in missing if one.activity), None)
+    goal = facts.prospects.planned(missing[0].resource)
+    if busy is None:
+        return f"{name} is about to start on {listed(goal)}"
+    if busy.activity == "Starting":
+        return f"{name} is starting on {listed(busy.busy_on)}"
+    return f"{name} is {busy.activity.lower()} on {listed(busy.busy_on)}, and then starts on {listed(goal)}"
+
+
+def _down(facts: Facts, name: str, missing: Sequence[Instance], outage: Incident | None) -> str:
+    first = missing[0]
+    is_whole = len(missing) == len(facts.services[name])
+    subject = name if is_whole else f"{some(one.resource for one in missing)} in {name}"
+    many = 1 if is_whole else len(missing)
+    state = f"{by_count(many, 'is', 'are')} not running"
+    if outage is not None:
+        state = f"{by_count(many, 'has', 'have')} not worked {since(outage.at_ms)}"
+    why = facts.blocked.get(first.resource) or (outage and outage.reason) or "; ".join(first.failures) or first.note
+    why = facts.obstacles.get(first.resource) or why or facts.prospects.why_stopped(first.resource)
+    if not why and (unclean := [node for node, state in facts.states.items() if state == "UNCLEAN"]):
+        why = f"{listed(unclean)} {by_count(len(unclean), 'has', 'have')} to be fenced first"
+    busy = next((f"; {one.activity.lower()} on {listed(one.busy_on)}" for one in missing if one.activity), "")
+    return f"{subject} {state}{f': {why}' if why else ''}{busy}"
+
+
+def _about(name: str, parts: Sequence[Instance], state: CheckState, kind: str, label: str, text: str) -> Finding:
+    names = tuple(dict.fromkeys(one.resource for one in parts))
+    command = f"resource why {names[0] if state is CRITICAL else name}"
+    return Finding(state, kind, label, text, names[0], resources=names, command=command)
+
+
+def unpromoted(facts: Facts) -> Iterator[Finding]:
+    """Promotable clones that run, but have no promoted instance."""
+    if not any(one.is_promotable for one in facts.instances):
+        return
+    kept, outages = kept_unpromoted(facts.cib), _outages(facts)
+    for name, parts in facts.services.items():
+        running = [one for one in parts if one.is_promotable and one.nodes]
+        if name in kept or not running or any(one.role == "Promoted" for one in parts):
+            continue
+        first = running[0].resource
+        if first in facts.waiting.to_be_promoted:
+            continue  # The finding of the ticket tells it.
+        goal = facts.prospects.planned(first, is_promoted=True)
+        is_meant = first not in outages and name not in outages and _is_calm(facts, parts)
+        if goal and is_meant and _is_working(facts):
+            yield _about(name, running, WARNING, "starting", "STARTING", f"{name} is being promoted on {listed(goal)}")
+            continue
+        if is_meant and not goal and is_score_awaited(facts.status, facts.cib, name):
+            text = f"{name} has no promoted instance: it is waiting for its agent to set a promotion score"
+            yield _about(name, running, WARNING, "starting", "WAITING", text)
+            continue
+        why = facts.blocked.get(first) or facts.prospects.why_unpromoted(first)
+        text = f"{name} has no promoted instance{f': {why}' if why else ''}{_last_words(facts, running, why)}"
+        yield _about(name, running, CRITICAL, "stopped", "DOWN", text)
+
+
+def _last_words(facts: Facts, parts: Sequence[Instance], told: str) -> str:
+    """What the agent said last about one of these primitives, or how it failed last; unless that is told already."""
+    names = {one.resource for one in parts}
+    said = [
+        (result.ended_ms, result.reason.strip(), f"Its agent said on {view.node}: {result.reason.strip()}")
+        for view in facts.status.nodes
+        for result in view.status.operations
+        if result.reason.strip() and without_number(result.resource) in names
+        if result.interval_ms or result.operation != "monitor"  # A probe only tells that it did not run yet.
+    ]
+    said += [
+        (one.at_ms, one.reason.strip() or cause_of(one), f"On {local_time(one.at_ms, WITHOUT_YEAR)}, {cause_of(one)}")
+        for one in facts.status.incidents
+        if one.kind == FAILURE and without_number(one.resource) in names
+    ]
+    _, words, sentence = max(said, default=(0, "", ""))
+    return "" if words in told else f". {sentence}"
+
+
+def held_back(facts: Facts) -> Iterator[Finding]:
+    """What the cluster cannot do, or was told not to do."""
+    told = {one.resource for one in facts.instances if facts.has_state and _is_down(facts, one)}
+    told |= facts.waiting.to_start - {one.resource for one in facts.instances if one.nodes}
+    failed = {(one.resource, text) for one in facts.instances for text in one.failures}
+    for text in facts.status.blocked:
+        if text.startswith(UNPLANNED + ("" if facts.status.unplanned else PLANNING_FAILED)):
+            continue  # It has a finding of its own.
+        name, _, reason = text.partition(": ")
+        name = without_number(name)
+        if name in facts.obstacles and facts.obstacles[name] == reason:
+            continue  # `not_running` tells it, for a bundle under the name of its primitive.
+        if name not in told and not reason.startswith(_LIMIT) and (name, reason) not in failed:
+            yield Finding(WARNING, "blocked", "BLOCKED", text, name, command=f"resource why {name}")
+    for left in (one for one in facts.report.leftovers if not one.constraint.startswith((PREFER, BAN))):
+        name = left.resource
+        text = f"{name} is {'banned from' if left.is_ban else 'bound to'} {left.node}"
+        yield Finding(WARNING, "leftover", "MOVED", text, name, left.node, command=f"resource clear {name}")
+    if not facts.report.is_in_maintenance:
+        yield from _unmanaged(facts)
+
+
+def _unmanaged(facts: Facts) -> Iterator[Finding]:
+    for name, parts in facts.services.items():
+        loose = [one for one in parts if not one.is_managed]
+        if not loose or any(facts.states.get(node) == "maintenance" for one in loose for node in one.nodes):
+            continue  # The finding of the node tells it.
+        if any(is_in_maintenance(facts.cib, node) for one in loose for node in one.may_run_on):
+            continue  # The daemon of that node is away, which has its own findings.
+        names = tuple(dict.fromkeys(one.resource for one in loose))
+        subjects = (name,) if len(loose) == len(parts) else names
+        text = f"{some(subjects)} {by_count(len(subjects), 'is', 'are')} not managed"
+        command = f"resource manage {' '.join(subjects)}"
+        if any(one.failures for one in loose):
+            command = f"resource cleanup {name}"
+        elif kept := next((one for one in (name, *names) if _is_in_maintenance(facts, one)), ""):
+            command = f"maintenance off {kept}"
+        yield Finding(WARNING, "maintenance", "PAUSED", text, names[0], resources=names, command=command)
+
+
+def _is_in_maintenance(facts: Facts, name: str) -> bool:
+    found = facts.cib.find(name)
+    return isinstance(found, Resource) and parse_boolean(value_of(found.meta, "maintenance") or "") is True

@@ -1,0 +1,134 @@
+"""Findings that only a thorough search makes: what works today but may hurt later, and the secrets of this machine."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from hashell.configuration.secret_references import flaws
+from hashell.outcomes import NOTE, WARNING, Finding
+from hashell.status.findings.facts import Facts, some
+from hashell.status.findings.fencing import counts_on_watchdogs
+from hashelld.cib.properties import properties
+from hashelld.model.duration import format_duration
+from hashelld.model.ids import without_number
+from hashelld.model.score import INFINITY
+from hashelld.model.wording import by_count, times
+from hashelld.wire.client import QuorumStatus, StatusIs
+from hashelld.wire.drops import DROPS
+
+
+CLOCKS_APART_MS: Final = 1_000
+"""What beats need to arrive is far less."""
+_PROCESSES_ONLY: Final = "supervisor"
+_ROUTINE: Final = frozenset({"stale_messages", "unread_answers"})
+"""Of what is dropped, what every change of the DC and every shell that is ended brings."""
+
+
+def secrets(facts: Facts) -> Iterator[Finding]:
+    """Secrets whose files cannot be used on this machine."""
+    for one, why in () if facts.secret_flaw is None else flaws(facts.cib, facts.secret_flaw):
+        text = f"the secret of {one.object}'s {one.parameter} cannot be used on this machine: {why}"
+        advice = "create the file on every node (one line, mode 0600): the agent fails without it"
+        yield Finding(WARNING, "secret", "SECRET", text, one.object, advice=advice)
+
+
+def risks(facts: Facts) -> Iterator[Finding]:
+    """Notes on votes, fencing, clocks, earlier failures and dropped messages."""
+    status = facts.status
+    for text, advice in (*_votes(status), *_fencing(facts), *_clocks(status), *_fail_counts(status)):
+        yield Finding(NOTE, "risk", "RISK", text, advice=advice)
+    for one in status.drops:
+        what = DROPS.get(one.kind, "of a kind that this shell does not know")
+        advice = "who sends it? keep others away from the cluster's port; io.dropped in the log of hashelld tells more"
+        text = f"{one.count} {one.kind} dropped by {status.node}: {what}"
+        yield Finding(NOTE, "earlier" if one.kind in _ROUTINE else "risk", "RISK", text, advice=advice)
+
+
+def unmonitored(facts: Facts) -> Iterator[Finding]:
+    """Services that count as running even after they have failed."""
+    found = dict(facts.prospects.unmonitored())
+    for is_role, option in ((False, "interval=10s"), (True, "interval=9s role=Promoted")):
+        if names := tuple(name for name, only_role in found.items() if only_role is is_role):
+            lack = f"{by_count(len(names), 'has', 'have')} no monitor{' for the promoted role' if is_role else ''}"
+            text = f"{some(names)} {lack}: the cluster would not notice a failure"
+            advice = f"add op monitor {option} with: configure edit {names[0]}"
+            yield Finding(NOTE, "risk", "RISK", text, names[0], resources=names, advice=advice)
+
+
+def without_address(names: Sequence[str]) -> Iterator[Finding]:
+    """The finding for nodes whose names this machine cannot look up."""
+    if names:
+        text = f"no address is known on this machine for the names of {', '.join(names)}"
+        advice = "the cluster does not need them, but agents and users may: add them to /etc/hosts"
+        yield Finding(NOTE, "risk", "RISK", text, advice=advice)
+
+
+def _votes(status: StatusIs) -> Iterator[tuple[str, str]]:
+    """What the electorate itself will do when nodes are lost."""
+    quorum = status.quorum
+    if quorum.total == 1 and not status.links:
+        yield "the cluster has one node: nothing can take over", "see: cluster add --help"
+    if quorum.remotes and len(quorum.voters) == 1:
+        text = f"{next(iter(quorum.voters))} is the only full node: without it, the remote nodes have no quorum"
+        yield text, "add a full node; see: cluster add --help"
+    has_breaker = any(mode.startswith("auto_tie_breaker") for mode in quorum.modes)
+    if _can_tie(quorum) and not quorum.two_node and not has_breaker:
+        yield (
+            f"{quorum.total} votes: if the cluster splits into equal halves, both stop their resources",
+            "add a node or an arbiter, or: cluster quorum set auto_tie_breaker lowest",
+        )
+    for node, votes in quorum.voters.items():
+        if 2 * votes > quorum.total and len(quorum.voters) > 1:
+            yield (
+                f"{node} has {votes} of {quorum.total} votes: without this node there is no quorum",
+                "change the votes so that no node has more than half",
+            )
+
+
+def _can_tie(quorum: QuorumStatus) -> bool:
+    """Could some of the voters have exactly half of the votes?"""
+    sums = {0}
+    for votes in quorum.voters.values():
+        sums |= {votes + other for other in sums}
+    is_even = quorum.total > 0 and quorum.total % 2 == 0
+    return is_even and (quorum.total // 2 in sums or not quorum.voters)
+
+
+def _fencing(facts: Facts) -> Iterator[tuple[str, str]]:
+    status, watchdog = facts.status, facts.status.watchdog
+    if not properties(facts.cib).has_fencing and not status.quorum.unsafe:
+        yield (
+            "fencing is disabled: a disconnected node may still run resources that are started elsewhere",
+            "configure a device: ra list stonith; then property stonith-enabled=true",
+        )
+    if watchdog is not None and watchdog.mode == _PROCESSES_ONLY and counts_on_watchdogs(status):
+        yield (
+            (
+                "lost nodes count as fenced by their watchdogs, and mode=supervisor ends processes alone: no "
+                "addresses, mounts or units of systemd"
+            ),
+            'use a device of the kernel: [watchdog] mode = "device"',
+        )
+
+
+def _clocks(status: StatusIs) -> Iterator[tuple[str, str]]:
+    advice = (
+        "have chrony or ntpd set both: logs cannot be compared, and dates and failure-timeouts are judged by the "
+        "clock of whichever node is DC"
+    )
+    for link in status.links:
+        if abs(link.clock_ahead_ms) >= CLOCKS_APART_MS:
+            side = "ahead of" if link.clock_ahead_ms > 0 else "behind"
+            span = format_duration(abs(link.clock_ahead_ms))
+            yield f"the clock of {link.node} is {span} {side} that of {status.node}", advice
+
+
+def _fail_counts(status: StatusIs) -> Iterator[tuple[str, str]]:
+    """Failures that count towards a limit. Those that count as INFINITY have reached it, which is told elsewhere."""
+    for view in status.nodes:
+        for one in view.status.failures:
+            if 0 < one.count < INFINITY:
+                name = without_number(one.resource)
+                text = f"{name}: {one.operation} failed {times(one.count)} on {view.node}"
+                yield text, f"see why, then: resource cleanup {name}"

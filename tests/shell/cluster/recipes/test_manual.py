@@ -1,0 +1,81 @@
+"""The manual and the recipes agree."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+from textwrap import indent
+
+import pytest
+
+from hashell.cluster.recipes.recipe import read_recipe
+from hashell.cluster.recipes.vocabulary import TERMS
+from hashell.commands.script import BUILT_IN
+from hashelld.model.history import Role
+from hashelld.policy.plan import plan
+from tests.build import cluster
+from tests.e2e.harness import run_program
+from tests.shell.cluster.recipes.nodes import EACH, Nodes
+from tests.tidy.sources import ROOT
+
+
+DATABASES = (ROOT / "man/hashell-databases.7.md").read_text(encoding="utf-8")
+FORMAT = (ROOT / "man/hashell-recipes.5.md").read_text(encoding="utf-8")
+CLUSTER = """\
+node node1
+node node2
+node node3
+primitive power stonith:fence_dummy params pcmk_host_list='node1 node2 node3'
+"""
+
+
+def block(page: str, containing: str) -> str:
+    return next(one for one in re.findall(r"```text\n(.*?)```", page, flags=re.DOTALL) if containing in one)
+
+
+@pytest.mark.needs("heartbeat:pgsqlms", "heartbeat:galera", "fence_dummy", "haproxy")
+@pytest.mark.parametrize("line", re.findall(r"^hashell (script run .*)", DATABASES, flags=re.MULTILINE))
+def test_the_real_agents_accept_each_line_without_a_warning(line: str, tmp_path: Path) -> None:
+    (tmp_path / "cib.crm").write_text(CLUSTER)
+    ran = run_program("hashell", "--cib", str(tmp_path / "cib.crm"), *line.split()).ok()
+    assert set(re.findall(r"^warning: \[(.*?)\]", ran.err, flags=re.MULTILINE)) == {"not-checked"}, ran.err
+
+
+@pytest.mark.parametrize(
+    ("name", "file", "containing"),
+    [
+        ("postgresql", "postgresql.conf", "wal_keep_size"),
+        ("galera", "conf", "wsrep_on"),
+        ("redis", "conf", "appendonly"),
+    ],
+)
+def test_the_settings_are_those_that_the_recipe_asks_for(nodes: Nodes, name: str, file: str, containing: str) -> None:
+    recipe = (Path(BUILT_IN) / f"{name}.crm").read_text()
+    lines = re.findall(r"^#: ((?:needs|advises) setting .*)", recipe, flags=re.MULTILINE)
+    header = ("ip=10.0.0.9: x", "port=6379: x", f"confdir={EACH}: x", f"config={EACH}/conf: x", *lines)
+    nodes.write({file: ""})
+    assert nodes.findings(*header, nodes=("node1",))
+    nodes.write({file: block(DATABASES, containing)})
+    assert nodes.findings(*header, nodes=("node1",)) == []
+
+
+def test_every_precondition_is_described() -> None:
+    described = re.findall(r"^\| `([a-z-]+)", FORMAT.partition("## PRECONDITIONS")[2], flags=re.MULTILINE)
+    assert described == list(TERMS)
+
+
+def test_the_example_is_a_recipe() -> None:
+    recipe = read_recipe("app", block(FORMAT, "Our application"))
+    values = recipe.values({"ip": "10.0.0.9"}, ())
+    assert recipe.preconditions[1].sentence(values) == "the file /etc/app.conf exists"
+
+
+@pytest.mark.parametrize("name", ["postgresql", "redis"])
+def test_a_standby_with_a_slightly_better_score_does_not_take_over(name: str) -> None:
+    """Redis adds its clients to the score, and PAF writes the scores one by one. Only the address holds the primary."""
+    recipe = read_recipe(name, (Path(BUILT_IN) / f"{name}.crm").read_text())
+    statements = recipe.statements(recipe.values({"ip": "10.0.0.9"}, ("n1", "n2"))).replace("\\\n", " ")
+    state = "active db on n1\npromoted db on n2\nactive db-ip on n2\n"
+    state += "attribute n1 master-db=105\nattribute n2 master-db=101"
+    placement = plan(cluster(f"cluster nodes=n1,n2\n{indent(statements, '  ')}{state}")).placement
+    assert [placed.node for placed in placement if placed.role is Role.PROMOTED] == ["n2"]

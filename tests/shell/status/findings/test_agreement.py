@@ -1,0 +1,115 @@
+"""The status, the bottom line, check, cluster health, the pages and the metrics show the same findings."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from html import unescape
+
+import pytest
+
+from hashell.outcomes import NOTE, Checked, Finding, Listing, StatusReport, Table
+from hashell.status.findings.labels import KINDS, LABELS
+from hashell.status.overview import report_of
+from hashell.terminal.prompt.toolbar import prompt_state, toolbar
+from hashell.views.render import render
+from hashell.views.theme import Theme
+from hashell.web.pages.routes import page
+from hashelld.cib.resources import is_promotable, stopped_by
+from tests.shell.status.findings.situations import SITUATIONS, Scene
+from tests.sim.checks.witness import runs_on
+from tests.sim.configuration import wanted
+from tests.sim.scenarios.role_steps import promoted_on
+from tests.tidy.sources import ROOT
+from tests.web.pages.scene import ADMIN
+
+
+EXIT_CODES = {"note": 0, "warning": 1, "critical": 2}
+WIDE = 100_000
+ITEM = re.compile(r'data-severity="(\w+)".*?<span class="text">(.*?)</span>', re.DOTALL)
+IN_OTHER_WORDS = {
+    "QUORUM": "NO QUORUM|no DC",
+    "STANDBY": r"\d in standby",
+    "OFFLINE": r"(\d)/(?!\1)\d nodes",
+}
+"""How the bottom line says what it does not say by its label."""
+
+
+def told(findings: tuple[Finding, ...]) -> list[tuple[str, str]]:
+    return [(one.severity, one.text) for one in findings if one.state is not NOTE]
+
+
+def without_notes(pairs: list[tuple[str, str]]) -> list[tuple[str, str]]:
+    return [pair for pair in pairs if pair[0] != "note"]
+
+
+def on_page(scene: Scene, address: str) -> list[tuple[str, str]]:
+    html = "".join(page(scene.session, address, {}, ADMIN).pieces.values())
+    return without_notes([(severity, unescape(text)) for severity, text in ITEM.findall(html)])
+
+
+def in_health(scene: Scene) -> list[tuple[str, str]]:
+    table = scene.ask("cluster health")
+    return without_notes([row[:2] for row in table.told]) if isinstance(table, Table) else []
+
+
+def in_metrics(scene: Scene) -> tuple[int, Counter[tuple[str, str]]]:
+    listing = scene.ask("metrics")
+    assert isinstance(listing, Listing)
+    (state,) = re.findall(r"^hashell_check_state (\d)$", listing.text, re.MULTILINE)
+    counts = Counter[tuple[str, str]]()
+    for label, severity, count in re.findall(
+        r'hashell_findings{.*label="(.*?)".*severity="(\w+)"} (\d+)', listing.text
+    ):
+        if severity != "note":
+            counts[severity, label] += int(count)
+    return int(state), counts
+
+
+def is_really_broken(scene: Scene) -> bool:
+    """Do the simulated machines run a wanted resource nowhere or twice, or a promotable one without that role?"""
+    cib = scene.session.applied().cib
+    names = (name for name in wanted(cib) if stopped_by(cib, name) is None)
+    places = (promoted_on(scene.world) if is_promotable(cib, name) else runs_on(scene.world, name) for name in names)
+    return any(len(nodes) != 1 for nodes in places)
+
+
+@pytest.mark.parametrize("name", SITUATIONS)
+def test_all_agree_and_none_says_ok_where_a_service_is_down_doubled_or_unprotected(name: str) -> None:
+    make, exit_code, labels = SITUATIONS[name]
+    scene = make()
+    status, checked = scene.ask("status full"), scene.ask("check")
+    assert isinstance(status, StatusReport)
+    assert isinstance(checked, Checked)
+    assert checked.state.exit_code == exit_code, checked.summary
+    assert exit_code or not is_really_broken(scene)
+    assert set(filter(None, labels.split(","))) <= {one.label for one in status.findings}
+    assert all(one.label in LABELS and one.kind in KINDS and (one.command or one.advice) for one in checked.findings)
+
+    screen = render(status, Theme(width=WIDE))
+    assert all(any(line.startswith(f"{one.label:<8} {one.text}") for line in screen) for one in status.findings)
+    assert max((one.state.exit_code for one in status.findings), default=0) == exit_code
+    assert set(told(status.findings)) <= set(told(checked.findings))
+
+    everything = told(checked.findings)
+    assert in_health(scene) == on_page(scene, "/") == on_page(scene, "/health") == everything
+    assert in_metrics(scene) == (exit_code, Counter((one.severity, one.label) for one in checked.findings))
+
+    watched = report_of(scene.session.status(), scene.session.applied().cib)
+    assert (
+        prompt_state(watched, trouble="")[0] == ("class:prompt", "class:prompt-trouble", "class:prompt-bad")[exit_code]
+    )
+    line = "".join(text for _style, text in toolbar(watched, trouble="", is_dirty=False, width=WIDE))
+    for one in status.findings:
+        assert one.state is NOTE or re.search(IN_OTHER_WORDS.get(one.label, one.label), line), line
+
+
+def test_every_label_fits_its_column() -> None:
+    assert all(len(label) <= 8 for label in LABELS)
+
+
+def test_the_manual_lists_every_kind_and_label() -> None:
+    manual = (ROOT / "man" / "hashelld-monitoring.7.md").read_text()
+    rows = re.findall(r"^\| `(\w+)` \| ([A-Z, ]+) \|", manual, re.MULTILINE)
+    assert {kind for kind, _ in rows} == set(KINDS)
+    assert {label for _, labels in rows for label in labels.split(", ")} == set(LABELS)
