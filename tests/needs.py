@@ -11,8 +11,8 @@ import sys
 from functools import cache
 from pathlib import Path
 
-from tests.e2e.hosts.systemd import cgroups
 from tests.install.pythons import python
+from tests.labs.hosts.systemd import cgroups
 
 
 OCF_ROOT = Path("/usr/lib/ocf/resource.d")

@@ -12,9 +12,9 @@ from pathlib import Path
 import pytest
 
 import hashelld
-from tests.e2e.harness import environment
-from tests.e2e.hosts.netns import command, ip
 from tests.io.build import until
+from tests.labs.hosts.netns import command, ip
+from tests.labs.loopback import environment
 
 
 pytestmark = pytest.mark.needs("root", "ip")

@@ -8,7 +8,7 @@ import pytest
 
 from hashelld.model.metadata import parse_metadata
 from tests.agents.watching import Node, is_running
-from tests.e2e.waiting import wait_until
+from tests.labs.waiting import wait_until
 
 
 @pytest.fixture

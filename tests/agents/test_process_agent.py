@@ -18,7 +18,7 @@ import hashelld
 from hashelld.agents.classes import invocation
 from hashelld.model.metadata import parse_metadata
 from tests.agents.build import NODE, Around, action
-from tests.e2e.waiting import wait_until
+from tests.labs.waiting import wait_until
 
 
 LIMIT_S = 120.0

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from tests.agents.watching import Node, is_running
-from tests.e2e.waiting import wait_until
+from tests.labs.waiting import wait_until
 
 
 NAME = f"tracked-{os.getpid()}"

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.agents.watching import Node, is_running
-from tests.e2e.waiting import wait_until
+from tests.labs.waiting import wait_until
 
 
 STOPS_HERE = {"CRM_meta_on_node": "n1", "CRM_meta_notify_stop_uname": "n3 n1"}

@@ -19,8 +19,8 @@ from hashelld.config.timers import TIMER_SETS
 from tests.bench.running import count_in, print_table, say, workplace
 from tests.bench.sized import MONITOR_S, OnLoopback, Size, on_loopback
 from tests.bench.usage import usage_over
-from tests.e2e.harness import ROOT
-from tests.e2e.waiting import let_pass, wait_until
+from tests.labs.loopback import ROOT
+from tests.labs.waiting import let_pass, wait_until
 
 
 SIZE = Size(3, 12)

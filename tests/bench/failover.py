@@ -23,8 +23,8 @@ import msgspec
 from tests.bench.pairs import ADDRESS, IPADDR2, NAMES, HashelldPair, KeepalivedPair, PacemakerPair, Pair, Settings
 from tests.bench.running import FAILED, can_run, count_in, median_of, print_table, say, some_of, workplace
 from tests.bench.starts import TIMERS, measure, print_times
-from tests.e2e.hosts.client import Gap, Probe, Watch
-from tests.e2e.waiting import TookTooLong, let_pass, wait_until
+from tests.labs.hosts.client import Gap, Probe, Watch
+from tests.labs.waiting import TookTooLong, let_pass, wait_until
 
 
 QUIET_S = 1.0

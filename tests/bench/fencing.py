@@ -21,11 +21,11 @@ from typing import Final
 
 import msgspec
 
-from tests.e2e.harness import TIMERS
-from tests.e2e.hosts.client import Probe
-from tests.e2e.hosts.netns import FLOATING, Network, file_of
-from tests.e2e.hosts.pair import Pair
-from tests.e2e.waiting import let_pass, wait_until
+from tests.labs.hosts.client import Probe
+from tests.labs.hosts.netns import FLOATING, Network, file_of
+from tests.labs.hosts.pair import Pair
+from tests.labs.loopback import TIMERS
+from tests.labs.waiting import let_pass, wait_until
 
 
 AGENT: Final = Path(__file__).resolve().parent / "fence_quick"

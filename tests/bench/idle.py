@@ -8,8 +8,8 @@ import tempfile
 from pathlib import Path
 
 from tests.bench.usage import cpu_seconds, memory_mib
-from tests.e2e.harness import LoopbackCluster
-from tests.e2e.waiting import let_pass
+from tests.labs.loopback import LoopbackCluster
+from tests.labs.waiting import let_pass
 
 
 SETTLE_S = 5.0

@@ -17,12 +17,12 @@ from pathlib import Path
 import msgspec
 
 from hashelld.config.timers import DEFAULT_TIMERS, TIMER_SETS
-from tests.e2e.hosts.bmc import Bmcs
-from tests.e2e.hosts.client import Probe, Watch
-from tests.e2e.hosts.fenced import SERVICE, THREE, Fenced
-from tests.e2e.hosts.frames import CLEAR, Way
-from tests.e2e.hosts.switched import SwitchedNetwork
-from tests.e2e.waiting import let_pass
+from tests.labs.hosts.bmc import Bmcs
+from tests.labs.hosts.client import Probe, Watch
+from tests.labs.hosts.fenced import SERVICE, THREE, Fenced
+from tests.labs.hosts.frames import CLEAR, Way
+from tests.labs.hosts.switched import SwitchedNetwork
+from tests.labs.waiting import let_pass
 
 
 class Alarms(msgspec.Struct, frozen=True):

@@ -24,9 +24,9 @@ import msgspec
 
 from tests.bench.running import FAILED, can_run, count_in, median_of, print_table, say, some_of, workplace
 from tests.bench.usage import family_of
-from tests.e2e.hosts.netns import Host, Network
-from tests.e2e.hosts.systemd import SystemdHost, cgroups
-from tests.e2e.waiting import TookTooLong, let_pass, wait_until
+from tests.labs.hosts.netns import Host, Network
+from tests.labs.hosts.systemd import SystemdHost, cgroups
+from tests.labs.waiting import TookTooLong, let_pass, wait_until
 
 
 LIMIT_S = 30.0

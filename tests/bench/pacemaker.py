@@ -19,8 +19,8 @@ from itertools import count
 from pathlib import Path
 
 from tests.bench.shell import OURS, Pairing, cpu_s, measured
-from tests.e2e.waiting import let_pass, wait_until
-from tests.pacemaker.cluster import LIMIT_S, PacemakerCluster
+from tests.labs.pacemaker import LIMIT_S, PacemakerCluster
+from tests.labs.waiting import let_pass, wait_until
 from tests.shell.terminal.screen import Terminal
 
 

@@ -19,7 +19,7 @@ from hashell.demo.cluster import Watcher
 from hashell.demo.nodes import DemoCluster
 from tests.bench.idle import SETTLE_S
 from tests.bench.usage import cpu_seconds, memory_mib
-from tests.e2e.waiting import let_pass
+from tests.labs.waiting import let_pass
 from tests.web.pages.scene import PAGES
 from tests.web.server.site import Stream, hashell_web
 

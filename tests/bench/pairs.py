@@ -13,12 +13,12 @@ from pathlib import Path
 
 import msgspec
 
-from tests.e2e.hosts.netns import FLOATING, Host
-from tests.e2e.waiting import wait_until
-from tests.pacemaker.cluster import TOKEN_MS
-from tests.stacks.hashelld import Hashelld
-from tests.stacks.pacemaker import Pacemaker
-from tests.stacks.stack import LIMIT_S, Setup, Stack
+from tests.labs.hosts.netns import FLOATING, Host
+from tests.labs.pacemaker import TOKEN_MS
+from tests.labs.stacks.hashelld import Hashelld
+from tests.labs.stacks.pacemaker import Pacemaker
+from tests.labs.stacks.stack import LIMIT_S, Setup, Stack
+from tests.labs.waiting import wait_until
 
 
 NAMES = ("node1", "node2")

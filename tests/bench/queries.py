@@ -13,11 +13,11 @@ import time
 from pathlib import Path
 
 from tests.bench.usage import cpu_seconds
-from tests.e2e.hosts.pair import Pair
-from tests.e2e.waiting import let_pass
-from tests.stacks.hashelld import Hashelld
-from tests.stacks.pacemaker import DAEMONS, Pacemaker
-from tests.stacks.stack import Stack
+from tests.labs.hosts.pair import Pair
+from tests.labs.stacks.hashelld import Hashelld
+from tests.labs.stacks.pacemaker import DAEMONS, Pacemaker
+from tests.labs.stacks.stack import Stack
+from tests.labs.waiting import let_pass
 
 
 CONFIGURATION = """\

@@ -26,10 +26,10 @@ import msgspec
 from tests.bench.running import FAILED, can_run, count_in, median_of, print_table, say, some_of, timers_in, workplace
 from tests.bench.sized import MONITOR_S, Size, Sized, on_loopback, on_pacemaker
 from tests.bench.usage import usage_over
-from tests.e2e.harness import COMPILED, ROOT, environment
 from tests.e2e.released.releases import unpack
-from tests.e2e.waiting import let_pass, wait_until
-from tests.stacks.pacemaker import Pacemaker
+from tests.labs.loopback import COMPILED, ROOT, environment
+from tests.labs.stacks.pacemaker import Pacemaker
+from tests.labs.waiting import let_pass, wait_until
 
 
 OURS, PEER = "hashell", "Pacemaker"

@@ -29,7 +29,7 @@ from hashell.session.session import Session
 from hashell.terminal.prompt.cluster_events import Watch, WatchedScope
 from hashelld.wire.client import CibIs, GetCib
 from tests.bench.cibs import Size, cib_xml
-from tests.e2e.harness import LoopbackCluster, environment
+from tests.labs.loopback import LoopbackCluster, environment
 
 
 SIZE = Size(nodes=3, primitives=40, grouped=4)

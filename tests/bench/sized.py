@@ -21,11 +21,11 @@ from hashell.client.zmq import ZmqClient
 from hashell.errors import TimedOut, Unreachable
 from hashelld.wire.client import GetStatus, StatusIs
 from tests.bench.usage import family_of
-from tests.e2e.harness import ROOT, TIMERS, LoopbackCluster, Ran, environment
-from tests.e2e.hosts.netns import Host
-from tests.pacemaker.cluster import TOKEN_MS
-from tests.stacks.pacemaker import DAEMONS, Pacemaker
-from tests.stacks.stack import Setup
+from tests.labs.hosts.netns import Host
+from tests.labs.loopback import ROOT, TIMERS, LoopbackCluster, Ran, environment
+from tests.labs.pacemaker import TOKEN_MS
+from tests.labs.stacks.pacemaker import DAEMONS, Pacemaker
+from tests.labs.stacks.stack import Setup
 
 
 AGENT = ROOT / "hashelld/agents/ocf/hashell/Dummy"

@@ -16,10 +16,10 @@ from pathlib import Path
 from types import MappingProxyType
 from typing import Final
 
-from tests.e2e.harness import START_LIMIT_S, LoopbackCluster, end_agents
 from tests.e2e.restarts import HEARTBEAT, dc_of, kill_and_restart, troubles
 from tests.e2e.tick import add_tick, signatures
-from tests.e2e.waiting import let_pass, wait_until
+from tests.labs.loopback import START_LIMIT_S, LoopbackCluster, end_agents
+from tests.labs.waiting import let_pass, wait_until
 
 
 TIMERS: Final[Mapping[str, Mapping[str, str]]] = MappingProxyType({"default": {}, "heartbeat's": HEARTBEAT})

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import msgspec
 
-from tests.e2e.waiting import let_pass
+from tests.labs.waiting import let_pass
 
 
 TICKS_PER_SECOND = os.sysconf("SC_CLK_TCK")

@@ -11,8 +11,8 @@ from pathlib import Path
 from tests.compare.comparison import TRIES, comparison, report
 from tests.compare.scenario import Scenario, script, script_names
 from tests.compare.seeds import scenario_of
+from tests.labs.stacks.pacemaker import Pacemaker
 from tests.needs import missing
-from tests.stacks.pacemaker import Pacemaker
 
 
 def main(argv: list[str]) -> int:

@@ -16,8 +16,8 @@ from tests.compare.judge import ABSENT, Difference, differences
 from tests.compare.player import Player
 from tests.compare.scenario import Scenario
 from tests.compare.trace import Trace
-from tests.stacks.hashelld import Hashelld
-from tests.stacks.pacemaker import Pacemaker
+from tests.labs.stacks.hashelld import Hashelld
+from tests.labs.stacks.pacemaker import Pacemaker
 
 
 TRIES = 3

@@ -11,10 +11,10 @@ from pathlib import Path
 
 from tests.compare.scenario import Scenario
 from tests.compare.trace import Call, Outcome, Trace, call_of
-from tests.e2e.hosts.netns import Host
-from tests.e2e.waiting import TookTooLong, let_pass
-from tests.stacks.hashelld import Hashelld
-from tests.stacks.stack import Setup, Stack
+from tests.labs.hosts.netns import Host
+from tests.labs.stacks.hashelld import Hashelld
+from tests.labs.stacks.stack import Setup, Stack
+from tests.labs.waiting import TookTooLong, let_pass
 
 
 AGENT = Path(__file__).resolve().parent / "Recorder"

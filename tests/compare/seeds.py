@@ -6,7 +6,7 @@ from collections.abc import Callable
 from random import Random
 
 from tests.compare.scenario import Scenario
-from tests.e2e.hosts.fenced import THREE
+from tests.labs.hosts.fenced import THREE
 
 
 STEPS = 4

@@ -10,7 +10,7 @@ from tests.compare.comparison import report, unexplained
 from tests.compare.facts import META
 from tests.compare.judge import Difference, differences
 from tests.compare.trace import KILLED, Call, Outcome, Trace, call_of
-from tests.e2e.harness import ROOT
+from tests.labs.loopback import ROOT
 
 
 CONFIGURATION = """configure group both% disk% app%

@@ -10,7 +10,7 @@ from tests.build import configuration
 from tests.compare.comparison import Comparison, comparison, report
 from tests.compare.scenario import script, script_names
 from tests.compare.seeds import scenario_of
-from tests.stacks.pacemaker import Pacemaker
+from tests.labs.stacks.pacemaker import Pacemaker
 
 
 PINNED = ("promotable", "failed-roles", "on-fail", "lost-node")

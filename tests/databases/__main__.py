@@ -27,10 +27,10 @@ from tests.databases.postgresql import Paf, Pgsql
 from tests.databases.redis import Redis
 from tests.databases.report import DayReport, table
 from tests.databases.steps import STEPS, steps_of
+from tests.labs.stacks.hashelld import Hashelld
+from tests.labs.stacks.pacemaker import Pacemaker
+from tests.labs.stacks.stack import Stack
 from tests.needs import missing
-from tests.stacks.hashelld import Hashelld
-from tests.stacks.pacemaker import Pacemaker
-from tests.stacks.stack import Stack
 
 
 DATABASES = {kind.name: kind for kind in (Paf, Pgsql, Galera, Redis)}

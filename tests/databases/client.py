@@ -9,7 +9,7 @@ from tests.databases.connection import Connection, NoAnswer
 from tests.databases.database import Database
 from tests.databases.judge import Write
 from tests.e2e.background import Background
-from tests.e2e.hosts.netns import FLOATING
+from tests.labs.hosts.netns import FLOATING
 
 
 PAUSE_S, RETRY_S = 0.05, 0.2

@@ -8,7 +8,7 @@ import subprocess
 import time
 from collections.abc import Sequence
 
-from tests.e2e.harness import environment
+from tests.labs.loopback import environment
 
 
 class NoAnswer(Exception):

@@ -8,8 +8,8 @@ from typing import ClassVar
 
 from tests.databases.connection import Connection
 from tests.databases.judge import Server
-from tests.e2e.hosts.netns import Host
-from tests.stacks.stack import Stack
+from tests.labs.hosts.netns import Host
+from tests.labs.stacks.stack import Stack
 
 
 RESOURCE, CLONE, ADDRESS = "db", "db-ha", "db-ip"

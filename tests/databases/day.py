@@ -15,11 +15,11 @@ from tests.databases.client import Client
 from tests.databases.database import RESOURCE, Database
 from tests.databases.judge import Broken, check_rows, is_whole, longest_wait
 from tests.databases.servers import Servers
-from tests.e2e.hosts.client import Watch
-from tests.e2e.hosts.netns import FLOATING
-from tests.e2e.waiting import TookTooLong, wait_until
-from tests.stacks.pacemaker import Pacemaker
-from tests.stacks.stack import Setup, Stack
+from tests.labs.hosts.client import Watch
+from tests.labs.hosts.netns import FLOATING
+from tests.labs.stacks.pacemaker import Pacemaker
+from tests.labs.stacks.stack import Setup, Stack
+from tests.labs.waiting import TookTooLong, wait_until
 
 
 LIMIT_S = 240.0

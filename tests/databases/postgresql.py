@@ -9,7 +9,7 @@ from xml.etree import ElementTree as ET
 from tests.databases.connection import Connection, NoAnswer
 from tests.databases.database import RESOURCE, Database, append, numbers
 from tests.databases.judge import Server
-from tests.e2e.hosts.netns import FLOATING, NET, Host
+from tests.labs.hosts.netns import FLOATING, NET, Host
 
 
 VERSION = 15

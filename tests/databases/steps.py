@@ -9,8 +9,8 @@ from tests.databases.database import RESOURCE, Database
 from tests.databases.day import Day
 from tests.databases.judge import Broken
 from tests.databases.postgresql import Paf
-from tests.e2e.hosts.netns import FLOATING
-from tests.stacks.hashelld import Hashelld
+from tests.labs.hosts.netns import FLOATING
+from tests.labs.stacks.hashelld import Hashelld
 
 
 Step = Callable[[Day], None]

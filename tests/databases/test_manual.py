@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests.databases import galera, postgresql, redis
-from tests.e2e.harness import ROOT
+from tests.labs.loopback import ROOT
 
 
 EXAMPLE = {"ip": "10.0.0.9", "node": "node1", "address": "10.0.0.1", "nodes": "node1,node2,node3"}

@@ -10,7 +10,7 @@ from tests.databases.day import morning
 from tests.databases.judge import Broken
 from tests.databases.postgresql import PSQL, Paf
 from tests.databases.steps import STEPS
-from tests.stacks.hashelld import Hashelld
+from tests.labs.stacks.hashelld import Hashelld
 
 
 @pytest.mark.slow

@@ -21,17 +21,17 @@ from typing import Final
 from hashell.client.zmq import ZmqClient
 from hashell.errors import TimedOut, Unreachable
 from hashelld.wire.client import Answer, CibIs, Cleanup, GetCib, GetHistory, GetStatus, HistoryIs, Request, StatusIs
-from tests.e2e.harness import TIMERS
-from tests.e2e.hosts.bmc import Bmcs
-from tests.e2e.hosts.client import Probe, Watch
-from tests.e2e.hosts.fenced import THREE, Fenced
-from tests.e2e.hosts.netns import Host, file_of
-from tests.e2e.hosts.switched import SwitchedNetwork
 from tests.e2e.load.commit_log import HISTORY_MAX, WRITERS, Record, acknowledged, check_order, marks
 from tests.e2e.load.faults import Nemesis, prepare, service
 from tests.e2e.load.observers import HANDOVER_S, ArpWatch, Held, double_holders, false_answers, intervals, overlaps
 from tests.e2e.load.writers import Ledger, Writer
-from tests.e2e.waiting import TookTooLong, let_pass, wait_until
+from tests.labs.hosts.bmc import Bmcs
+from tests.labs.hosts.client import Probe, Watch
+from tests.labs.hosts.fenced import THREE, Fenced
+from tests.labs.hosts.netns import Host, file_of
+from tests.labs.hosts.switched import SwitchedNetwork
+from tests.labs.loopback import TIMERS
+from tests.labs.waiting import TookTooLong, let_pass, wait_until
 
 
 SOCKET: Final = "/var/lib/hashell/s"

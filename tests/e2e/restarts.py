@@ -8,8 +8,8 @@ import time
 from hashell.client.zmq import ZmqClient
 from hashell.errors import TimedOut, Unreachable
 from hashelld.wire.client import GetStatus, StatusIs
-from tests.e2e.harness import START_LIMIT_S, LoopbackCluster
-from tests.e2e.waiting import let_pass, wait_until
+from tests.labs.loopback import START_LIMIT_S, LoopbackCluster
+from tests.labs.waiting import let_pass, wait_until
 
 
 HEARTBEAT = {"keepalive": "2s", "warntime": "10s", "deadtime": "30s", "initdead": "60s", "restart_grace": "30s"}

@@ -14,7 +14,7 @@ from hashell.client.zmq import ZmqClient
 from hashell.errors import Refused, SignedOut
 from hashelld.wire.access_tokens import MakeToken, RevokeToken, TokenIs
 from hashelld.wire.client import Done, GetStatus, StatusIs
-from tests.e2e.harness import ROOT, Daemon, LoopbackCluster
+from tests.labs.loopback import ROOT, Daemon, LoopbackCluster
 
 
 pytestmark = pytest.mark.slow

@@ -20,7 +20,6 @@ from hashelld.wire.client import (
     GetStatus,
     StatusIs,
 )
-from tests.e2e.harness import LoopbackCluster
 from tests.e2e.load.commit_log import (
     LIMIT_S,
     STEP_S,
@@ -32,7 +31,8 @@ from tests.e2e.load.commit_log import (
     marks_of,
 )
 from tests.e2e.load.writers import Attempt, Ledger, Outcome, Writer
-from tests.e2e.waiting import let_pass, wait_until
+from tests.labs.loopback import LoopbackCluster
+from tests.labs.waiting import let_pass, wait_until
 
 
 pytestmark = pytest.mark.slow

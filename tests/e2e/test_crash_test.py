@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.harness import PATIENT, LoopbackCluster, Ran
 from tests.e2e.tick import add_tick, signatures
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import PATIENT, LoopbackCluster, Ran
+from tests.labs.waiting import wait_until
 
 
 pytestmark = pytest.mark.slow

@@ -17,10 +17,10 @@ import msgspec
 import pytest
 
 from hashelld.wire.sector import BLOCK_BYTES
-from tests.e2e.harness import status_of
-from tests.e2e.hosts.netns import GATEWAY, Host, Network, file_of, ip
 from tests.e2e.load.observers import Interval, intervals, overlaps
-from tests.e2e.waiting import wait_until
+from tests.labs.hosts.netns import GATEWAY, Host, Network, file_of, ip
+from tests.labs.loopback import status_of
+from tests.labs.waiting import wait_until
 from tests.takeover.matrix import DISK_SCHEME, FENCED, PING, TIE_BREAKER, rows
 
 

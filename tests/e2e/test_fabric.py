@@ -12,11 +12,11 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.harness import status_of
-from tests.e2e.hosts.fabric import AGENT, Ports, Power
-from tests.e2e.hosts.netns import Network, file_of
-from tests.e2e.hosts.pair import Pair
-from tests.e2e.waiting import stays, wait_until
+from tests.labs.hosts.fabric import AGENT, Ports, Power
+from tests.labs.hosts.netns import Network, file_of
+from tests.labs.hosts.pair import Pair
+from tests.labs.loopback import status_of
+from tests.labs.waiting import stays, wait_until
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("root", "ip", "fence_ifmib", "fence_dummy")]

@@ -13,12 +13,12 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.harness import PATIENT, TIMERS, Ran
-from tests.e2e.hosts.bmc import Bmcs
-from tests.e2e.hosts.client import Probe, Watch
-from tests.e2e.hosts.fenced import FENCING_LIMIT_S, SERVICE, THREE, Fenced
-from tests.e2e.hosts.netns import Network
-from tests.e2e.waiting import stays, wait_until
+from tests.labs.hosts.bmc import Bmcs
+from tests.labs.hosts.client import Probe, Watch
+from tests.labs.hosts.fenced import FENCING_LIMIT_S, SERVICE, THREE, Fenced
+from tests.labs.hosts.netns import Network
+from tests.labs.loopback import PATIENT, TIMERS, Ran
+from tests.labs.waiting import stays, wait_until
 
 
 pytestmark = [

@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.hosts.client import Probe, Watch
-from tests.e2e.hosts.netns import FLOATING, Host, Network
-from tests.e2e.hosts.pair import AUTHKEYS, HARESOURCES, Pair
-from tests.e2e.waiting import wait_until
+from tests.labs.hosts.client import Probe, Watch
+from tests.labs.hosts.netns import FLOATING, Host, Network
+from tests.labs.hosts.pair import AUTHKEYS, HARESOURCES, Pair
+from tests.labs.waiting import wait_until
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("root", "ip", "ifconfig", "nginx", "heartbeat:IPaddr2")]

@@ -8,10 +8,10 @@ import pytest
 
 from hashelld.io.keys import load
 from hashelld.wire.drops import DROPS
-from tests.e2e.harness import LoopbackCluster
 from tests.e2e.load.hostile import Attacker, drops, rss_kib, span_s
 from tests.e2e.tick import add_tick, signatures
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import LoopbackCluster
+from tests.labs.waiting import wait_until
 
 
 pytestmark = pytest.mark.slow

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.harness import LoopbackCluster, environment
+from tests.labs.loopback import LoopbackCluster, environment
 
 
 GROUP = "haclient"

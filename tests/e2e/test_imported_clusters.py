@@ -20,7 +20,7 @@ from hashelld.model.administration import Topology
 from hashelld.model.constraint import Location
 from hashelld.model.node import Node
 from hashelld.model.resource import Agent, Primitive
-from tests.e2e.harness import LoopbackCluster, end_agents
+from tests.labs.loopback import LoopbackCluster, end_agents
 from tests.shell.migration.convert import convert
 from tests.shell.migration.heartbeat.clusters import SHARED_FOLDER, UNICAST, imported
 

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.harness import LoopbackCluster
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import LoopbackCluster
+from tests.labs.waiting import wait_until
 from tests.shell.migration.keepalived.files import block, imported
 
 

@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.harness import Daemon, LoopbackCluster, end_agents
 from tests.e2e.tick import add_tick, signatures
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import Daemon, LoopbackCluster, end_agents
+from tests.labs.waiting import wait_until
 
 
 pytestmark = pytest.mark.slow

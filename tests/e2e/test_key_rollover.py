@@ -9,10 +9,10 @@ from pathlib import Path
 import pytest
 
 from hashelld.io.keys import load
-from tests.e2e.harness import Daemon, LoopbackCluster, run_program
 from tests.e2e.load.hostile import Attacker, drops
 from tests.e2e.tick import add_tick, signatures
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import Daemon, LoopbackCluster, run_program
+from tests.labs.waiting import wait_until
 
 
 pytestmark = pytest.mark.slow

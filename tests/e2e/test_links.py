@@ -8,14 +8,14 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.harness import TIMERS, status_of
-from tests.e2e.hosts.bmc import Bmcs
-from tests.e2e.hosts.client import Watch
-from tests.e2e.hosts.fenced import SERVICE, Fenced
-from tests.e2e.hosts.frames import CLEAR, Way
-from tests.e2e.hosts.netns import file_of
-from tests.e2e.hosts.switched import SwitchedNetwork
-from tests.e2e.waiting import stays, wait_until
+from tests.labs.hosts.bmc import Bmcs
+from tests.labs.hosts.client import Watch
+from tests.labs.hosts.fenced import SERVICE, Fenced
+from tests.labs.hosts.frames import CLEAR, Way
+from tests.labs.hosts.netns import file_of
+from tests.labs.hosts.switched import SwitchedNetwork
+from tests.labs.loopback import TIMERS, status_of
+from tests.labs.waiting import stays, wait_until
 
 
 pytestmark = [

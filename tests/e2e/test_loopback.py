@@ -14,9 +14,9 @@ from hashelld.cib.document import Properties
 from hashelld.cib.edit import Put
 from hashelld.model.resource import AttributeSet, NvPair
 from hashelld.wire.client import CibIs, Committed, Conflict, GetCib, MakeCommit
-from tests.e2e.harness import PATIENT, LoopbackCluster, run_program, status_of
 from tests.e2e.tick import add_tick, signatures
-from tests.e2e.waiting import stays, wait_until
+from tests.labs.loopback import PATIENT, LoopbackCluster, run_program, status_of
+from tests.labs.waiting import stays, wait_until
 
 
 pytestmark = pytest.mark.slow

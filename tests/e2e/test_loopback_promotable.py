@@ -10,8 +10,8 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
-from tests.e2e.harness import PATIENT, LoopbackCluster, status_of
-from tests.e2e.waiting import stays, wait_until
+from tests.labs.loopback import PATIENT, LoopbackCluster, status_of
+from tests.labs.waiting import stays, wait_until
 
 
 pytestmark = pytest.mark.slow

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.harness import Daemon, LoopbackCluster, Ran, status_of
-from tests.e2e.waiting import stays, wait_until
+from tests.labs.loopback import Daemon, LoopbackCluster, Ran, status_of
+from tests.labs.waiting import stays, wait_until
 
 
 pytestmark = pytest.mark.slow

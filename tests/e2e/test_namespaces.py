@@ -10,10 +10,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.hosts.client import Probe, Watch
-from tests.e2e.hosts.netns import FLOATING, Network
-from tests.e2e.hosts.pair import Pair
-from tests.e2e.waiting import let_pass, stays, wait_until
+from tests.labs.hosts.client import Probe, Watch
+from tests.labs.hosts.netns import FLOATING, Network
+from tests.labs.hosts.pair import Pair
+from tests.labs.waiting import let_pass, stays, wait_until
 
 
 pytestmark = [

@@ -8,10 +8,10 @@ import subprocess
 
 import pytest
 
-from tests.e2e.harness import PATIENT, START_LIMIT_S, LoopbackCluster
 from tests.e2e.restarts import HEARTBEAT, kill_and_restart, troubles
 from tests.e2e.tick import add_tick, signatures
-from tests.e2e.waiting import stays, wait_until
+from tests.labs.loopback import PATIENT, START_LIMIT_S, LoopbackCluster
+from tests.labs.waiting import stays, wait_until
 
 
 pytestmark = pytest.mark.slow

@@ -8,9 +8,9 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.e2e.harness import places_of, status_of
-from tests.e2e.hosts.systemd import SystemdHost
-from tests.e2e.waiting import wait_until
+from tests.labs.hosts.systemd import SystemdHost
+from tests.labs.loopback import places_of, status_of
+from tests.labs.waiting import wait_until
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("root", "systemctl", "ip", "cgroup2")]

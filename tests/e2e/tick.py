@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from tests.e2e.harness import LoopbackCluster
+from tests.labs.loopback import LoopbackCluster
 
 
 def add_tick(cluster: LoopbackCluster, home: str = "node1") -> Path:

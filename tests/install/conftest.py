@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.harness import ROOT
 from tests.install.debian import Debian, in_memory
 from tests.install.guide import BLOCKS, script
 from tests.install.web import PACKAGES
+from tests.labs.loopback import ROOT
 
 
 BUILD = """

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from tests.e2e.harness import Ran
+from tests.labs.loopback import Ran
 
 
 SUITE = "bookworm"

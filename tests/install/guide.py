@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from tests.e2e.harness import ROOT
+from tests.labs.loopback import ROOT
 
 
 GUIDE = (ROOT / "man" / "hashell-guide.7.md").read_text(encoding="utf-8")

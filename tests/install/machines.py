@@ -6,10 +6,10 @@ import subprocess
 from contextlib import suppress
 from pathlib import Path
 
-from tests.e2e.harness import Ran
-from tests.e2e.hosts.netns import Host, Network
-from tests.e2e.waiting import wait_until
 from tests.install.debian import PLAIN, Debian
+from tests.labs.hosts.netns import Host, Network
+from tests.labs.loopback import Ran
+from tests.labs.waiting import wait_until
 
 
 HERE = Path(__file__).resolve().parent

@@ -9,8 +9,8 @@ import pytest
 
 from hashell.packaging.debian import FILES
 from hashelld.config.tables import NodeTable
-from tests.e2e.harness import LoopbackCluster
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import LoopbackCluster
+from tests.labs.waiting import wait_until
 
 
 @pytest.mark.slow

@@ -8,13 +8,13 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.hosts.bmc import PASSWORD, USER, Bmcs
-from tests.e2e.hosts.client import Probe
-from tests.e2e.hosts.netns import FLOATING, command
-from tests.e2e.waiting import wait_until
 from tests.install.debian import Debian
 from tests.install.guide import BLOCKS, GUIDE, script
 from tests.install.machines import Lan, trust
+from tests.labs.hosts.bmc import PASSWORD, USER, Bmcs
+from tests.labs.hosts.client import Probe
+from tests.labs.hosts.netns import FLOATING, command
+from tests.labs.waiting import wait_until
 
 
 FAILOVER_LIMIT_S = 60.0

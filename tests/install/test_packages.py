@@ -9,10 +9,10 @@ import pytest
 
 from hashell.packaging.debian import FILES, VENDORED
 from hashelld.config.file import load
-from tests.e2e.harness import ROOT
 from tests.install.debian import Debian
 from tests.install.machines import Lan, Machine
 from tests.install.web import PACKAGES, check_web
+from tests.labs.loopback import ROOT
 
 
 BROUGHT = (

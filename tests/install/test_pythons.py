@@ -12,9 +12,9 @@ from urllib.request import HTTPCookieProcessor, ProxyHandler, build_opener
 import pexpect
 import pytest
 
-from tests.e2e.harness import LoopbackCluster, environment
 from tests.install.pythons import ROOT, lowest, python
 from tests.io.build import free_port
+from tests.labs.loopback import LoopbackCluster, environment
 
 
 LIMIT_S = 300

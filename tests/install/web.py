@@ -5,8 +5,8 @@ from __future__ import annotations
 import json
 import re
 
-from tests.e2e.waiting import wait_until
 from tests.install.machines import Machine
+from tests.labs.waiting import wait_until
 
 
 PACKAGES = "python3-tornado openssl"

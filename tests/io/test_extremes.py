@@ -29,8 +29,8 @@ from hashelld.config.limits import (
     SOCKET_PATH_LENGTH_MAX,
 )
 from hashelld.wire import client as wire
-from tests.e2e.waiting import wait_until
 from tests.io.build import free_port
+from tests.labs.waiting import wait_until
 
 
 LIMIT_S = 120.0

@@ -12,7 +12,7 @@ import pytest
 from hashelld.core.effects import Level, Note
 from hashelld.io.log_file import LogFile
 from hashelld.io.logs import Log
-from tests.e2e.waiting import wait_until
+from tests.labs.waiting import wait_until
 
 
 WALL_MS = 1_700_000_000_123

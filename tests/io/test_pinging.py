@@ -15,8 +15,8 @@ import pytest
 from hashelld.core.events import PingAnswered
 from hashelld.io.pinging import KINDS, Echo, Pinger, ProgramEcho, SocketEcho, number_of, packet
 from hashelld.model.ids import Millis
-from tests.e2e.harness import environment
 from tests.io.build import until
+from tests.labs.loopback import environment
 
 
 CLONE_NEWNET = 0x40000000

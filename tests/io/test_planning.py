@@ -18,7 +18,7 @@ from hashelld.io.plans.effort import bounded
 from hashelld.model.unplannable import Unplannable
 from hashelld.policy.plan import make_plan
 from tests.build import cluster
-from tests.e2e.waiting import let_pass, wait_until
+from tests.labs.waiting import let_pass, wait_until
 
 
 pytestmark = pytest.mark.filterwarnings("ignore:.*use of fork:DeprecationWarning")

@@ -14,7 +14,7 @@ from hashelld.core.events import AgentEnded
 from hashelld.io.clock import Clock
 from hashelld.io.journal import Journal
 from hashelld.io.process import Processes
-from tests.e2e.waiting import wait_until
+from tests.labs.waiting import wait_until
 
 
 TIMEOUT_MS = 1_000

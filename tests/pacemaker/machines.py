@@ -13,9 +13,9 @@ import threading
 from contextlib import suppress
 from pathlib import Path
 
-from tests.e2e.harness import Ran, environment
-from tests.e2e.hosts.netns import Host
-from tests.pacemaker.cluster import START, STOP, PacemakerCluster
+from tests.labs.hosts.netns import Host
+from tests.labs.loopback import Ran, environment
+from tests.labs.pacemaker import START, STOP, PacemakerCluster
 
 
 SSH = """\

@@ -20,7 +20,7 @@ from pathlib import Path
 
 import msgspec
 
-from tests.pacemaker.cluster import LOG, PacemakerCluster
+from tests.labs.pacemaker import LOG, PacemakerCluster
 
 
 NODES = ("node1", "node2", "node3")

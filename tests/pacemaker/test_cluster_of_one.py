@@ -8,8 +8,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.e2e.waiting import wait_until
-from tests.pacemaker.cluster import PacemakerCluster
+from tests.labs.pacemaker import PacemakerCluster
+from tests.labs.waiting import wait_until
 from tests.shell.data.manual import check_printed, programs
 from tests.shell.every_line import WEB
 

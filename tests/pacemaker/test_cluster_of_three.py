@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.waiting import wait_until
-from tests.pacemaker.cluster import PacemakerCluster
+from tests.labs.pacemaker import PacemakerCluster
+from tests.labs.waiting import wait_until
 from tests.shell.terminal.screen import Terminal
 
 

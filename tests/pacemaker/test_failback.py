@@ -10,8 +10,8 @@ from collections.abc import Callable, Iterator
 import pytest
 
 from tests.e2e.failback.steps import NAMES, STEPS, Site
-from tests.e2e.harness import Ran
-from tests.pacemaker.cluster import PacemakerCluster
+from tests.labs.loopback import Ran
+from tests.labs.pacemaker import PacemakerCluster
 
 
 pytestmark = [

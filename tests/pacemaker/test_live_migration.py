@@ -9,8 +9,8 @@ from typing import Self
 
 import pytest
 
-from tests.e2e.hosts.client import Probe
-from tests.e2e.hosts.netns import FLOATING, NET
+from tests.labs.hosts.client import Probe
+from tests.labs.hosts.netns import FLOATING, NET
 from tests.pacemaker.machines import Machines
 
 

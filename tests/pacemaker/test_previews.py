@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.pacemaker.cluster import PacemakerCluster
+from tests.labs.pacemaker import PacemakerCluster
 from tests.pacemaker.previews import NODES, Comparison, changes
 
 

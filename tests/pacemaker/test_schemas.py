@@ -12,7 +12,7 @@ from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.xml.read import read_xml
 from hashelld.cib.xml.tree import Element, read_tree
 from hashelld.cib.xml.write import configuration
-from tests.e2e.harness import run_program
+from tests.labs.loopback import run_program
 
 
 EMPTY = """<cib validate-with="pacemaker-{}" epoch="1" num_updates="0" admin_epoch="0"><configuration>

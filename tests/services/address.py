@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from tests.e2e.hosts.netns import FLOATING
-from tests.e2e.waiting import wait_until
-from tests.stacks.stack import LIMIT_S, LOOK_S, Stack
+from tests.labs.hosts.netns import FLOATING
+from tests.labs.stacks.stack import LIMIT_S, LOOK_S, Stack
+from tests.labs.waiting import wait_until
 
 
 def await_address(stack: Stack, *, not_on: str = "") -> str:

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Self
 
 from tests.e2e.background import Background
-from tests.stacks.stack import Stack
+from tests.labs.stacks.stack import Stack
 
 
 LOOK_S = 0.02

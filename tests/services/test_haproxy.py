@@ -8,11 +8,11 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.hosts.netns import FLOATING, Host
-from tests.e2e.waiting import wait_until
+from tests.labs.hosts.netns import FLOATING, Host
+from tests.labs.stacks.hashelld import Hashelld
+from tests.labs.stacks.stack import LIMIT_S, LOOK_S, Setup, Stack
+from tests.labs.waiting import wait_until
 from tests.services.address import await_address
-from tests.stacks.hashelld import Hashelld
-from tests.stacks.stack import LIMIT_S, LOOK_S, Setup, Stack
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("root", "ip", "fence_dummy", "haproxy", "heartbeat:IPaddr2")]

@@ -11,7 +11,7 @@ import pytest
 from hashell.client.programs import LocalPrograms
 from hashelld.cib.lang.lower import read_cib
 from hashelld.model.resource import pairs_of
-from tests.e2e.harness import run_program
+from tests.labs.loopback import run_program
 
 
 pytestmark = pytest.mark.needs("root", "heartbeat:nfsserver", "heartbeat:exportfs", "exportfs")

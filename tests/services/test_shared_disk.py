@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.hosts.netns import FLOATING
+from tests.labs.hosts.netns import FLOATING
+from tests.labs.stacks.hashelld import Hashelld
+from tests.labs.stacks.stack import Setup, Stack
 from tests.services.address import await_address
 from tests.services.disk import Disk, Mounts
-from tests.stacks.hashelld import Hashelld
-from tests.stacks.stack import Setup, Stack
 
 
 pytestmark = [

@@ -11,11 +11,11 @@ import pytest
 from hashell.cluster.backup.contents import Backup, backup_text, read_backup
 from hashelld.cib.lang.lower import read_cib
 from hashelld.wire.log import DISK
-from tests.e2e.harness import Ran
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import Ran
+from tests.labs.stacks.servers import HashelldLab
+from tests.labs.stacks.stack import LIMIT_S, Setup
+from tests.labs.waiting import wait_until
 from tests.shell.cluster.backups import toml_of, with_configuration, with_file, with_votes
-from tests.stacks.lab import HashelldLab
-from tests.stacks.stack import LIMIT_S, Setup
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs(*HashelldLab.needs, "heartbeat:Dummy")]

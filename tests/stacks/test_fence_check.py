@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.hosts.bmc import PASSWORD, Bmcs
-from tests.e2e.waiting import wait_until
-from tests.stacks.lab import HashelldLab, Lab, PacemakerLab
-from tests.stacks.stack import LIMIT_S, Setup
+from tests.labs.hosts.bmc import PASSWORD, Bmcs
+from tests.labs.stacks.servers import HashelldLab, Lab, PacemakerLab
+from tests.labs.stacks.stack import LIMIT_S, Setup
+from tests.labs.waiting import wait_until
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs(*PacemakerLab.needs, "ipmi_sim", "ipmitool", "fence_ipmilan")]

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.hosts.client import Probe
-from tests.e2e.waiting import wait_until
-from tests.stacks.lab import WEB, HashelldLab
-from tests.stacks.stack import LIMIT_S, Setup
+from tests.labs.hosts.client import Probe
+from tests.labs.stacks.servers import WEB, HashelldLab
+from tests.labs.stacks.stack import LIMIT_S, Setup
+from tests.labs.waiting import wait_until
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs(*HashelldLab.needs, "nginx", "heartbeat:IPaddr2")]

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.hosts.netns import CLIENT
-from tests.stacks.hashelld import Hashelld
-from tests.stacks.pacemaker import Pacemaker
-from tests.stacks.stack import Setup, Stack
+from tests.labs.hosts.netns import CLIENT
+from tests.labs.stacks.hashelld import Hashelld
+from tests.labs.stacks.pacemaker import Pacemaker
+from tests.labs.stacks.stack import Setup, Stack
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs(*Pacemaker.needs, "ping")]

@@ -25,7 +25,7 @@ IO_MODULES = frozenset(
 )
 """Modules for time, randomness, processes, the network and files."""
 CLOCKS = {"now", "utcnow", "today"}
-TESTS_THAT_WAIT = ("tests.e2e", "tests.bench")
+TESTS_THAT_WAIT = ("tests.e2e", "tests.labs", "tests.bench")
 
 
 def is_pure(module: Module) -> bool:

@@ -9,9 +9,9 @@ from collections import Counter
 from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.resources import is_promotable
 from hashelld.model.resource import Clone
-from tests.e2e.waiting import wait_until
-from tests.stacks.hashelld import Hashelld
-from tests.stacks.stack import LIMIT_S, LOOK_S
+from tests.labs.stacks.hashelld import Hashelld
+from tests.labs.stacks.stack import LIMIT_S, LOOK_S
+from tests.labs.waiting import wait_until
 from tests.vrrp.side import CONF, Side
 
 

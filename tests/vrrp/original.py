@@ -6,9 +6,9 @@ import re
 from collections.abc import Iterable
 from pathlib import Path
 
-from tests.e2e.hosts.netns import Host
-from tests.e2e.waiting import wait_until
-from tests.stacks.stack import LIMIT_S, LOOK_S
+from tests.labs.hosts.netns import Host
+from tests.labs.stacks.stack import LIMIT_S, LOOK_S
+from tests.labs.waiting import wait_until
 from tests.vrrp.side import Condition, Side
 
 

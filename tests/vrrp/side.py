@@ -10,9 +10,9 @@ from abc import abstractmethod
 from enum import StrEnum
 from pathlib import Path
 
-from tests.e2e.hosts.netns import Host, ip
-from tests.e2e.waiting import wait_until
-from tests.stacks.stack import LIMIT_S, LOOK_S, Setup, Stack
+from tests.labs.hosts.netns import Host, ip
+from tests.labs.stacks.stack import LIMIT_S, LOOK_S, Setup, Stack
+from tests.labs.waiting import wait_until
 from tests.vrrp.habit import Habit
 
 

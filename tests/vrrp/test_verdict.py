@@ -5,7 +5,7 @@ from __future__ import annotations
 import msgspec
 import pytest
 
-from tests.e2e.harness import ROOT
+from tests.labs.loopback import ROOT
 from tests.vrrp import habit
 from tests.vrrp.day import SECOND_LOSS, Seen
 from tests.vrrp.verdict import DIFFERENCES, Day, Verdict, table

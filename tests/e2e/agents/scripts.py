@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from tests.e2e.harness import LoopbackCluster, Ran, environment
+from tests.labs.loopback import LoopbackCluster, Ran, environment
 
 
 LIMIT_S = 300.0

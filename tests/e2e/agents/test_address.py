@@ -8,10 +8,10 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.e2e.harness import run_program
-from tests.e2e.hosts.netns import Network, file_of, ip
-from tests.e2e.hosts.pair import Pair
-from tests.e2e.waiting import wait_until
+from tests.labs.hosts.netns import Network, file_of, ip
+from tests.labs.hosts.pair import Pair
+from tests.labs.loopback import run_program
+from tests.labs.waiting import wait_until
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("root", "ip")]

@@ -13,8 +13,8 @@ from urllib.request import urlopen
 
 import pytest
 
-from tests.e2e.harness import LoopbackCluster, Ran
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import LoopbackCluster, Ran
+from tests.labs.waiting import wait_until
 from tests.needs import SYSTEM_PATH
 from tests.shell.compat.pacemaker.forms import FORMS, OF_OTHER_PACKAGES, Call
 

@@ -11,8 +11,8 @@ import pytest
 
 from hashelld.agents.classes import invocation
 from tests.agents.build import Around, action
-from tests.e2e.harness import LoopbackCluster, Ran
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import LoopbackCluster, Ran
+from tests.labs.waiting import wait_until
 
 
 pytestmark = pytest.mark.slow

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 import pytest
 
 from tests.e2e.agents.scripts import LIMIT_S, Machine, machine_in
-from tests.e2e.waiting import wait_until
+from tests.labs.waiting import wait_until
 from tests.shell.compat.pacemaker.sent import PURGE
 
 

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.harness import Daemon, LoopbackCluster
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import Daemon, LoopbackCluster
+from tests.labs.waiting import wait_until
 
 
 LIMIT_S = 120.0

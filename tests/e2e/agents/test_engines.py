@@ -8,9 +8,9 @@ from contextlib import ExitStack
 
 import pytest
 
-from tests.e2e.harness import LoopbackCluster, status_of
-from tests.e2e.hosts.engine import Engine
-from tests.e2e.waiting import wait_until
+from tests.labs.hosts.engine import Engine
+from tests.labs.loopback import LoopbackCluster, status_of
+from tests.labs.waiting import wait_until
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("fence_docker", "openssl")]

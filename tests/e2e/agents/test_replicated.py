@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.harness import LoopbackCluster, status_of
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import LoopbackCluster, status_of
+from tests.labs.waiting import wait_until
 
 
 pytestmark = pytest.mark.slow

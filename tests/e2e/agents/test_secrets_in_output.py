@@ -13,8 +13,8 @@ import pytest
 from hashell.client.zmq import ZmqClient
 from hashelld.wire.client import GetHistory, GetLog, GetStatus
 from tests.e2e.agents.scripts import Machine
-from tests.e2e.harness import ROOT, LoopbackCluster
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import ROOT, LoopbackCluster
+from tests.labs.waiting import wait_until
 
 
 pytestmark = pytest.mark.slow

@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 
 from hashelld.model.unsupported import BUNDLE, CONNECTION
-from tests.e2e.waiting import wait_until
-from tests.stacks.hashelld import Hashelld
-from tests.stacks.stack import LIMIT_S
+from tests.labs.stacks.hashelld import Hashelld
+from tests.labs.stacks.stack import LIMIT_S
+from tests.labs.waiting import wait_until
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs(*Hashelld.needs, "pacemaker:remote", "heartbeat:Filesystem")]

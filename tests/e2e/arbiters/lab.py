@@ -13,10 +13,10 @@ from hashelld.cib.document import Properties
 from hashelld.cib.edit import Put
 from hashelld.model.resource import AttributeSet, NvPair
 from hashelld.wire.client import CibIs, Committed, GetCib, MakeCommit
-from tests.e2e.harness import Ran
-from tests.e2e.waiting import wait_until
-from tests.stacks.lab import HashelldLab, LabNetwork
-from tests.stacks.stack import LIMIT_S, LOOK_S, Setup
+from tests.labs.loopback import Ran
+from tests.labs.stacks.servers import HashelldLab, LabNetwork
+from tests.labs.stacks.stack import LIMIT_S, LOOK_S, Setup
+from tests.labs.waiting import wait_until
 
 
 PAIR = ("node1", "node2")

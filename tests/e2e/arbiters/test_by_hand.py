@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from hashell.cluster.config_files import Member, with_third_vote
-from tests.e2e.harness import LoopbackCluster
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import LoopbackCluster
+from tests.labs.waiting import wait_until
 
 
 pytestmark = pytest.mark.slow

@@ -12,8 +12,8 @@ import pytest
 
 from hashell.cluster.backup.contents import read_backup
 from tests.e2e.arbiters.lab import DUMMY, PAIR, SETUP, ArbiterLab
-from tests.e2e.waiting import wait_until
-from tests.stacks.stack import LIMIT_S, LOOK_S
+from tests.labs.stacks.stack import LIMIT_S, LOOK_S
+from tests.labs.waiting import wait_until
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs(*ArbiterLab.needs, "heartbeat:Dummy")]

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.e2e.agents.scripts import Machine
-from tests.e2e.harness import LoopbackCluster
+from tests.labs.loopback import LoopbackCluster
 from tests.needs import EXTRA_PROGRAMS
 
 

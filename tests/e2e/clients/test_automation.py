@@ -11,7 +11,7 @@ from collections.abc import Iterator
 import pytest
 
 from tests.e2e.agents.scripts import Machine
-from tests.e2e.harness import LoopbackCluster
+from tests.labs.loopback import LoopbackCluster
 from tests.needs import EXTRA_PROGRAMS
 from tests.tidy.sources import ROOT
 

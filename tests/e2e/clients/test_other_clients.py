@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from tests.e2e.agents.scripts import Machine, machine_in
-from tests.e2e.waiting import wait_until
+from tests.labs.waiting import wait_until
 
 
 pytestmark = pytest.mark.slow

@@ -9,11 +9,11 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.waiting import wait_until
+from tests.labs.stacks.servers import HashelldLab
+from tests.labs.stacks.stack import LIMIT_S, Setup
+from tests.labs.waiting import wait_until
 from tests.shell.data.manual import check_printed, programs
 from tests.shell.terminal.screen import Terminal
-from tests.stacks.lab import HashelldLab
-from tests.stacks.stack import LIMIT_S, Setup
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs(*HashelldLab.needs)]

@@ -11,7 +11,7 @@ import pytest
 
 import hashell
 from hashell.errors import Failed, Refused
-from tests.e2e.harness import LoopbackCluster, environment
+from tests.labs.loopback import LoopbackCluster, environment
 from tests.shell.api.host.laptop import Laptop
 from tests.shell.data.manual import check_printed, programs
 from tests.shell.data.schema import check_schema

@@ -9,8 +9,8 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from tests.e2e.disks.small_disk import SmallDisk
-from tests.e2e.harness import Daemon, LoopbackCluster
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import Daemon, LoopbackCluster
+from tests.labs.waiting import wait_until
 
 
 LIMIT_S = 120.0

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from tests.e2e.disks.steps import LIMIT_S, ONE, THREE, await_log, cluster_in, dc_of, deeds, load, run_resource
-from tests.e2e.harness import ROOT, Daemon, LoopbackCluster
-from tests.e2e.waiting import stays, wait_until
+from tests.labs.loopback import ROOT, Daemon, LoopbackCluster
+from tests.labs.waiting import stays, wait_until
 
 
 pytestmark = pytest.mark.slow

@@ -30,8 +30,8 @@ from tests.e2e.disks.steps import (
     move_to,
     run_resource,
 )
-from tests.e2e.harness import Daemon
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import Daemon
+from tests.labs.waiting import wait_until
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("root")]

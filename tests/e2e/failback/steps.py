@@ -11,8 +11,8 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable
 from typing import Final
 
-from tests.e2e.harness import Ran
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import Ran
+from tests.labs.waiting import wait_until
 
 
 NAMES: Final = ("node1", "node2", "node3")

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator
 import pytest
 
 from tests.e2e.failback.steps import NAMES, STEPS, Site
-from tests.e2e.harness import LoopbackCluster, Ran, environment
+from tests.labs.loopback import LoopbackCluster, Ran, environment
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("heartbeat:Delay")]

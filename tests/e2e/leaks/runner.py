@@ -23,7 +23,7 @@ from pathlib import Path
 
 import msgspec
 
-from tests.e2e.harness import ROOT, environment
+from tests.labs.loopback import ROOT, environment
 
 
 LIMIT_S = 120

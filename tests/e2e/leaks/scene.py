@@ -24,11 +24,11 @@ from hashelld.model.ids import NodeId
 from hashelld.model.resource import Bundle
 from hashelld.wire import client as wire
 from hashelld.wire.access_tokens import MakeToken
-from tests.e2e.harness import ROOT, LoopbackCluster, run_program
 from tests.e2e.leaks.marks import Marks
 from tests.e2e.leaks.places import exhibits, planted
 from tests.e2e.load.commit_log import Reader
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import ROOT, LoopbackCluster, run_program
+from tests.labs.waiting import wait_until
 from tests.shell.compat.pcs.walk import CLUSTER
 
 

@@ -10,11 +10,11 @@ from contextlib import closing, contextmanager, suppress
 import pexpect
 import pyte
 
-from tests.e2e.harness import environment
 from tests.e2e.leaks.judge import Judge
 from tests.e2e.leaks.runner import COLUMNS
 from tests.e2e.leaks.scene import LIMIT_S
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import environment
+from tests.labs.waiting import wait_until
 
 
 _LINES = 150

@@ -20,11 +20,11 @@ from hashell.web.server.openapi import API
 from hashell.web.server.reads import READS
 from hashell.web.server.serve import application
 from hashelld.wire.access_tokens import MakeToken, TokenIs
-from tests.e2e.harness import environment
 from tests.e2e.leaks.commands import ONLY_DRY, lines_of
 from tests.e2e.leaks.judge import Judge
 from tests.e2e.leaks.scene import LIMIT_S
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import environment
+from tests.labs.waiting import wait_until
 from tests.web.server.site import Answer, Browser
 
 

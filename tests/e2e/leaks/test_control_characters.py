@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.harness import Daemon, LoopbackCluster, Ran, run_program
+from tests.labs.loopback import Daemon, LoopbackCluster, Ran, run_program
 
 
 pytestmark = pytest.mark.slow

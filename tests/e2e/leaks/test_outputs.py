@@ -26,13 +26,13 @@ from hashelld.cib.lang.format import format_cib
 from hashelld.model.ids import NodeId
 from hashelld.wire import client as wire
 from hashelld.wire.access_tokens import RevokeToken, UseToken
-from tests.e2e.harness import ROOT
 from tests.e2e.leaks import commands, screens, served
 from tests.e2e.leaks.judge import Judge
 from tests.e2e.leaks.places import places_of
 from tests.e2e.leaks.runner import Runner, runner
 from tests.e2e.leaks.scene import LIMIT_S, Scene, scene
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import ROOT
+from tests.labs.waiting import wait_until
 
 
 pytestmark = pytest.mark.slow

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from hashell.client.zmq import ZmqClient
 from hashelld.wire.client import Answer
-from tests.e2e.harness import ROOT, Daemon, LoopbackCluster, Ran
+from tests.labs.loopback import ROOT, Daemon, LoopbackCluster, Ran
 
 
 LIMIT_S = 240.0

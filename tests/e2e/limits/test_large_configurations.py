@@ -13,9 +13,9 @@ from hashelld.model.constraint import Location
 from hashelld.model.resource import Agent, Template
 from hashelld.model.rule import AttributeTest, Rule
 from hashelld.wire.client import Answer, Committed, GetStatus, MakeCommit, Refused
-from tests.e2e.harness import ROOT, Daemon, LoopbackCluster, run_program
 from tests.e2e.limits.daemons import LIMIT_S, SLOW_TIMERS, ask, load, one_node
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import ROOT, Daemon, LoopbackCluster, run_program
+from tests.labs.waiting import wait_until
 
 
 pytestmark = pytest.mark.slow

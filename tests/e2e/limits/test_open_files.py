@@ -11,9 +11,9 @@ from pathlib import Path
 import pytest
 
 from hashelld.wire.client import GetStatus
-from tests.e2e.harness import Daemon, LoopbackCluster, places_of, status_of
 from tests.e2e.limits.daemons import LIMIT_S, SLOW_TIMERS, ask
-from tests.e2e.waiting import stays, wait_until
+from tests.labs.loopback import Daemon, LoopbackCluster, places_of, status_of
+from tests.labs.waiting import stays, wait_until
 
 
 pytestmark = pytest.mark.slow

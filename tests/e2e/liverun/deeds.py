@@ -15,9 +15,9 @@ from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit
 from hashelld.model.ids import NO_VERSION
 from hashelld.wire.client import Answer, CibIs, GetCib, GetStatus, MakeCommit, Request, StatusIs
-from tests.e2e.harness import LoopbackCluster
 from tests.e2e.liverun.supervisor import Supervisor
 from tests.e2e.liverun.toy import Toys
+from tests.labs.loopback import LoopbackCluster
 from tests.sim.stack import Stack
 
 

@@ -23,12 +23,12 @@ from typing import Final
 from hashelld.cib.document import Cib
 from hashelld.model.ids import NodeId
 from hashelld.wire.client import CibIs, GetCib, GetStatus, StatusIs
-from tests.e2e.harness import LoopbackCluster
 from tests.e2e.liverun.deeds import Deeds
 from tests.e2e.liverun.judge import Judge
 from tests.e2e.liverun.supervisor import Supervisor
 from tests.e2e.liverun.toy import AGENT, Toys
-from tests.e2e.waiting import TookTooLong, let_pass
+from tests.labs.loopback import LoopbackCluster
+from tests.labs.waiting import TookTooLong, let_pass
 from tests.sim.checks.apart import is_torn
 from tests.sim.checks.sequence import MOVING
 from tests.sim.configuration import wanted

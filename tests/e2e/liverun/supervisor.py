@@ -7,9 +7,9 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from threading import Event
 
-from tests.e2e.harness import LoopbackCluster
 from tests.e2e.liverun.judge import DAEMON_GONE
 from tests.e2e.liverun.toy import Toys
+from tests.labs.loopback import LoopbackCluster
 
 
 LEAVE_LIMIT_S = 40.0

@@ -22,9 +22,9 @@ from hashelld.wire.client import (
     Refused,
     Request,
 )
-from tests.e2e.harness import LoopbackCluster
 from tests.e2e.load.writers import Attempt, Outcome
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import LoopbackCluster
+from tests.labs.waiting import wait_until
 
 
 WRITERS = tuple(f"writer{number}" for number in range(4))

@@ -14,10 +14,10 @@ from typing import Final, Protocol
 
 import msgspec
 
-from tests.e2e.hosts.bmc import Bmcs
-from tests.e2e.hosts.frames import CLEAR, Way
-from tests.e2e.hosts.netns import FLOATING, GATEWAY, Host, ip
-from tests.e2e.hosts.switched import SwitchedNetwork
+from tests.labs.hosts.bmc import Bmcs
+from tests.labs.hosts.frames import CLEAR, Way
+from tests.labs.hosts.netns import FLOATING, GATEWAY, Host, ip
+from tests.labs.hosts.switched import SwitchedNetwork
 
 
 AGENT_FAULT: Final = """\

@@ -22,8 +22,8 @@ from hashelld.io.keys import ClusterKey, derive
 from hashelld.model.ids import Incarnation, NodeId
 from hashelld.wire.client import PROTOCOL, Ask, GetStatus
 from hashelld.wire.codec import FRAME_BYTES, encode_envelope
-from tests.e2e.harness import LoopbackCluster
 from tests.io.build import content, encode_ask, envelope
+from tests.labs.loopback import LoopbackCluster
 
 
 GREETING: Final = b"\xff" + bytes(8) + b"\x7f\x03\x00" + b"CURVE".ljust(20, b"\0") + bytes(32)

@@ -7,8 +7,8 @@ from itertools import pairwise
 
 import msgspec
 
-from tests.e2e.hosts.client import ClientProgram
-from tests.e2e.hosts.netns import FLOATING, Network
+from tests.labs.hosts.client import ClientProgram
+from tests.labs.hosts.netns import FLOATING, Network
 
 
 HANDOVER_S = 0.5

@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.harness import Daemon, LoopbackCluster, status_of
 from tests.e2e.load.troubled_daemon import ENDLESS, RECURSES, SLOW
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import Daemon, LoopbackCluster, status_of
+from tests.labs.waiting import wait_until
 
 
 pytestmark = pytest.mark.slow

@@ -14,7 +14,7 @@ from hashelld.core.planning import Job
 from hashelld.io.daemon import FORMS, run_node
 from hashelld.io.plans.child import PATIENCE_MS, BoundedPlanning
 from hashelld.model.ids import Millis
-from tests.e2e.waiting import let_pass
+from tests.labs.waiting import let_pass
 
 
 RECURSES, ENDLESS, SLOW = "recurses", "endless", "slow"

@@ -15,12 +15,12 @@ from hashell.cluster.config_files import addresses_in
 from hashell.cluster.reconfigure.change import AWAIT
 from hashell.cluster.reconfigure.nodes import FAILED, OLD, RECORD_NAME
 from hashelld.config.file import DEFAULT_PATH
-from tests.e2e.harness import environment
-from tests.e2e.hosts.client import ClientProgram, Watch
-from tests.e2e.hosts.netns import FLOATING, NET
-from tests.e2e.waiting import wait_until
-from tests.stacks.lab import WEB, HashelldLab
-from tests.stacks.stack import LIMIT_S, Setup
+from tests.labs.hosts.client import ClientProgram, Watch
+from tests.labs.hosts.netns import FLOATING, NET
+from tests.labs.loopback import environment
+from tests.labs.stacks.servers import WEB, HashelldLab
+from tests.labs.stacks.stack import LIMIT_S, Setup
+from tests.labs.waiting import wait_until
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs(*HashelldLab.needs, "nginx", "heartbeat:IPaddr2")]

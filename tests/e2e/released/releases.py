@@ -20,9 +20,9 @@ from hashell.demo.polling import node_of
 from hashelld.cib.edit import Edit, Put
 from hashelld.model.ids import Version
 from hashelld.wire.client import Answer, CibIs, GetCib, GetHistory, GetStatus, HistoryIs, Request, StatusIs
-from tests.e2e.harness import ROOT, LoopbackCluster, Ran
 from tests.e2e.load.commit_log import HISTORY_MAX, Reader
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import ROOT, LoopbackCluster, Ran
+from tests.labs.waiting import wait_until
 
 
 RELEASES = ("9cb7e7b1b07d3c700d69e72c280c121e238902df", "bba836551a3c620ca8e68d88adff9f21607d1a2a")

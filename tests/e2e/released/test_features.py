@@ -12,9 +12,9 @@ from typing import Final
 import pytest
 
 from hashelld.wire.features import ARBITER_CHANGES, OF_ALL_NODES, REMOTE_NODES, SBD, TICKETS
-from tests.e2e.hosts.netns import Host, Network, file_of
-from tests.e2e.hosts.pair import Pair
 from tests.e2e.sbd.lab import NEEDS, TIMERS, SbdLab, sbd_disk, start_sbd
+from tests.labs.hosts.netns import Host, Network, file_of
+from tests.labs.hosts.pair import Pair
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs(*NEEDS, "git")]

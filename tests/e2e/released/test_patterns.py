@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.harness import PATIENT, ROOT, LoopbackCluster
+from tests.labs.loopback import PATIENT, ROOT, LoopbackCluster
 
 
 pytestmark = pytest.mark.slow

@@ -24,9 +24,9 @@ from hashelld.wire.client import Ask, Tell
 from hashelld.wire.log import NEWER_CHANGES, Checkpoint, Entry
 from hashelld.wire.peer import Beat, Envelope
 from hashelld.wire.sector import DiskHeader, Sector
-from tests.e2e.harness import ROOT, environment, run_program
 from tests.e2e.released.releases import RELEASES
 from tests.e2e.released.shapes import NEW, Comparison, Shapes
+from tests.labs.loopback import ROOT, environment, run_program
 
 
 pytestmark = pytest.mark.needs("git")

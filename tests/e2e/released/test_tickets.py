@@ -11,9 +11,9 @@ import pytest
 
 from hashelld.cib.view import REBOOTED, TicketState
 from hashelld.wire.client import Done, GetStatus, SetTicket, StatusIs
-from tests.e2e.harness import ROOT, LoopbackCluster, run_program
 from tests.e2e.released.releases import LIMIT_S, Mixed
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import ROOT, LoopbackCluster, run_program
+from tests.labs.waiting import wait_until
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("git")]

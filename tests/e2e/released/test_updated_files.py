@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from hashelld.agents import shims
-from tests.e2e.harness import PATIENT, ROOT, SHELL_LIMIT_S, LoopbackCluster, Ran, environment, run_program
+from tests.labs.loopback import PATIENT, ROOT, SHELL_LIMIT_S, LoopbackCluster, Ran, environment, run_program
 
 
 pytestmark = pytest.mark.needs("git")

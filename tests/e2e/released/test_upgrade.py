@@ -25,9 +25,9 @@ from hashelld.wire.client import (
     HistoryIs,
     StatusIs,
 )
-from tests.e2e.harness import PATIENT, ROOT, Daemon, LoopbackCluster, run_program
 from tests.e2e.released.releases import LIMIT_S, RELEASES, Mixed, Visitor, fields_in, unpack
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import PATIENT, ROOT, Daemon, LoopbackCluster, run_program
+from tests.labs.waiting import wait_until
 
 
 pytestmark = pytest.mark.slow

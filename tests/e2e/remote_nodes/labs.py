@@ -8,15 +8,15 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Self
 
-from tests.e2e.harness import run_program
-from tests.e2e.hosts.netns import Host, file_of
-from tests.e2e.waiting import wait_until
+from tests.labs import pacemaker as cluster
+from tests.labs.hosts.netns import Host, file_of
+from tests.labs.loopback import run_program
+from tests.labs.stacks.hashelld import FENCING
+from tests.labs.stacks.pacemaker import PROPERTIES
+from tests.labs.stacks.servers import HashelldLab, Lab, PacemakerLab
+from tests.labs.stacks.stack import LIMIT_S
+from tests.labs.waiting import wait_until
 from tests.needs import SYSTEM_PATH
-from tests.pacemaker import cluster
-from tests.stacks.hashelld import FENCING
-from tests.stacks.lab import HashelldLab, Lab, PacemakerLab
-from tests.stacks.pacemaker import PROPERTIES
-from tests.stacks.stack import LIMIT_S
 
 
 PAIR, FAR = ("node1", "node2"), "far"

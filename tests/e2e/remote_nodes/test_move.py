@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.e2e.remote_nodes.labs import APP, FAR, NAMES, REMOTED, PacemakerPairLab, Witness, await_app
-from tests.stacks.stack import LIMIT_S, Setup
+from tests.labs.stacks.stack import LIMIT_S, Setup
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs(*PacemakerPairLab.needs, "heartbeat:Dummy", "pacemaker:remote")]

@@ -10,8 +10,8 @@ import pytest
 from hashelld.config.file import DEFAULT_PATH
 from hashelld.wire.client import StatusIs
 from tests.e2e.remote_nodes.labs import APP, FAR, NAMES, PAIR, PairLab, Witness, await_app
-from tests.e2e.waiting import wait_until
-from tests.stacks.stack import LIMIT_S, Setup
+from tests.labs.stacks.stack import LIMIT_S, Setup
+from tests.labs.waiting import wait_until
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs(*PairLab.needs, "heartbeat:Dummy")]

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.harness import Daemon, LoopbackCluster
+from tests.labs.loopback import Daemon, LoopbackCluster
 
 
 @pytest.fixture(scope="module")

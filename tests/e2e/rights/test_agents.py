@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.harness import Daemon, LoopbackCluster
 from tests.e2e.rights.own_files import with_files
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import Daemon, LoopbackCluster
+from tests.labs.waiting import wait_until
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("root", "group:haclient")]

@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 
 from hashelld.config.limits import SILENT_AT_ONCE_MAX, USER_CLIENTS_MAX
-from tests.e2e.harness import Daemon, environment, run_program
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import Daemon, environment, run_program
+from tests.labs.waiting import wait_until
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("root", "group:haclient")]

@@ -7,7 +7,7 @@ import sys
 
 import pytest
 
-from tests.e2e.harness import Daemon, environment
+from tests.labs.loopback import Daemon, environment
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("root", "group:haclient")]

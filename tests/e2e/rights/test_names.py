@@ -13,7 +13,7 @@ from hashelld.cib.edit import Put
 from hashelld.model.ids import NodeId
 from hashelld.model.node import Node
 from hashelld.wire.client import AgentAsk, CibIs, GetCib, MakeCommit, Refused, SetAttribute
-from tests.e2e.harness import ROOT, Daemon, LoopbackCluster, run_program
+from tests.labs.loopback import ROOT, Daemon, LoopbackCluster, run_program
 
 
 pytestmark = pytest.mark.slow

@@ -11,10 +11,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.harness import environment
-from tests.e2e.waiting import wait_until
-from tests.stacks.lab import WEB, HashelldLab, Lab, PacemakerLab
-from tests.stacks.stack import LIMIT_S, LOOK_S, Setup
+from tests.labs.loopback import environment
+from tests.labs.stacks.servers import WEB, HashelldLab, Lab, PacemakerLab
+from tests.labs.stacks.stack import LIMIT_S, LOOK_S, Setup
+from tests.labs.waiting import wait_until
 
 
 pytestmark = pytest.mark.slow

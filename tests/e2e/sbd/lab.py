@@ -14,9 +14,9 @@ from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import Final
 
-from tests.e2e.harness import status_of
-from tests.e2e.hosts.netns import Host, Network, command, file_of
-from tests.e2e.waiting import wait_until
+from tests.labs.hosts.netns import Host, Network, command, file_of
+from tests.labs.loopback import status_of
+from tests.labs.waiting import wait_until
 from tests.needs import SYSTEM_PATH
 
 

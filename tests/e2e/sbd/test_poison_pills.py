@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.harness import status_of
-from tests.e2e.hosts.netns import Host
 from tests.e2e.sbd.lab import MSGWAIT_S, NEEDS, SBD_FILE, SbdLab, end_sbd, sbd_disk, sbd_lab, signal_sbd, start_sbd
-from tests.e2e.waiting import stays
+from tests.labs.hosts.netns import Host
+from tests.labs.loopback import status_of
+from tests.labs.waiting import stays
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs(*NEEDS)]

@@ -16,12 +16,12 @@ from pathlib import Path
 from typing import Any
 
 from hashelld.cib.view import TicketState
-from tests.e2e.harness import ROOT, Ran, run_program
-from tests.e2e.hosts.netns import FLOATING, Host, command, file_of
-from tests.e2e.waiting import wait_until
+from tests.labs.hosts.netns import FLOATING, Host, command, file_of
+from tests.labs.loopback import ROOT, Ran, run_program
+from tests.labs.stacks.hashelld import FENCING, Hashelld
+from tests.labs.stacks.stack import LIMIT_S, LOOK_S, Setup
+from tests.labs.waiting import wait_until
 from tests.needs import SYSTEM_PATH
-from tests.stacks.hashelld import FENCING, Hashelld
-from tests.stacks.stack import LIMIT_S, LOOK_S, Setup
 
 
 NEEDS = (*Hashelld.needs, "boothd", "pacemaker:booth-site", "gcc", "ps", "group:haclient")

@@ -10,8 +10,8 @@ import pytest
 
 from hashelld.cib.view import EXPIRED, REBOOTED
 from tests.e2e.sites.lab import NEEDS, SECOND, A, B, Sites
-from tests.e2e.waiting import wait_until
-from tests.stacks.stack import LIMIT_S, LOOK_S
+from tests.labs.stacks.stack import LIMIT_S, LOOK_S
+from tests.labs.waiting import wait_until
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs(*NEEDS)]

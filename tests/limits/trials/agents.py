@@ -16,7 +16,7 @@ from hashelld.io.process import Processes
 from hashelld.model.secret import flaw
 from hashelld.wire.client import SetAttribute
 from tests.core.alone import ROOT, Alone
-from tests.e2e.waiting import wait_until
+from tests.labs.waiting import wait_until
 from tests.limits.trial import trial
 
 

@@ -12,7 +12,7 @@ from hashell.client.zmq import ZmqClient
 from hashell.run import run_line
 from hashell.session.options import Options
 from hashell.session.session import Session
-from tests.e2e.harness import LoopbackCluster
+from tests.labs.loopback import LoopbackCluster
 from tests.shell.every_line import WEB, answers
 
 

@@ -17,7 +17,7 @@ import pytest
 import hashell
 from hashell.api.worker import off_main_thread
 from hashell.errors import Refused, TimedOut, Unreachable, Usage
-from tests.e2e.harness import environment
+from tests.labs.loopback import environment
 from tests.shell.data.manual import programs
 from tests.shell.data.schema import check_schema
 from tests.shell.every_line import LASTING, WEB

@@ -10,7 +10,7 @@ import pytest
 from jsonschema import Draft202012Validator, ValidationError
 
 from hashell.views.schema import whole_schema
-from tests.e2e.harness import environment
+from tests.labs.loopback import environment
 from tests.shell.data.schema import check_schema
 
 

@@ -24,7 +24,7 @@ from hashell.session.session import Session
 from hashell.settings import DEMO_FOLDER, HASHELLD
 from hashell.terminal.prompt.cluster_events import Watch
 from hashelld.wire.client import GetStatus, StatusIs
-from tests.e2e.waiting import wait_until
+from tests.labs.waiting import wait_until
 from tests.shell.cluster.new_machines import plan_in, shell_with
 from tests.shell.memory import MemoryClient, Shell
 

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from hashell.demo.nodes import program
-from tests.e2e.waiting import wait_until
+from tests.labs.waiting import wait_until
 
 
 pytestmark = pytest.mark.slow

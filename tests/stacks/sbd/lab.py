@@ -10,10 +10,10 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any
 
-from tests.e2e.hosts.netns import Host
-from tests.e2e.waiting import wait_until
-from tests.stacks.lab import HashelldLab, Lab
-from tests.stacks.stack import LIMIT_S, LOOK_S, Setup
+from tests.labs.hosts.netns import Host
+from tests.labs.stacks.servers import HashelldLab, Lab
+from tests.labs.stacks.stack import LIMIT_S, LOOK_S, Setup
+from tests.labs.waiting import wait_until
 
 
 NEEDS = ("sbd", "fence_sbd", "losetup", "heartbeat:Dummy")

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.stacks.lab import PacemakerLab
+from tests.labs.stacks.servers import PacemakerLab
 from tests.stacks.sbd.lab import (
     APP,
     FILE,

@@ -9,8 +9,9 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.e2e.harness import Ran
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import Ran
+from tests.labs.stacks.stack import LIMIT_S, LOOK_S
+from tests.labs.waiting import wait_until
 from tests.stacks.sbd.lab import (
     APP,
     FILE,
@@ -28,7 +29,6 @@ from tests.stacks.sbd.lab import (
     sh,
     started,
 )
-from tests.stacks.stack import LIMIT_S, LOOK_S
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs(*NewMachines.needs, *NEEDS, "mkfs.ext4")]

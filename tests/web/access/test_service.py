@@ -26,9 +26,9 @@ from hashell.web.access.passwords import Passwords, token_from
 from hashell.web.access.tokens import link
 from hashell.web.server.token_sign_in import TokenSignIn
 from hashelld.wire.client import GetStatus, StatusIs
-from tests.e2e.harness import Daemon, LoopbackCluster, environment, run_program
 from tests.e2e.rights.own_files import with_files
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import Daemon, LoopbackCluster, environment, run_program
+from tests.labs.waiting import wait_until
 from tests.web.access.certificates import make_certificate
 
 

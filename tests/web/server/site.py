@@ -26,8 +26,8 @@ from hashell.web.server.event_queue import EventQueue
 from hashell.web.server.serve import Place, Server, opened
 from hashell.web.server.sessions import OwnSignIn, Person
 from hashelld.wire import client as wire
-from tests.e2e.harness import ROOT, environment
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import ROOT, environment
+from tests.labs.waiting import wait_until
 from tests.shell.memory import WEB, MemoryClient, TestAgents
 
 

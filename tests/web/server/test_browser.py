@@ -6,7 +6,7 @@ import json
 import re
 
 from hashelld.cib.lang.format import format_cib
-from tests.e2e.waiting import wait_until
+from tests.labs.waiting import wait_until
 from tests.web.server.site import Site
 
 

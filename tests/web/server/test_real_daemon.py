@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.harness import LoopbackCluster
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import LoopbackCluster
+from tests.labs.waiting import wait_until
 from tests.web.server.site import hashell_web
 
 

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from tests.e2e.harness import Ran, environment
+from tests.labs.loopback import Ran, environment
 
 
 LIMIT_S = 120.0

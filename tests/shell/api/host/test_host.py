@@ -17,9 +17,9 @@ import pytest
 from hashell.api.host.calls import lines_from, run_on
 from hashell.grammar.kinds import Use
 from hashell.grammar.registry import all_commands
-from tests.e2e.harness import Daemon, LoopbackCluster, environment
 from tests.e2e.released.releases import RELEASES, unpack
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import Daemon, LoopbackCluster, environment
+from tests.labs.waiting import wait_until
 from tests.shell.api.host.laptop import LIMIT_S, Laptop, ended, variable
 from tests.shell.terminal.screen import Terminal
 

@@ -14,7 +14,7 @@ from hashell.commands.script import BUILT_IN
 from hashelld.model.history import Role
 from hashelld.policy.plan import plan
 from tests.build import cluster
-from tests.e2e.harness import run_program
+from tests.labs.loopback import run_program
 from tests.shell.cluster.recipes.nodes import EACH, Nodes
 from tests.tidy.sources import ROOT
 

@@ -9,7 +9,7 @@ import pytest
 from hashell.client.programs import LocalPrograms
 from hashell.cluster.rolling.hosts import COMMAND, PIECE_BYTES, Job, SshHosts
 from hashell.session.session import Session
-from tests.e2e.waiting import wait_until
+from tests.labs.waiting import wait_until
 from tests.shell.memory import MemoryClient
 
 

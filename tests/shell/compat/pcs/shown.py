@@ -12,7 +12,7 @@ from hashelld.cib.lang.lower import read_cib
 from hashelld.cib.xml.tree import text_of
 from hashelld.cib.xml.write import write_xml
 from hashelld.cib.xml.write_status import written_view
-from tests.e2e.harness import Ran
+from tests.labs.loopback import Ran
 from tests.shell.compat.pacemaker.scene import view_of
 from tests.shell.compat.pcs.lines import CASES
 

@@ -13,7 +13,7 @@ from types import TracebackType
 from urllib.parse import urlencode
 
 from hashell.demo.nodes import free_ports
-from tests.e2e.waiting import wait_until
+from tests.labs.waiting import wait_until
 
 
 LIMIT_S = 30.0

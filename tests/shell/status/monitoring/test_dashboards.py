@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from hashell.outcomes import Listing
-from tests.e2e.waiting import wait_until
+from tests.labs.waiting import wait_until
 from tests.shell.memory import Shell
 from tests.shell.status.monitoring.prometheus import LIMIT_S, Prometheus
 from tests.shell.status.monitoring.troubled import DISK, JOB, OTHER_JOB, Troubled

@@ -6,7 +6,7 @@ import signal
 
 import pytest
 
-from tests.e2e.harness import LoopbackCluster
+from tests.labs.loopback import LoopbackCluster
 from tests.shell.terminal.screen import Terminal
 
 

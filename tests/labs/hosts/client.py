@@ -13,8 +13,8 @@ from typing import Self
 
 import msgspec
 
-from tests.e2e.harness import environment
-from tests.e2e.hosts.netns import FLOATING, HERE, Network, ip
+from tests.labs.hosts.netns import FLOATING, HERE, Network, ip
+from tests.labs.loopback import environment
 
 
 class Gap(msgspec.Struct, frozen=True):

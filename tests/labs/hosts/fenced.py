@@ -9,11 +9,11 @@ import sys
 import time
 from collections.abc import Mapping
 
-from tests.e2e.harness import TIMERS, status_of
-from tests.e2e.hosts.bmc import Bmcs
-from tests.e2e.hosts.netns import FLOATING, Network, file_of
-from tests.e2e.hosts.pair import Pair
-from tests.e2e.waiting import wait_until
+from tests.labs.hosts.bmc import Bmcs
+from tests.labs.hosts.netns import FLOATING, Network, file_of
+from tests.labs.hosts.pair import Pair
+from tests.labs.loopback import TIMERS, status_of
+from tests.labs.waiting import wait_until
 
 
 FENCING_LIMIT_S = 40.0

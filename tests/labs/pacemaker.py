@@ -10,10 +10,10 @@ from pathlib import Path
 from shutil import chown
 from xml.etree import ElementTree as ET
 
-from tests.e2e.harness import Ran, environment
-from tests.e2e.hosts.netns import Host, Network
-from tests.e2e.hosts.rack import Rack
-from tests.e2e.waiting import TookTooLong, wait_until
+from tests.labs.hosts.netns import Host, Network
+from tests.labs.hosts.rack import Rack
+from tests.labs.loopback import Ran, environment
+from tests.labs.waiting import TookTooLong, wait_until
 
 
 OWN = ("/etc/corosync", "/var/lib/corosync", "/var/lib/pacemaker", "/var/log/corosync", "/var/log/pacemaker")

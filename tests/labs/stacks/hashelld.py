@@ -10,11 +10,11 @@ from pathlib import Path
 from hashell.client.zmq import ZmqClient
 from hashell.errors import TimedOut, Unreachable
 from hashelld.wire.client import Answer, GetStatus, Request, StatusIs
-from tests.e2e.harness import run_program
-from tests.e2e.hosts.netns import Host, file_of
-from tests.e2e.hosts.pair import Pair
-from tests.e2e.waiting import wait_until
-from tests.stacks.stack import LIMIT_S, LOOK_S, Stack
+from tests.labs.hosts.netns import Host, file_of
+from tests.labs.hosts.pair import Pair
+from tests.labs.loopback import run_program
+from tests.labs.stacks.stack import LIMIT_S, LOOK_S, Stack
+from tests.labs.waiting import wait_until
 
 
 SOCKET = "/run/hashell/hashelld.sock"

@@ -7,10 +7,10 @@ import signal
 from contextlib import suppress
 from pathlib import Path
 
-from tests.e2e.hosts.netns import Host
-from tests.e2e.waiting import wait_until
-from tests.pacemaker import cluster
-from tests.stacks.stack import LIMIT_S, Stack
+from tests.labs import pacemaker as cluster
+from tests.labs.hosts.netns import Host
+from tests.labs.stacks.stack import LIMIT_S, Stack
+from tests.labs.waiting import wait_until
 
 
 PROPERTIES = {**cluster.PROPERTIES, "load-threshold": "10000%"}

@@ -9,11 +9,11 @@ from pathlib import Path
 
 import pytest
 
-from tests.e2e.harness import ROOT, environment
-from tests.e2e.hosts.frames import CLEAR, Way
-from tests.e2e.hosts.netns import CLIENT, command
-from tests.e2e.hosts.switched import SwitchedNetwork
-from tests.e2e.waiting import wait_until
+from tests.labs.hosts.frames import CLEAR, Way
+from tests.labs.hosts.netns import CLIENT, command
+from tests.labs.hosts.switched import SwitchedNetwork
+from tests.labs.loopback import ROOT, environment
+from tests.labs.waiting import wait_until
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("root", "ip", "ping")]
@@ -59,7 +59,7 @@ def test_hosts_and_client_reach_each_other_through_the_switch(tmp_path):
 def test_the_switch_ends_with_the_process_that_started_it():
     reader, writer = os.pipe()
     switch = subprocess.Popen(
-        [sys.executable, "-m", "tests.e2e.hosts.frameswitch", "1"], stdin=reader, cwd=ROOT, env=environment()
+        [sys.executable, "-m", "tests.labs.hosts.frameswitch", "1"], stdin=reader, cwd=ROOT, env=environment()
     )
     os.close(reader)
     os.close(writer)

@@ -1,6 +1,6 @@
 """A simulated Ethernet switch: it learns addresses, and loses, delays, repeats and damages frames by a seed.
 
-This part does no IO: time (seconds) and seed are arguments. `tests.e2e.hosts.frameswitch` moves the bytes.
+This part does no IO: time (seconds) and seed are arguments. `tests.labs.hosts.frameswitch` moves the bytes.
 """
 
 from __future__ import annotations

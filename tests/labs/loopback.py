@@ -14,7 +14,7 @@ from types import MappingProxyType, TracebackType
 
 import msgspec
 
-from tests.e2e.waiting import wait_until
+from tests.labs.waiting import wait_until
 
 
 ROOT = Path(__file__).resolve().parents[2]

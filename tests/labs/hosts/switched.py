@@ -9,9 +9,9 @@ from __future__ import annotations
 from contextlib import ExitStack
 from pathlib import Path
 
-from tests.e2e.hosts.frames import CLEAR, Way
-from tests.e2e.hosts.frameswitch import FrameSwitch
-from tests.e2e.hosts.netns import NET, Host, Network, ip
+from tests.labs.hosts.frames import CLEAR, Way
+from tests.labs.hosts.frameswitch import FrameSwitch
+from tests.labs.hosts.netns import NET, Host, Network, ip
 
 
 OUTSIDE = "outside"

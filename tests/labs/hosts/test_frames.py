@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from itertools import pairwise
 
-from tests.e2e.hosts.frames import ADDRESSES_MAX, CLEAR, QUEUE_MAX, REORDERED_MAX_S, Fabric, Way
+from tests.labs.hosts.frames import ADDRESSES_MAX, CLEAR, QUEUE_MAX, REORDERED_MAX_S, Fabric, Way
 
 
 A, B, C = (bytes((2, 0, 0, 0, 0, number)) for number in (1, 2, 3))

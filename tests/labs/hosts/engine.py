@@ -11,7 +11,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from types import TracebackType
 
-from tests.e2e.harness import Daemon, end_agents
+from tests.labs.loopback import Daemon, end_agents
 from tests.web.access.certificates import make_certificate
 
 

@@ -7,10 +7,10 @@ from contextlib import suppress
 from pathlib import Path
 
 from hashell.migration.heartbeat.translate import HeartbeatFiles, read
-from tests.e2e.harness import places_of, status_of
-from tests.e2e.hosts.client import Probe
-from tests.e2e.hosts.netns import Host, Network
-from tests.e2e.waiting import wait_until
+from tests.labs.hosts.client import Probe
+from tests.labs.hosts.netns import Host, Network
+from tests.labs.loopback import places_of, status_of
+from tests.labs.waiting import wait_until
 
 
 HA_CF = """\

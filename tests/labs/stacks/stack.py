@@ -13,12 +13,12 @@ from typing import ClassVar, Self
 
 import msgspec
 
-from tests.e2e.harness import Ran
-from tests.e2e.hosts.fenced import THREE
-from tests.e2e.hosts.netns import Host
-from tests.e2e.hosts.rack import Rack
-from tests.e2e.waiting import wait_until
-from tests.stacks.network import DividedNetwork
+from tests.labs.hosts.fenced import THREE
+from tests.labs.hosts.netns import Host
+from tests.labs.hosts.rack import Rack
+from tests.labs.loopback import Ran
+from tests.labs.stacks.network import DividedNetwork
+from tests.labs.waiting import wait_until
 
 
 LIMIT_S = 240.0

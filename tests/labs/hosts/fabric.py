@@ -11,9 +11,9 @@ import sys
 import threading
 from pathlib import Path
 
-from tests.e2e.harness import environment
-from tests.e2e.hosts.netns import Network, ip
-from tests.e2e.waiting import wait_until
+from tests.labs.hosts.netns import Network, ip
+from tests.labs.loopback import environment
+from tests.labs.waiting import wait_until
 
 
 AGENT = Path(__file__).resolve().parent / "fence_port"

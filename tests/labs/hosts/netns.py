@@ -16,8 +16,8 @@ from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
 
-from tests.e2e.harness import SHELL_LIMIT_S, TIMERS, Ran, environment
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import SHELL_LIMIT_S, TIMERS, Ran, environment
+from tests.labs.waiting import wait_until
 
 
 HERE = Path(__file__).resolve().parent

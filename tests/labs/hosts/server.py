@@ -12,10 +12,10 @@ import sys
 import threading
 from pathlib import Path
 
-from tests.e2e.harness import environment
-from tests.e2e.hosts.netns import SHARED_FOLDERS, Host, Network, command
-from tests.e2e.hosts.systemd import cgroups, entering, in_group, remove_group, systemd_line
-from tests.e2e.waiting import wait_until
+from tests.labs.hosts.netns import SHARED_FOLDERS, Host, Network, command
+from tests.labs.hosts.systemd import cgroups, entering, in_group, remove_group, systemd_line
+from tests.labs.loopback import environment
+from tests.labs.waiting import wait_until
 
 
 UP_LIMIT_S = 240.0

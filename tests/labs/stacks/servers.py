@@ -9,12 +9,12 @@ from pathlib import Path
 from typing import Self
 
 from hashell.cluster.service import service_line
-from tests.e2e.hosts.netns import FLOATING, Host
-from tests.e2e.hosts.server import UNITS, Keys, Server
-from tests.stacks.hashelld import Hashelld
-from tests.stacks.network import DividedNetwork
-from tests.stacks.pacemaker import Pacemaker
-from tests.stacks.stack import Stack
+from tests.labs.hosts.netns import FLOATING, Host
+from tests.labs.hosts.server import UNITS, Keys, Server
+from tests.labs.stacks.hashelld import Hashelld
+from tests.labs.stacks.network import DividedNetwork
+from tests.labs.stacks.pacemaker import Pacemaker
+from tests.labs.stacks.stack import Stack
 
 
 NEEDS = ("cgroup2", "systemctl", "sshd", "ssh")

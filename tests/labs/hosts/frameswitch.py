@@ -22,8 +22,8 @@ from typing import Final
 
 import msgspec
 
-from tests.e2e.harness import ROOT, environment
-from tests.e2e.hosts.frames import CLEAR, Counts, Fabric, Way
+from tests.labs.hosts.frames import CLEAR, Counts, Fabric, Way
+from tests.labs.loopback import ROOT, environment
 
 
 TUNSETIFF: Final = 0x400454CA
@@ -166,7 +166,7 @@ class FrameSwitch:
 
     def __enter__(self) -> FrameSwitch:
         self._process = subprocess.Popen(
-            [sys.executable, "-m", "tests.e2e.hosts.frameswitch", str(self._seed)],
+            [sys.executable, "-m", "tests.labs.hosts.frameswitch", str(self._seed)],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             text=True,

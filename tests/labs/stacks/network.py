@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from tests.e2e.hosts.netns import Host, Network, ip
+from tests.labs.hosts.netns import Host, Network, ip
 
 
 SIDES = ("near", "far")

@@ -9,9 +9,9 @@ import subprocess
 from contextlib import ExitStack
 from pathlib import Path
 
-from tests.e2e.harness import environment
-from tests.e2e.hosts.netns import Host, Network, ip
-from tests.e2e.waiting import wait_until
+from tests.labs.hosts.netns import Host, Network, ip
+from tests.labs.loopback import environment
+from tests.labs.waiting import wait_until
 
 
 CHASSIS = Path(__file__).resolve().parent / "chassis"

@@ -5,7 +5,7 @@ from __future__ import annotations
 import threading
 from pathlib import Path
 
-from tests.e2e.hosts.netns import Host, Network
+from tests.labs.hosts.netns import Host, Network
 
 
 DEVICE = "/usr/sbin/fence_dummy"

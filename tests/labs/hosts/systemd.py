@@ -10,8 +10,8 @@ from contextlib import suppress
 from pathlib import Path
 from types import TracebackType
 
-from tests.e2e.harness import SHELL_LIMIT_S, Ran, environment
-from tests.e2e.waiting import wait_until
+from tests.labs.loopback import SHELL_LIMIT_S, Ran, environment
+from tests.labs.waiting import wait_until
 
 
 HERE = Path(__file__).resolve().parent
