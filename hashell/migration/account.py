@@ -112,7 +112,7 @@ class Entry:
 
 
 class Account(Gaps):
-    """The findings of an import, and the statements of all its files."""
+    """The messages of an import, and the statements of all its files."""
 
     __slots__ = ("_entries", "_losses")
 

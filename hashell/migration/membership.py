@@ -143,7 +143,7 @@ def _expected(entry: Entry, value: str, total: int, membership: Membership, *, i
 
 
 def complete(
-    membership: Membership, given: Mapping[str, tuple[str, ...]], lookup: Callable[[str], str], findings: Gaps
+    membership: Membership, given: Mapping[str, tuple[str, ...]], lookup: Callable[[str], str], messages: Gaps
 ) -> None:
     """Fill in the addresses that the user gave or that this machine knows, and report what is missing."""
     for peer in membership.peers:
@@ -152,13 +152,13 @@ def complete(
         unknown = ", ".join(address for address in peer.addresses if not is_address(address))
         if unknown:
             of = "" if unknown == peer.name else f" ({unknown})"
-            findings.missing(membership.source, f"the address of {peer.name}{of} is not known: add {peer.name}=ADDRESS")
+            messages.missing(membership.source, f"the address of {peer.name}{of} is not known: add {peer.name}=ADDRESS")
     names = {peer.name for peer in membership.peers}
     for name in sorted(given.keys() - names):
-        findings.error(membership.source, f"{name} is not one of its nodes: {', '.join(sorted(names))}")
+        messages.error(membership.source, f"{name} is not one of its nodes: {', '.join(sorted(names))}")
     shared = [address for peer in membership.peers for address in peer.addresses]
     for address in sorted({address for address in shared if shared.count(address) > 1}):
-        findings.error(membership.source, f"several nodes have the address {address}")
+        messages.error(membership.source, f"several nodes have the address {address}")
 
 
 def members_of(membership: Membership) -> tuple[Member, ...]:

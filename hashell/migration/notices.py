@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 
-class Findings:
+class Messages:
     """Collects errors and notices, each with its file and, if known, its line."""
 
     __slots__ = ("_errors", "_notices")
@@ -31,7 +31,7 @@ class Findings:
         return tuple(self._notices)
 
 
-class Gaps(Findings):
+class Gaps(Messages):
     """What is missing is an error; in a trial, it is only told."""
 
     __slots__ = ("_is_trial",)

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 import msgspec
 
 from hashell.migration.names import Names, attributes
-from hashell.migration.notices import Findings
+from hashell.migration.notices import Messages
 from hashelld.cib.document import DEFAULT_SETS, PROPERTY, Properties
 from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
@@ -74,7 +74,7 @@ def properties(**values: str) -> Properties:
     return Properties(id=DEFAULT_SETS[PROPERTY], kind=PROPERTY, set=AttributeSet(pairs))
 
 
-def without_fencing(where: str, findings: Findings) -> Properties:
+def without_fencing(where: str, messages: Messages) -> Properties:
     """The property for a cluster without fencing, and the warning."""
-    findings.notice(where, UNSAFE)
+    messages.notice(where, UNSAFE)
     return properties(stonith_enabled="false")

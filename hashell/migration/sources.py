@@ -90,22 +90,22 @@ def convert(kind: str, order: Order, lookup: Callable[[str], str] = reachable_ad
     """
     place = Path(order.path)
     path = str(place / _FILES.get(kind, HA_CF)) if place.is_dir() else order.path
-    findings = Account(is_trial=order.is_trial)
-    findings.notice(Path(path).name, f"never run both clusters at once. On every node, first: {STOP[kind]}")
+    account = Account(is_trial=order.is_trial)
+    account.notice(Path(path).name, f"never run both clusters at once. On every node, first: {STOP[kind]}")
     if kind == HEARTBEAT:
-        return _heartbeat(order, lookup, findings)
-    found = _READERS[kind](path, order, findings)
+        return _heartbeat(order, lookup, account)
+    found = _READERS[kind](path, order, account)
     if found is None:
-        return Imported(errors=findings.errors)
+        return Imported(errors=account.errors)
     membership, configuration = found
-    complete(membership, order.addresses, lookup, findings)
-    own = _own(membership, order, findings)
-    if findings.errors:
-        return Imported(errors=findings.errors)
-    return imported(toml_of(membership, own), configuration, findings)
+    complete(membership, order.addresses, lookup, account)
+    own = _own(membership, order, account)
+    if account.errors:
+        return Imported(errors=account.errors)
+    return imported(toml_of(membership, own), configuration, account)
 
 
-def _own(membership: Membership, order: Order, findings: Account) -> str:
+def _own(membership: Membership, order: Order, account: Account) -> str:
     """The node's name as the file has it."""
     names = [peer.name for peer in membership.peers if not peer.is_arbiter]
     wanted = order.own.casefold()
@@ -113,42 +113,42 @@ def _own(membership: Membership, order: Order, findings: Account) -> str:
         if name.casefold() in (wanted, wanted.partition(".")[0]) or name.partition(".")[0].casefold() == wanted:
             return name
     if not order.is_trial or order.is_named:
-        findings.error(membership.source, f"this node, '{order.own}', is not one of {', '.join(names)}: add --own NAME")
+        account.error(membership.source, f"this node, '{order.own}', is not one of {', '.join(names)}: add --own NAME")
     return names[0] if names else order.own
 
 
-def _corosync(path: str, order: Order, findings: Account) -> tuple[Membership, str] | None:
-    found = read_corosync(read_file(path, LINES), Path(path).name, order.addresses, findings)
-    findings.notice(Path(path).name, CIB)
+def _corosync(path: str, order: Order, account: Account) -> tuple[Membership, str] | None:
+    found = read_corosync(read_file(path, LINES), Path(path).name, order.addresses, account)
+    account.notice(Path(path).name, CIB)
     if found is None:
         return None
-    read_beside(Path(path), found, findings)
-    cib, servers = _remote_nodes(Path(path), findings)
+    read_beside(Path(path), found, account)
+    cib, servers = _remote_nodes(Path(path), account)
     add_remotes(found, servers)
     for name in servers:
         text = f"{name} becomes a remote node. There, first: systemctl disable --now pacemaker_remote"
-        findings.notice(cib, f"{text}. Loading the CIB drops its connection resource, and lists what goes with it")
+        account.notice(cib, f"{text}. Loading the CIB drops its connection resource, and lists what goes with it")
     return found, ""
 
 
-def _remote_nodes(conf: Path, findings: Account) -> tuple[str, dict[str, str]]:
+def _remote_nodes(conf: Path, account: Account) -> tuple[str, dict[str, str]]:
     """Only the CIB names the remote nodes. Returns where it is, and their servers."""
     places = (conf.with_name("cib.xml"), *([_LIVE_CIB] if conf.absolute() == _LIVE_CONF else ()))
     path = next((str(place) for place in places if os.access(place, os.R_OK)), "")
     try:
         return path, connections_in(from_xml(read_file(path, XML), path)[0]) if path else {}
     except Refused as refusal:
-        findings.notice(path, f"it cannot be read, so its remote nodes are left out: {refusal}")
+        account.notice(path, f"it cannot be read, so its remote nodes are left out: {refusal}")
         return path, {}
 
 
-def _cman(path: str, order: Order, findings: Account) -> tuple[Membership, str] | None:
-    return read_cman(read_file(path, XML), Path(path).name, order.addresses, os.path.exists, findings)
+def _cman(path: str, order: Order, account: Account) -> tuple[Membership, str] | None:
+    return read_cman(read_file(path, XML), Path(path).name, order.addresses, os.path.exists, account)
 
 
-def _keepalived(path: str, order: Order, findings: Account) -> tuple[Membership, str] | None:
+def _keepalived(path: str, order: Order, account: Account) -> tuple[Membership, str] | None:
     own = order.own if order.own in order.addresses or not order.addresses else _listed(order)
-    return read_keepalived(own, {own: path, **order.files}, order.addresses, findings)
+    return read_keepalived(own, {own: path, **order.files}, order.addresses, account)
 
 
 def _listed(order: Order) -> str:
@@ -166,7 +166,7 @@ _READERS: Final[dict[str, Callable[[str, Order, Account], tuple[Membership, str]
 }
 
 
-def _heartbeat(order: Order, lookup: Callable[[str], str], findings: Account) -> Imported:
+def _heartbeat(order: Order, lookup: Callable[[str], str], account: Account) -> Imported:
     folder = Path(order.path) if Path(order.path).is_dir() else Path(order.path).parent
     files = HeartbeatFiles(
         ha_cf=_optional(folder / "ha.cf"),
@@ -184,7 +184,7 @@ def _heartbeat(order: Order, lookup: Callable[[str], str], findings: Account) ->
     resolved = {name: address for name in names if name not in order.addresses and (address := lookup(name))}
     nodes = [name.lower() for name in names or order.addresses]
     is_elsewhere = order.is_trial and not order.is_named and nodes and own_of(order.own, nodes) not in nodes
-    return read_heartbeat(files, nodes[0] if is_elsewhere else order.own, resolved, order.addresses, findings)
+    return read_heartbeat(files, nodes[0] if is_elsewhere else order.own, resolved, order.addresses, account)
 
 
 def _optional(path: Path) -> str | None:

@@ -17,7 +17,7 @@ from hashell.grammar.registry import command
 from hashell.migration.export.kinds import NEXT, WRITERS
 from hashell.migration.export.origin import File, Origin, read_origin
 from hashell.migration.export.pacemaker_cib import AGENTS, own_agents
-from hashell.migration.notices import Findings
+from hashell.migration.notices import Messages
 from hashell.outcomes import Message, Outcome
 from hashell.session.session import Session
 from hashell.settings import PACEMAKER
@@ -73,24 +73,24 @@ def cluster_export(
         if kind != PACEMAKER:
             raise Usage(f"cluster export {kind} needs a folder for the files: cluster export {kind} DIR")
         return move_cluster(session, PACEMAKER, own=own, is_trial=dry_run)
-    findings = Findings()
+    messages = Messages()
     origin = _origin(session, str(machines_of(session).folder(dir_)))
-    files = WRITERS[kind](origin, findings)
-    if findings.errors:
-        raise Refused("\n".join((*dict.fromkeys(findings.errors), *findings.notices)))
+    files = WRITERS[kind](origin, messages)
+    if messages.errors:
+        raise Refused("\n".join((*dict.fromkeys(messages.errors), *messages.notices)))
     if kind != "keepalived":
         files = (*files, *_agents(origin))
     out = FilePath(folder).absolute()
-    data: dict[str, object] = {"folder": str(out), "written": not dry_run, "notices": list(findings.notices)}
+    data: dict[str, object] = {"folder": str(out), "written": not dry_run, "notices": list(messages.notices)}
     contents = {out / file.path: (_content(file), file.mode) for file in files}
     replaced = config_files.write_all(contents, replaces=session.options.force)  # A dry run only tells if it could not.
     if dry_run:
         shown = [{"path": file.path, "text": file.text, "new_secret": bool(file.new_secret)} for file in files]
-        return Message(text=_preview(files), data={**data, "files": shown}, warnings=findings.notices)
+        return Message(text=_preview(files), data={**data, "files": shown}, warnings=messages.notices)
     text = "\n".join((f"Wrote into {out}:", *(f"  {file.path}" for file in files), "", NEXT[kind]))
     told = tuple(f"replaced {name}" for name in replaced)
     data["files"] = [{"path": file.path} for file in files]
-    return Message(text=text, data={**data, "replaced": replaced}, warnings=(*findings.notices, *told))
+    return Message(text=text, data={**data, "replaced": replaced}, warnings=(*messages.notices, *told))
 
 
 def _origin(session: Session, folder: str) -> Origin:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from hashell.migration.notices import Findings
+from hashell.migration.notices import Messages
 from hashelld.cib.document import Cib, Object
 from hashelld.cib.resources import effective_agent, template_of
 from hashelld.model.floating import ADDRESS, IPADDR2, WATCH_LINK
@@ -17,14 +17,14 @@ def with_ipaddr2(cib: Cib) -> Cib:
     return Cib(tuple(_converted(cib, found) for found in cib.objects))
 
 
-def name_watched_links(cib: Cib, findings: Findings) -> None:
+def name_watched_links(cib: Cib, messages: Messages) -> None:
     """Name the addresses that lose something as IPaddr2."""
     for one in cib.resources:
         if isinstance(one, Primitive) and effective_agent(cib, one) == ADDRESS:
             template = template_of(cib, one)
             given = value_of(one.params, WATCH_LINK) or (template and value_of(template.params, WATCH_LINK))
             if parse_boolean(given or "") is not False:
-                findings.notice(one.id, f"{ADDRESS} becomes {IPADDR2}, which stays on a node that has lost its link")
+                messages.notice(one.id, f"{ADDRESS} becomes {IPADDR2}, which stays on a node that has lost its link")
 
 
 def _converted(cib: Cib, found: Object) -> Object:

@@ -9,7 +9,7 @@ from typing import Final
 from hashell.cluster.sbd.service import FOR_PACEMAKER
 from hashell.migration.export.origin import HASHELLD_ALONE, Origin
 from hashell.migration.export.words import COROSYNC_VALUE
-from hashell.migration.notices import Findings
+from hashell.migration.notices import Messages
 from hashelld.config.limits import DEFAULT_PORT
 from hashelld.config.timers import DEFAULT_TIMERS, TIMER_SETS
 from hashelld.model.duration import format_duration, parse_duration
@@ -39,7 +39,7 @@ _KNOWN: Final = {
 }
 
 
-def corosync_conf(origin: Origin, ids: Mapping[NodeId, int], findings: Findings) -> str:
+def corosync_conf(origin: Origin, ids: Mapping[NodeId, int], messages: Messages) -> str:
     """The text of corosync.conf. `ids` are the nodes' numbers."""
     known = _KNOWN | ({"watchdog": FOR_PACEMAKER} if origin.config.uses_sbd else {})
     proportions = {
@@ -49,11 +49,11 @@ def corosync_conf(origin: Origin, ids: Mapping[NodeId, int], findings: Findings)
     for key, usual_ms in proportions.items():
         is_usual = abs(usual_ms - origin.config.deadtime_ms) <= _ROUNDED_MS
         known[key] = "" if is_usual else _DERIVED
-    origin.file.name_others(known, findings)
+    origin.file.name_others(known, messages)
     sections = (
-        _section("totem", (*_totem(origin, findings), *_ports(origin))),
-        _section("nodelist", _nodes(origin, ids, findings)),
-        _section("quorum", _quorum(origin, ids, findings)),
+        _section("totem", (*_totem(origin, messages), *_ports(origin))),
+        _section("nodelist", _nodes(origin, ids, messages)),
+        _section("quorum", _quorum(origin, ids, messages)),
         _section("logging", ("to_syslog: yes",)),
     )
     return "\n".join(("# Exported from hashelld.toml.", *(line for lines in sections for line in lines), ""))
@@ -80,8 +80,8 @@ def _section(name: str, lines: Iterable[str]) -> list[str]:
     return [f"{name} {{", *(f"    {line}" for line in lines), "}"]
 
 
-def _totem(origin: Origin, findings: Findings) -> Iterator[str]:
-    COROSYNC_VALUE.takes(origin.file.at("cluster.name"), {"name": origin.config.cluster_name}, findings)
+def _totem(origin: Origin, messages: Messages) -> Iterator[str]:
+    COROSYNC_VALUE.takes(origin.file.at("cluster.name"), {"name": origin.config.cluster_name}, messages)
     yield "version: 2"
     yield f"cluster_name: {origin.config.cluster_name}"
     yield "transport: knet"
@@ -90,11 +90,11 @@ def _totem(origin: Origin, findings: Findings) -> Iterator[str]:
     deadtime_ms = origin.config.deadtime_ms
     if deadtime_ms == _DEADTIME_MS:
         text = f"a lost node is noticed after 3 s (token), not after {format_duration(deadtime_ms)}"
-        findings.notice(origin.file.at("cluster.deadtime"), text)
+        messages.notice(origin.file.at("cluster.deadtime"), text)
         return
     if deadtime_ms < TOKEN_MS_MIN:
         text = f"deadtime {format_duration(deadtime_ms)} becomes {TOKEN_MS_MIN} ms: corosync needs more time"
-        findings.notice(origin.file.at("cluster.deadtime"), text)
+        messages.notice(origin.file.at("cluster.deadtime"), text)
     yield f"token: {max(TOKEN_MS_MIN, deadtime_ms)}"
 
 
@@ -110,7 +110,7 @@ def _links(origin: Origin) -> int:
     return min(len(entry.addresses) for entry in origin.nodes)
 
 
-def _nodes(origin: Origin, ids: Mapping[NodeId, int], findings: Findings) -> Iterator[str]:
+def _nodes(origin: Origin, ids: Mapping[NodeId, int], messages: Messages) -> Iterator[str]:
     links = _links(origin)
     for entry in origin.nodes:
         votes = origin.electorate.votes.get(entry.name, entry.votes)
@@ -120,10 +120,10 @@ def _nodes(origin: Origin, ids: Mapping[NodeId, int], findings: Findings) -> Ite
         yield from _section("node", lines)
         for address in entry.addresses[links:]:
             text = f"{entry.name}: {address} is left out: in corosync, all nodes have the same number of links"
-            findings.notice(origin.file.at("nodes.addresses"), text)
+            messages.notice(origin.file.at("nodes.addresses"), text)
 
 
-def _quorum(origin: Origin, ids: Mapping[NodeId, int], findings: Findings) -> Iterator[str]:
+def _quorum(origin: Origin, ids: Mapping[NodeId, int], messages: Messages) -> Iterator[str]:
     modes = origin.electorate
     yield "provider: corosync_votequorum"
     if modes.two_node:
@@ -143,7 +143,7 @@ def _quorum(origin: Origin, ids: Mapping[NodeId, int], findings: Findings) -> It
             f"{arbiter.name}: install corosync-qnetd there and corosync-qdevice on the nodes, then run on one of them:"
             f" corosync-qdevice-net-certutil -Q -n {quote(origin.config.cluster_name)} {arbiter.name} {nodes}"
         )
-        findings.notice(origin.file.at("nodes.arbiter"), text)
+        messages.notice(origin.file.at("nodes.arbiter"), text)
         net = _section("net", (f"host: {arbiter.addresses[0]}", "algorithm: ffsplit"))
         yield from _section("device", ("model: net", "votes: 1", *net))
 

@@ -12,25 +12,25 @@ from hashell.migration.export.services import Member
 from hashell.migration.export.words import FILE_NAME, HARESOURCES_WORD, VARIABLE
 from hashell.migration.heartbeat.instances import PREFIX, PROVIDER, path_of
 from hashell.migration.heartbeat.parameters import ADDRESS_SCRIPTS, TWINS
-from hashell.migration.notices import Findings
+from hashell.migration.notices import Messages
 
 
 _IN_ADDRESS: Final = ("ip", "cidr_netmask", "nic", "broadcast")
 _SEPARATOR: Final = "::"
 
 
-def resource_words(member: Member, files: list[File], findings: Findings) -> Iterator[str]:
+def resource_words(member: Member, files: list[File], messages: Messages) -> Iterator[str]:
     """The word for a resource; none if heartbeat cannot run it. Files that it needs are added to `files`."""
     agent, params = member.agent, member.params
     if agent.standard in ("systemd", "service"):
         text = f"{agent}: heartbeat starts no systemd units: write a script /etc/ha.d/resource.d/{agent.type}"
-        findings.notice(member.id, text)
-    elif not FILE_NAME.takes(member.id, {"the agent's name": agent.type}, findings):
+        messages.notice(member.id, text)
+    elif not FILE_NAME.takes(member.id, {"the agent's name": agent.type}, messages):
         return
     elif agent.standard == "lsb":
         yield agent.type
     elif agent.standard == "heartbeat":
-        HARESOURCES_WORD.takes(member.id, params, findings)
+        HARESOURCES_WORD.takes(member.id, params, messages)
         ordered = [params[name] for name in sorted(params, key=lambda name: (len(name), name))]
         yield _SEPARATOR.join((agent.type, *ordered))
     elif agent.type in ADDRESS_SCRIPTS and _is_address(member):
@@ -44,8 +44,8 @@ def resource_words(member: Member, files: list[File], findings: Findings) -> Ite
         given = [params.get(name, "") for name in TWINS[agent.type]]
         yield _SEPARATOR.join((agent.type, *given)).rstrip(":")
     else:
-        FILE_NAME.takes(member.id, {"the id": member.id}, findings)
-        VARIABLE.takes(member.id, {f"the name {name!r}": name for name in params}, findings)
+        FILE_NAME.takes(member.id, {"the id": member.id}, messages)
+        VARIABLE.takes(member.id, {f"the name {name!r}": name for name in params}, messages)
         lines = [f"{PROVIDER}={shlex.quote(agent.provider)}"]
         lines += [f"{PREFIX}{name}={shlex.quote(value)}" for name, value in params.items()]
         path = path_of(agent.type, member.id)

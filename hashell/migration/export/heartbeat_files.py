@@ -7,11 +7,11 @@ from typing import Final
 
 from hashell.migration.export.haresources import resource_words
 from hashell.migration.export.origin import HASHELLD_ALONE, File, Origin
-from hashell.migration.export.services import Ledger, Member, Service, name_details
+from hashell.migration.export.services import Inventory, Member, Service, name_details
 from hashell.migration.export.words import HA_CF_ARGUMENT, HA_CF_REST, HA_CF_WORD, check_lines
 from hashell.migration.heartbeat.hacf import CLUSTER_DEFAULT
 from hashell.migration.heartbeat.parameters import STONITH_PARAMETERS
-from hashell.migration.notices import Findings
+from hashell.migration.notices import Messages
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import FENCING, properties
 from hashelld.config.limits import DEFAULT_PORT
@@ -54,32 +54,32 @@ _META: Final = {
 }
 
 
-def heartbeat_files(origin: Origin, findings: Findings) -> tuple[File, ...]:
+def heartbeat_files(origin: Origin, messages: Messages) -> tuple[File, ...]:
     """All files for /etc/ha.d, the same on every node."""
-    origin.file.name_others(_KNOWN, findings)
+    origin.file.name_others(_KNOWN, messages)
     if len(origin.nodes) != _PAIR:
         text = f"haresources is for two nodes, and this cluster has {len(origin.nodes)}"
-        findings.error(origin.file.at("nodes.name"), text)
-    ledger = Ledger(origin.cib, findings)
-    services = list(ledger.services(entry.name for entry in origin.nodes))
+        messages.error(origin.file.at("nodes.name"), text)
+    inventory = Inventory(origin.cib, messages)
+    services = list(inventory.services(entry.name for entry in origin.nodes))
     more: list[File] = []
     lines = ["# Exported from the configuration of the cluster."]
     for service in services:
-        ledger.take(*service.objects)
-        name_details(service, _META, findings)
-        words = [word for member in service.members for word in resource_words(member, more, findings)]
+        inventory.take(*service.objects)
+        name_details(service, _META, messages)
+        words = [word for member in service.members for word in resource_words(member, more, messages)]
         node = service.best or next(iter(service.scores), origin.nodes[0].name)
         if service.best is None:
-            findings.notice(service.id, f"it prefers no node; haresources needs one: {node}")
+            messages.notice(service.id, f"it prefers no node; haresources needs one: {node}")
         if words:
             lines.append(" ".join((node, *words)))
-    fencing = list(_fencing(origin.cib, ledger, findings))
-    ledger.take_properties(FENCING, "resource-stickiness")
-    ledger.name_others(_REASONS, {})
+    fencing = list(_fencing(origin.cib, inventory, messages))
+    inventory.take_properties(FENCING, "resource-stickiness")
+    inventory.name_others(_REASONS, {})
     if services:
-        findings.notice("haresources", "heartbeat does not monitor resources: all operations are left out")
-    ha_cf = "\n".join((*_ha_cf(origin, services, findings), *fencing, ""))
-    check_lines(HA_CF, ha_cf, _LINE_BYTES_HIGHEST, findings)
+        messages.notice("haresources", "heartbeat does not monitor resources: all operations are left out")
+    ha_cf = "\n".join((*_ha_cf(origin, services, messages), *fencing, ""))
+    check_lines(HA_CF, ha_cf, _LINE_BYTES_HIGHEST, messages)
     return (
         File(path=HA_CF, text=ha_cf),
         File(path="haresources", text="\n".join((*lines, ""))),
@@ -88,10 +88,10 @@ def heartbeat_files(origin: Origin, findings: Findings) -> tuple[File, ...]:
     )
 
 
-def _ha_cf(origin: Origin, services: list[Service], findings: Findings) -> Iterator[str]:
+def _ha_cf(origin: Origin, services: list[Service], messages: Messages) -> Iterator[str]:
     config = origin.config
-    HA_CF_WORD.takes(origin.file.at("cluster.name"), {"name": config.cluster_name}, findings)
-    HA_CF_WORD.takes(origin.file.at("log.file"), {"file": config.log_file or ""}, findings)
+    HA_CF_WORD.takes(origin.file.at("cluster.name"), {"name": config.cluster_name}, messages)
+    HA_CF_WORD.takes(origin.file.at("log.file"), {"file": config.log_file or ""}, messages)
     yield "# Exported from hashelld.toml."
     yield f"node {' '.join(entry.name for entry in origin.nodes)}"
     if config.cluster_name != CLUSTER_DEFAULT:
@@ -108,69 +108,69 @@ def _ha_cf(origin: Origin, services: list[Service], findings: Findings) -> Itera
     interface = origin.interface
     if not interface:
         interface = _INTERFACE
-        findings.notice(HA_CF, f"the network interface of the nodes' addresses is not known here: check {interface}")
+        messages.notice(HA_CF, f"the network interface of the nodes' addresses is not known here: check {interface}")
     for entry in origin.nodes:
         for address in entry.addresses:
             yield f"ucast{'6' if ':' in address else ''} {interface} {address}"
     if config.log_file:
         yield f"logfile {config.log_file}"
-    yield from _pings(origin, findings)
+    yield from _pings(origin, messages)
     stay = {service.stays for service in services}
     if len(stay) > 1:
         names = ", ".join(service.id for service in services if service.stays)
-        findings.notice(HA_CF, f"auto_failback is for all resources: now {names} move back, too")
+        messages.notice(HA_CF, f"auto_failback is for all resources: now {names} move back, too")
     yield f"auto_failback {'off' if stay == {True} else 'on'}"
     yield "crm off"
 
 
-def _pings(origin: Origin, findings: Findings) -> Iterator[str]:
+def _pings(origin: Origin, messages: Messages) -> Iterator[str]:
     ping = origin.config.ping
     if ping is None:
         return
     where = origin.file.at("quorum.ping")
     for name, addresses in ping.targets.items():
-        HA_CF_WORD.takes(where, {"the name of a group": name}, findings)
+        HA_CF_WORD.takes(where, {"the name of a group": name}, messages)
         yield f"ping {name}" if addresses == (name,) else f"ping_group {name} {' '.join(addresses)}"
     if ping.require != 1:
-        findings.notice(where, f"require = {ping.require}: heartbeat's ipfail counts the ping nodes that answer")
+        messages.notice(where, f"require = {ping.require}: heartbeat's ipfail counts the ping nodes that answer")
     if ping.timeout_ms > 2 * origin.config.keepalive_ms:
         yield f"deadping {ping.timeout_ms}ms"
     else:
         text = f"timeout {format_duration(ping.timeout_ms)}: deadping must be more than twice keepalive"
-        findings.notice(where, text)
+        messages.notice(where, text)
 
 
-def _fencing(cib: Cib, ledger: Ledger, findings: Findings) -> Iterator[str]:
+def _fencing(cib: Cib, inventory: Inventory, messages: Messages) -> Iterator[str]:
     """`stonith_host HOST TYPE PARAMETERS`: a device that is banned from nodes is for the others."""
     if not properties(cib).has_fencing:
         return
     for found in cib.resources:
-        if not isinstance(found, Primitive) or ledger.member(found).agent.standard != "stonith":
+        if not isinstance(found, Primitive) or inventory.member(found).agent.standard != "stonith":
             continue
-        member = ledger.member(found)
+        member = inventory.member(found)
         known = STONITH_PARAMETERS.get(member.agent.type)
-        ledger.take(found)
+        inventory.take(found)
         if known is None:
-            findings.notice(found.id, f"{member.agent}: heartbeat's devices are others (stonith -L lists them)")
+            messages.notice(found.id, f"{member.agent}: heartbeat's devices are others (stonith -L lists them)")
             continue
         bans = [one for one in cib.constraints if isinstance(one, Location) and _is_ban(one, found.id)]
-        ledger.take(*bans)
+        inventory.take(*bans)
         banned = {one.node for one in bans}
         hosts = [node.id for node in cib.nodes if node.id not in banned] if banned else [NodeId("*")]
-        HA_CF_WORD.takes(found.id, {"the name of a node": "".join(hosts)}, findings)
-        arguments = _arguments(member, known, findings)
+        HA_CF_WORD.takes(found.id, {"the name of a node": "".join(hosts)}, messages)
+        arguments = _arguments(member, known, messages)
         yield from (f"stonith_host {host} {member.agent.type} {arguments}" for host in hosts)
 
 
-def _arguments(device: Member, names: tuple[str, ...], findings: Findings) -> str:
+def _arguments(device: Member, names: tuple[str, ...], messages: Messages) -> str:
     """The parameters of a fencing device, which only their order tells apart."""
     values = {name: device.params.get(name, "") for name in names}
     given = [name for name in names if values[name]]
-    HA_CF_ARGUMENT.takes(device.id, {name: values[name] for name in names[:-1]}, findings)
-    HA_CF_REST.takes(device.id, {names[-1]: values[names[-1]]}, findings)
+    HA_CF_ARGUMENT.takes(device.id, {name: values[name] for name in names[:-1]}, messages)
+    HA_CF_REST.takes(device.id, {names[-1]: values[names[-1]]}, messages)
     for name in names[: len(given)]:
         if not values[name]:
-            findings.error(device.id, f"{name} is not set, so heartbeat would take the next value for it: set it")
+            messages.error(device.id, f"{name} is not set, so heartbeat would take the next value for it: set it")
     return " ".join(values.values())
 
 

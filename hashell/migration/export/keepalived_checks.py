@@ -9,11 +9,11 @@ from typing import Final
 import msgspec
 
 from hashell.migration.export.keepalived_scripts import quoted
-from hashell.migration.export.services import Ledger, Member, Service
+from hashell.migration.export.services import Inventory, Member, Service
 from hashell.migration.export.words import KEEPALIVED_STRING, KEEPALIVED_WORD
 from hashell.migration.keepalived.checks import WEIGHT_HIGHEST, Kind, seconds
 from hashell.migration.keepalived.scores import LIMIT, UNAME
-from hashell.migration.notices import Findings
+from hashell.migration.notices import Messages
 from hashelld.cib.document import Cib
 from hashelld.model.constraint import Location, Order
 from hashelld.model.duration import parse_duration
@@ -62,17 +62,17 @@ class _Watch(msgspec.Struct, frozen=True, kw_only=True):
 class Checks:
     """Finds the checks, and takes those that a VRRP instance uses."""
 
-    __slots__ = ("_cib", "_findings", "_ledger", "_watches")
+    __slots__ = ("_cib", "_inventory", "_messages", "_watches")
 
-    def __init__(self, cib: Cib, ledger: Ledger, findings: Findings) -> None:
-        self._findings = findings
+    def __init__(self, cib: Cib, inventory: Inventory, messages: Messages) -> None:
+        self._messages = messages
         self._cib = cib
-        self._ledger = ledger
+        self._inventory = inventory
         self._watches: dict[str, _Watch] = {}
         for clone in cib.resources:
             child = cib.find(clone.child) if isinstance(clone, Clone) else None
             if isinstance(clone, Clone) and isinstance(child, Primitive):
-                member = ledger.member(child)
+                member = inventory.member(child)
                 if member.agent.provider == "hashell" and member.agent.type in {"Check", "Track"}:
                     attribute = member.params.get("attribute") or f"check-{member.id}"
                     self._watches[attribute] = _Watch(clone=clone, primitive=child, is_own=True)
@@ -88,9 +88,9 @@ class Checks:
                 continue
             score = parse_score(one.rules[0].score or "") or 0
             if one.id.startswith(f"{service.id}-{LIMIT}-") or (tests[0].operation, score) == ("not_defined", -INFINITY):
-                self._ledger.take(one)  # keepalived does this by itself.
+                self._inventory.take(one)  # keepalived does this by itself.
             elif len(tests) == 1 and (track := self._track(tests[0], score, service.step, node)) is not None:
-                self._ledger.take(one, *self._parts(self._watches[tests[0].attribute]))
+                self._inventory.take(one, *self._parts(self._watches[tests[0].attribute]))
                 yield track
 
     def _parts(self, watch: _Watch) -> Iterator[Clone | Primitive | Location | Order]:
@@ -105,12 +105,12 @@ class Checks:
     def _track(self, test: AttributeTest, score: int, step: int, node: str) -> Track | None:
         """The line for `rule SCORE: ATTRIBUTE eq VALUE`; None if there is none."""
         watch = self._watches[test.attribute]
-        member = self._ledger.member(watch.primitive, node)
+        member = self._inventory.member(watch.primitive, node)
         params = member.params
         kind = next((kind for kind in Kind if kind.name.lower() in params), Kind.SCRIPT)
         is_failure = _IS_FAILURE.get((test.operation, test.value or ""))
         weight = None if is_failure is None else _weight(kind, score, step, is_failure=is_failure)
-        if weight is None or not _can_be_written(member, self._findings):
+        if weight is None or not _can_be_written(member, self._messages):
             return None
         if kind is Kind.INTERFACE:
             name, delays = params["interface"], (params.get("down_delay", "0"), params.get("up_delay", "0"))
@@ -122,16 +122,16 @@ class Checks:
         return Track(kind=kind, name=name, weight=weight, head=f"{_DEFINITIONS[kind]} {name}", lines=tuple(lines))
 
 
-def _can_be_written(check: Member, findings: Findings) -> bool:
+def _can_be_written(check: Member, messages: Messages) -> bool:
     """What cannot is an error."""
     try:
         arguments = " ".join(shlex.split(check.params.get("arguments", "")))
     except ValueError:
-        findings.error(check.id, "a quote in arguments is not closed: close it")
+        messages.error(check.id, "a quote in arguments is not closed: close it")
         return False
     words = {"the id": check.id, **check.only(_WORDS)}
     strings = {"arguments": arguments, **check.only(("process", "file"))}
-    return KEEPALIVED_WORD.takes(check.id, words, findings) & KEEPALIVED_STRING.takes(check.id, strings, findings)
+    return KEEPALIVED_WORD.takes(check.id, words, messages) & KEEPALIVED_STRING.takes(check.id, strings, messages)
 
 
 def _tests(place: Location, node: str) -> list[AttributeTest]:

@@ -10,13 +10,13 @@ import msgspec
 from hashell.migration.export.keepalived_checks import Checks, Track
 from hashell.migration.export.keepalived_scripts import check_state, notify_lines, preempt_line, state_of
 from hashell.migration.export.origin import HASHELLD_ALONE, File, Origin
-from hashell.migration.export.services import Ledger, Member, Service, name_details, told_scores
+from hashell.migration.export.services import Inventory, Member, Service, name_details, told_scores
 from hashell.migration.export.words import KEEPALIVED_WORD, check_lines
 from hashell.migration.keepalived.checks import Kind
 from hashell.migration.keepalived.priorities import limited
 from hashell.migration.keepalived.routers import OWNER, PRIORITY
 from hashell.migration.keepalived.scripts import DEFAULT_USER
-from hashell.migration.notices import Findings
+from hashell.migration.notices import Messages
 from hashelld.cib.properties import FENCING, properties
 from hashelld.config.values import NodeEntry
 from hashelld.model.constraint import Colocation, Location, Order
@@ -73,41 +73,41 @@ class Instance(msgspec.Struct, frozen=True, kw_only=True):
     """The parameters of its resource of ocf:hashell:Vrrp."""
 
 
-def keepalived_files(origin: Origin, findings: Findings) -> tuple[File, ...]:
+def keepalived_files(origin: Origin, messages: Messages) -> tuple[File, ...]:
     """`NODE/keepalived.conf` for every node."""
-    origin.file.name_others(_KNOWN, findings)
-    ledger = Ledger(origin.cib, findings)
-    checks = Checks(origin.cib, ledger, findings)
+    origin.file.name_others(_KNOWN, messages)
+    inventory = Inventory(origin.cib, messages)
+    checks = Checks(origin.cib, inventory, messages)
     instances: list[dict[NodeId, Instance]] = []
-    for service in ledger.services((entry.name for entry in origin.nodes), knows_steps=True):
-        ledger.take(*service.objects)
-        state = state_of(service, origin.cib, ledger, findings)
-        if _is_instance(service, findings, has_scripts=state is not None):
-            router = _Router(service, _FIRST_ROUTER + len(instances), state, ledger, findings)
+    for service in inventory.services((entry.name for entry in origin.nodes), knows_steps=True):
+        inventory.take(*service.objects)
+        state = state_of(service, origin.cib, inventory, messages)
+        if _is_instance(service, messages, has_scripts=state is not None):
+            router = _Router(service, _FIRST_ROUTER + len(instances), state, inventory, messages)
             instances.append({node: router.on(node, checks, origin.interface) for node in service.scores})
-    ledger.take_properties("resource-stickiness")
+    inventory.take_properties("resource-stickiness")
     if not properties(origin.cib).has_fencing:
-        ledger.take_properties(FENCING)
-    ledger.name_others(_REASONS, _PROPERTIES)
-    findings.notice("keepalived.conf", "operations are left out: keepalived itself watches its addresses")
+        inventory.take_properties(FENCING)
+    inventory.name_others(_REASONS, _PROPERTIES)
+    messages.notice("keepalived.conf", "operations are left out: keepalived itself watches its addresses")
     if not instances:
-        findings.error("keepalived.conf", "there is no floating address in the configuration, so it is empty")
+        messages.error("keepalived.conf", "there is no floating address in the configuration, so it is empty")
     return tuple(
-        File(path=f"{entry.name}/keepalived.conf", text=_text(entry, origin, instances, findings), mode=0o600)
+        File(path=f"{entry.name}/keepalived.conf", text=_text(entry, origin, instances, messages), mode=0o600)
         for entry in origin.nodes
     )
 
 
-def _is_instance(service: Service, findings: Findings, *, has_scripts: bool) -> bool:
+def _is_instance(service: Service, messages: Messages, *, has_scripts: bool) -> bool:
     """Has it an address, or scripts that stand for one? All else in it is named."""
     known = {*_ADDRESSES, _ROUTE, *(("Dummy",) if has_scripts else ())}
     for member in service.members:
         if member.agent.type not in known:
             text = f"{member.agent}: keepalived runs no services: start it on every node, or by a notify script"
-            findings.notice(member.id, text)
+            messages.notice(member.id, text)
     if not has_scripts and not any(member.agent.type in _ADDRESSES for member in service.members):
         return False
-    name_details(service, _META, findings)
+    name_details(service, _META, messages)
     return True
 
 
@@ -117,21 +117,21 @@ class _Router(msgspec.Struct, frozen=True):
     service: Service
     number: int
     state: Primitive | None
-    ledger: Ledger
-    findings: Findings
+    inventory: Inventory
+    messages: Messages
 
     def on(self, node: NodeId, checks: Checks, usual_interface: str) -> Instance:
         """The instance in the file of a node."""
         parts = {one.id: one for one in self.service.objects if isinstance(one, Primitive)}
-        members = [self.ledger.member(one, node) for one in parts.values()]
-        state = None if self.state is None else self.ledger.member(self.state, node)
+        members = [self.inventory.member(one, node) for one in parts.values()]
+        state = None if self.state is None else self.inventory.member(self.state, node)
         if state is not None:
-            check_state(state, self.findings)
+            check_state(state, self.messages)
         addresses = [member for member in members if member.agent.type in _ADDRESSES]
         tracks = tuple(checks.tracks(self.service, node))
         interface = self._interface(addresses, tracks, usual_interface or _INTERFACE)
         is_ipv6 = bool(addresses) and all(map(_is_ipv6, addresses))
-        lines = [(_address(member, interface, self.findings), _is_ipv6(member)) for member in addresses]
+        lines = [(_address(member, interface, self.messages), _is_ipv6(member)) for member in addresses]
         is_weighted = any(track.weight for track in tracks)
         return Instance(
             service=self.service,
@@ -139,9 +139,9 @@ class _Router(msgspec.Struct, frozen=True):
             interface=interface,
             addresses=tuple(line for line, version in lines if version is is_ipv6),
             others=tuple(line for line, version in lines if version is not is_ipv6),
-            routes=tuple(_route(member, self.findings) for member in members if member.agent.type == _ROUTE),
+            routes=tuple(_route(member, self.messages) for member in members if member.agent.type == _ROUTE),
             tracks=tracks,
-            priority=_priority(self.service, node, self.findings, may_own=not (is_weighted or self.service.stays)),
+            priority=_priority(self.service, node, self.messages, may_own=not (is_weighted or self.service.stays)),
             is_ipv6=is_ipv6,
             state={} if state is None else state.params,
         )
@@ -153,11 +153,11 @@ class _Router(msgspec.Struct, frozen=True):
         missing = [member.id for member in addresses if not member.params.get("nic")]
         if not interface and (missing or not addresses):
             where = ", ".join(missing) or self.service.id
-            self.findings.notice(where, f"no interface is configured (nic): check {usual} in the file")
+            self.messages.notice(where, f"no interface is configured (nic): check {usual} in the file")
         interface = interface or usual
         if not any(track.name == interface and not track.weight for track in tracks):
             text = f"keepalived gives it up when {interface} is down, unless you add dont_track_primary"
-            self.findings.notice(self.service.id, text)
+            self.messages.notice(self.service.id, text)
         return interface
 
 
@@ -172,9 +172,9 @@ def _is_ipv6(member: Member) -> bool:
     return ":" in member.params.get("ip", member.params.get("ipv6addr", ""))
 
 
-def _address(member: Member, interface: str, findings: Findings) -> str:
+def _address(member: Member, interface: str, messages: Messages) -> str:
     """`ADDRESS/MASK brd ADDRESS dev INTERFACE label LABEL`."""
-    KEEPALIVED_WORD.takes(member.id, member.only(_ADDRESS_WORDS), findings)
+    KEEPALIVED_WORD.takes(member.id, member.only(_ADDRESS_WORDS), messages)
     params = dict(member.params)
     address = params.pop("ip", "") or params.pop("ipv6addr", "")
     mask = params.pop("cidr_netmask", "")
@@ -185,12 +185,12 @@ def _address(member: Member, interface: str, findings: Findings) -> str:
     if parse_boolean(params.get("nodad", "")):
         del params["nodad"]  # keepalived never looks for a duplicate.
     if not address:
-        findings.error(member.id, "it has no address: set the parameter ip")
+        messages.error(member.id, "it has no address: set the parameter ip")
     if not mask:
         mask = "" if "/" in address else "128" if ":" in address else "32"
-        findings.notice(member.id, f"no cidr_netmask is configured: keepalived takes /{mask}, the address alone")
+        messages.notice(member.id, f"no cidr_netmask is configured: keepalived takes /{mask}, the address alone")
     for name, value in params.items():
-        findings.notice(member.id, f"{name}={value}: there is no counterpart")
+        messages.notice(member.id, f"{name}={value}: there is no counterpart")
     words = [f"{address}/{mask}" if mask else address]
     words += ["brd", broadcast] if broadcast else []
     words += ["dev", nic]
@@ -201,17 +201,17 @@ def _address(member: Member, interface: str, findings: Findings) -> str:
 _ROUTE_WORDS: Final = {"source": "src", "destination": "", "gateway": "via", "device": "dev", "table": "table"}
 
 
-def _route(member: Member, findings: Findings) -> str:
+def _route(member: Member, messages: Messages) -> str:
     """`src ADDRESS DESTINATION via GATEWAY dev INTERFACE table TABLE`."""
-    KEEPALIVED_WORD.takes(member.id, member.only(_ROUTE_WORDS), findings)
+    KEEPALIVED_WORD.takes(member.id, member.only(_ROUTE_WORDS), messages)
     for name, value in member.params.items():
         if name not in _ROUTE_WORDS:
-            findings.notice(member.id, f"{name}={value}: there is no counterpart")
+            messages.notice(member.id, f"{name}={value}: there is no counterpart")
     words = (f"{word} {member.params[name]}" for name, word in _ROUTE_WORDS.items() if name in member.params)
     return " ".join(word.strip() for word in words)
 
 
-def _priority(service: Service, node: NodeId, findings: Findings, *, may_own: bool) -> int:
+def _priority(service: Service, node: NodeId, messages: Messages, *, may_own: bool) -> int:
     """A score as a priority: unchanged if all fit, or else in the same order."""
     scores = {name: score // service.step for name, score in service.scores.items()}
     if not any(scores.values()):
@@ -220,36 +220,36 @@ def _priority(service: Service, node: NodeId, findings: Findings, *, may_own: bo
         return OWNER if may_own and scores[node] == OWNER else limited(scores[node])
     ranks = sorted(set(scores.values()), reverse=True)
     found = {name: max(1, _HIGHEST - _STEP * ranks.index(score)) for name, score in scores.items()}
-    findings.notice(service.id, f"the scores {told_scores(service.scores)} become the priorities {told_scores(found)}")
+    messages.notice(service.id, f"the scores {told_scores(service.scores)} become the priorities {told_scores(found)}")
     return found[node]
 
 
-def _text(entry: NodeEntry, origin: Origin, instances: Iterable[Mapping[NodeId, Instance]], findings: Findings) -> str:
+def _text(entry: NodeEntry, origin: Origin, instances: Iterable[Mapping[NodeId, Instance]], messages: Messages) -> str:
     mine = [one[entry.name] for one in instances if entry.name in one]
     tracks = [track for one in mine for track in one.tracks]
     lines = ["# Exported from hashelld.toml and the configuration of the cluster."]
-    lines += _block("global_defs", (f"router_id {entry.name}", *_security(mine, findings)))
+    lines += _block("global_defs", (f"router_id {entry.name}", *_security(mine, messages)))
     delays = dict.fromkeys(track.delays for track in tracks if track.delays)
     lines += _block("interface_up_down_delays", delays) if delays else []
     for head, inner in {track.head: track.lines for track in tracks if track.head}.items():
         lines += _block(head, inner)
     for one in mine:
         name = one.state.get("name", one.service.id)
-        KEEPALIVED_WORD.takes(one.service.id, {"the name of the instance": name}, findings)
+        KEEPALIVED_WORD.takes(one.service.id, {"the name of the instance": name}, messages)
         lines += _block(f"vrrp_instance {name}", _instance_lines(one, entry, origin.nodes))
     text = "\n".join((*lines, ""))
-    check_lines("keepalived.conf", text, _LINE_BYTES_HIGHEST, findings)
+    check_lines("keepalived.conf", text, _LINE_BYTES_HIGHEST, messages)
     return text
 
 
-def _security(instances: list[Instance], findings: Findings) -> tuple[str, ...]:
+def _security(instances: list[Instance], messages: Messages) -> tuple[str, ...]:
     """With this line, keepalived runs no script without a user, unless its default user exists."""
     scripts = [track.lines for one in instances for track in one.tracks if track.kind is Kind.SCRIPT]
     states = [one.state for one in instances if any(notify_lines(one.state))]
     if all(lines[-1].startswith("user ") for lines in scripts) and not any("default_user" in one for one in states):
         return ("enable_script_security",) if scripts or states else ()
     text = f"scripts run as {DEFAULT_USER} if it exists, and else as root, as they do here"
-    findings.notice(
+    messages.notice(
         "keepalived.conf", f"{text}; keepalived -t complains until you add enable_script_security and a user"
     )
     return ()

@@ -8,11 +8,11 @@ from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from typing import Final
 
-from hashell.migration.export.services import Ledger, Member, Service
+from hashell.migration.export.services import Inventory, Member, Service
 from hashell.migration.export.words import KEEPALIVED_WORD
 from hashell.migration.keepalived.routers import GROUP
 from hashell.migration.keepalived.scripts import NOTIFIES
-from hashell.migration.notices import Findings
+from hashell.migration.notices import Messages
 from hashelld.cib.document import Cib
 from hashelld.model.constraint import Colocation, Location, Order
 from hashelld.model.resource import Clone, Primitive
@@ -41,39 +41,41 @@ def _escaped(text: str) -> str:
     return text.replace("\\", "\\\\").replace("'", "\\'").replace("\n", "\\n")
 
 
-def state_of(service: Service, cib: Cib, ledger: Ledger, findings: Findings) -> Primitive | None:
+def state_of(service: Service, cib: Cib, inventory: Inventory, messages: Messages) -> Primitive | None:
     """The resource of ocf:hashell:Vrrp that follows a service. It is taken, with its constraints."""
     ties = [one for one in cib.constraints if isinstance(one, Colocation) and one.with_resource == service.id]
     clones = [clone for one in ties if isinstance(clone := cib.find(one.resource or ""), Clone)]
     children = {clone.id: child for clone in clones if isinstance(child := cib.find(clone.child), Primitive)}
-    found = {name: child for name, child in children.items() if str(ledger.member(child).agent) == "ocf:hashell:Vrrp"}
+    found = {
+        name: child for name, child in children.items() if str(inventory.member(child).agent) == "ocf:hashell:Vrrp"
+    }
     if not found:
         return None
     name, state = next(iter(found.items()))
     places = [one for one in cib.constraints if isinstance(one, Location) and one.resource == service.id]
-    if len(found) > 1 or ledger.member(state).params.get("type") == GROUP:
-        findings.error(
+    if len(found) > 1 or inventory.member(state).params.get("type") == GROUP:
+        messages.error(
             name, "the scripts of a sync group cannot be exported: delete their clones, and add them by hand"
         )
     if any(rule.score_attribute == f"{state.id}-points" for one in places for rule in one.rules):
-        findings.error(
+        messages.error(
             name, "the weights that it adds up cannot be exported: delete it and its rule, and add them by hand"
         )
-    ledger.take(state, *(clone for clone in clones if clone.id == name))
-    ledger.take(*(one for one in places if one.id == f"{service.id}-held"))
+    inventory.take(state, *(clone for clone in clones if clone.id == name))
+    inventory.take(*(one for one in places if one.id == f"{service.id}-held"))
     for one in cib.constraints:
         if (isinstance(one, Order) and name in {one.first, one.then}) or (
             isinstance(one, Colocation | Location) and one.resource == name
         ):
-            ledger.take(one)
+            inventory.take(one)
     return state
 
 
-def check_state(state: Member, findings: Findings) -> None:
+def check_state(state: Member, messages: Messages) -> None:
     """Refuse those parameters of a resource of ocf:hashell:Vrrp that cannot be written."""
     words = state.only(("user", *(f"{key}_user" for key in NOTIFIES)))
     words["preempt_delays"] = "".join(state.params.get("preempt_delays", "").split())
-    KEEPALIVED_WORD.takes(state.id, words, findings)
+    KEEPALIVED_WORD.takes(state.id, words, messages)
 
 
 def notify_lines(params: Mapping[str, str]) -> Iterator[str]:

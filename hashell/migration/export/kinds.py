@@ -15,7 +15,7 @@ from hashell.migration.export.heartbeat_files import heartbeat_files
 from hashell.migration.export.keepalived_conf import keepalived_files
 from hashell.migration.export.origin import File, Origin
 from hashell.migration.export.pacemaker_cib import for_pacemaker
-from hashell.migration.notices import Findings
+from hashell.migration.notices import Messages
 
 
 _NO_STATUS: Final = "  <status/>\n"
@@ -25,16 +25,16 @@ KEY_BYTES: Final = 256
 """As many as corosync-keygen writes."""
 
 
-def corosync_files(origin: Origin, findings: Findings) -> tuple[File, ...]:
+def corosync_files(origin: Origin, messages: Messages) -> tuple[File, ...]:
     """corosync.conf, its key, and Pacemaker's CIB."""
     ids = numbers_of(origin)
-    conf = corosync_conf(origin, ids, findings)
-    name_watched_links(origin.cib, findings)
-    cib = for_pacemaker(origin.cib, ids, None if origin.arbiter is None else origin.arbiter.name, findings)
+    conf = corosync_conf(origin, ids, messages)
+    name_watched_links(origin.cib, messages)
+    cib = for_pacemaker(origin.cib, ids, None if origin.arbiter is None else origin.arbiter.name, messages)
     for clash in name_clashes(cib, origin.remotes):
-        findings.error(origin.file.at("nodes.remote"), clash)
+        messages.error(origin.file.at("nodes.remote"), clash)
     for name in origin.remotes:
-        findings.notice(origin.file.at("nodes.remote"), f"{name} gets a connection resource. {_REMOTE}")
+        messages.notice(origin.file.at("nodes.remote"), f"{name} gets a connection resource. {_REMOTE}")
     cib = with_connections(cib, origin.remotes)
     return (
         File(path="corosync.conf", text=conf),
@@ -43,23 +43,23 @@ def corosync_files(origin: Origin, findings: Findings) -> tuple[File, ...]:
     )
 
 
-def _refuse_remotes(origin: Origin, software: str, findings: Findings) -> None:
+def _refuse_remotes(origin: Origin, software: str, messages: Messages) -> None:
     for name in origin.remotes:
-        findings.error(origin.file.at("nodes.remote"), f"{software} has no remote nodes: cluster remove {name}")
+        messages.error(origin.file.at("nodes.remote"), f"{software} has no remote nodes: cluster remove {name}")
 
 
-def _heartbeat_files(origin: Origin, findings: Findings) -> tuple[File, ...]:
-    _refuse_remotes(origin, "heartbeat", findings)
-    name_watched_links(origin.cib, findings)
-    return heartbeat_files(replace(origin, cib=with_ipaddr2(origin.cib)), findings)
+def _heartbeat_files(origin: Origin, messages: Messages) -> tuple[File, ...]:
+    _refuse_remotes(origin, "heartbeat", messages)
+    name_watched_links(origin.cib, messages)
+    return heartbeat_files(replace(origin, cib=with_ipaddr2(origin.cib)), messages)
 
 
-def _keepalived_files(origin: Origin, findings: Findings) -> tuple[File, ...]:
-    _refuse_remotes(origin, "keepalived", findings)
-    return keepalived_files(replace(origin, cib=with_ipaddr2(origin.cib)), findings)
+def _keepalived_files(origin: Origin, messages: Messages) -> tuple[File, ...]:
+    _refuse_remotes(origin, "keepalived", messages)
+    return keepalived_files(replace(origin, cib=with_ipaddr2(origin.cib)), messages)
 
 
-WRITERS: Final[dict[str, Callable[[Origin, Findings], tuple[File, ...]]]] = {
+WRITERS: Final[dict[str, Callable[[Origin, Messages], tuple[File, ...]]]] = {
     "corosync": corosync_files,
     "pacemaker": corosync_files,
     "keepalived": _keepalived_files,

@@ -10,7 +10,7 @@ import msgspec
 from hashell.cluster.config_files import names_in, own_name_in, tables_in
 from hashell.cluster.votes import present
 from hashell.errors import Refused
-from hashell.migration.notices import Findings
+from hashell.migration.notices import Messages
 from hashelld.cib.document import Cib
 from hashelld.config.file import parse
 from hashelld.config.problems import ConfigError, Lines
@@ -66,7 +66,7 @@ class OwnFile:
         """Is the key written in the file?"""
         return key in self._keys
 
-    def name_others(self, known: Mapping[str, str], findings: Findings) -> None:
+    def name_others(self, known: Mapping[str, str], messages: Messages) -> None:
         """Name every key that the export does not carry over. `known` has a reason for a key or a whole table; an empty
         one means that the key is carried over.
         """
@@ -76,7 +76,7 @@ class OwnFile:
             about = key if key in known else table
             text = known.get(about, "there is no counterpart")
             if text and about not in told:
-                findings.notice(self.at(key), f"{name if about == key else table}: {text}")
+                messages.notice(self.at(key), f"{name if about == key else table}: {text}")
             told.add(about if about in known else key)
 
 

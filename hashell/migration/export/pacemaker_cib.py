@@ -9,7 +9,7 @@ from typing import Final
 import msgspec
 
 from hashell.migration.export.addresses import with_ipaddr2
-from hashell.migration.notices import Findings
+from hashell.migration.notices import Messages
 from hashelld.cib.document import Cib, Object
 from hashelld.model.device import FENCING_DEVICE
 from hashelld.model.ids import NodeId
@@ -23,7 +23,7 @@ AGENTS: Final = f"resource.d/{PROVIDER}"
 """Where the export has copies of hashell's agents."""
 
 
-def for_pacemaker(cib: Cib, ids: Mapping[NodeId, int], arbiter: NodeId | None, findings: Findings) -> Cib:
+def for_pacemaker(cib: Cib, ids: Mapping[NodeId, int], arbiter: NodeId | None, messages: Messages) -> Cib:
     """The configuration as it is to be loaded there."""
     objects: list[Object] = []
     for found in with_ipaddr2(cib).objects:
@@ -33,7 +33,7 @@ def for_pacemaker(cib: Cib, ids: Mapping[NodeId, int], arbiter: NodeId | None, f
             objects.append(msgspec.structs.replace(found, number=str(ids[found.id])))
             continue
         if isinstance(found, Primitive | Template | Group | Clone | Bundle):
-            _check(found, findings)
+            _check(found, messages)
         objects.append(found)
     return Cib(tuple(objects))
 
@@ -44,20 +44,20 @@ def own_agents(cib: Cib) -> tuple[str, ...]:
     return tuple(sorted({agent.type for agent in agents if agent is not None and agent.provider == PROVIDER}))
 
 
-def _check(resource: Primitive | Template | Group | Clone | Bundle, findings: Findings) -> None:
+def _check(resource: Primitive | Template | Group | Clone | Bundle, messages: Messages) -> None:
     """Name what Pacemaker does not know."""
     agent = resource.agent if isinstance(resource, Primitive | Template) else None
     if agent is not None and agent.provider == PROVIDER:
-        findings.notice(resource.id, f"{agent}: copy {AGENTS} to /usr/lib/ocf/{AGENTS} on every node")
+        messages.notice(resource.id, f"{agent}: copy {AGENTS} to /usr/lib/ocf/{AGENTS} on every node")
     if agent is not None and agent.standard == "heartbeat":
-        findings.notice(resource.id, f"{agent}: Pacemaker does not run Heartbeat's scripts; use an OCF agent or a unit")
+        messages.notice(resource.id, f"{agent}: Pacemaker does not run Heartbeat's scripts; use an OCF agent or a unit")
     device = value_of(resource.meta, FENCING_DEVICE)
     if device is not None:
         text = f"{FENCING_DEVICE}={device} has no effect: Pacemaker fences the whole node"
-        findings.notice(resource.id, text)
+        messages.notice(resource.id, text)
     for pair in pairs_of(resource.params):
         name = referred(pair.value or "")
         if name is not None:
             line = shlex.join(("cibsecret", "set", resource.id, pair.name, "VALUE"))
             text = f"{pair.name}={pair.value}: on one node, run {line}"
-            findings.notice(resource.id, f"{text} (hashelld has the value in the file {name} of its secrets)")
+            messages.notice(resource.id, f"{text} (hashelld has the value in the file {name} of its secrets)")

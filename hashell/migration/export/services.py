@@ -9,7 +9,7 @@ import msgspec
 
 from hashell.migration.keepalived.routers import OWNER
 from hashell.migration.keepalived.scores import STEP, TIE, UNAME
-from hashell.migration.notices import Findings
+from hashell.migration.notices import Messages
 from hashelld.cib.document import OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Object, Properties, key_of
 from hashelld.cib.properties import WRITTEN_BY_CLUSTER, names_in, properties
 from hashelld.model.constraint import Location
@@ -59,14 +59,14 @@ class Service(msgspec.Struct, frozen=True, kw_only=True):
         return ranked[0] if is_one else None
 
 
-class Ledger:
+class Inventory:
     """The configuration, and which of its objects are carried over. All others are named at the end."""
 
-    __slots__ = ("_attributes", "_cib", "_findings", "_properties", "_taken")
+    __slots__ = ("_attributes", "_cib", "_messages", "_properties", "_taken")
 
-    def __init__(self, cib: Cib, findings: Findings) -> None:
+    def __init__(self, cib: Cib, messages: Messages) -> None:
         self._cib = cib
-        self._findings = findings
+        self._messages = messages
         self._attributes = Attributes(cib)
         self._taken: set[str] = set()
         self._properties = set(WRITTEN_BY_CLUSTER)
@@ -136,7 +136,7 @@ class Ledger:
         stickiness = min(INFINITY, each * len(parts))
         if 0 < stickiness < INFINITY:
             what = "stays where it is" if stickiness >= gap else "moves back to the better node"
-            self._findings.notice(resource.id, f"{STICKINESS}={each} becomes a rule: it always {what}")
+            self._messages.notice(resource.id, f"{STICKINESS}={each} becomes a rule: it always {what}")
         return stickiness > 0 and stickiness >= gap
 
     def name_others(self, reasons: Mapping[type, str], remarks: Mapping[str, str]) -> None:
@@ -149,10 +149,10 @@ class Ledger:
             elif isinstance(found, Node):
                 for each in found.attributes:
                     for pair in each.pairs:
-                        self._findings.notice(found.id, f"{pair.name}={pair.value}: nodes have no attributes there")
+                        self._messages.notice(found.id, f"{pair.name}={pair.value}: nodes have no attributes there")
             elif not self._is_told_elsewhere(found):
                 text = reasons.get(type(found), f"a {_word(found)} has no counterpart")
-                self._findings.notice(found.id, text)
+                self._messages.notice(found.id, text)
 
     def _is_told_elsewhere(self, item: Object) -> bool:
         """Is it a part of something that is named, or carried over?"""
@@ -169,7 +169,7 @@ class Ledger:
             kind = "" if properties.kind == PROPERTY else f"{properties.kind} "
             text = known.get(name, "there is no counterpart")
             if text:
-                self._findings.notice(properties.id, f"{kind}{pair.name}={pair.value}: {text}")
+                self._messages.notice(properties.id, f"{kind}{pair.name}={pair.value}: {text}")
 
 
 def _is_place(location: Location, resource: str) -> bool:
@@ -178,14 +178,14 @@ def _is_place(location: Location, resource: str) -> bool:
     return location.resource == resource and location.node is not None and not any(others)
 
 
-def name_details(service: Service, without: Mapping[str, str], findings: Findings) -> None:
+def name_details(service: Service, without: Mapping[str, str], messages: Messages) -> None:
     """Name meta attributes that change what a service does. `without` has texts for some; an empty one says nothing."""
     for owner in service.objects:
         for each in owner.meta if isinstance(owner, Group | Primitive) else ():
             for pair in each.pairs:
                 text = "" if pair.name == STICKINESS else without.get(pair.name, "there is no counterpart")
                 if text:
-                    findings.notice(owner.id, f"{pair.name}={pair.value}: {text}")
+                    messages.notice(owner.id, f"{pair.name}={pair.value}: {text}")
 
 
 def told_scores(scores: Mapping[NodeId, Score]) -> str:

@@ -8,7 +8,7 @@ from typing import Final
 
 import msgspec
 
-from hashell.migration.notices import Findings
+from hashell.migration.notices import Messages
 
 
 class Place(msgspec.Struct, frozen=True):
@@ -22,11 +22,11 @@ class Place(msgspec.Struct, frozen=True):
         found = re.search(self.special, text)
         return found[0] if found else next((sign for sign in text if not sign.isprintable()), "")
 
-    def takes(self, owner: str, values: Mapping[str, str], findings: Findings) -> bool:
+    def takes(self, owner: str, values: Mapping[str, str], messages: Messages) -> bool:
         """Can all these values stand here? Each other one is an error, which does not repeat it: it may be secret."""
         obstacles = {name: found for name, value in values.items() if (found := self.obstacle(value))}
         for name, found in obstacles.items():
-            findings.error(owner, f"{name} contains {found!r}, which {self.file} cannot quote: change the value")
+            messages.error(owner, f"{name} contains {found!r}, which {self.file} cannot quote: change the value")
         return not obstacles
 
 
@@ -45,10 +45,10 @@ HA_CF_REST: Final = Place("ha.cf", r"#")
 COROSYNC_VALUE: Final = Place("corosync.conf", r"[{}]|\A | \Z")
 
 
-def check_lines(file: str, text: str, bytes_max: int, findings: Findings) -> None:
+def check_lines(file: str, text: str, bytes_max: int, messages: Messages) -> None:
     """Refuse a line that its reader would cut: the rest of it would be read as another line."""
     for line in text.split("\n"):
         if len(line.encode()) > bytes_max:
-            findings.error(
+            messages.error(
                 file, f"the line '{line.split()[0][:20]} …' has more than {bytes_max} bytes: shorten its values"
             )

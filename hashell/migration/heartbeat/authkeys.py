@@ -17,27 +17,27 @@ _ID_HIGHEST: Final = 15
 _OTHERS_MAY: Final = 0o077
 
 
-def check_authkeys(text: str | None, mode: int, findings: Account) -> None:
+def check_authkeys(text: str | None, mode: int, account: Account) -> None:
     """Report what heartbeat would refuse, and that a new key replaces these."""
     if text is None:
-        findings.missing(AUTHKEYS, "Cannot open keyfile; it must exist and be readable, with mode 0600")
+        account.missing(AUTHKEYS, "Cannot open keyfile; it must exist and be readable, with mode 0600")
         return
     if mode & _OTHERS_MAY:
-        findings.missing(
+        account.missing(
             AUTHKEYS,
             f"Bad permissions on keyfile [{AUTHKEYS}] ({mode & 0o777:04o}), 600 recommended; run chmod 600 on it",
         )
-    active, methods = _parse(text, findings)
+    active, methods = _parse(text, account)
     if active is None:
-        findings.error(AUTHKEYS, "Missing auth directive in keyfile; add a line such as 'auth 1'")
-    elif active not in methods and not findings.errors:
-        findings.error(AUTHKEYS, f"Auth Key [{active}] not found in keyfile; add its line, or change the auth line")
+        account.error(AUTHKEYS, "Missing auth directive in keyfile; add a line such as 'auth 1'")
+    elif active not in methods and not account.errors:
+        account.error(AUTHKEYS, f"Auth Key [{active}] not found in keyfile; add its line, or change the auth line")
     weak = sorted({method for method in methods.values() if method != "sha1"})
     reason = f" ({' and '.join(weak)} would be insecure)" if weak else ""
-    findings.notice(AUTHKEYS, f"the keys are not imported{reason}: a new random cluster key is created")
+    account.notice(AUTHKEYS, f"the keys are not imported{reason}: a new random cluster key is created")
 
 
-def _parse(text: str, findings: Account) -> tuple[int | None, dict[int, str]]:
+def _parse(text: str, account: Account) -> tuple[int | None, dict[int, str]]:
     """Read the number of the active key, and the method of each key."""
     active: int | None = None
     methods: dict[int, str] = {}
@@ -45,34 +45,34 @@ def _parse(text: str, findings: Account) -> tuple[int | None, dict[int, str]]:
         body, where = line.strip(), f"{AUTHKEYS}:{number}"
         if not body or body.startswith("#"):
             continue
-        findings.enter("auth" if body.startswith("a") else "key", where).ignore(NEW_KEY)
+        account.enter("auth" if body.startswith("a") else "key", where).ignore(NEW_KEY)
         if body.startswith("a"):
             auth = _AUTH.match(line)
             if auth is None:
-                findings.error(where, "the auth line must be 'auth NUMBER'")
+                account.error(where, "the auth line must be 'auth NUMBER'")
             active = int(auth[1]) if auth else active if active is not None else -1
             continue
         key = _KEY.match(line)
         if key is None:
-            findings.error(where, "this is not a valid key; write NUMBER METHOD SECRET")
+            account.error(where, "this is not a valid key; write NUMBER METHOD SECRET")
             continue
-        _check_key(int(key[1]), key[2], key[3], where, findings, methods)
+        _check_key(int(key[1]), key[2], key[3], where, account, methods)
     return active, methods
 
 
 def _check_key(
-    number: int, method: str, secret: str | None, where: str, findings: Account, methods: dict[int, str]
+    number: int, method: str, secret: str | None, where: str, account: Account, methods: dict[int, str]
 ) -> None:
     needs_secret = _NEEDS_SECRET.get(method)
     if number > _ID_HIGHEST:
-        findings.error(where, f"key number {number} is too high; the maximum is {_ID_HIGHEST}")
+        account.error(where, f"key number {number} is too high; the maximum is {_ID_HIGHEST}")
     if number in methods:
-        findings.error(where, f"key {number} is defined twice; each key needs a different number")
+        account.error(where, f"key {number} is defined twice; each key needs a different number")
     if needs_secret is None:
         shown = f" [{method}]" if secret else ""  # A single word may be the key.
-        findings.error(where, f"Invalid authtype{shown}; use crc, md5 or sha1")
+        account.error(where, f"Invalid authtype{shown}; use crc, md5 or sha1")
     elif needs_secret and secret is None:
-        findings.error(where, f"Auth method [{method}] requires a key")
+        account.error(where, f"Auth method [{method}] requires a key")
     elif not needs_secret and secret is not None:
-        findings.error(where, f"Auth method [{method}] doesn't use a key")
+        account.error(where, f"Auth method [{method}] doesn't use a key")
     methods.setdefault(number, method)

@@ -31,26 +31,26 @@ _STAYS_SCORE, _PING_SCORE = "200", "50000"
 
 
 def configuration_of(
-    ha: HaCf, lines: tuple[GroupLine, ...], instances: Mapping[str, Instance], findings: Account
+    ha: HaCf, lines: tuple[GroupLine, ...], instances: Mapping[str, Instance], account: Account
 ) -> str:
     """The configuration as statements, which are to be loaded into an empty configuration."""
     names = Names()
     objects: list[Object] = [Node(id=NodeId(node)) for node in ha.nodes]
     for number, line in enumerate(lines, start=1):
-        objects += _group(number, line, instances, names, findings)
+        objects += _group(number, line, instances, names, account)
     for instance in instances.values():
         if instance.entry.fate is Fate.UNREAD:
             instance.entry.ignore("haresources does not name it", whole=True)
     if ha.follows_pings:
         objects += _ping_checks(ha, [found.id for found in objects if isinstance(found, Group)], names)
-    objects += _fencing(ha, names, findings)
+    objects += _fencing(ha, names, account)
     objects.append(_setting(PROPERTY, "stonith-enabled", "true" if ha.has_fencing else "false"))
     stickiness = "0" if ha.returns_home else _STAYS_SCORE if ha.follows_pings else "INFINITY"
     objects.append(_setting(RSC_DEFAULTS, "resource-stickiness", stickiness))
     if lines:
-        findings.notice(HARESOURCES, "every resource gets timeouts and a monitor every 10s; heartbeat had neither")
+        account.notice(HARESOURCES, "every resource gets timeouts and a monitor every 10s; heartbeat had neither")
     else:
-        findings.notice(HARESOURCES, "it has no resource, so the new cluster runs nothing")
+        account.notice(HARESOURCES, "it has no resource, so the new cluster runs nothing")
     return format_cib(Cib(tuple(objects)))
 
 
@@ -59,9 +59,9 @@ def _setting(kind: str, name: str, value: str) -> Properties:
 
 
 def _group(
-    number: int, line: GroupLine, instances: Mapping[str, Instance], names: Names, findings: Account
+    number: int, line: GroupLine, instances: Mapping[str, Instance], names: Names, account: Account
 ) -> Iterator[Object]:
-    found = [primitive_of(word, instances, names, findings) for word in line.words]
+    found = [primitive_of(word, instances, names, account) for word in line.words]
     members = [member for member in found if member is not None]
     yield from members
     group = ResourceId(names.new(f"group{number}"))
@@ -95,12 +95,12 @@ def _location(name: str, resource: ResourceId, score: str, node: str) -> Locatio
     return Location(id=ConstraintId(name), resource=resource, node=NodeId(node), score=score)
 
 
-def _fencing(ha: HaCf, names: Names, findings: Account) -> list[Object]:
+def _fencing(ha: HaCf, names: Names, account: Account) -> list[Object]:
     """The fencing devices. In heartbeat each node used the last line that applied to it, so a device is banned from all
     other nodes.
     """
     if not ha.has_fencing:
-        findings.notice(
+        account.notice(
             HA_CF,
             "UNSAFE: ha.cf has no stonith line, so stonith-enabled is set to false. As with heartbeat, both nodes run"
             " all resources if they lose contact with each other; configure fencing devices to prevent this",
@@ -111,11 +111,11 @@ def _fencing(ha: HaCf, names: Names, findings: Account) -> list[Object]:
     for line in ha.fencing:
         if line in chosen.values():
             others = [node for node in ha.nodes if chosen[node] != line]
-            objects += _device(line, others, names, findings)
+            objects += _device(line, others, names, account)
         else:
             line.entry.notice("not imported, because a later stonith_host line replaces this one")
     for node in (node for node, line in chosen.items() if line is None and ha.fencing):
-        findings.notice(HA_CF, f"no stonith_host line applies to {node}, so this node cannot fence others")
+        account.notice(HA_CF, f"no stonith_host line applies to {node}, so this node cannot fence others")
     return objects
 
 
@@ -123,7 +123,7 @@ def _line_of(node: str, lines: tuple[FenceLine, ...]) -> FenceLine | None:
     return next((line for line in reversed(lines) if line.host in ("*", node)), None)
 
 
-def _device(line: FenceLine, others: list[str], names: Names, findings: Account) -> list[Object]:
+def _device(line: FenceLine, others: list[str], names: Names, account: Account) -> list[Object]:
     known = STONITH_PARAMETERS.get(line.type)
     if known is None:
         line.entry.lose(
@@ -132,7 +132,7 @@ def _device(line: FenceLine, others: list[str], names: Names, findings: Account)
         )
         return []
     line.entry.carry()
-    params = _device_params(known, line, findings)
+    params = _device_params(known, line, account)
     hosts = dict(params).get("hostlist")
     if hosts:
         params = (*params, ("pcmk_host_list", hosts))
@@ -148,10 +148,10 @@ def _device(line: FenceLine, others: list[str], names: Names, findings: Account)
     return [primitive, *(_location(f"{device}-not-on-{node}", device, "-inf", node) for node in others)]
 
 
-def _device_params(known: tuple[str, ...], line: FenceLine, findings: Account) -> Pairs:
+def _device_params(known: tuple[str, ...], line: FenceLine, account: Account) -> Pairs:
     """Map the values to parameter names by position. As in cluster-glue, the last one is the rest of the line."""
     last = len(known) - 1
     values = (*line.values[:last], *([" ".join(line.values[last:])] if len(line.values) > last else []))
     if len(values) < len(known):
-        findings.error(line.entry.where, f"parameters of {line.type} are missing: {', '.join(known[len(values) :])}")
+        account.error(line.entry.where, f"parameters of {line.type} are missing: {', '.join(known[len(values) :])}")
     return tuple(zip(known, values, strict=False))

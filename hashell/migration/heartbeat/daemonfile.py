@@ -17,7 +17,7 @@ from hashelld.model.duration import format_duration
 _WATCHDOG_S_MIN: Final = 5
 
 
-def addresses_of(ha: HaCf, known: Mapping[str, str], findings: Account) -> dict[str, str]:
+def addresses_of(ha: HaCf, known: Mapping[str, str], account: Account) -> dict[str, str]:
     """Each node's address: from the resolver or, if only one node is left, the remaining `ucast` address."""
     found = {node: known[node] for node in ha.nodes if node in known}
     left = [address for address in ha.peers if address not in found.values()]
@@ -28,20 +28,20 @@ def addresses_of(ha: HaCf, known: Mapping[str, str], findings: Account) -> dict[
         unknown = []
     for node in unknown:
         found[node] = node
-        findings.missing(
+        account.missing(
             HA_CF,
             f"the address of node '{node}' is unknown: add {node}=ADDRESS to the command"
             " (ha.cf does not contain the nodes' addresses)",
         )
     for address in {a for a in found.values() if list(found.values()).count(a) > 1}:
         sharing = ", ".join(node for node, own in found.items() if own == address)
-        findings.error(HA_CF, f"{sharing} have the same address {address}: give each its own, as NAME=ADDRESS")
+        account.error(HA_CF, f"{sharing} have the same address {address}: give each its own, as NAME=ADDRESS")
     return {node: found[node] for node in ha.nodes if node in found}
 
 
-def daemon_file_of(ha: HaCf, host: str, addresses: Mapping[str, tuple[str, ...]], findings: Account) -> str:
+def daemon_file_of(ha: HaCf, host: str, addresses: Mapping[str, tuple[str, ...]], account: Account) -> str:
     """The content of hashelld.toml for `host`. On other nodes, only the name in [node] differs."""
-    _tell_changes(ha, addresses, findings)
+    _tell_changes(ha, addresses, account)
     timers = {
         "keepalive": format_duration(ha.timers.keepalive_ms),
         "warntime": format_duration(ha.timers.warntime_ms),
@@ -56,7 +56,7 @@ def daemon_file_of(ha: HaCf, host: str, addresses: Mapping[str, tuple[str, ...]]
         own=host,
         settings={
             "cluster": timers,
-            "quorum": {"ping": _pings(ha, addresses, findings)},
+            "quorum": {"ping": _pings(ha, addresses, account)},
             "watchdog": _watchdog(ha),
             "log": {"file": ha.log_file or None},
         },
@@ -64,7 +64,7 @@ def daemon_file_of(ha: HaCf, host: str, addresses: Mapping[str, tuple[str, ...]]
     )
 
 
-def _tell_changes(ha: HaCf, addresses: Mapping[str, tuple[str, ...]], findings: Account) -> None:
+def _tell_changes(ha: HaCf, addresses: Mapping[str, tuple[str, ...]], account: Account) -> None:
     """Links that are left out, and quorum, of which heartbeat had none without crm."""
     for address, entry in ha.peers.items():
         if not any(address in links for links in addresses.values()):
@@ -72,9 +72,9 @@ def _tell_changes(ha: HaCf, addresses: Mapping[str, tuple[str, ...]], findings: 
                 f"no node has the address {address}; to keep this link, add NAME=ADDRESS,ADDRESS for each node"
             )
     if len(ha.nodes) == 2:
-        findings.notice(HA_CF, "two_node is set: as before, either node goes on alone when the other one is lost")
+        account.notice(HA_CF, "two_node is set: as before, either node goes on alone when the other one is lost")
     elif len(ha.nodes) > 2 and not ha.is_crm:
-        findings.notice(HA_CF, f"quorum: resources run only where more than half of the {len(ha.nodes)} nodes are")
+        account.notice(HA_CF, f"quorum: resources run only where more than half of the {len(ha.nodes)} nodes are")
 
 
 def _watchdog(ha: HaCf) -> dict[str, object]:
@@ -84,11 +84,11 @@ def _watchdog(ha: HaCf) -> dict[str, object]:
     return {"mode": "device", "device": ha.watchdog, "timeout": f"{timeout_s}s"}
 
 
-def _pings(ha: HaCf, members: Mapping[str, tuple[str, ...]], findings: Account) -> dict[str, object]:
+def _pings(ha: HaCf, members: Mapping[str, tuple[str, ...]], account: Account) -> dict[str, object]:
     """The table [quorum.ping]. Cluster nodes are left out, as a node would otherwise ping itself."""
     own = {address for links in members.values() for address in links}
     for address in sorted(own.intersection({*ha.pings, *(a for group in ha.ping_groups.values() for a in group)})):
-        findings.notice(HA_CF, f"{address} is a cluster node, so it is not used as a ping node")
+        account.notice(HA_CF, f"{address} is a cluster node, so it is not used as a ping node")
     single = [address for address in ha.pings if address not in own]
     groups = {name: [a for a in addresses if a not in own] for name, addresses in ha.ping_groups.items()}
     groups = {name: addresses for name, addresses in groups.items() if addresses}

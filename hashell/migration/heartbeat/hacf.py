@@ -78,12 +78,12 @@ class HaCf(msgspec.Struct, frozen=True, kw_only=True):
 class _Reading:
     """Looks up the statements of the file by name."""
 
-    __slots__ = ("entries", "findings", "statements")
+    __slots__ = ("account", "entries", "statements")
 
-    def __init__(self, statements: tuple[Statement, ...], findings: Account) -> None:
+    def __init__(self, statements: tuple[Statement, ...], account: Account) -> None:
         self.statements = statements
-        self.findings = findings
-        self.entries = {one.where: findings.enter(one.name, one.where) for one in statements}
+        self.account = account
+        self.entries = {one.where: account.enter(one.name, one.where) for one in statements}
 
     def named(self, *names: str) -> tuple[Statement, ...]:
         return tuple(s for s in self.statements if s.name in names)
@@ -114,16 +114,16 @@ class _Reading:
             self.entries[statement.where].ignore(reason)
 
 
-def read_ha_cf(text: str, host: str, findings: Account, given: tuple[str, ...] = ()) -> HaCf:
-    """Read ha.cf. If there are errors in `findings`, the result is only useful for finding further errors.
+def read_ha_cf(text: str, host: str, account: Account, given: tuple[str, ...] = ()) -> HaCf:
+    """Read ha.cf. If there are errors in `account`, the result is only useful for finding further errors.
 
     `given` are the nodes on the command line; they count if the file has no `node` line, or lets nodes join.
     """
-    reading = _Reading(statements_of(text), findings)
+    reading = _Reading(statements_of(text), account)
     _check_names(reading)
     _check_booleans(reading)
     if not reading.named(*MEDIA):
-        findings.error(HA_CF, "No heartbeat media defined; add a bcast, mcast or ucast line")
+        account.error(HA_CF, "No heartbeat media defined; add a bcast, mcast or ucast line")
     for statement in reading.named(*NO_COUNTERPART):
         reading.notice(statement.where, NO_COUNTERPART[statement.name])
     for name, reason in WITHOUT_EFFECT.items():
@@ -137,7 +137,7 @@ def read_ha_cf(text: str, host: str, findings: Account, given: tuple[str, ...] =
         reading.ignore("with crm, the CIB decides this", "auto_failback", "nice_failback")
     return HaCf(
         nodes=nodes,
-        timers=timers_of({name: _time(reading, name) for name in TIMES}, findings),
+        timers=timers_of({name: _time(reading, name) for name in TIMES}, account),
         port=_port(reading),
         cluster=cluster[0] if cluster else CLUSTER_DEFAULT,
         returns_home=is_crm or _returns_home(reading),
@@ -165,16 +165,16 @@ def _check_names(reading: _Reading) -> None:
     for statement in reading.statements:
         if statement.name not in KNOWN:
             hint = suggest(statement.name.lower(), KNOWN) or "remove the line or correct its first word"
-            reading.findings.error(statement.where, f"Illegal directive [{statement.name}] in {HA_CF}; {hint}")
+            reading.account.error(statement.where, f"Illegal directive [{statement.name}] in {HA_CF}; {hint}")
         elif not statement.values:
-            reading.findings.error(statement.where, f"{statement.name} has no value")
+            reading.account.error(statement.where, f"{statement.name} has no value")
 
 
 def _check_booleans(reading: _Reading) -> None:
     for statement in reading.named(*BOOLEANS):
         for value in statement.values:
             if parse_boolean(value) is None:
-                reading.findings.error(statement.where, f"{statement.name} '{value}' is not a boolean; write on or off")
+                reading.account.error(statement.where, f"{statement.name} '{value}' is not a boolean; write on or off")
 
 
 def _time(reading: _Reading, name: str) -> int | None:
@@ -184,7 +184,7 @@ def _time(reading: _Reading, name: str) -> int | None:
     for value, where in reading.values(name):
         last = parse_time(value)
         if last is None:
-            reading.findings.error(
+            reading.account.error(
                 where, f"{name} '{value}' is not a time; write seconds (2, 1.7) or a number with ms or us (1500ms)"
             )
     return last
@@ -193,11 +193,11 @@ def _time(reading: _Reading, name: str) -> int | None:
 def _port(reading: _Reading) -> int | None:
     last = reading.last("udpport")
     if last is None:
-        reading.findings.notice(HA_CF, f"udpport: hashelld uses port {DEFAULT_PORT}, not 694; open it for UDP and TCP")
+        reading.account.notice(HA_CF, f"udpport: hashelld uses port {DEFAULT_PORT}, not 694; open it for UDP and TCP")
         return None
     value, where = last
     if not (is_number(value) and 0 < int(value) <= PORT_HIGHEST):
-        reading.findings.error(where, f"udpport '{value}' is not a port; write a number from 1 to {PORT_HIGHEST}")
+        reading.account.error(where, f"udpport '{value}' is not a port; write a number from 1 to {PORT_HIGHEST}")
         return None
     reading.notice(where, f"port {value} is used for both UDP (heartbeats) and TCP (messages)")
     return int(value)
@@ -206,26 +206,26 @@ def _port(reading: _Reading) -> int | None:
 def _is_crm(reading: _Reading) -> bool:
     statements = reading.named("pacemaker", "crm")
     for extra in statements[1:]:
-        reading.findings.error(extra.where, f"{extra.name} may be given only once; remove one of the lines")
+        reading.account.error(extra.where, f"{extra.name} may be given only once; remove one of the lines")
     last = reading.take("pacemaker", "crm")
     if last is None:
         return False
     value, where = last
     boolean = parse_boolean(value)
     if boolean is None and value.lower() not in _CRM_MODES:
-        reading.findings.error(where, f"'{value}' is not a mode of {statements[0].name}; write off, on or respawn")
+        reading.account.error(where, f"'{value}' is not a mode of {statements[0].name}; write off, on or respawn")
     return boolean is not False
 
 
 def _nodes(reading: _Reading, host: str, given: tuple[str, ...], *, is_crm: bool) -> tuple[str, ...]:
-    findings = reading.findings
+    account = reading.account
     nodes: dict[str, str] = {}
     for value, where in reading.values("node"):
         name = value.lower()
         if name in nodes:
             reading.notice(where, f"node {name} is listed twice")
         elif not is_id(name):
-            findings.error(where, f"'{value}' is not a valid node name; use letters, digits, '-', '_' and '.'")
+            account.error(where, f"'{value}' is not a valid node name; use letters, digits, '-', '_' and '.'")
         reading.entries[where].carry()
         nodes.setdefault(name, where)
     is_open = _is_open(reading, is_crm=is_crm)
@@ -233,17 +233,17 @@ def _nodes(reading: _Reading, host: str, given: tuple[str, ...], *, is_crm: bool
     if is_open or not nodes:
         nodes |= dict.fromkeys(more, HA_CF)
     elif more:
-        findings.notice(HA_CF, f"no node line names {listed(more)}: the address on the command line is not used")
+        account.notice(HA_CF, f"no node line names {listed(more)}: the address on the command line is not used")
     if len(nodes) > HEARTBEAT_NODES:
-        findings.error(HA_CF, f"there are {len(nodes)} nodes, but at most {HEARTBEAT_NODES} are supported")
+        account.error(HA_CF, f"there are {len(nodes)} nodes, but at most {HEARTBEAT_NODES} are supported")
     here = own_of(host, nodes)
     if here not in nodes and is_open:
         nodes[here] = HA_CF
     elif not nodes:
-        findings.error(HA_CF, "there is no node line: name the nodes after the folder, as node1=ADDRESS node2=ADDRESS")
+        account.error(HA_CF, "there is no node line: name the nodes after the folder, as node1=ADDRESS node2=ADDRESS")
     elif here not in nodes:
         advice = f"Import on a member, or say with --own which of {listed(nodes)} this machine is"
-        findings.error(HA_CF, f"Current node [{here}] not in configuration! {advice}")
+        account.error(HA_CF, f"Current node [{here}] not in configuration! {advice}")
     return tuple(nodes)
 
 
@@ -254,13 +254,13 @@ def _is_open(reading: _Reading, *, is_crm: bool) -> bool:
         return False
     value, where = last
     if value.lower() not in _AUTOJOIN:
-        reading.findings.error(where, f"autojoin '{value}' is unknown; write none, other or any")
+        reading.account.error(where, f"autojoin '{value}' is unknown; write none, other or any")
         return False
     if value.lower() == "none":
         reading.ignore("nodes never join by themselves", "autojoin")
         return False
     if not is_crm:
-        reading.findings.error(where, "R1 style resource management conflicts with  autojoin set; write autojoin none")
+        reading.account.error(where, "R1 style resource management conflicts with  autojoin set; write autojoin none")
         return False
     reading.notice(where, "nodes cannot join automatically: name the other nodes on the command line, as NAME=ADDRESS")
     return value.lower() == "any"
@@ -284,7 +284,7 @@ def _log_file(reading: _Reading) -> str:
 
 
 def _returns_home(reading: _Reading) -> bool:
-    findings = reading.findings
+    account = reading.account
     last = reading.take("auto_failback")
     nice = reading.last("nice_failback")
     if last is None and nice is not None:
@@ -298,14 +298,14 @@ def _returns_home(reading: _Reading) -> bool:
     reading.ignore("auto_failback counts", "nice_failback")
     value, where = last or ("legacy", HA_CF)
     if value.lower() == "legacy":
-        findings.notice(
+        account.notice(
             where,
             "auto_failback: Deprecated 'legacy' auto_failback option selected. Resources return home, as with on",
         )
         return True
     boolean = parse_boolean(value)
     if boolean is None:
-        findings.error(where, f"auto_failback '{value}' is unknown; write on, off or legacy")
+        account.error(where, f"auto_failback '{value}' is unknown; write on, off or legacy")
     return boolean is not False
 
 
@@ -313,7 +313,7 @@ def _peers(reading: _Reading) -> dict[str, Entry]:
     addresses: dict[str, Entry] = {}
     for statement in reading.named("ucast", "ucast6"):
         if len(statement.values) != 2 or not is_address(statement.values[-1].partition("%")[0]):
-            reading.findings.error(statement.where, f"write {statement.name} INTERFACE ADDRESS")
+            reading.account.error(statement.where, f"write {statement.name} INTERFACE ADDRESS")
             continue
         addresses[statement.values[1]] = reading.entries[statement.where]
     reading.ignore(UNICAST, "ucast", "ucast6")
@@ -356,11 +356,11 @@ def _pings(reading: _Reading, *, follows_pings: bool) -> tuple[tuple[str, ...], 
         given = statement.values[1:] if is_group else statement.values
         for address in given:
             if not is_address(address):
-                reading.findings.error(
+                reading.account.error(
                     statement.where, f"{statement.name} '{address}' is not an IP address; write the address"
                 )
         if not given:
-            reading.findings.error(statement.where, f"{statement.name} has no address to ping")
+            reading.account.error(statement.where, f"{statement.name} has no address to ping")
         elif is_group:
             groups[statement.values[0]] = tuple(dict.fromkeys(given))
         else:
@@ -393,11 +393,11 @@ def _fencing(reading: _Reading, nodes: tuple[str, ...]) -> tuple[FenceLine, ...]
             )
             continue
         if len(statement.values) < 2:
-            reading.findings.error(statement.where, "write stonith_host HOST TYPE PARAMETERS, or * for every host")
+            reading.account.error(statement.where, "write stonith_host HOST TYPE PARAMETERS, or * for every host")
             continue
         host = statement.values[0].lower()
         if host not in ("*", *nodes):
-            reading.findings.error(
+            reading.account.error(
                 statement.where, f"'{host}' in stonith_host is not a node; add a 'node' line or correct the name"
             )
         found.append(FenceLine(host, statement.values[1], statement.values[2:], reading.entries[statement.where]))

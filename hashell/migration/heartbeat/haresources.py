@@ -27,22 +27,22 @@ class GroupLine(msgspec.Struct, frozen=True):
     words: tuple[Word, ...]
 
 
-def read_haresources(text: str, nodes: tuple[str, ...], findings: Account) -> tuple[GroupLine, ...]:
+def read_haresources(text: str, nodes: tuple[str, ...], account: Account) -> tuple[GroupLine, ...]:
     """Read the groups in order, and report errors as heartbeat does."""
     groups: list[GroupLine] = []
     keys: dict[str, int] = {}
     for (number, node), *words in _logical_lines(text):
         where = f"{HARESOURCES}:{number}"
         if nodes and node.lower() not in nodes:
-            findings.error(where, f"Bad nodename in {HARESOURCES} [{node}]; the nodes are {', '.join(nodes)}")
+            account.error(where, f"Bad nodename in {HARESOURCES} [{node}]; the nodes are {', '.join(nodes)}")
         if not words:
-            findings.error(where, "the line has no resource; write NODE RESOURCE…")
+            account.error(where, "the line has no resource; write NODE RESOURCE…")
             continue
         first = words[0][1]
         if first in keys:
-            findings.error(where, f"{first} is also the first resource of line {keys[first]}; use different ones")
+            account.error(where, f"{first} is also the first resource of line {keys[first]}; use different ones")
         keys.setdefault(first, number)
-        entry = findings.enter(node, where)
+        entry = account.enter(node, where)
         entry.carry()
         found = (Word(word, entry.enter(word.partition("::")[0], f"{HARESOURCES}:{at}")) for at, word in words)
         groups.append(GroupLine(node.lower(), tuple(found)))

@@ -12,7 +12,7 @@ from hashell.migration.heartbeat.haresources import Word
 from hashell.migration.heartbeat.instances import Instance, path_of
 from hashell.migration.heartbeat.parameters import ADDRESS_SCRIPTS, SLOW, TWINS
 from hashell.migration.names import Names, Pairs, attributes
-from hashell.migration.notices import Findings
+from hashell.migration.notices import Messages
 from hashelld.model.floating import ADDRESS, WATCH_LINK
 from hashelld.model.ids import ResourceId
 from hashelld.model.resource import Agent, NvPair, Operation, Primitive
@@ -41,27 +41,27 @@ def resource(name: str, agent: Agent, params: Pairs = (), timeout: str = _QUICK_
 
 
 def primitive_of(
-    written: Word, instances: Mapping[str, Instance], names: Names, findings: Findings
+    written: Word, instances: Mapping[str, Instance], names: Names, messages: Messages
 ) -> Primitive | None:
     """The primitive for a resource of haresources; None if there is an error. `instances` are the files in conf/OCF."""
     word, entry = written.text, written.entry
     entry.carry()
     if _LOOKS_LIKE_ADDRESS.match(word):
-        return _address(word, entry, names, findings, has_alias=True)
+        return _address(word, entry, names, messages, has_alias=True)
     script, *arguments = word.split("::")
     if not script or "/" in script:
-        findings.error(entry.where, f"'{script}' is not a resource; write ADDRESS/…, SCRIPT or SCRIPT::ARGUMENT…")
+        messages.error(entry.where, f"'{script}' is not a resource; write ADDRESS/…, SCRIPT or SCRIPT::ARGUMENT…")
         return None
     if script in ADDRESS_SCRIPTS:
         if len(arguments) != 1:
-            findings.error(entry.where, f"{script} takes one argument, {script}::ADDRESS/MASK/INTERFACE/BROADCAST")
+            messages.error(entry.where, f"{script} takes one argument, {script}::ADDRESS/MASK/INTERFACE/BROADCAST")
             return None
         entry.notice(f"{script} becomes {ADDRESS}, which does the same but does not need ifconfig")
-        return _address(arguments[0], entry, names, findings, has_alias=script == "IPaddr")
+        return _address(arguments[0], entry, names, messages, has_alias=script == "IPaddr")
     if script == "OCF":
-        return _ocf(arguments, entry, instances, names, findings)
+        return _ocf(arguments, entry, instances, names, messages)
     if script in TWINS:
-        return _twin(script, arguments, entry, names, findings)
+        return _twin(script, arguments, entry, names, messages)
     if not arguments:
         entry.notice(
             f"{script} becomes lsb:{script}; if the script is in resource.d, change it to heartbeat:{script}",
@@ -74,24 +74,24 @@ def primitive_of(
     return resource(names.new(script), Agent("heartbeat", "", script), numbered)
 
 
-def _address(word: str, entry: Entry, names: Names, findings: Findings, *, has_alias: bool) -> Primitive | None:
+def _address(word: str, entry: Entry, names: Names, messages: Messages, *, has_alias: bool) -> Primitive | None:
     """An address. IPaddr, which also sets a bare address, made an alias such as eth0:0; `ifconfig` shows no others."""
     text, *rest = word.split("/")
     try:
         address = IPv6Address(text) if ":" in text else IPv4Address(text)
     except AddressValueError:
-        findings.error(entry.where, f"'{text}' is not an IP address")
+        messages.error(entry.where, f"'{text}' is not an IP address")
         return None
     mask = rest.pop(0) if rest else ""
     is_broadcast = bool(rest) and rest[0][:1].isdigit()
     interface = rest.pop(0) if rest and not is_broadcast else ""
     broadcast = rest.pop(0) if rest else ""
     if rest:
-        findings.error(entry.where, f"'{word}' has too many parts; write ADDRESS/MASK/INTERFACE/BROADCAST")
+        messages.error(entry.where, f"'{word}' has too many parts; write ADDRESS/MASK/INTERFACE/BROADCAST")
         return None
-    prefix = _prefix(address, mask, entry, findings)
+    prefix = _prefix(address, mask, entry, messages)
     if broadcast and not _is_ipv4(broadcast):
-        findings.error(entry.where, f"'{broadcast}' is not a broadcast address")
+        messages.error(entry.where, f"'{broadcast}' is not a broadcast address")
     given = (("ip", str(address)), ("cidr_netmask", prefix), ("nic", interface), ("broadcast", broadcast))
     label = _label(interface, entry, names) if has_alias and address.version == 4 else ""
     params = tuple((name, value) for name, value in (*given, ("iflabel", label)) if value)
@@ -117,22 +117,22 @@ def _is_ipv4(text: str) -> bool:
     return True
 
 
-def _prefix(address: IPv4Address | IPv6Address, mask: str, entry: Entry, findings: Findings) -> str:
+def _prefix(address: IPv4Address | IPv6Address, mask: str, entry: Entry, messages: Messages) -> str:
     """The prefix length for `24` or `255.255.255.0`; empty if no netmask is given."""
     if not mask:
         return ""
     try:
         return str(ip_network(f"{address}/{mask}", strict=False).prefixlen)
     except (NetmaskValueError, ValueError):
-        findings.error(entry.where, f"'{mask}' is not a netmask; write a prefix length such as 24")
+        messages.error(entry.where, f"'{mask}' is not a netmask; write a prefix length such as 24")
         return ""
 
 
 def _ocf(
-    arguments: list[str], entry: Entry, instances: Mapping[str, Instance], names: Names, findings: Findings
+    arguments: list[str], entry: Entry, instances: Mapping[str, Instance], names: Names, messages: Messages
 ) -> Primitive | None:
     if len(arguments) != 2 or not all(arguments):
-        findings.error(entry.where, "OCF takes two arguments, OCF::TYPE::INSTANCE")
+        messages.error(entry.where, "OCF takes two arguments, OCF::TYPE::INSTANCE")
         return None
     agent_type, instance = arguments
     path = path_of(agent_type, instance)
@@ -146,10 +146,10 @@ def _ocf(
     return resource(names.new(instance), agent, tuple(found.params.items()), _timeout(agent_type))
 
 
-def _twin(script: str, arguments: list[str], entry: Entry, names: Names, findings: Findings) -> Primitive | None:
+def _twin(script: str, arguments: list[str], entry: Entry, names: Names, messages: Messages) -> Primitive | None:
     known = TWINS[script]
     if len(arguments) > len(known):
-        findings.error(entry.where, f"{script} takes at most {len(known)} arguments ({', '.join(known)})")
+        messages.error(entry.where, f"{script} takes at most {len(known)} arguments ({', '.join(known)})")
         return None
     params = tuple((name, value) for name, value in zip(known, arguments, strict=False) if value)
     entry.notice(f"{script} becomes ocf:heartbeat:{script}, the agent that this script calls")

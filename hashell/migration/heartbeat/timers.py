@@ -8,7 +8,7 @@ from typing import Final
 import msgspec
 
 from hashell.migration.heartbeat.lexer import HA_CF
-from hashell.migration.notices import Findings
+from hashell.migration.notices import Messages
 from hashelld.model.duration import format_duration
 from hashelld.model.wording import listed
 
@@ -30,27 +30,27 @@ class Timers(msgspec.Struct, frozen=True, kw_only=True):
     initdead_ms: int
 
 
-def timers_of(given: Mapping[str, int | None], findings: Findings) -> Timers:
+def timers_of(given: Mapping[str, int | None], messages: Messages) -> Timers:
     """The timers to use. In `given`, a timer is None if it is not in ha.cf."""
     keepalive = _or_default(given["keepalive"], KEEPALIVE_DEFAULT_MS)
     deadtime = given["deadtime"]
     if deadtime is None:
         deadtime = DEADTIME_DEFAULT_MS
-        findings.notice(
+        messages.notice(
             HA_CF, "deadtime is not set, so heartbeat's default of 30s is used; hashelld's own default is 600ms"
         )
     initdead = _or_default(given["initdead"], _default_initdead(deadtime))
     deadping = given["deadping"]
-    _check_limits(keepalive, deadtime, initdead, findings)
+    _check_limits(keepalive, deadtime, initdead, messages)
     if deadping is not None and deadping <= 2 * keepalive:
-        findings.error(HA_CF, f"Ping dead time [{deadping}] is too small compared to keepalive [{keepalive}]")
-    if findings.errors:
+        messages.error(HA_CF, f"Ping dead time [{deadping}] is too small compared to keepalive [{keepalive}]")
+    if messages.errors:
         return Timers(keepalive_ms=keepalive, warntime_ms=deadtime // 2, deadtime_ms=deadtime, initdead_ms=initdead)
     warntime = _or_default(given["warntime"], deadtime // 2)
     usual = {"keepalive": keepalive, "warntime": warntime, "initdead": initdead}
     if missing := [f"{name} {format_duration(span)}" for name, span in usual.items() if given[name] is None]:
-        findings.notice(HA_CF, f"{listed(missing)}: heartbeat's defaults are used for what the file does not set")
-    keepalive, warntime = _fitted(keepalive, warntime, deadtime, findings)
+        messages.notice(HA_CF, f"{listed(missing)}: heartbeat's defaults are used for what the file does not set")
+    keepalive, warntime = _fitted(keepalive, warntime, deadtime, messages)
     return Timers(keepalive_ms=keepalive, warntime_ms=warntime, deadtime_ms=deadtime, initdead_ms=initdead)
 
 
@@ -64,24 +64,24 @@ def _default_initdead(deadtime_ms: int) -> int:
     return 12_000 if deadtime_ms < 6_000 else 2 * deadtime_ms
 
 
-def _check_limits(keepalive: int, deadtime: int, initdead: int, findings: Findings) -> None:
+def _check_limits(keepalive: int, deadtime: int, initdead: int, messages: Messages) -> None:
     if keepalive <= 0:
-        findings.error(HA_CF, "keepalive must be more than 0")
+        messages.error(HA_CF, "keepalive must be more than 0")
     if deadtime <= 2 * keepalive:
-        findings.error(
+        messages.error(
             HA_CF,
             f"Dead time [{deadtime}] is too small compared to keeplive [{keepalive}];"
             " deadtime must be more than twice keepalive (both in ms)",
         )
     elif deadtime < DEADTIME_MIN_MS:
-        findings.error(HA_CF, f"deadtime [{deadtime}] is less than the minimum of {DEADTIME_MIN_MS}ms")
+        messages.error(HA_CF, f"deadtime [{deadtime}] is less than the minimum of {DEADTIME_MIN_MS}ms")
     if initdead < deadtime:
-        findings.error(HA_CF, f"Initial dead time [{initdead}] is smaller than deadtime [{deadtime}] (both in ms)")
+        messages.error(HA_CF, f"Initial dead time [{initdead}] is smaller than deadtime [{deadtime}] (both in ms)")
     elif initdead < INITDEAD_ADVISED_MS:
-        findings.notice(HA_CF, f"initdead {format_duration(initdead)} is short: a network may need 10s after power-on")
+        messages.notice(HA_CF, f"initdead {format_duration(initdead)} is short: a network may need 10s after power-on")
 
 
-def _fitted(keepalive: int, warntime: int, deadtime: int, findings: Findings) -> tuple[int, int]:
+def _fitted(keepalive: int, warntime: int, deadtime: int, messages: Messages) -> tuple[int, int]:
     """Adapt keepalive and warntime so that one lost heartbeat causes no warning, and a warning precedes a loss."""
     if keepalive >= KEEPALIVE_MIN_MS and 2 * keepalive < warntime < deadtime:
         return keepalive, warntime
@@ -91,7 +91,7 @@ def _fitted(keepalive: int, warntime: int, deadtime: int, findings: Findings) ->
         fitted = deadtime // 4, 3 * deadtime // 4
     before = f"keepalive {format_duration(keepalive)}, warntime {format_duration(warntime)}"
     after = f"keepalive {format_duration(fitted[0])}, warntime {format_duration(fitted[1])}"
-    findings.notice(
+    messages.notice(
         HA_CF,
         f"{before} become {after}: hashelld needs 2 * keepalive < warntime < deadtime, and keepalive of at least 10ms",
     )

@@ -42,48 +42,48 @@ def read(
 
     `given` are the nodes and addresses on the command line. Like heartbeat, this compares names in lower case.
     """
-    findings = account or Account()
+    account = account or Account()
     named = {node.lower(): links for node, links in (given or {}).items()}
-    ha = _ha(files, host, tuple(named), findings)
-    check_authkeys(files.authkeys, files.authkeys_mode, findings)
-    configuration = _configuration(ha, files, findings) if ha is not None else ""
+    ha = _ha(files, host, tuple(named), account)
+    check_authkeys(files.authkeys, files.authkeys_mode, account)
+    configuration = _configuration(ha, files, account) if ha is not None else ""
     known = {node.lower(): address for node, address in addresses.items()}
     known |= {node: links[0] for node, links in named.items()}
-    found = addresses_of(ha, known, findings) if ha is not None else {}
-    if ha is None or findings.errors:
+    found = addresses_of(ha, known, account) if ha is not None else {}
+    if ha is None or account.errors:
         end = "nothing was imported (heartbeat would say: Heartbeat not started: configuration error.)"
-        return Imported(notices=findings.notices, errors=(*findings.errors, end))
+        return Imported(notices=account.notices, errors=(*account.errors, end))
     links = {node: named.get(node, (address,)) for node, address in found.items()}
-    toml = daemon_file_of(ha, own_of(host, ha.nodes), links, findings)
-    return imported(toml, configuration, findings)
+    toml = daemon_file_of(ha, own_of(host, ha.nodes), links, account)
+    return imported(toml, configuration, account)
 
 
-def _ha(files: HeartbeatFiles, host: str, given: tuple[str, ...], findings: Account) -> HaCf | None:
+def _ha(files: HeartbeatFiles, host: str, given: tuple[str, ...], account: Account) -> HaCf | None:
     if files.ha_cf is None:
-        findings.error(HA_CF, f"Cannot open config file [{HA_CF}]; it must exist in the folder and be readable")
+        account.error(HA_CF, f"Cannot open config file [{HA_CF}]; it must exist in the folder and be readable")
         return None
-    return read_ha_cf(files.ha_cf, host, findings, given)
+    return read_ha_cf(files.ha_cf, host, account, given)
 
 
-def _configuration(ha: HaCf, files: HeartbeatFiles, findings: Account) -> str:
+def _configuration(ha: HaCf, files: HeartbeatFiles, account: Account) -> str:
     haresources = files.haresources
     if ha.is_crm:
-        return _from_cib(ha, files.cib, findings)
+        return _from_cib(ha, files.cib, account)
     if haresources is None:
-        findings.error(HARESOURCES, f"Cannot open resources file [{HARESOURCES}]; it must exist, even if it is empty")
+        account.error(HARESOURCES, f"Cannot open resources file [{HARESOURCES}]; it must exist, even if it is empty")
         return ""
-    lines = read_haresources(haresources, ha.nodes, findings)
-    return configuration_of(ha, lines, read_instances(files.instances, findings), findings)
+    lines = read_haresources(haresources, ha.nodes, account)
+    return configuration_of(ha, lines, read_instances(files.instances, account), account)
 
 
-def _from_cib(ha: HaCf, text: str | None, findings: Account) -> str:
+def _from_cib(ha: HaCf, text: str | None, account: Account) -> str:
     """The resources of a cluster with `crm yes` (ha.cf): they are in a CIB, and so are its fencing devices."""
     for line in ha.fencing:
         line.entry.notice("it is left out: with crm, the fencing devices are resources in the CIB")
     if text is not None:
-        findings.notice(HARESOURCES, "is not read, as ha.cf has crm or pacemaker: the resources are in cib.xml")
-        return configuration_in(text, findings)
-    findings.notice(
+        account.notice(HARESOURCES, "is not read, as ha.cf has crm or pacemaker: the resources are in cib.xml")
+        return configuration_in(text, account)
+    account.notice(
         HARESOURCES,
         "is not read, as ha.cf has crm or pacemaker: the resources are in /var/lib/heartbeat/crm/cib.xml. Copy that"
         " file beside ha.cf and import again, or load its XML with 'configure load'",

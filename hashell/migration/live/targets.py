@@ -31,7 +31,7 @@ from hashell.migration.live import sbd
 from hashell.migration.live.nodes import Nodes
 from hashell.migration.live.stacks import HASHELLD_STACK, PACEMAKER_STACK, Stack
 from hashell.migration.membership import Membership, add_remotes, complete, members_of, toml_of
-from hashell.migration.notices import Findings
+from hashell.migration.notices import Messages
 from hashell.migration.sbd import keep_sbd
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
@@ -95,20 +95,20 @@ class ToHashelld:
         """`servers` are the remote nodes, each with its host name or address."""
         if not COROSYNC.exists():
             raise Refused(f"There is no cluster of Pacemaker on this node: {COROSYNC} is missing.")
-        findings = Account()
-        found = read_corosync(read_file(str(COROSYNC), LINES), COROSYNC.name, {}, findings)
+        account = Account()
+        found = read_corosync(read_file(str(COROSYNC), LINES), COROSYNC.name, {}, account)
         if found is not None:
             add_remotes(found, {name: _address(name, server) for name, server in servers.items()})
-            complete(found, {}, reachable_address_of, findings)
-        if found is None or findings.errors:
-            raise Refused("\n".join(findings.errors))
+            complete(found, {}, reachable_address_of, account)
+        if found is None or account.errors:
+            raise Refused("\n".join(account.errors))
         if servers:
             config_of(toml_of(found, found.peers[0].name), found.peers[0].name, CONFIG_NAME)  # Not too many nodes.
         self._session = session
         self._found: Membership = found
-        lines = findings.close()
+        lines = account.close()
         self._sbd = sbd.own_machine(session)
-        self.notices = (*findings.notices, *(keep_sbd(found, self._sbd.settings) if self._sbd.is_running else ()))
+        self.notices = (*account.notices, *(keep_sbd(found, self._sbd.settings) if self._sbd.is_running else ()))
         self.notes = without_effect(lines)
 
     @property
@@ -202,16 +202,16 @@ class ToPacemaker:
         return PACEMAKER_STACK
 
     def _written(self, toml: str, path: str) -> str:
-        findings = Findings()
+        messages = Messages()
         cib, quorum = self._session.applied().cib, self._session.status().quorum
         origin = read_origin(toml, path, os.uname().nodename, cib, quorum=quorum, interfaces={})
-        text = corosync_conf(origin, numbers_of(origin), findings)
-        name_watched_links(cib, findings)
+        text = corosync_conf(origin, numbers_of(origin), messages)
+        name_watched_links(cib, messages)
         if origin.arbiter is not None:
-            findings.error(origin.arbiter.name, "an arbiter cannot be moved: use cluster export corosync DIR")
-        if findings.errors:
-            raise Refused("\n".join(findings.errors))
-        self.notices = findings.notices
+            messages.error(origin.arbiter.name, "an arbiter cannot be moved: use cluster export corosync DIR")
+        if messages.errors:
+            raise Refused("\n".join(messages.errors))
+        self.notices = messages.notices
         return text
 
     def obstacles(self, cib: Cib, nodes: Nodes) -> Iterator[str]:
@@ -257,7 +257,7 @@ class ToPacemaker:
     def adapted(self, text: str) -> str:
         """The nodes have the ids of corosync.conf, and each remote node has its connection."""
         ids = {NodeId(name): int(number) for name, number in _ids_in(self._conf).items() if is_number(number)}
-        cib = for_pacemaker(from_xml(text, "the configuration")[0], ids, None, Findings())
+        cib = for_pacemaker(from_xml(text, "the configuration")[0], ids, None, Messages())
         return as_xml(with_connections(cib, {one.name: one.addresses[0] for one in self.members if one.is_remote}))
 
 
@@ -266,8 +266,8 @@ def _key_in(path: Path) -> bytes:
 
 
 def _nodes_in(conf: str) -> dict[str, tuple[str, ...]]:
-    findings = Account()
-    found = read_corosync(conf, COROSYNC.name, {}, findings)
+    account = Account()
+    found = read_corosync(conf, COROSYNC.name, {}, account)
     return {} if found is None else {peer.name: peer.addresses for peer in found.peers if not peer.is_arbiter}
 
 

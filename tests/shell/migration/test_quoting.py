@@ -17,7 +17,7 @@ from hashell.errors import Refused
 from hashell.migration.export.kinds import WRITERS
 from hashell.migration.export.origin import read_origin
 from hashell.migration.heartbeat.parameters import TWINS
-from hashell.migration.notices import Findings
+from hashell.migration.notices import Messages
 from hashell.outcomes import Listing
 from hashell.views.graphs.drawing import Drawing, Frame, Line, Spot, to_dot
 from hashelld.cib.document import Cib
@@ -81,10 +81,10 @@ def router() -> Cib:
     return read_cib(imported(ROUTER).configuration)[0]
 
 
-def written(kind: str, cib: Cib, toml: str = TOML) -> tuple[Files, Findings]:
-    findings = Findings()
-    files = WRITERS[kind](read_origin(toml, "/etc/hashelld.toml", "n1", cib, quorum=None, interfaces={}), findings)
-    return {file.path: file.text for file in files}, findings
+def written(kind: str, cib: Cib, toml: str = TOML) -> tuple[Files, Messages]:
+    messages = Messages()
+    files = WRITERS[kind](read_origin(toml, "/etc/hashelld.toml", "n1", cib, quorum=None, interfaces={}), messages)
+    return {file.path: file.text for file in files}, messages
 
 
 def with_parameter(cib: Cib, resource: str, name: str, value: str) -> Cib:
@@ -99,8 +99,8 @@ def accepted(kind: str, cib: Cib) -> Iterator[tuple[str, str, str, Files]]:
     for found in (one for one in cib.objects if isinstance(one, Primitive)):
         for name in (pair.name for pair in pairs_of(found.params)):
             for value in AWKWARD:
-                files, findings = written(kind, with_parameter(cib, found.id, name, value))
-                told = "\n".join(findings.errors)
+                files, messages = written(kind, with_parameter(cib, found.id, name, value))
+                told = "\n".join(messages.errors)
                 assert not told or name in told or "shorten" in told, (found.id, name, value, told)
                 assert value not in told or len(value) == 1, "a refusal repeats what may be a password"
                 if not told:
@@ -190,11 +190,11 @@ def test_the_name_of_the_cluster_is_one_value(kind: str, file: str, start: str) 
     for value in AWKWARD:
         escaped = "".join(f"\\u{ord(sign):04x}" for sign in value)
         try:
-            files, findings = written(kind, read_cib(SERVICES)[0], TOML.replace('"web"', f'"{escaped}"'))
+            files, messages = written(kind, read_cib(SERVICES)[0], TOML.replace('"web"', f'"{escaped}"'))
         except Refused:
             continue
-        outcomes.add(bool(findings.errors))
-        if not findings.errors:
+        outcomes.add(bool(messages.errors))
+        if not messages.errors:
             assert f"{start}{value}" in files[file].splitlines()
             assert not re.search("[{}]" if kind == "corosync" else "[ #,]", value)
     assert outcomes == {True, False}
