@@ -42,7 +42,7 @@ def isolated(environment: Mapping[str, str], folder: Path) -> dict[str, str]:
     # Python still has to find the user's packages, and git the repositories that the user trusts.
     from_home = {"PYTHONUSERBASE": site.getuserbase(), "GIT_CONFIG_GLOBAL": str(Path.home() / ".gitconfig")}
     own = {"HOME": "home", "OCF_ROOT": "no-agents", "HASHELL_SOCKET": "no-daemon.sock"}
-    own["CIB_shadow_dir"] = "shadows"
+    own |= {"CIB_shadow_dir": "shadows", "HASHELL_COPIES": "copies"}
     direct = {"no_proxy": ",".join(filter(None, ["127.0.0.1", "localhost", environment.get("no_proxy")]))}
     return from_home | kept | direct | FIXED | {name: str(folder / path) for name, path in own.items()}
 

@@ -13,10 +13,11 @@ from pathlib import Path
 from typing import Final
 
 from hashell.client.demo_folder import demo_of, node_of, sockets_of
-from hashell.client.port import Ended
+from hashell.client.port import Ended, Programs
 from hashell.cluster import config_files, instances
 from hashell.cluster.service import PLAIN, UNIT, Service, service_line
 from hashell.cluster.ssh import COMMAND_S, READ_S, error_of, scp_to, ssh_to, unreachable
+from hashell.cluster.ssh.runner import Runner
 from hashell.errors import HashellError, Refused, Unreachable
 from hashell.files import read_file
 from hashell.session.session import Session
@@ -160,6 +161,20 @@ class Machines:
         """Kill the daemon that the shell talks to, for its supervisor to restart it. Returns why that failed."""
         client = self._session.client
         return self._session.programs.kill(pid, lambda: client.daemon_pid() == pid)
+
+    def runner(self, own: str | None = None) -> Runner:
+        """What runs scripts on the nodes. `own` is the name of this node, for a cluster that does not run yet."""
+        return Runner(
+            own=self.own_node() if own is None else own,
+            probes=self._session.probes,
+            programs=self._programs,
+            unread_here=self._why_unread(is_own=True),
+            unread_there=self._why_unread(is_own=False),
+        )
+
+    def _programs(self) -> Programs:
+        self.require_login("This")
+        return self._session.programs
 
     def run_on(self, node: str, line: str) -> Ended:
         """Run a command line on a node of the running cluster, which ssh knows by its name."""

@@ -8,10 +8,13 @@ from typing import Final
 
 import msgspec
 
+from hashell.cluster.ssh.script import Script
+
 
 UNIT: Final = "hashelld.service"
 TEMPLATE: Final = "hashelld@.service"
 _UNITS: Final = "/etc/systemd/system"
+_SERVICE: Final = Script.beside(__file__, "service.sh")
 
 
 class Service(msgspec.Struct, frozen=True):
@@ -41,6 +44,13 @@ class Service(msgspec.Struct, frozen=True):
 
 
 PLAIN: Final = Service()
+
+
+def service_script(verb: str, service: Service = PLAIN) -> Script:
+    """Runs `systemctl VERB`; to start or enable the service, it is created first if it is missing."""
+    is_made = verb in ("start", "enable", "enable --now")
+    file = f"{_UNITS}/{TEMPLATE if service.instance else UNIT}" if is_made else ""
+    return _SERVICE.given(verbs=verb.split(), unit=service.unit, unit_file=file, is_template=bool(service.instance))
 
 
 def service_line(verb: str, service: Service = PLAIN) -> str:

@@ -30,6 +30,7 @@ from hashelld.policy.simulate import carry_out
 from hashelld.wire import client as wire
 from hashelld.wire.features import OF_ALL_NODES
 from hashelld.wire.log import Author
+from tests.shell.cluster.frames import in_frame, script_of
 from tests.shell.patience import Hasty
 
 
@@ -288,7 +289,7 @@ class TestPrograms:
     def __init__(self) -> None:
         self.ran: list[tuple[str, ...]] = []
         self.answers: dict[str, Ended] = {}
-        """The functions, by the program's name or the last word of its command line."""
+        """The functions, by the name of a node's script or of the program, or by the last word of the command line."""
         self.filters: dict[str, Callable[[str], str]] = {"cat": str}
         self.running: dict[str, tuple[int, ...]] = {}
         """The processes of each resource."""
@@ -309,8 +310,10 @@ class TestPrograms:
         self.ran.append(tuple(command))
         if command[0] in self.filters:
             return Ended(code=0, out=self.filters[command[0]](text))
-        found = self.answers.get(command[0]) or self.answers.get(command[-1])
-        return found or Ended(code=0, out="done\n")
+        script = script_of(command)
+        found = self.answers.get(script) or self.answers.get(command[0]) or self.answers.get(command[-1])
+        ended = found or Ended(code=0, out="done\n")
+        return in_frame(ended) if script else ended
 
     def run_agent(self, call: AgentCall) -> Ended:
         return self.run(call.command, text=call.text, environment=call.environment)

@@ -1,0 +1,108 @@
+"""Runs scripts on the nodes: by ssh, or by sh on this machine, in the same frame.
+
+_SURVEY: Final = Script.beside(__file__, "survey.sh")
+
+runner = machines_of(session).runner()
+way, answer = runner.read_first(("node2", "10.0.0.2"), _SURVEY.given(unit=unit))
+if answer.code != 0:
+    raise Refused(f"node2: {answer.error}")
+answers = on_each(ways, lambda node: runner.run(ways[node], _CHANGE.given(port=answer.number("port") or 0)))
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Iterable
+from typing import Final
+
+import msgspec
+
+from hashell.client.port import Ended, Programs
+from hashell.cluster.ssh.answer import OF_SSH, Answer, read_answer
+from hashell.cluster.ssh.frame import Rights, framed, words_of_sh
+from hashell.cluster.ssh.options import is_too_old, ssh_options
+from hashell.cluster.ssh.script import Script
+from hashelld.model.names import DESTINATION
+
+
+COMMAND_S: Final = 600.0
+READ_S: Final = 60.0
+"""For a script that only reads."""
+NOTHING: Final = Script("nothing", ":")
+"""To try a login."""
+_OPTIONS: Final = ("BatchMode=yes", "ConnectTimeout=5", "ControlMaster=no")
+"""ssh fails rather than asks for a password: a spinner may be on the terminal, or nobody may be there. It uses a shared
+connection, but opens none: it could not end while others use that."""
+
+
+class Runner(msgspec.Struct, frozen=True, kw_only=True):
+    """`Machines.runner` makes one. Any thread may use it.
+
+    A `way` is a name or address for ssh. None, and the name of this node, mean this machine. There, too, a script gets
+    root by sudo, so its rights say nothing about those of this process.
+    """
+
+    own: str
+    """The name of this node."""
+    probes: Programs
+    programs: Callable[[], Programs]
+    """Those for a change. Raises `Refused` if these machines have no logins."""
+    unread_here: str = ""
+    unread_there: str = ""
+    """Why this machine, and why the others cannot be looked at; empty if they can."""
+
+    def read(
+        self, way: str | None, script: Script, *, limit_s: float = READ_S, rights: Rights = Rights.HIGHEST
+    ) -> Answer:
+        """Run a script that only reads, also in a dry run. Where that is not possible, the answer says why."""
+        if why := self.unread_here if way in (None, self.own) else self.unread_there:
+            return Answer(code=None, err=why)
+        return self._call(self.probes, way, script, limit_s, rights)
+
+    def run(
+        self, way: str | None, script: Script, *, limit_s: float = COMMAND_S, rights: Rights = Rights.HIGHEST
+    ) -> Answer:
+        """Run a script that changes something. A dry run ends here."""
+        return self._call(self.programs(), way, script, limit_s, rights)
+
+    def read_first(
+        self,
+        ways: Iterable[str],
+        script: Script = NOTHING,
+        *,
+        limit_s: float = READ_S,
+        rights: Rights = Rights.HIGHEST,
+    ) -> tuple[str, Answer]:
+        """The first way on which a script that only reads has run, and its answer; else the first way and its failure.
+
+        Give that way to `run`. A change is never tried on several ways: one that seems to have failed may have run.
+        """
+        failures = []
+        for way in dict.fromkeys(ways):
+            answer = self.read(way, script, limit_s=limit_s, rights=rights)
+            if answer.has_run or answer.no_root:
+                return way, answer
+            failures.append((way, answer))
+        return failures[0]
+
+    def _call(self, programs: Programs, way: str | None, script: Script, limit_s: float, rights: Rights) -> Answer:
+        words, text = words_of_sh(script), framed(script, rights)
+        if way is None or way == self.own:
+            return read_answer(programs.run(words, text=text, timeout_s=limit_s))
+        if flaw := DESTINATION.flaw(way):
+            return Answer(code=None, err=flaw)
+
+        def by_ssh(*, is_old: bool) -> Ended:
+            command = ("ssh", *ssh_options(*_OPTIONS, is_old=is_old), login(way), " ".join(words))
+            return programs.run(command, text=text, timeout_s=limit_s)
+
+        ended = by_ssh(is_old=False)
+        if ended.code == OF_SSH and not ended.out and is_too_old(ended.err):
+            ended = by_ssh(is_old=True)
+        return read_answer(ended)
+
+
+def login(way: str) -> str:
+    """The destination for ssh: NODE or USER@NODE."""
+    user = os.environ.get("HASHELL_SSH_USER", "")
+    return f"{user}@{way}" if user else way
