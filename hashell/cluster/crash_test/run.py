@@ -8,7 +8,7 @@ from typing import Final
 import msgspec
 
 from hashell.cluster.crash_test.scenarios import Scenario, Task, fence, kill_daemon, resource, split
-from hashell.cluster.crash_test.snapshot import Snapshot, keeps_quorum, look, objections
+from hashell.cluster.crash_test.snapshot import CrashSnapshot, look
 from hashell.cluster.crash_test.watch import NotSeen, Watch
 from hashell.cluster.machines import machines_of
 from hashell.configuration.agents import made_of
@@ -39,8 +39,9 @@ def crash_test(session: Session, test: str, target: str, clock: Clock, *, for_ms
     task = _task(session, test, target, for_ms)
     _let_finish(session)
     before = look(session)
-    status, cib = session.status(), session.applied().cib
-    wrong = (*objections(status, cib), *_objections_to(test, task, status, cib, before))
+    status, cib = before.status, before.cib
+    # A crash test bears no concern: afterwards, nobody could tell what it has caused and what was wrong before.
+    wrong = (*(one.text for one in before.objections()), *_objections_to(test, task, cib, before))
     if wrong and not session.options.force:
         raise Refused(
             "\n  ".join(
@@ -71,7 +72,7 @@ def _intend(session: Session, test: str, task: Task, question: str) -> None:
 def _let_finish(session: Session) -> None:
     """Wait for actions in progress. If they do not finish, the checks report it."""
     status = session.status()
-    if status.dc is not None and (status.in_flight or status.pending):
+    if status.dc is not None and (status.phase != "idle" or status.in_flight or status.pending):
         with suppress(TimedOut):
             settle(session, timeout_ms=FINISH_MS)
 
@@ -97,17 +98,17 @@ def _task(session: Session, test: str, target: str, for_ms: int) -> Task:
     return Task(target=target, node=node, for_ms=for_ms, daemon=daemon, is_demo=bool(machines_of(session).demo))
 
 
-def _objections_to(test: str, task: Task, status: StatusIs, cib: Cib, before: Snapshot) -> tuple[str, ...]:
+def _objections_to(test: str, task: Task, cib: Cib, before: CrashSnapshot) -> tuple[str, ...]:
     """Problems that prevent this test."""
     match test:
         case "split":
-            return () if keeps_quorum(status.quorum, task.node) else (_no_quorum_without(task.node),)
+            return () if before.has_quorum_without(task.node) else (_no_quorum_without(task.node),)
         case "fence":
             node = NodeId(task.target)
             found = [] if properties(cib).has_fencing else ["fencing is disabled (stonith-enabled)"]
             if not fencing_devices(cib):
                 found.append(f"there is no active fencing device{': try demo fencing on' if task.is_demo else ''}")
-            if not keeps_quorum(status.quorum, node):
+            if not before.has_quorum_without(node):
                 found.append(_no_quorum_without(node))
             return tuple(found)
         case "resource":
@@ -120,7 +121,7 @@ def _no_quorum_without(node: NodeId) -> str:
     return f"without {node} the other nodes have no quorum"
 
 
-def _objections_to_resource(task: Task, cib: Cib, before: Snapshot) -> tuple[str, ...]:
+def _objections_to_resource(task: Task, cib: Cib, before: CrashSnapshot) -> tuple[str, ...]:
     name = task.target
     if not isinstance(resource_of(cib, name), Primitive):
         raise Refused(f"{name} is not a primitive. Choose one of the primitives inside it.")
@@ -149,7 +150,7 @@ def _is_monitored(cib: Cib, name: str) -> bool:
     return any(one.name == "monitor" and one.interval_ms > 0 for one in (*found.operations, *inherited))
 
 
-def _question(test: str, task: Task, status: StatusIs, cib: Cib, before: Snapshot) -> str:
+def _question(test: str, task: Task, status: StatusIs, cib: Cib, before: CrashSnapshot) -> str:
     """The question before the test: what it does, what it affects, and what should happen."""
     node = task.node
     here = sorted({name for name, place, _role in before.places if place == node})

@@ -7,7 +7,7 @@ from collections.abc import Callable
 import msgspec
 
 from hashell.client.port import Programs
-from hashell.cluster.crash_test.snapshot import Snapshot, changes, failures, fencings, is_member, look, losses
+from hashell.cluster.crash_test.snapshot import CrashSnapshot, changes, failures, fencings, is_member, look, losses
 from hashell.cluster.crash_test.watch import NotSeen, Watch
 from hashell.cluster.machines import machines_of
 from hashell.configuration.agents import made_of, perform
@@ -27,11 +27,11 @@ class Task(msgspec.Struct, frozen=True, kw_only=True):
     is_demo: bool = False
 
 
-Scenario = Callable[[Watch, Task, Snapshot], None]
+Scenario = Callable[[Watch, Task, CrashSnapshot], None]
 """Runs one test, given the state before it. Raises `NotSeen`, or `Refused` if nothing was done."""
 
 
-def kill_daemon(watch: Watch, task: Task, before: Snapshot) -> None:
+def kill_daemon(watch: Watch, task: Task, before: CrashSnapshot) -> None:
     """Kill the daemon. The restarted daemon must find its resources running, and nothing may move."""
     client, pid = watch.session.client, task.daemon
     assert pid is not None, "there is a daemon here"
@@ -55,7 +55,7 @@ def kill_daemon(watch: Watch, task: Task, before: Snapshot) -> None:
         watch.note("its resources kept running: nothing was started, stopped or moved")
 
 
-def split(watch: Watch, task: Task, before: Snapshot) -> None:
+def split(watch: Watch, task: Task, before: CrashSnapshot) -> None:
     """Cut this node off for a while. Afterwards all resources must be active again, here or on other nodes."""
     watch.begin(f"cutting off {task.node} for {task.for_ms / 1000:g} s")
     watch.session.expect(Isolate(task.for_ms), Done)
@@ -76,7 +76,7 @@ def split(watch: Watch, task: Task, before: Snapshot) -> None:
         watch.miss(text)
     quorum = watch.session.status().quorum
     is_pair = quorum.two_node and task.node not in quorum.remotes
-    for one in fencings(before, after.fenced):
+    for one in fencings(before, after.status.fenced):
         # With two nodes, one is expected to fence the other. Only in the demo does the shell outlive its own node.
         is_expected = task.is_demo if one.target == task.node else is_pair
         (watch.note if is_expected and one.ok else watch.miss)(_fencing_text(one))
@@ -98,7 +98,7 @@ def _until_healed(watch: Watch, task: Task) -> bool:
     return bool(seen) and seen[-1]
 
 
-def fence(watch: Watch, task: Task, before: Snapshot) -> None:
+def fence(watch: Watch, task: Task, before: CrashSnapshot) -> None:
     """Fence a node. The others must take over its resources, and it must come back."""
     node = NodeId(task.target)
     watch.begin(f"fencing {node}")
@@ -124,11 +124,11 @@ def fence(watch: Watch, task: Task, before: Snapshot) -> None:
         watch.miss(text)
 
 
-def _fencings_of(before: Snapshot, status: StatusIs, node: NodeId) -> tuple[Fenced, ...]:
+def _fencings_of(before: CrashSnapshot, status: StatusIs, node: NodeId) -> tuple[Fenced, ...]:
     return tuple(one for one in fencings(before, status.fenced) if one.target == node)
 
 
-def resource(watch: Watch, task: Task, before: Snapshot) -> None:
+def resource(watch: Watch, task: Task, before: CrashSnapshot) -> None:
     """Kill a resource without telling the cluster. Its monitor must detect it, and the cluster must recover it."""
     name, node = task.target, task.node
     _break(watch, task)
@@ -182,20 +182,20 @@ def _end(programs: Programs, task: Task, pid: int) -> str:
     return programs.kill(pid, lambda: pid in programs.processes_of(task.target, task.node, task.daemon))
 
 
-def _settled(watch: Watch) -> Snapshot:
+def _settled(watch: Watch) -> CrashSnapshot:
     watch.settle()
     return look(watch.session)
 
 
-def _tell_moves(watch: Watch, before: Snapshot, after: Snapshot) -> None:
+def _tell_moves(watch: Watch, before: CrashSnapshot, after: CrashSnapshot) -> None:
     for name in sorted({place[0] for place in before.places}):
         old, new = before.nodes_of(name), after.nodes_of(name)
         if old != new:
             watch.note(f"{name} moved from {', '.join(old)} to {', '.join(new) or 'no node'}")
 
 
-def _no_fencing(watch: Watch, before: Snapshot, after: Snapshot) -> None:
-    for one in fencings(before, after.fenced):
+def _no_fencing(watch: Watch, before: CrashSnapshot, after: CrashSnapshot) -> None:
+    for one in fencings(before, after.status.fenced):
         watch.miss(_fencing_text(one))
 
 

@@ -12,7 +12,7 @@ import msgspec
 from msgspec.structs import replace
 
 from hashell.cluster.rolling.record import Gap, RollingRecord
-from hashell.cluster.rolling.snapshot import Snapshot
+from hashell.cluster.rolling.snapshot import RollingSnapshot
 from hashell.planning.failback.failovers import Past
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import containers_of, is_promotable
@@ -32,29 +32,29 @@ class Outage(msgspec.Struct, frozen=True, kw_only=True):
     longest_ms: int = 0
 
 
-def places_of(scene: Snapshot) -> dict[str, str]:
+def places_of(snapshot: RollingSnapshot) -> dict[str, str]:
     """The node of each primitive that works on exactly one. A promotable one works where it is promoted."""
     nodes: dict[str, list[str]] = {}
-    for service, active in scene.running.services.items():
-        has_roles = is_promotable(scene.cib, service)
+    for service, active in snapshot.running.services.items():
+        has_roles = is_promotable(snapshot.cib, service)
         for one in active:
             if one.role == Role.PROMOTED.value or not has_roles:
                 nodes.setdefault(without_number(one.resource), []).append(one.node)
     return {name: found[0] for name, found in nodes.items() if len(found) == 1}
 
 
-def with_gaps(record: RollingRecord, scene: Snapshot) -> RollingRecord:
+def with_gaps(record: RollingRecord, snapshot: RollingSnapshot) -> RollingRecord:
     """The record with the gaps that the operations show, and that it does not have yet."""
     if not record.homes:
         return record
-    places, gaps = places_of(scene), dict(record.gaps)
+    places, gaps = places_of(snapshot), dict(record.gaps)
     results: dict[str, list[tuple[str, ActionResult]]] = {}
-    for node in scene.view.nodes:
+    for node in snapshot.view.nodes:
         for one in node.status.operations:
             results.setdefault(without_number(one.resource), []).append((node.node, one))
     for name, home in record.homes.items():
         *earlier, last = gaps.get(name) or (Gap(record.began_ms, record.began_ms, home),)
-        has_roles = is_promotable(scene.cib, name)
+        has_roles = is_promotable(snapshot.cib, name)
         gap = _next_gap(last, places.get(name, ""), results.get(name, []), record.moved_ms, has_roles=has_roles)
         if gap is not None:
             gaps[name] = (*earlier, last, gap) if last.ended_ms and name in gaps else (*earlier, gap)
@@ -92,7 +92,7 @@ def incidents_of(record: RollingRecord) -> Iterator[Incident]:
             yield Incident(id="", kind=OUTAGE, resource=name, at_ms=gap.at_ms, ended_ms=gap.ended_ms)
 
 
-def past_of(record: RollingRecord, scene: Snapshot) -> Past | None:
+def past_of(record: RollingRecord, snapshot: RollingSnapshot) -> Past | None:
     """From where the run has moved resources, for a failback; None if the cluster knows that itself."""
     moves = (
         Incident(
@@ -105,23 +105,23 @@ def past_of(record: RollingRecord, scene: Snapshot) -> Past | None:
             outcome=MOVED,
             reason=f"{record.homes[name]} in standby",
         )
-        for name, place in places_of(scene).items()
+        for name, place in places_of(snapshot).items()
         if record.homes.get(name, place) != place
     )
     return Past(incidents=tuple(moves)) if record.homes else None
 
 
-def outages_of(incidents: Iterable[Incident], scene: Snapshot, began_ms: int) -> tuple[Outage, ...]:
+def outages_of(incidents: Iterable[Incident], snapshot: RollingSnapshot, began_ms: int) -> tuple[Outage, ...]:
     """The outages since `began_ms` of every service that runs or had one. Those of its parts that overlap are one.
 
     A service that was down before, and still is, has none.
     """
-    now_ms = scene.status.wall_ms
+    now_ms = snapshot.status.wall_ms
     counted = (one for one in incidents if one.kind == OUTAGE and (one.ended_ms or one.at_ms) >= began_ms)
-    spans: dict[str, list[int]] = {name: [] for name in scene.running.services}
-    for together in grouped(sorted(counted, key=lambda one: one.at_ms), lambda one: _service(scene.cib, one)):
+    spans: dict[str, list[int]] = {name: [] for name in snapshot.running.services}
+    for together in grouped(sorted(counted, key=lambda one: one.at_ms), lambda one: _service(snapshot.cib, one)):
         span_ms = max(one.ended_ms or now_ms for one in together) - max(together[0].at_ms, began_ms)
-        spans.setdefault(_service(scene.cib, together[0]), []).append(max(span_ms, 0))
+        spans.setdefault(_service(snapshot.cib, together[0]), []).append(max(span_ms, 0))
     return tuple(
         Outage(service=name, count=len(found), outage_ms=sum(found), longest_ms=max(found, default=0))
         for name, found in spans.items()

@@ -8,7 +8,7 @@ from typing import Final, TypeVar
 from msgspec.structs import replace
 
 from hashell.cluster.rolling.record import SET, RollingRecord, as_object, record_in
-from hashell.cluster.rolling.snapshot import Snapshot
+from hashell.cluster.rolling.snapshot import RollingSnapshot
 from hashell.errors import Failed, Refused, TimedOut, Unreachable
 from hashell.planning.wait import settle
 from hashell.session.draft import Conflicted
@@ -55,10 +55,10 @@ class RecordStore:
         assert self.stored is not None
         return self.stored
 
-    def scene(self) -> Snapshot:
+    def snapshot(self) -> RollingSnapshot:
         """The cluster as it is now."""
         self.session.forget()
-        return Snapshot(self.session.status(), self.session.applied_view())
+        return RollingSnapshot(self.session.status(), self.session.applied_view())
 
     def wait(self, doing: str, look: Callable[[], T | NotYet], limit_ms: int) -> T:
         """Wait until `look` has a result; raises `TimedOut`. That the daemon does not answer is waited out, too."""
@@ -78,15 +78,15 @@ class RecordStore:
             raise TimedOut(f"after {format_duration(limit_ms)} of {doing}: {found.reason}")
         return found
 
-    def wait_idle(self, doing: str, judge: Callable[[Snapshot], str], limit_ms: int) -> Snapshot:
+    def wait_idle(self, doing: str, judge: Callable[[RollingSnapshot], str], limit_ms: int) -> RollingSnapshot:
         """Wait until the cluster is idle and `judge` misses nothing."""
         ends_s = self.clock.now() + limit_ms / 1000
 
-        def look() -> Snapshot | NotYet:
+        def look() -> RollingSnapshot | NotYet:
             settle(self.session, self._version, max(round(ends_s - self.clock.now()), 1) * 1000)
-            scene = Snapshot(self.session.status(), self.session.applied_view())
-            self._check(scene.cib)
-            return NotYet(missing) if (missing := judge(scene)) else scene
+            snapshot = RollingSnapshot(self.session.status(), self.session.applied_view())
+            self._check(snapshot.cib)
+            return NotYet(missing) if (missing := judge(snapshot)) else snapshot
 
         return self.wait(doing, look, limit_ms)
 

@@ -15,7 +15,7 @@ from hashell.cluster.rolling.order import Turn, rehearse
 from hashell.cluster.rolling.outages import incidents_of, outages_of, past_of, places_of, with_gaps
 from hashell.cluster.rolling.record import SET, RollingRecord, Stage, record_in
 from hashell.cluster.rolling.record_store import Displaced, RecordStore
-from hashell.cluster.rolling.snapshot import STANDBY, Kind, Objection, Snapshot
+from hashell.cluster.rolling.snapshot import STANDBY, Kind, Obstacle, RollingSnapshot
 from hashell.cluster.rolling.summary import BY_INCIDENTS, BY_OPERATIONS, Summary, advice_of, message_of, position_of
 from hashell.cluster.rolling.turn import Rebooting, Turns, counting
 from hashell.configuration.failback import fail_back
@@ -63,108 +63,110 @@ class RollingPlan(msgspec.Struct, frozen=True, kw_only=True):
 
     record: RollingRecord
     turns: tuple[Turn, ...]
-    excused: frozenset[Objection]
+    excused: frozenset[Obstacle]
     warnings: tuple[str, ...]
 
 
 class Run:
     """One call of the command."""
 
-    __slots__ = ("_hosts", "_ledger", "_session", "_wish")
+    __slots__ = ("_hosts", "_request", "_session", "_store")
 
-    def __init__(self, session: Session, hosts: Hosts, wish: RollingRequest, clock: Clock) -> None:
+    def __init__(self, session: Session, hosts: Hosts, request: RollingRequest, clock: Clock) -> None:
         self._session = session
         self._hosts = hosts
-        self._wish = wish
-        self._ledger = RecordStore(session, clock, wish.within_ms)
+        self._request = request
+        self._store = RecordStore(session, clock, request.within_ms)
         session.options.tells_effects = session.options.wait = False  # It tells each step, and waits for it.
-        session.options.wait_ms = wish.within_ms
+        session.options.wait_ms = request.within_ms
 
     # Before anything changes.
 
     def plan(self) -> RollingPlan:
         """Check everything that can be known now. Raises `Refused`."""
-        ledger = self._ledger
-        scene = ledger.scene()
-        if scene.status.is_restricted or not scene.status.may_change:
+        store = self._store
+        snapshot = store.snapshot()
+        if snapshot.status.is_restricted or not snapshot.status.may_change:
             raise Refused("A rolling run needs the right to read and change the whole configuration.")
-        ledger.stored = begun = record_in(scene.cib)
-        if begun is not None and (busy := self._taken(begun, scene)):
+        store.stored = begun = record_in(snapshot.cib)
+        if begun is not None and (busy := self._taken(begun, snapshot)):
             raise Refused(f"{busy} {position_of(begun)}\nTo follow it: cluster rolling --continue")
         if begun is None or begun.stage is Stage.COMMAND:
             try:
-                scene = ledger.wait_idle("waiting for an idle cluster", lambda _: "", min(BUSY_MS, ledger.within_ms))
+                snapshot = store.wait_idle("waiting for an idle cluster", lambda _: "", min(BUSY_MS, store.within_ms))
             except TimedOut as late:
                 raise Refused(f"Nothing was done, {late}. See: status") from None
-        record = self._new(scene) if begun is None else self._resumed(begun)
-        turns, excused = self._checked(record, scene)
+        record = self._new(snapshot) if begun is None else self._resumed(begun)
+        turns, excused = self._checked(record, snapshot)
         return RollingPlan(
-            record=record, turns=turns, excused=excused, warnings=self._warnings(record, scene, begun, excused)
+            record=record, turns=turns, excused=excused, warnings=self._warnings(record, snapshot, begun, excused)
         )
 
-    def _taken(self, record: RollingRecord, scene: Snapshot) -> str:
+    def _taken(self, record: RollingRecord, snapshot: RollingSnapshot) -> str:
         """Who carries the run out, as a sentence; empty if nobody does."""
         node = record.runner
-        insists = self._session.options.force and not self._wish.only_goes_on
+        insists = self._session.options.force and not self._request.only_goes_on
         if not node:
             return ""
         if not record.process:
-            is_due = node != self._hosts.own and scene.status.wall_ms < record.changed_ms + self._wish.within_ms
+            is_due = node != self._hosts.own and snapshot.status.wall_ms < record.changed_ms + self._request.within_ms
             return f"{node} reboots, and then goes on with a rolling run." * (is_due and not insists)
         is_alive = record.process != self._hosts.process() and self._hosts.is_alive(node, record.process)
         if not isinstance(is_alive, Silence):
             return f"A rolling run is under way on {node} (process {record.process.partition('.')[0]})." * is_alive
-        if node not in scene.members or insists:
+        if node not in snapshot.members or insists:
             return ""
         return f"A rolling run may be under way on {node} ({is_alive.reason}). If you know that it is not, add --force."
 
-    def _new(self, scene: Snapshot) -> RollingRecord:
-        wish = self._wish
-        if wish.only_goes_on:
+    def _new(self, snapshot: RollingSnapshot) -> RollingRecord:
+        request = self._request
+        if request.only_goes_on:
             raise Refused("There is no rolling run to go on with.")
-        if others := [name for name in wish.nodes if name not in scene.nodes]:
+        if others := [name for name in request.nodes if name not in snapshot.nodes]:
             raise Refused(f"{stated(others, 'is no full member')} of the cluster. Use cluster run for such nodes.")
         has_record = self._session.expect(GetHistory(1, with_incidents=True), HistoryIs).incidents is not None
         return RollingRecord(
-            began_ms=scene.status.wall_ms,
-            nodes=tuple(name for name in scene.nodes if name in (wish.nodes or scene.nodes)),
-            command=wish.digest,
-            reboots=wish.reboots,
-            fails_back=wish.fails_back,
-            homes={} if has_record else places_of(scene),
+            began_ms=snapshot.status.wall_ms,
+            nodes=tuple(name for name in snapshot.nodes if name in (request.nodes or snapshot.nodes)),
+            command=request.digest,
+            reboots=request.reboots,
+            fails_back=request.fails_back,
+            homes={} if has_record else places_of(snapshot),
         )
 
     def _resumed(self, begun: RollingRecord) -> RollingRecord:
-        wish = self._wish
-        record = replace(begun, fails_back=begun.fails_back or wish.fails_back, failure="")
-        if self._session.options.force and not wish.only_goes_on:
+        request = self._request
+        record = replace(begun, fails_back=begun.fails_back or request.fails_back, failure="")
+        if self._session.options.force and not request.only_goes_on:
             record = replace(record, instances={})  # The user accepts the cluster as it is.
-        if wish.nodes and set(wish.nodes) != set(begun.nodes):
+        if request.nodes and set(request.nodes) != set(begun.nodes):
             raise Refused(f"A rolling run over {listed(begun.nodes)} has not ended.\n{advice_of(begun)}")
-        if wish.only_goes_on:
-            if begun.unpatched and (not wish.line or wish.digest != begun.command):
+        if request.only_goes_on:
+            if begun.unpatched and (not request.line or request.digest != begun.command):
                 why = f"It has stopped: {begun.failure}." if begun.failure else "It was interrupted."
                 raise Refused(f"The rolling run needs its command. {why}\n{advice_of(begun)}")
             return record
-        if wish.reboots != begun.reboots and set(begun.unpatched) != set(begun.nodes):
+        if request.reboots != begun.reboots and set(begun.unpatched) != set(begun.nodes):
             how = "with" if begun.reboots else "without"
             raise Refused(f"A rolling run {how} --reboot has not ended: go on {how} it.\n{advice_of(begun)}")
-        return replace(record, command=wish.digest, reboots=wish.reboots)
+        return replace(record, command=request.digest, reboots=request.reboots)
 
-    def _checked(self, record: RollingRecord, scene: Snapshot) -> tuple[tuple[Turn, ...], frozenset[Objection]]:
+    def _checked(
+        self, record: RollingRecord, snapshot: RollingSnapshot
+    ) -> tuple[tuple[Turn, ...], frozenset[Obstacle]]:
         """The turns, and the damage that --force accepts. A node that is on its way back is never held up."""
         is_forced, own = self._session.options.force, self._hosts.own
-        found = list(scene.troubles(record.node))
-        excused = frozenset(one for one in scene.troubles() if one.kind is Kind.DAMAGE and is_forced)
+        found = list(snapshot.troubles(record.node))
+        excused = frozenset(one for one in snapshot.troubles() if one.kind is Kind.DAMAGE and is_forced)
         turns = []
         with self._session.progress.waiting("planning the turn of each node"):
-            for turn, objections in rehearse(record, scene, own):
+            for turn, obstacles in rehearse(record, snapshot, own):
                 turns.append(turn)
-                found += objections
+                found += obstacles
         for node in (turn.node for turn in turns if turn.node in record.unpatched):
             with self._session.progress.waiting(f"trying ssh to {node}"):
                 if why := self._hosts.unfit(node, reboots=record.reboots):
-                    found.append(Objection(Kind.FINAL, f"no command can be run on {node}: {why}"))
+                    found.append(Obstacle(Kind.FINAL, f"no command can be run on {node}: {why}"))
         left = list(dict.fromkeys(counting(found, excused, is_forced=is_forced)))
         if left and record.stage is Stage.COMMAND:
             is_forcible = all(one.kind in (Kind.DAMAGE, Kind.LOSS) for one in left)
@@ -173,14 +175,21 @@ class Run:
         return tuple(turns), excused | {one for one in found if one.kind is Kind.LOSS and is_forced}
 
     def _warnings(
-        self, record: RollingRecord, scene: Snapshot, begun: RollingRecord | None, excused: frozenset[Objection]
+        self,
+        record: RollingRecord,
+        snapshot: RollingSnapshot,
+        begun: RollingRecord | None,
+        excused: frozenset[Obstacle],
     ) -> tuple[str, ...]:
         found = sorted(one.text for one in excused)
         if begun is not None and begun.done and begun.command != record.command:
             found.append(f"{stated(begun.done, 'was')} patched with another command, which is not repeated")
-        arbiter = scene.status.quorum.arbiter
-        others = [*(one.node for one in scene.view.nodes if one.node not in scene.nodes), *filter(None, [arbiter])]
-        if others and not self._wish.nodes:
+        arbiter = snapshot.status.quorum.arbiter
+        others = [
+            *(one.node for one in snapshot.view.nodes if one.node not in snapshot.nodes),
+            *filter(None, [arbiter]),
+        ]
+        if others and not self._request.nodes:
             found.append(
                 f"{stated(dict.fromkeys(others), 'is left out')}: arbiters and Pacemaker's remote nodes have no turn"
             )
@@ -190,40 +199,40 @@ class Run:
 
     def carry_out(self) -> Message:
         """Begin a run, or go on with it."""
-        if not self._wish.only_goes_on:
+        if not self._request.only_goes_on:
             return self._lead(self.plan())
         while True:
             if (ended := self._follow()) is not None:
                 return ended
-            stored = self._ledger.stored
+            stored = self._store.stored
             try:
                 return self._lead(self.plan())
             except (Displaced, Refused):
-                if self._is_leading() or record_in(self._ledger.scene().cib) == stored:
+                if self._is_leading() or record_in(self._store.snapshot().cib) == stored:
                     raise  # Otherwise, another shell was faster.
 
     def _is_leading(self) -> bool:
-        stored = self._ledger.stored
+        stored = self._store.stored
         return stored is not None and stored.process == self._hosts.process()
 
     def _lead(self, plan: RollingPlan) -> Message:
-        session, ledger = self._session, self._ledger
+        session, store = self._session, self._store
         for warning in plan.warnings:
             session.progress.warn(warning)
         session.intend(deed_of(plan), question=self._question(plan))
-        if ledger.stored is not None:
+        if store.stored is not None:
             session.progress.paragraph(f"The rolling run of {local_time(plan.record.began_ms)} goes on.")
         try:
-            ledger.save(replace(plan.record, runner=self._hosts.own, process=self._hosts.process()))
+            store.save(replace(plan.record, runner=self._hosts.own, process=self._hosts.process()))
             try:
-                Turns(ledger, self._hosts, self._wish.line, plan.excused).take_all()
+                Turns(store, self._hosts, self._request.line, plan.excused).take_all()
             except Rebooting:
                 return self._reboot_here()
             return self._finish()
         except Displaced:
             raise
         except HashellError as error:
-            where = f" at {ledger.stored.node}" if ledger.stored and ledger.stored.node else ""
+            where = f" at {store.stored.node}" if store.stored and store.stored.node else ""
             why = str(error).removesuffix(".")
             kind = TimedOut if isinstance(error, TimedOut) else Failed
             raise kind(f"The rolling run has stopped{where}: {why}.\n{self._release(why)}") from None
@@ -238,7 +247,7 @@ class Run:
     def _question(self, plan: RollingPlan) -> str:
         """A script is asked only if nodes would be skipped because of a run that may have been forgotten."""
         session, record = self._session, plan.record
-        if self._wish.only_goes_on:
+        if self._request.only_goes_on:
             return ""
         if record.done and session.status().wall_ms - record.changed_ms > DAY_MS:
             return (
@@ -250,7 +259,7 @@ class Run:
 
     def _release(self, failure: str) -> str:
         """Let another shell go on, and return the advice for the user. A run that has done nothing leaves no record."""
-        record = self._ledger.stored
+        record = self._store.stored
         if record is None:
             return "No node was patched."
         is_empty = not record.node and not record.done
@@ -258,18 +267,18 @@ class Run:
             told = one_line(self._session.known_secrets().masked(failure))[:FAILURE_LENGTH].strip()
             with suppress(HashellError):  # The next shell then finds that this one has ended.
                 released = replace(record, runner="", process="", failure=told)
-                self._ledger.save(None if is_empty else released, limit_ms=RELEASE_MS)
+                self._store.save(None if is_empty else released, limit_ms=RELEASE_MS)
         return "No node was patched." if is_empty else advice_of(record)
 
     def _reboot_here(self) -> Message:
         """The shell ends here. A service goes on after the boot."""
-        ledger, hosts, wish = self._ledger, self._hosts, self._wish
-        record = ledger.record
-        words: tuple[str, ...] = ("cluster", "rolling", "--continue", "--within", format_duration(wish.within_ms))
-        words += ("--force",) * self._session.options.force + (wish.line,) * bool(record.waiting)
+        store, hosts, request = self._store, self._hosts, self._request
+        record = store.record
+        words: tuple[str, ...] = ("cluster", "rolling", "--continue", "--within", format_duration(request.within_ms))
+        words += ("--force",) * self._session.options.force + (request.line,) * bool(record.waiting)
         unarranged = hosts.after_boot(words)
-        ledger.save(replace(record, runner="" if unarranged else hosts.own, process=""))
-        if why := hosts.reboot(hosts.own, str(ledger.record.changed_ms), record.boot):
+        store.save(replace(record, runner="" if unarranged else hosts.own, process=""))
+        if why := hosts.reboot(hosts.own, str(store.record.changed_ms), record.boot):
             raise Failed(f"it could not be rebooted: {why}")
         if go_on_with(words):
             rest = "The run goes on after the boot."
@@ -281,41 +290,41 @@ class Run:
         return Message(text=f"\n{hosts.own} reboots now, so this shell ends before the run.\n{rest}", data=data)
 
     def _finish(self) -> Message:
-        ledger = self._ledger
-        told, is_home = self._fail_back() if ledger.record.fails_back else ("", None)
-        summary = replace(self._summary(ledger.record, ledger.scene()), failback=told, is_home=is_home)
+        store = self._store
+        told, is_home = self._fail_back() if store.record.fails_back else ("", None)
+        summary = replace(self._summary(store.record, store.snapshot()), failback=told, is_home=is_home)
         unkept = self._hosts.keep(msgspec.json.encode(summary))  # Before the record goes: others then look for it.
-        ledger.save(None)
+        store.save(None)
         said = message_of(summary)
         return replace(said, text=f"\n{said.text}", warnings=(f"The summary was not stored: {unkept}",) * bool(unkept))
 
     def _fail_back(self) -> tuple[str, bool]:
         """What the failback says, and whether all is at home. Its failure does not undo the run."""
-        ledger = self._ledger
-        scene = ledger.scene()
-        ledger.save(replace(with_gaps(ledger.record, scene), moved_ms=scene.status.wall_ms))
+        store = self._store
+        snapshot = store.snapshot()
+        store.save(replace(with_gaps(store.record, snapshot), moved_ms=snapshot.status.wall_ms))
         self._session.progress.heading("Back home")
         try:
-            said = fail_back(self._session, (), (), past_of(ledger.record, scene))
+            said = fail_back(self._session, (), (), past_of(store.record, snapshot))
         except (Refused, Failed) as error:
             return str(error), False
         return said.text, not said.is_bad
 
-    def _summary(self, record: RollingRecord, scene: Snapshot) -> Summary:
+    def _summary(self, record: RollingRecord, snapshot: RollingSnapshot) -> Summary:
         if record.homes:
-            incidents = tuple(incidents_of(with_gaps(record, scene)))
+            incidents = tuple(incidents_of(with_gaps(record, snapshot)))
         else:
             incidents = self._session.expect(GetHistory(1, with_incidents=True), HistoryIs).incidents or ()
-        fenced = (one for one in scene.status.fenced if one.ok and one.operation != "on")
+        fenced = (one for one in snapshot.status.fenced if one.ok and one.operation != "on")
         return Summary(
             began_ms=record.began_ms,
-            ended_ms=scene.status.wall_ms,
+            ended_ms=snapshot.status.wall_ms,
             done=record.done,
             rebooted=record.reboots,
             left_out=tuple(name for name in record.nodes if name not in record.done),
-            in_standby=tuple(name for name in record.nodes if scene.has_flag(name, STANDBY)),
+            in_standby=tuple(name for name in record.nodes if snapshot.has_flag(name, STANDBY)),
             fenced=tuple(dict.fromkeys(one.target for one in fenced if one.ended_ms >= record.began_ms)),
-            outages=outages_of(incidents, scene, record.began_ms - 1000 * bool(record.homes)),
+            outages=outages_of(incidents, snapshot, record.began_ms - 1000 * bool(record.homes)),
             measured_by=BY_OPERATIONS if record.homes else BY_INCIDENTS,
         )
 
@@ -323,19 +332,19 @@ class Run:
 
     def _follow(self) -> Message | None:
         """Wait while another shell carries the run out. Returns its summary; None if nobody does."""
-        ledger, clock = self._ledger, self._ledger.clock
+        store, clock = self._store, self._store.clock
         seen: RollingRecord | None = None
         asked_s = clock.now()
         with self._session.progress.waiting("waiting for the shell that carries the run out"):
             while True:
-                scene = ledger.wait("waiting for the cluster", self._joined, ledger.within_ms)
-                ledger.stored = record = record_in(scene.cib)
+                snapshot = store.wait("waiting for the cluster", self._joined, store.within_ms)
+                store.stored = record = record_in(snapshot.cib)
                 if record is None:
-                    return self._last_summary(scene, seen)
+                    return self._last_summary(snapshot, seen)
                 if seen is not None and record.failure and not record.runner:
                     raise Failed(f"The rolling run has stopped: {record.failure}.\n{advice_of(record)}")
                 if seen is None or not record.runner or clock.now() >= asked_s + ALIVE_S:
-                    if not self._taken(record, scene):
+                    if not self._taken(record, snapshot):
                         return None
                     asked_s = clock.now()
                 if seen is None or position_of(seen) != position_of(record):
@@ -343,22 +352,24 @@ class Run:
                 seen = record
                 clock.rest()
 
-    def _joined(self) -> Snapshot | NotYet:
+    def _joined(self) -> RollingSnapshot | NotYet:
         """After a boot, the configuration of this node is out of date until it has joined."""
         try:
-            scene = self._ledger.scene()
+            snapshot = self._store.snapshot()
         except Refused as starting:
             return NotYet(str(starting))
-        own = scene.status.node
+        own = snapshot.status.node
         has_joined = (
-            scene.status.dc and scene.status.quorum.has_quorum and (own in scene.members or own not in scene.nodes)
+            snapshot.status.dc
+            and snapshot.status.quorum.has_quorum
+            and (own in snapshot.members or own not in snapshot.nodes)
         )
-        return scene if has_joined else NotYet("this node has not joined it")
+        return snapshot if has_joined else NotYet("this node has not joined it")
 
-    def _last_summary(self, scene: Snapshot, seen: RollingRecord | None) -> Message:
+    def _last_summary(self, snapshot: RollingSnapshot, seen: RollingRecord | None) -> Message:
         """The summary of the run that was `seen`, or the newest. It is on the node on which that ended."""
         found, unread = [], []
-        for node in dict.fromkeys((self._hosts.own, *scene.nodes)):
+        for node in dict.fromkeys((self._hosts.own, *snapshot.nodes)):
             kept = self._hosts.kept(node)
             if isinstance(kept, Silence):
                 unread.append(f"{node} was not asked for its summary: {kept.reason}")
@@ -380,15 +391,15 @@ class Run:
     def abort(self) -> Message:
         """Delete the record. A shell that carries the run out notices that before its next step."""
         session = self._session
-        scene = self._ledger.scene()
-        if scene.cib.find(SET) is None:
+        snapshot = self._store.snapshot()
+        if snapshot.cib.find(SET) is None:
             return Message(text="No rolling run has begun, so there is nothing to give up.", data={"changed": False})
         try:
-            record = record_in(scene.cib)
+            record = record_in(snapshot.cib)
         except Refused:
             record = None
         session.intend("give up the rolling run", edits=(Delete(SET),))
-        summary = None if record is None else replace(self._summary(record, scene), state="aborted")
+        summary = None if record is None else replace(self._summary(record, snapshot), state="aborted")
         if summary is not None:
             self._hosts.keep(msgspec.json.encode(summary))
         session.commit((Delete(SET),))
@@ -407,15 +418,15 @@ def deed_of(plan: RollingPlan) -> str:
     return f"{deed}, one after the other" if names else "end the rolling run"
 
 
-def check_wish(wish: RollingRequest, *, aborts: bool) -> None:
+def check_request(request: RollingRequest, *, aborts: bool) -> None:
     """Raise `Usage` for words that do not go together."""
-    if aborts and (wish.line or wish.reboots or wish.fails_back or wish.only_goes_on):
+    if aborts and (request.line or request.reboots or request.fails_back or request.only_goes_on):
         raise Usage("--abort takes no command and no other option of cluster rolling.")
-    if wish.only_goes_on and wish.reboots:
+    if request.only_goes_on and request.reboots:
         raise Usage("--continue goes on as the run has begun: leave out --reboot.")
-    if not (aborts or wish.only_goes_on or wish.line.strip()):
+    if not (aborts or request.only_goes_on or request.line.strip()):
         raise Usage("cluster rolling needs a command, in quotes. To only reboot: cluster rolling --reboot true")
-    if "\0" in wish.line:
+    if "\0" in request.line:
         raise Usage("The command contains a null byte, which no shell can run.")
-    if wish.within_ms <= 0:
+    if request.within_ms <= 0:
         raise Usage("--within needs a time such as 30min.")

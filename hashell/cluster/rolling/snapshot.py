@@ -11,16 +11,15 @@ from typing import Final
 import msgspec
 from msgspec.structs import replace
 
+from hashell.cluster.fitness import Concern, Snapshot
 from hashell.configuration.lifetimes import without_timed
 from hashell.planning.consequences import Forecast, forecast
 from hashell.planning.failback.homes import PROMOTION_SCORE
 from hashell.planning.readiness.services import Running, running_in
-from hashell.planning.readiness.voters import Voters
 from hashell.session.intent import Intent
 from hashell.status.findings.facts import some
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put
-from hashelld.cib.properties import properties
 from hashelld.cib.resources import copies_of, is_promotable, kept_unpromoted, stopped_by
 from hashelld.cib.view import ClusterView
 from hashelld.model.history import Role
@@ -38,7 +37,7 @@ _RUNNING, _PROMOTED, _SCORED = "running", "promoted", "promotable"
 
 
 class Kind(enum.Enum):
-    """What a run does about an objection."""
+    """What a run does about an obstacle."""
 
     PASSING = "passing"
     """It waits a while."""
@@ -50,42 +49,47 @@ class Kind(enum.Enum):
     """It stops."""
 
 
-class Objection(msgspec.Struct, frozen=True):
-    """One reason not to go on."""
+class Obstacle(msgspec.Struct, frozen=True):
+    """One reason not to go on: an objection to any disturbance, or one to the turn of a node."""
 
     kind: Kind
     text: str
     node: str = ""
     """The node on which a resource has failed."""
     count: int = 0
-    """How often: a further failure is a new objection."""
+    """How often: a further failure is a new obstacle."""
 
 
-class Snapshot:
-    """The cluster at one moment, with the applied configuration."""
+BORNE: Final = frozenset(
+    {
+        # The DC says which nodes are members. A silent arbiter counts where the quorum needs it.
+        Concern.UNHEARD,
+        Concern.SUSPECT,
+        # A run waits for an idle cluster before each look, and says what that waits for.
+        Concern.BUSY,
+        Concern.FENCING,
+        Concern.UNPLANNED,
+        # What cannot be done counts if it keeps a service from leaving a node, or from coming up elsewhere.
+        Concern.BLOCKED,
+        # The record is its own.
+        Concern.ROLLING,
+    }
+)
+_KINDS: Final = {Concern.OFFLINE: Kind.DAMAGE, Concern.FAILURE: Kind.DAMAGE, Concern.MAINTENANCE: Kind.FINAL}
+"""The other concerns may pass by themselves."""
+
+
+class RollingSnapshot(Snapshot):
+    """The cluster at one moment, or as a forecast leaves it, with its services."""
 
     def __init__(self, status: StatusIs, view: ClusterView) -> None:
-        self.status = status
+        super().__init__(replace(status, nodes=view.nodes), view.cib)
         self.view = view
-        self.cib = view.cib
 
     @cached_property
     def running(self) -> Running:
         """Where the services run."""
         return running_in(self.view)
-
-    @cached_property
-    def nodes(self) -> tuple[str, ...]:
-        """The nodes that can have a turn: no arbiter, and no remote node that is not a member."""
-        remote = {node.id for node in self.cib.nodes if node.is_remote} - {*self.status.quorum.remotes}
-        names = (node.node for node in self.view.nodes if not node.is_remote)
-        return tuple(name for name in names if name not in remote and name != self.status.quorum.arbiter)
-
-    @cached_property
-    def members(self) -> frozenset[NodeId]:
-        """Those of them that are in the cluster."""
-        joined = (node for node in self.view.nodes if node.online and not (node.pending or node.unclean))
-        return frozenset(node.node for node in joined if node.node in self.nodes and not node.is_leaving)
 
     def services_on(self, node: str, role: str = "") -> tuple[str, ...]:
         """The services of which something is active on a node; with a role, in that role."""
@@ -137,48 +141,30 @@ class Snapshot:
             if is_wanted and (now := self.instances.get(about, 0)) < count:
                 yield f"{name} has {now} of {count} {state} instances"
 
-    def failures(self) -> Iterator[Objection]:
-        """The failures that nobody has cleaned up."""
-        for view in self.view.nodes:
-            counts = Counter[str]()
-            for one in view.status.failures if view.online else ():
-                counts[without_number(one.resource)] += one.count
-            for name, count in sorted((+counts).items()):
-                text = f"{name} has failed on {view.node}: mend that, then run resource cleanup {name}"
-                yield Objection(Kind.DAMAGE, text, view.node, count)
-
-    def troubles(self, away: str = "") -> Iterator[Objection]:
+    def troubles(self, away: str = "") -> Iterator[Obstacle]:
         """What is wrong with the cluster. The node `away` has its turn: it may be offline, or have failures."""
-        status = self.status
-        if status.dc is None or not status.quorum.has_quorum:
-            yield Objection(Kind.PASSING, "there is no DC with a quorum")
-        if status.quorum.changing:
-            yield Objection(Kind.PASSING, "the votes are being changed")
-        if properties(self.cib).is_in_maintenance:
-            yield Objection(Kind.FINAL, "the cluster is in maintenance, so nothing would move: maintenance off")
-        for view in (view for view in self.view.nodes if view.node in self.nodes):
-            if view.unclean:
-                yield Objection(Kind.PASSING, f"{view.node} is lost, and not fenced yet")
-            elif view.pending or view.is_leaving:
-                yield Objection(Kind.PASSING, f"{view.node} is {'joining' if view.pending else 'leaving'}")
-            elif not view.online and view.node != away:
-                yield Objection(Kind.DAMAGE, f"{view.node} is offline")
-        yield from (one for one in self.failures() if one.node != away)
+        online = {view.node for view in self.view.nodes if view.online}
+        for one in self.objections(BORNE):
+            kind = _KINDS.get(one.concern, Kind.PASSING)
+            if one.concern is Concern.FAILURE:
+                if one.node in online and one.node != away and one.count:
+                    yield Obstacle(kind, one.text, one.node, one.count)
+            elif not one.node or (one.node in self.nodes and (one.concern, one.node) != (Concern.OFFLINE, away)):
+                yield Obstacle(kind, one.text)
 
-    def objections_to(self, node: str, moves: Forecast) -> Iterator[Objection]:
+    def obstacles_to(self, node: str, moves: Forecast) -> Iterator[Obstacle]:
         """What speaks against taking this node out. `moves` is the forecast of its standby."""
-        voters = Voters(self.status, self.members)
-        if len(self.nodes) > 1 and not voters.has_quorum(voters.present - {NodeId(node)}):
-            yield Objection(Kind.PASSING, f"the other nodes have no quorum without {node}: see cluster quorum")
+        if len(self.nodes) > 1 and not self.has_quorum_without(node):
+            yield Obstacle(Kind.PASSING, f"the other nodes have no quorum without {node}: see cluster quorum")
         if self.has_flag(node, "maintenance"):
-            yield Objection(Kind.FINAL, f"{node} is in maintenance: node ready {node}")
-        elif staying := Snapshot(self.status, moves.after).services_on(node):
-            yield Objection(Kind.FINAL, f"{some(staying)} would not leave {node}: see resource why {staying[0]}")
+            yield Obstacle(Kind.FINAL, f"{node} is in maintenance: node ready {node}")
+        elif staying := RollingSnapshot(self.status, moves.after).services_on(node):
+            yield Obstacle(Kind.FINAL, f"{some(staying)} would not leave {node}: see resource why {staying[0]}")
         if lost := moves.planned.nowhere:
-            yield Objection(Kind.LOSS, f"without {node}, {some(lost)} would run nowhere: see resource why {lost[0]}")
+            yield Obstacle(Kind.LOSS, f"without {node}, {some(lost)} would run nowhere: see resource why {lost[0]}")
         if lost := moves.planned.unpromoted:
             text = f"without {node}, {some(lost)} would have no promoted instance"
-            yield Objection(Kind.LOSS, f"{text}: see resource why {lost[0]}")
+            yield Obstacle(Kind.LOSS, f"{text}: see resource why {lost[0]}")
 
     def with_standby(self, node: str, *, is_on: bool) -> Forecast:
         """What the cluster does if a node's standby begins or ends."""

@@ -12,7 +12,14 @@ from hashell.cluster.rolling.order import next_node, with_turn
 from hashell.cluster.rolling.outages import with_gaps
 from hashell.cluster.rolling.record import Stage
 from hashell.cluster.rolling.record_store import Displaced, RecordStore
-from hashell.cluster.rolling.snapshot import STANDBY, Kind, Objection, Snapshot, has_lasting_standby, standby_edits
+from hashell.cluster.rolling.snapshot import (
+    STANDBY,
+    Kind,
+    Obstacle,
+    RollingSnapshot,
+    has_lasting_standby,
+    standby_edits,
+)
 from hashell.errors import Failed, Refused, TimedOut
 from hashell.session.retry import NotYet
 from hashell.status.findings.facts import some
@@ -35,16 +42,16 @@ class Rebooting(Exception):
 class Turns:
     """Takes the nodes through their stages. A failure raises `Failed` or `TimedOut`."""
 
-    __slots__ = ("_excused", "_hosts", "_is_forced", "_ledger", "_line", "_progress")
+    __slots__ = ("_excused", "_hosts", "_is_forced", "_line", "_progress", "_store")
 
-    def __init__(self, ledger: RecordStore, hosts: Hosts, line: str, excused: Iterable[Objection]) -> None:
-        self._ledger = ledger
+    def __init__(self, store: RecordStore, hosts: Hosts, line: str, excused: Iterable[Obstacle]) -> None:
+        self._store = store
         self._hosts = hosts
         self._line = line
         self._excused = frozenset(excused)
         """The damage that --force has accepted."""
-        self._is_forced = ledger.session.options.force
-        self._progress = ledger.session.progress
+        self._is_forced = store.session.options.force
+        self._progress = store.session.progress
 
     def take_all(self) -> None:
         """Go on until no node that is online is left. Raises `Rebooting`."""
@@ -54,13 +61,13 @@ class Turns:
             Stage.JOIN: self._join,
             Stage.SETTLE: self._settle,
         }
-        if node := self._ledger.record.node:
+        if node := self._store.record.node:
             self._announce(node)
-        while self._ledger.record.node or (self._ledger.record.waiting and self._take_out()):
-            stages[self._ledger.record.stage](self._ledger.record.node)
+        while self._store.record.node or (self._store.record.waiting and self._take_out()):
+            stages[self._store.record.stage](self._store.record.node)
 
     def _announce(self, node: str) -> None:
-        record = self._ledger.record
+        record = self._store.record
         self._progress.heading(f"{node} ({len(record.done) + 1} of {len(record.nodes)})")
 
     # Before anything is done to a node.
@@ -71,22 +78,22 @@ class Turns:
         This comes before the command, and again before the reboot: much may have happened in between. Returns False if
         no node is left.
         """
-        ledger = self._ledger
-        scene = ledger.wait_idle("waiting until the cluster can spare a node", self._against, ledger.patience_ms)
-        record = with_gaps(ledger.record, scene)
-        node = next_node(record, scene, self._hosts.own)
+        store = self._store
+        snapshot = store.wait_idle("waiting until the cluster can spare a node", self._against, store.patience_ms)
+        record = with_gaps(store.record, snapshot)
+        node = next_node(record, snapshot, self._hosts.own)
         if not node:
             return False
-        is_new, leaving = not record.node, scene.services_on(node)
+        is_new, leaving = not record.node, snapshot.services_on(node)
         if is_new:
             self._announce(node)
-            record = with_turn(record, scene, node)
-        if not (is_new or leaving) and has_lasting_standby(scene.cib, node):
+            record = with_turn(record, snapshot, node)
+        if not (is_new or leaving) and has_lasting_standby(snapshot.cib, node):
             self._await_services(node)
             return True
-        ledger.save(replace(record, moved_ms=scene.status.wall_ms), lambda cib: standby_edits(cib, node, is_on=True))
+        store.save(replace(record, moved_ms=snapshot.status.wall_ms), lambda cib: standby_edits(cib, node, is_on=True))
         try:
-            ledger.wait_idle(f"moving the services away from {node}", self._undrained, ledger.within_ms)
+            store.wait_idle(f"moving the services away from {node}", self._undrained, store.within_ms)
             self._await_services(node)
         except (Failed, TimedOut) as failure:
             if is_new and not isinstance(failure, Displaced) and (missed := self._take_back(node)):
@@ -99,41 +106,41 @@ class Turns:
 
     def _await_services(self, node: str) -> None:
         """An idle cluster may still lack a promoted instance, until an agent has set its score."""
-        ledger = self._ledger
-        scene = ledger.wait_idle(
+        store = self._store
+        snapshot = store.wait_idle(
             f"waiting for the services to work without {node}",
-            lambda now: "" if self._is_forced else _down(now, ledger.record.down),
-            ledger.patience_ms,
+            lambda now: "" if self._is_forced else _down(now, store.record.down),
+            store.patience_ms,
         )
-        if (record := with_gaps(ledger.record, scene)) != ledger.record:
-            ledger.save(record)
+        if (record := with_gaps(store.record, snapshot)) != store.record:
+            store.save(record)
 
     def _take_back(self, node: str) -> str:
         """If services have not come up elsewhere, let them return to the node, which is untouched. Returns them."""
-        record, scene = self._ledger.record, self._ledger.scene()
-        missed = [name for name in scene.down if name not in record.down]
+        record, snapshot = self._store.record, self._store.snapshot()
+        missed = [name for name in snapshot.down if name not in record.down]
         if not missed or record.keeps_standby:
             return ""
-        self._ledger.save(with_gaps(record, scene).without_turn(), lambda cib: standby_edits(cib, node, is_on=False))
+        self._store.save(with_gaps(record, snapshot).without_turn(), lambda cib: standby_edits(cib, node, is_on=False))
         return some(missed)
 
-    def _against(self, scene: Snapshot) -> str:
-        record = self._ledger.record
-        found = list(scene.troubles(record.node))
-        if node := next_node(record, scene, self._hosts.own):
-            found += scene.objections_to(node, scene.with_standby(node, is_on=True))
+    def _against(self, snapshot: RollingSnapshot) -> str:
+        record = self._store.record
+        found = list(snapshot.troubles(record.node))
+        if node := next_node(record, snapshot, self._hosts.own):
+            found += snapshot.obstacles_to(node, snapshot.with_standby(node, is_on=True))
         return self._judged(found)
 
-    def _undrained(self, scene: Snapshot) -> str:
-        record = self._ledger.record
-        if missing := self._judged(scene.troubles(record.node)):
+    def _undrained(self, snapshot: RollingSnapshot) -> str:
+        record = self._store.record
+        if missing := self._judged(snapshot.troubles(record.node)):
             return missing
-        staying = scene.services_on(record.node)
+        staying = snapshot.services_on(record.node)
         return f"{some(staying)} should have left it: see resource why {staying[0]}" if staying else ""
 
-    def _judged(self, objections: Iterable[Objection]) -> str:
+    def _judged(self, obstacles: Iterable[Obstacle]) -> str:
         """What to wait for. Raises `Failed` for what does not pass by itself."""
-        found = counting(objections, self._excused, is_forced=self._is_forced)
+        found = counting(obstacles, self._excused, is_forced=self._is_forced)
         if lasting := [one.text for one in found if one.kind in (Kind.DAMAGE, Kind.FINAL)]:
             raise Failed("; ".join(lasting))
         return "; ".join(one.text for one in found)
@@ -141,8 +148,8 @@ class Turns:
     # The command.
 
     def _patch(self, node: str) -> None:
-        ledger = self._ledger
-        name = f"{ledger.record.began_ms}.{ledger.record.command}"
+        store = self._store
+        name = f"{store.record.began_ms}.{store.record.command}"
         job = self._job(node, COMMAND)
         is_watched = job.pid is not None
         if is_watched:
@@ -161,7 +168,7 @@ class Turns:
         self._progress.event(f"the command has succeeded on {node}")
         if node == self._hosts.own:
             self._await_member(node)  # The record can be changed only through its daemon.
-        ledger.save(replace(ledger.record, stage=Stage.REBOOT if ledger.record.reboots else Stage.JOIN, boot=job.began))
+        store.save(replace(store.record, stage=Stage.REBOOT if store.record.reboots else Stage.JOIN, boot=job.began))
 
     def _job(self, node: str, kind: str, offset: int | None = None) -> Job:
         """A look at a machine. It is waited for, because an update may restart sshd or the network."""
@@ -171,7 +178,7 @@ class Turns:
             return NotYet(found.reason) if isinstance(found, Silence) else found
 
         doing = f"asking {node} by ssh" if offset is None else f"running the command on {node}"
-        return self._ledger.wait(doing, look, self._ledger.within_ms)
+        return self._store.wait(doing, look, self._store.within_ms)
 
     def _follow(self, node: str) -> Job:
         """Show the output of the command until it has ended. It may take any time."""
@@ -189,11 +196,11 @@ class Turns:
                 if has_ended:
                     return job
                 if not has_more:
-                    self._ledger.clock.rest()
+                    self._store.clock.rest()
 
     def _show(self, node: str, lines: list[bytes]) -> None:
         """Of a line that was written several times, as progress bars do, only the last text is shown."""
-        session = self._ledger.session
+        session = self._store.session
         known = session.known_secrets()
         for line in lines:
             text = line.decode(errors="replace").rstrip("\r").rpartition("\r")[2]
@@ -202,7 +209,7 @@ class Turns:
     # The reboot.
 
     def _reboot(self, node: str) -> None:
-        ledger = self._ledger
+        store = self._store
         name = unconfirmed = ""
 
         def look() -> NotYet | None:
@@ -210,7 +217,7 @@ class Turns:
             job = self._hosts.look(node, REBOOT)
             if isinstance(job, Silence):
                 return NotYet(job.reason)
-            if job.boot != ledger.record.boot:
+            if job.boot != store.record.boot:
                 return None
             if not name and job.pid is None:
                 name, unconfirmed = self._order_reboot(node)
@@ -221,18 +228,18 @@ class Turns:
                 raise Failed(f"it could not be rebooted: {said.removesuffix('.') or f'exit code {job.code}'}")
             return NotYet("it has not gone down yet")
 
-        ledger.wait(f"waiting for {node} to reboot", look, ledger.within_ms)
+        store.wait(f"waiting for {node} to reboot", look, store.within_ms)
         self._progress.event(f"{node} has rebooted")
         if node == self._hosts.own:
             self._await_member(node)
-        ledger.save(replace(ledger.record, stage=Stage.JOIN))
+        store.save(replace(store.record, stage=Stage.JOIN))
 
     def _order_reboot(self, node: str) -> tuple[str, str]:
         """Returns the name of the job, and why the order was not confirmed: the machine may have gone down first."""
         self._take_out()
         if node == self._hosts.own:
             raise Rebooting
-        record = self._ledger.record
+        record = self._store.record
         name = str(record.changed_ms)
         self._progress.event(f"rebooting {node}")
         return name, self._hosts.reboot(node, name, record.boot)
@@ -240,73 +247,81 @@ class Turns:
     # Back into the cluster.
 
     def _await_member(self, node: str) -> None:
-        ledger = self._ledger
-        start_s = ledger.clock.now() + SELF_START_S
+        store = self._store
+        start_s = store.clock.now() + SELF_START_S
         failure: str | None = None
 
         def look() -> NotYet | None:
             nonlocal failure
-            if failure is None and ledger.clock.now() >= start_s:
+            if failure is None and store.clock.now() >= start_s:
                 failure = self._hosts.start_service(node)
-            if failure and ledger.clock.now() >= start_s + ledger.patience_ms / 1000:
+            if failure and store.clock.now() >= start_s + store.patience_ms / 1000:
                 raise Failed(f"its daemon does not start: {failure}")
             try:
-                scene = ledger.scene()
+                snapshot = store.snapshot()
             except Refused as starting:
                 return NotYet(str(starting))
-            return None if node in scene.members and scene.status.dc else NotYet(failure or "it is not in the cluster")
+            return (
+                None
+                if node in snapshot.members and snapshot.status.dc
+                else NotYet(failure or "it is not in the cluster")
+            )
 
-        ledger.wait(f"waiting for {node} to join", look, ledger.within_ms)
+        store.wait(f"waiting for {node} to join", look, store.within_ms)
 
     def _join(self, node: str) -> None:
-        ledger = self._ledger
+        store = self._store
 
-        def unready(scene: Snapshot) -> str:
+        def unready(snapshot: RollingSnapshot) -> str:
             """What is wrong elsewhere is no reason to keep this node from helping."""
-            self._judged(one for one in scene.failures() if one.node == node)
-            return "" if node in scene.members else "it is not in the cluster"
+            self._judged(one for one in snapshot.troubles() if one.node == node)
+            return "" if node in snapshot.members else "it is not in the cluster"
 
         self._await_member(node)
-        scene = ledger.wait_idle(f"waiting for the probes on {node}", unready, ledger.within_ms)
-        record = with_gaps(ledger.record, scene)
-        if record.passing_standby and STANDBY not in scene.transient(node):
-            ledger.session.expect(SetAttribute(node=NodeId(node), name=STANDBY, value="on"), Done)
-            ledger.wait_idle(
+        snapshot = store.wait_idle(f"waiting for the probes on {node}", unready, store.within_ms)
+        record = with_gaps(store.record, snapshot)
+        if record.passing_standby and STANDBY not in snapshot.transient(node):
+            store.session.expect(SetAttribute(node=NodeId(node), name=STANDBY, value="on"), Done)
+            store.wait_idle(
                 f"keeping {node} in standby",
                 lambda now: "" if STANDBY in now.transient(node) else "its attribute is not set",
-                ledger.patience_ms,
+                store.patience_ms,
             )
-        ledger.save(
-            replace(record, stage=Stage.SETTLE, moved_ms=scene.status.wall_ms),
+        store.save(
+            replace(record, stage=Stage.SETTLE, moved_ms=snapshot.status.wall_ms),
             lambda cib: () if record.keeps_standby else standby_edits(cib, node, is_on=False),
         )
 
     def _settle(self, node: str) -> None:
-        ledger = self._ledger
+        store = self._store
 
-        def unsettled(scene: Snapshot) -> str:
-            found = counting(scene.troubles(), self._excused, is_forced=self._is_forced)
+        def unsettled(snapshot: RollingSnapshot) -> str:
+            found = counting(snapshot.troubles(), self._excused, is_forced=self._is_forced)
             if any(one.node == node for one in found):
-                self._put_back(node, scene)
-            missing = self._judged(found) or _down(scene, ledger.record.down)
-            return missing or "; ".join(scene.lacking(ledger.record.instances))
+                self._put_back(node, snapshot)
+            missing = self._judged(found) or _down(snapshot, store.record.down)
+            return missing or "; ".join(snapshot.lacking(store.record.instances))
 
-        scene = ledger.wait_idle(f"waiting for the instances on {node}", unsettled, ledger.within_ms)
-        ledger.save(with_gaps(ledger.record, scene).after_turn())
-        self._progress.event(f"{node} is {'back, and stays in standby' if scene.has_flag(node, STANDBY) else 'online'}")
+        snapshot = store.wait_idle(f"waiting for the instances on {node}", unsettled, store.within_ms)
+        store.save(with_gaps(store.record, snapshot).after_turn())
+        self._progress.event(
+            f"{node} is {'back, and stays in standby' if snapshot.has_flag(node, STANDBY) else 'online'}"
+        )
 
-    def _put_back(self, node: str, scene: Snapshot) -> None:
+    def _put_back(self, node: str, snapshot: RollingSnapshot) -> None:
         """A resource fails on the patched node: that goes back into standby, unless a service needs it."""
-        if not any(scene.objections_to(node, scene.with_standby(node, is_on=True))):
-            record = replace(with_gaps(self._ledger.record, scene), stage=Stage.JOIN, moved_ms=scene.status.wall_ms)
-            self._ledger.save(record, lambda cib: standby_edits(cib, node, is_on=True))
+        if not any(snapshot.obstacles_to(node, snapshot.with_standby(node, is_on=True))):
+            record = replace(
+                with_gaps(self._store.record, snapshot), stage=Stage.JOIN, moved_ms=snapshot.status.wall_ms
+            )
+            self._store.save(record, lambda cib: standby_edits(cib, node, is_on=True))
 
 
-def counting(objections: Iterable[Objection], excused: frozenset[Objection], *, is_forced: bool) -> list[Objection]:
-    """The objections that --force has not accepted."""
-    return [one for one in objections if one not in excused and not (is_forced and one.kind is Kind.LOSS)]
+def counting(obstacles: Iterable[Obstacle], excused: frozenset[Obstacle], *, is_forced: bool) -> list[Obstacle]:
+    """The obstacles that --force has not accepted."""
+    return [one for one in obstacles if one not in excused and not (is_forced and one.kind is Kind.LOSS)]
 
 
-def _down(scene: Snapshot, before: tuple[str, ...]) -> str:
-    names = [name for name in scene.down if name not in before]
+def _down(snapshot: RollingSnapshot, before: tuple[str, ...]) -> str:
+    names = [name for name in snapshot.down if name not in before]
     return f"{some(names)} should work by now: see resource why {names[0]}" if names else ""

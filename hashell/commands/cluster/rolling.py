@@ -63,13 +63,13 @@ def cluster_rolling(
     it has ended. See hashelld-operation(7).
     """
     from hashell.cluster.rolling.hosts import SshHosts
-    from hashell.cluster.rolling.run import LOOK_S, RollingRequest, Run, check_wish
+    from hashell.cluster.rolling.run import LOOK_S, RollingRequest, Run, check_request
 
-    wish = RollingRequest(
+    request = RollingRequest(
         line=line or "", nodes=nodes, reboots=reboot, fails_back=failback, only_goes_on=continue_, within_ms=within
     )
-    check_wish(wish, aborts=abort)
-    run = Run(session, SshHosts(session), wish, Clock(LOOK_S))
+    check_request(request, aborts=abort)
+    run = Run(session, SshHosts(session), request, Clock(LOOK_S))
     if abort:
         return run.abort()
     return foreseen(session, run.plan()) if dry_run else run.carry_out()

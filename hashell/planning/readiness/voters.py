@@ -36,6 +36,11 @@ class Voters:
         """Can these voters go on? One of a `two_node` pair can, once its peer is off."""
         return self.verdict(side).decision is not Decision.NONE
 
+    def goes_on_without(self, lost: AbstractSet[NodeId]) -> bool:
+        """Do the voters that are present keep their quorum if these nodes are lost?"""
+        side = self.present - lost
+        return self.has_quorum(side) and not self.lacks_pings(side)
+
     def needs_disk(self, side: AbstractSet[NodeId]) -> bool:
         """Are these voters a quorum only with the quorum disk?"""
         return arbiter_of(self.electorate) in side and not self.has_quorum(side - {self.disk})

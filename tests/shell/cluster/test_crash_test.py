@@ -311,10 +311,10 @@ def test_a_resource_is_tested_on_its_own_node() -> None:
 
 def test_an_unhealthy_cluster_is_not_tested_unless_forced() -> None:
     for spoil, expected in (
-        (lambda c: c.hear("lost", has_quorum=True), "node2 is lost"),
+        (lambda c: c.hear("lost", has_quorum=True), "node1 does not hear node2"),
         (lambda c: c.hear("alive", has_quorum=False), "no DC with a quorum"),
-        (lambda c: c.fail("web", "node1"), "web failed on node1"),
-        (lambda c: c.change("node3", unclean=True), "node3 is UNCLEAN"),
+        (lambda c: c.fail("web", "node1"), "web has failed on node1"),
+        (lambda c: c.change("node3", unclean=True), "node3 is lost, and not fenced yet"),
     ):
         scenario = Scenario()
         spoil(scenario.cluster)

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from hashell.cluster.rolling.hosts import COMMAND, REBOOT, Job, Silence
 from hashell.cluster.rolling.record import RollingRecord, record_in
 from hashell.cluster.rolling.run import RollingRequest, Run
-from hashell.cluster.rolling.snapshot import Snapshot
+from hashell.cluster.rolling.snapshot import RollingSnapshot
 from hashell.outcomes import Message
 from hashell.session.options import Options
 from hashell.session.session import Session
@@ -50,9 +50,9 @@ class Site:
     def score(self, node: str, score: int | None) -> None:
         self.client.ask(SetAttribute(node=NodeId(node), name="master-db", value=(score and str(score)) or None))
 
-    def scene(self) -> Snapshot:
+    def snapshot(self) -> RollingSnapshot:
         self.shell.session.forget()
-        return Snapshot(self.shell.session.status(), self.shell.session.applied_view())
+        return RollingSnapshot(self.shell.session.status(), self.shell.session.applied_view())
 
     @property
     def record(self) -> RollingRecord | None:
@@ -60,7 +60,7 @@ class Site:
 
     @property
     def in_standby(self) -> list[str]:
-        return [node for node in NODES if self.scene().has_flag(node, "standby")]
+        return [node for node in NODES if self.snapshot().has_flag(node, "standby")]
 
     def join(self, node: str) -> None:
         self.client.views = tuple(replace(one, online=True) if one.node == node else one for one in self.client.views)
@@ -68,7 +68,7 @@ class Site:
 
     def do(self, deed: str) -> None:
         node = deed.partition(":")[0]
-        assert not self.scene().services_on(node), f"{deed}, but services run there"
+        assert not self.snapshot().services_on(node), f"{deed}, but services run there"
         self.deeds.append(deed)
         self.hooks.pop(deed, lambda: None)()
 
@@ -79,14 +79,14 @@ class Site:
         on: str = "node1",
         force: bool = False,
         happenings: Sequence[Callable[[], object]] = (),
-        **wish: Any,
+        **request: Any,
     ) -> Run:
         """A new shell on a node. Each of its pauses is a second, in which the next of `happenings` happens."""
         self._shells += 1
         session = Session(self.client, Options(force=force), patience=Hasty())
         session.progress = Progress(self.printed)
         hosts = Machines(self, on, str(self._shells))
-        return Run(session, hosts, RollingRequest(line=line, within_ms=60_000, **wish), Hasty(happenings))
+        return Run(session, hosts, RollingRequest(line=line, within_ms=60_000, **request), Hasty(happenings))
 
     def roll(self, line: str = "", **options: Any) -> Message:
         return self.call(line, **options).carry_out()
@@ -118,7 +118,7 @@ class Machines:
 
     def reboot(self, node: str, name: str, boot: str) -> str:
         site = self._site
-        assert len(site.scene().members | {NodeId(node)}) == len(NODES) - len(site.silent), "two nodes are away"
+        assert len(site.snapshot().members | {NodeId(node)}) == len(NODES) - len(site.silent), "two nodes are away"
         site.jobs[node, REBOOT] = Job(boot=boot, name=name, began=boot, code=0)
         site.boots[node] += 1
         site.client.lose(node)

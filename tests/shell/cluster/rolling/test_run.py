@@ -286,7 +286,7 @@ def test_a_service_that_does_not_start_on_the_patched_nodes_returns_to_the_untou
     site.client.settle = fail_elsewhere
     with pytest.raises(Failed, match=r"(?s)web has failed on node2.* web did not work without node1.*to come: node1"):
         site.roll("true")
-    assert ("web" in site.scene().services_on("node1"), site.in_standby, len(site.deeds)) == (True, [], 2)
+    assert ("web" in site.snapshot().services_on("node1"), site.in_standby, len(site.deeds)) == (True, [], 2)
 
 
 def test_a_forgotten_run_does_not_silently_skip_nodes() -> None:
@@ -315,7 +315,7 @@ def test_failback_needs_no_record_of_the_cluster() -> None:
     site = Site(DATABASE.replace("stickiness=10", "stickiness=1000"))
     site.client.incidents = None
     said = site.roll("true", fails_back=True)
-    assert [site.scene().services_on(node)[0] for node in NODES[:2]] == ["web", "apps"]
+    assert [site.snapshot().services_on(node)[0] for node in NODES[:2]] == ["web", "apps"]
     assert (said.data["is_home"], said.data["measured_by"]) == (True, "operations")
 
 
