@@ -5,7 +5,6 @@ from __future__ import annotations
 from typing import Final
 
 from hashell.compat.members import members
-from hashell.compat.preferences import home_of
 from hashell.compat.run import ERROR, Answer
 from hashell.compat.services import services
 from hashell.errors import Unreachable
@@ -106,9 +105,11 @@ def _of_node(command: str, nodes: dict[str, tuple[str, str]], options: Options) 
 
 def _held(session: Session) -> str:
     """Heartbeat's word for what this node holds. What prefers no node counts as both local and foreign."""
-    own = session.status().node
+    from hashell.compat.heartbeat_homes import homes_of
+
+    own, known = session.status().node, homes_of(session)
     running = [one for one in services(session) if one.state.is_active]
-    homes = {home_of(session, one) for one in running if one.owner == own}
+    homes = {known.get(one.resource) for one in running if one.owner == own}
     if not homes:
         return "none"
     is_everything = all(one.owner == own for one in running) and homes != {own}

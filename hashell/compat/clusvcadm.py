@@ -6,7 +6,6 @@ from typing import Final
 
 from hashell.compat.clustat import VERSION
 from hashell.compat.members import members
-from hashell.compat.preferences import next_home
 from hashell.compat.run import ERROR, Answer
 from hashell.compat.services import Service, services
 from hashell.errors import HashellError
@@ -92,7 +91,7 @@ def _act(session: Session, letter: str, options: Options) -> Answer:
     service = _find(session, name)
     if service is None:
         return Answer(f"{begun}...Service does not exist\n", code=NO_SERVICE)
-    chosen = NodeId(target) if target else next_home(session, service) if letter == "r" else None
+    chosen = NodeId(target) if target else _next_node(session, service) if letter == "r" else None
     if letter == "r" and chosen is None:
         return Answer(f"{begun}...Service not runnable\n", code=NOT_RUNNABLE)
     try:
@@ -100,6 +99,12 @@ def _act(session: Session, letter: str, options: Options) -> Answer:
     except HashellError as failure:
         return Answer(f"{begun}...Failure\n", err=f"clusvcadm: {failure}\n", code=ERROR)
     return Answer(f"{begun}...Success\n{owner}")
+
+
+def _next_node(session: Session, service: Service) -> NodeId | None:
+    from hashell.planning.failback.preferred import next_node
+
+    return next_node(session.view(), service.resource, service.owner)
 
 
 def _find(session: Session, name: str) -> Service | None:

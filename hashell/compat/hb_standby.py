@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import Final
 
 from hashell.compat.members import full_members
-from hashell.compat.preferences import home_of
 from hashell.compat.run import ERROR, Answer
-from hashell.compat.services import Service, services
+from hashell.compat.services import services
+from hashell.configuration.objects import leftovers_of
 from hashell.errors import Refused
 from hashell.grammar.words import join
 from hashell.outcomes import Message
@@ -38,11 +38,9 @@ def _change_over(session: Session, options: Options, program: str, *, is_takeove
     own, other = session.status().node, _other(session, program)
     source, target = (other, own) if is_takeover else (own, other)
     told = []
-    for name in [
-        one.resource
-        for one in services(session)
-        if one.owner == source and _is_meant(session, one, part, own, is_takeover=is_takeover)
-    ]:
+    names = _meant(session, [one.resource for one in services(session) if one.owner == source], part, own, target)
+    # A service cannot leave while a move holds another one that it must run with. So those that are held go first.
+    for name in sorted(names, key=lambda one: not leftovers_of(session.applied().cib, one)):
         session.forget()
         if any(one.resource == name and one.owner == source for one in services(session)):
             outcome = run_line(session, join(["resource", "move", name, target])).outcome
@@ -50,11 +48,17 @@ def _change_over(session: Session, options: Options, program: str, *, is_takeove
     return Answer("".join(f"{line}\n" for line in told) or f"Nothing to move: {source} runs none of these resources.\n")
 
 
-def _is_meant(session: Session, service: Service, part: str, own: NodeId, *, is_takeover: bool) -> bool:
-    """`local` is what prefers this node, `foreign` everything else; to fail back is to bring things home."""
+def _meant(session: Session, names: list[str], part: str, own: NodeId, target: NodeId) -> list[str]:
+    """`local` is what is at home on this node, `foreign` everything else; `failback` is what can go home now."""
+    if part == "all":
+        return names
+    from hashell.compat.heartbeat_homes import failing_back, homes_of
+
     if part == "failback":
-        part = "local" if is_takeover else "foreign"
-    return part == "all" or (home_of(session, service) == own) == (part == "local")
+        going = failing_back(session, target)
+        return [name for name in names if name in going]
+    homes = homes_of(session)
+    return [name for name in names if (homes.get(name) == own) == (part == "local")]
 
 
 def _other(session: Session, program: str) -> NodeId:

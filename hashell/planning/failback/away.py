@@ -142,7 +142,7 @@ def _moves(top: Item, *, is_role: bool) -> Iterator[tuple[int, int]]:
     """The nodes that a placed resource, or its promoted role, leaves; each with the node that takes it."""
     if is_role and not top.is_promotable:
         return
-    arriving = _planned(top, is_role=is_role)
+    arriving = planned_nodes(top, is_role=is_role)
     leaving = []
     for at in seats(top, is_role=is_role):
         if at in arriving:
@@ -152,7 +152,8 @@ def _moves(top: Item, *, is_role: bool) -> Iterator[tuple[int, int]]:
     yield from zip(leaving, arriving, strict=False)
 
 
-def _planned(top: Item, *, is_role: bool) -> list[int]:
+def planned_nodes(top: Item, *, is_role: bool) -> list[int]:
+    """The nodes on which a placement has put an outermost resource, or its promoted role."""
     stages = (Stage.PROMOTED,) if is_role else (Stage.STARTED, Stage.UNPROMOTED, Stage.PROMOTED)
     return [one.home for one in leaders_of(top) if one.home is not None and one.next in stages]
 
@@ -168,14 +169,14 @@ def _obstacle(possible: Homes, top: Item, at: int, home: int, *, is_role: bool) 
     """What keeps a resource from going home now; empty if nothing does."""
     situation = possible.situation
     node = situation.nodes[home]
-    if home in _planned(top, is_role=is_role) and not (is_role and _forbidden_promotion(possible, top, node)):
+    if home in planned_nodes(top, is_role=is_role) and not (is_role and _forbidden_promotion(possible, top, node)):
         if stranded := [one.id for one in dependents_of(top) if _is_stranded(one)]:
             return f"{listed(stranded)} would then run nowhere", f"resource why {stranded[0]} {node.id}"
         if top not in possible.unsteady:
             return "", ""
         why = f"{top.id} has no stickiness, so the cluster would move it away again to balance the load"
         return why, f"resource failback {top.id} manual"
-    together = [top, *_all_primaries(top)]
+    together = [top, *all_primaries(top)]
     together += [one for each in together for one in dependents_of(each) if one.kind is not Kind.CLONE]
     roles = [one for one in together if one.is_promotable and (is_role or one is not top)]
     found = (
@@ -190,10 +191,15 @@ def _obstacle(possible: Homes, top: Item, at: int, home: int, *, is_role: bool) 
 
 def _is_stranded(top: Item) -> bool:
     """Does it run, and would it have no node after the placement?"""
-    return top.is_active() and not _planned(top, is_role=False) and not any(one.why_stopped for one in leaders_of(top))
+    return (
+        top.is_active()
+        and not planned_nodes(top, is_role=False)
+        and not any(one.why_stopped for one in leaders_of(top))
+    )
 
 
-def _all_primaries(top: Item) -> list[Item]:
+def all_primaries(top: Item) -> list[Item]:
+    """The outermost resources with which this one must run, directly or through others."""
     found = [top]
     for known in found:
         found += [one for one in primaries_of(known) if one not in found]

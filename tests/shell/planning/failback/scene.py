@@ -10,7 +10,7 @@ from hashell.planning.failback.failovers import read_past
 from hashell.planning.preview import active
 from hashelld.model.ids import NodeId
 from hashelld.wire import client as wire
-from tests.shell.memory import MemoryClient, Shell
+from tests.shell.memory import NODES, MemoryClient, Shell
 
 
 BASE = """
@@ -29,8 +29,8 @@ STEP_MS = 10_000
 class TimedClient(MemoryClient):
     """Like Pacemaker, it records no incidents. Ten seconds pass with each commit."""
 
-    def __init__(self, text: str) -> None:
-        super().__init__(text)
+    def __init__(self, text: str, nodes: tuple[str, ...] = NODES) -> None:
+        super().__init__(text, nodes)
         self.incidents = None
 
     def ask(self, request: wire.Request, timeout_ms: int = 10_000) -> wire.Answer:
