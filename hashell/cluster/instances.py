@@ -17,7 +17,9 @@ import msgspec
 
 from hashell.cluster import config_files
 from hashell.cluster.config_files import DEFAULT_DIR, KEY_NAME, Key, Member
-from hashell.cluster.service import PLAIN, Service, programs_folder
+from hashell.cluster.service import PLAIN, Service
+from hashell.cluster.ssh.answer import Answer
+from hashell.cluster.ssh.script import Script
 from hashell.errors import Refused
 from hashelld.config.instances import STATES, is_instance, socket_path, state_path
 from hashelld.config.limits import CONFIG_BYTES_MAX
@@ -37,11 +39,10 @@ for state in {STATES}/*; do [ ! -e "$state/hashelld.sqlite" ] || echo "{_SAYS} s
 ss -Hlntu 2>/dev/null | while read -r _ _ _ _ place _; do echo "{_SAYS} port ${{place##*:}}"; done
 """
 """The script whose output `read_host` reads."""
-ASK_PROGRAM: Final = f"""\
-PATH="$PATH":/usr/local/bin:{programs_folder()}
-if command -v hashelld >/dev/null && ! hashelld unit --template >/dev/null 2>&1; then echo "{_SAYS} older yes"; fi
-"""
-"""May follow `LOOK`. It takes longer."""
+HOST_SURVEY: Final = Script.beside(__file__, "instances.sh").given(
+    folder=DEFAULT_DIR, states=STATES, bytes_max=CONFIG_BYTES_MAX, asks_program=False
+)
+"""The script whose answer `host_of` reads. With `asks_program`, it takes longer."""
 _OWN: Final[tuple[Key, ...]] = (
     ("node", "name"),
     ("node", "state"),
@@ -65,7 +66,7 @@ class Host(msgspec.Struct, frozen=True, kw_only=True):
     ports: frozenset[int] = frozenset()
     """Those on which something listens."""
     is_older: bool = False
-    """It has a hashelld that knows no instances. Only `ASK_PROGRAM` finds that out."""
+    """It has a hashelld that knows no instances. Only `asks_program` finds that out."""
 
     def service_of(self, *tomls: str) -> Service | None:
         """The daemon that belongs to the cluster of which a node has one of these files."""
@@ -102,6 +103,29 @@ class Host(msgspec.Struct, frozen=True, kw_only=True):
                 if member.name.casefold() == self.node_of(service).casefold():
                     return member.port or config_files.port_in(self.files[service])
         return None
+
+
+def host_of(answer: Answer) -> Host:
+    """Read what `HOST_SURVEY` has answered."""
+    files = {}
+    for name, content in ((row[0].decode(errors="replace"), row[-1]) for row in answer.rows("file")):
+        stem = name.removesuffix(".toml")
+        if name == config_files.CONFIG_NAME or is_instance(stem):
+            files[Service(stem) if is_instance(stem) else PLAIN] = _text_in(content)
+    return Host(
+        name=answer.text("name"),
+        files=files,
+        stores=frozenset(answer.texts("store")),
+        ports=frozenset(int(port) for port in answer.texts("port") if is_number(port)),
+        is_older=answer.has("older"),
+    )
+
+
+def _text_in(content: bytes) -> str:
+    try:
+        return text_of(content, TOML)
+    except TextRefused:
+        return ""
 
 
 def read_host(output: str) -> Host:

@@ -1,7 +1,7 @@
-"""Work on the machines of the nodes: the service, command lines, copies, hashelld.toml.
+"""Work on the machines of the nodes: the service, scripts, hashelld.toml.
 
 A command acts on the cluster that the shell talks to. So it gets its machines from `machines_of`, and no other module
-calls systemctl, ssh or scp for it, or decides which hashelld.toml is meant.
+calls systemctl or ssh for it, or decides which hashelld.toml is meant.
 """
 
 from __future__ import annotations
@@ -15,8 +15,8 @@ from typing import Final
 from hashell.client.demo_folder import demo_of, node_of, sockets_of
 from hashell.client.port import Ended, Programs
 from hashell.cluster import config_files, instances
-from hashell.cluster.service import PLAIN, UNIT, Service, service_line
-from hashell.cluster.ssh import COMMAND_S, READ_S, error_of, scp_to, ssh_to, unreachable
+from hashell.cluster.service import PLAIN, UNIT, Service, service_script
+from hashell.cluster.ssh import COMMAND_S, READ_S, ssh_to, unreachable
 from hashell.cluster.ssh.runner import Runner
 from hashell.errors import HashellError, Refused, Unreachable
 from hashell.files import read_file
@@ -126,14 +126,15 @@ class Machines:
         self.require_service(verb, (node,))
         arbiter = self._arbiter()
         if arbiter is None or arbiter.name.casefold() != node.casefold() or arbiter.name == self.own_node():
-            return self.run_on(node, service_line(verb, self._own_service() if node == self.own_node() else PLAIN))
+            runner = self.runner()
+            return runner.run(node, service_script(verb, self._own_service() if node == runner.own else PLAIN))
         try:
             way, host = self.look_at(node, *arbiter.addresses)
         except Refused as refusal:
             return Ended(code=None, err=str(refusal))
         if (service := host.service_of(self.toml())) is None:
             return Ended(code=1, err=f"no file in {_USUAL} is that of this cluster, so its service is not known")
-        return self.run_at(way, service_line(verb, service))
+        return self.runner().run(way, service_script(verb, service))
 
     def _arbiter(self) -> config_files.Member | None:
         with suppress(Refused):
@@ -145,13 +146,10 @@ class Machines:
 
     def look_at(self, *ways: str, asks_program: bool = False) -> tuple[str, instances.Host]:
         """The first of these names and addresses that ssh reaches, and the daemons there. `Refused` says why none."""
-        read, reasons = self.reader(), []
-        for way in ways:
-            ended = read(way, instances.LOOK + instances.ASK_PROGRAM * asks_program)
-            if ended.code == 0:
-                return way, instances.read_host(ended.out)
-            reasons.append(error_of(ended).splitlines()[-1])
-        raise Refused(reasons[0])
+        way, answer = self.runner().read_first(ways, instances.HOST_SURVEY.given(asks_program=asks_program))
+        if answer.code != 0:
+            raise Refused(answer.error)
+        return way, instances.host_of(answer)
 
     def after_stop(self) -> str:
         """Daemons were stopped. If the shell goes on through another node because of that, returns its name."""
@@ -175,10 +173,6 @@ class Machines:
     def _programs(self) -> Programs:
         self.require_login("This")
         return self._session.programs
-
-    def run_on(self, node: str, line: str) -> Ended:
-        """Run a command line on a node of the running cluster, which ssh knows by its name."""
-        return self.run_at(None if node == self.own_node() else node, line)
 
     def run_at(self, address: str | None, line: str, text: str = "", limit_s: float = COMMAND_S) -> Ended:
         """Run a command line with `text` as its input: by ssh at this address or name, or here if it is None."""
@@ -212,11 +206,6 @@ class Machines:
     def _why_unread(self, *, is_own: bool) -> str:
         """Why the machine of this node, or of the others, cannot be looked at; empty if it can."""
         return ""
-
-    def copy_to(self, node: str, path: str) -> Ended:
-        """Copy a file of this machine, with its mode, to the same absolute path on a node."""
-        self.require_login("This")
-        return unreachable(node) or self._session.programs.run(scp_to(node, path), timeout_s=COMMAND_S)
 
 
 class OtherMachines(Machines):

@@ -184,10 +184,10 @@ class _Addition:
             if reason := steps.reach(member, may_ask=self._session.is_interactive):
                 progress.event(f"{member.name} cannot be reached by ssh ({reason}): it joins with a token")
                 continue
-            facts[member.name], findings = steps.ask(member)
-            obstacles += (f"{one.node}: {one.text}" for one in findings if one.is_blocking)
+            facts[member.name], defects = steps.ask(member)
+            obstacles += (f"{one.node}: {one.text}" for one in defects if one.is_blocking)
             obstacles += self._other_clusters(member, facts[member.name])
-            for one in (one for one in findings if not one.is_blocking):
+            for one in (one for one in defects if not one.is_blocking):
                 progress.event(f"{one.node}: {one.text}. Mend it there: {one.mend}")
         if obstacles:
             raise Refused("\n  ".join(("Nothing was changed:", *obstacles)))
@@ -205,10 +205,8 @@ class _Addition:
                 yield f"{member.name}: hashelld runs there with another {CONFIG_NAME}: stop it first"
             elif not self._session.options.force:
                 yield f"--force replaces the files on {member.name}"
-        for unit in ("pacemaker", "pacemaker_remote"):
-            line = f"systemctl is-active --quiet {unit}"
-            if machines_of(self._session).run_on_member(member, line, own=self._plan.own).code == 0:
-                yield f"{member.name}: {unit} runs there: take the machine out of that cluster first"
+        for unit in facts.rivals:
+            yield f"{member.name}: {unit} runs there: take the machine out of that cluster first"
 
     def _edits(self) -> tuple[tuple[Edit, ...], tuple[str, ...]]:
         """The change of the configuration, and what it drops. A stored connection resource gives way to the node."""

@@ -235,7 +235,7 @@ cluster add hashell.commands.cluster.nodes
 cluster backup hashell.commands.cluster.backup
   Write the configuration, the votes, and every node's hashelld.toml, keys and secrets into one file.
 cluster copy hashell.commands.cluster.run
-  Copy a file of this machine to the same place on other nodes (by default all), by scp.
+  Copy a file of this machine to the same place on other nodes (by default all), by ssh.
 cluster crash-test hashell.commands.cluster.crash_test
   Break something on purpose, and check that the cluster recovers as promised; exit code 1 if it does not.
 cluster diff hashell.commands.cluster.run

@@ -288,8 +288,10 @@ class TestPrograms:
 
     def __init__(self) -> None:
         self.ran: list[tuple[str, ...]] = []
+        self.scripts: list[tuple[str, str, str]] = []
+        """The node or `here`, the name and the frame of each script for a node."""
         self.answers: dict[str, Ended] = {}
-        """The functions, by the name of a node's script or of the program, or by the last word of the command line."""
+        """The functions, by NODE:SCRIPT, the name of the program or of a node's script, or the last word of the command."""
         self.filters: dict[str, Callable[[str], str]] = {"cat": str}
         self.running: dict[str, tuple[int, ...]] = {}
         """The processes of each resource."""
@@ -311,7 +313,10 @@ class TestPrograms:
         if command[0] in self.filters:
             return Ended(code=0, out=self.filters[command[0]](text))
         script = script_of(command)
-        found = self.answers.get(script) or self.answers.get(command[0]) or self.answers.get(command[-1])
+        way = command[-2] if script and "ssh" in command else "here"
+        if script:
+            self.scripts.append((way, script, text))
+        found = next(filter(None, map(self.answers.get, (f"{way}:{script}", command[0], script, command[-1]))), None)
         ended = found or Ended(code=0, out="done\n")
         return in_frame(ended) if script else ended
 

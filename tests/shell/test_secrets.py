@@ -13,6 +13,7 @@ from hashell.errors import Refused
 from hashell.outcomes import Listing, Message, Table
 from hashell.session.options import Options
 from hashelld.model.secret import Parameters, SecretRefused, told
+from tests.shell.cluster.frames import values_in
 from tests.shell.memory import WEB, Shell
 
 
@@ -120,7 +121,7 @@ def test_secrets_are_removed_from_the_output_of_agents() -> None:
 
 def test_a_value_is_stashed_on_all_nodes_before_the_configuration_changes() -> None:
     shell = Shell(WEB, options=Options(yes=True))
-    shell.programs.answers["node3:/secrets/web-port"] = Ended(code=1, err="no route to host")
+    shell.programs.answers["node3:secret"] = Ended(code=1, err="no route to host")
     with pytest.raises(Refused, match="not changed:\nnode3: no route to host"):
         shell.run("resource secret web stash port")
     assert "port=80" in shell.run("configure show web").text  # type: ignore[union-attr]
@@ -130,9 +131,8 @@ def test_a_value_is_stashed_on_all_nodes_before_the_configuration_changes() -> N
     assert said.text == "port of web is secret:web-port."
     assert any("history still contain it" in warning for warning in said.warnings)
     assert shell.programs.kept == {"web-port": "80"}
-    assert [words[-1] for words in shell.programs.ran if words[0] == "scp"][-2:] == [
-        "node2:/secrets/web-port",
-        "node3:/secrets/web-port",
+    assert [(way, values_in(text)) for way, _, text in shell.programs.scripts][-2:] == [
+        (node, {"path": "/secrets/web-port", "value": "80"}) for node in ("node2", "node3")
     ]
     assert not any("80" in word for words in shell.programs.ran for word in words)
     with pytest.raises(Refused, match="already"):

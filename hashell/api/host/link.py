@@ -10,6 +10,7 @@ import threading
 import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
+from functools import cache
 from typing import Final
 
 import msgspec
@@ -29,16 +30,18 @@ from hashell.api.host.frames import (
     readable,
 )
 from hashell.api.host.needs import Needs
+from hashell.client.output import output_of
+from hashell.cluster.ssh.options import SSH, age_question, hashell_line, is_too_old, ssh_options
 from hashell.errors import HashellError, Refused, TimedOut, Unreachable, Usage
 from hashell.settings import SERVE
 from hashelld.model.names import DESTINATION
 
 
-_LINE: Final = f"""sh -c 'PATH="$PATH:/usr/local/bin:$HOME/.local/bin"; exec hashell {SERVE} 2>&1'"""
-"""All that a shell on the host ever reads. It means the same to sh, csh and fish."""
+_LINE: Final = hashell_line(SERVE)
+"""All that a shell on the host ever reads."""
 _SHIELDED: Final = ("/bin/sh", "-c", 'trap "" INT; exec "$@"', "sh")
 """Ctrl-C reaches ssh and its jump hosts, too. They must stay, to carry it to the command and its last words back."""
-_OPTIONS: Final = ("RemoteCommand=none", "ServerAliveInterval=15", "ServerAliveCountMax=3")
+_OPTIONS: Final = ("ServerAliveInterval=15", "ServerAliveCountMax=3")
 """A host that has lost its power is noticed, and one that its cloud pauses for 30 s is not given up."""
 _NOT_FOUND: Final = 127
 _OF_SSH: Final = 255
@@ -104,7 +107,7 @@ class Link:
     __slots__ = ("_errors", "_process", "_said", "boot", "channel", "host")
 
     def __init__(self, host: str, manner: Manner, connect_s: int) -> None:
-        ssh = shutil.which("ssh")
+        ssh = shutil.which(SSH)
         if ssh is None:
             raise Refused("--host needs the program ssh, which is not installed: install OpenSSH's client.")
         options = (*_OPTIONS, f"ConnectTimeout={connect_s}", *(() if manner.may_ask else ("BatchMode=yes",)))
@@ -114,7 +117,7 @@ class Link:
         self._said = b""
         # A jump host does not get BatchMode. Without a terminal and without askpass, it cannot ask either.
         self._process = subprocess.Popen(  # noqa: S603 - the name is checked, and stands after --
-            [*_SHIELDED, ssh, "-T", *(word for option in options for word in ("-o", option)), "--", host, _LINE],
+            [*_SHIELDED, ssh, *ssh_options(*options, is_old=_is_old(ssh)), host, _LINE],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=None if manner.shows_ssh else subprocess.PIPE,
@@ -212,6 +215,12 @@ class Link:
         else:
             why = f"hashell did not start there: {printed or said or f'exit code {code}'}"
         return NotBegun(self.host, why)
+
+
+@cache
+def _is_old(ssh: str) -> bool:
+    """Asked beforehand: the errors of a login may go to the user's terminal."""
+    return is_too_old(output_of((ssh, *age_question()), timeout_s=_END_S).err)
 
 
 def _last_of(said: bytes) -> str:

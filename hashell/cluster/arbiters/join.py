@@ -9,6 +9,7 @@ from hashell.cluster import config_files, instances
 from hashell.cluster.config_files import KEY_NAME, Token
 from hashell.cluster.instances import Host
 from hashell.cluster.service import Service
+from hashell.cluster.ssh.runner import read_here
 from hashell.errors import Refused, Usage
 from hashell.outcomes import Message
 from hashell.session.session import Session
@@ -22,7 +23,7 @@ def join_as_instance(session: Session, token: Token, node: str, name: str | None
         raise Usage(f"'{name}' is not the name of an instance: {NAME_RULE}")
     if arbiter is None or arbiter.name != node:
         raise Refused(f"{node} is not the arbiter of this cluster, and only an arbiter can be an instance.")
-    host = instances.read_host(session.probes.run(("sh",), text=instances.LOOK).out)
+    host = instances.host_of(read_here(session.probes, instances.HOST_SURVEY))
     ours = host.service_of(token.toml)
     if name is None and not (ours.instance if ours else host.files):
         return None

@@ -20,7 +20,7 @@ _OPEN_PORT: Final = {
 }
 
 
-class Finding(msgspec.Struct, frozen=True, kw_only=True):
+class Defect(msgspec.Struct, frozen=True, kw_only=True):
     """One problem on one node."""
 
     node: str
@@ -43,36 +43,36 @@ class Wanted(msgspec.Struct, frozen=True, kw_only=True):
     """Replace the files of another cluster (--force)."""
 
 
-def findings(node: str, facts: Facts, wanted: Wanted, span_ms: tuple[int, int]) -> Iterator[Finding]:
+def defects(node: str, facts: Facts, wanted: Wanted, span_ms: tuple[int, int]) -> Iterator[Defect]:
     """The problems of a node. `span_ms` is this machine's time before and after the node was asked."""
     if facts.user != "0":
-        yield Finding(
+        yield Defect(
             node=node,
-            text="the login has no root rights",
-            mend="export HASHELL_SSH_USER=root (here, not on the node)",
+            text=f"the login has no root rights{f': {facts.no_root}' * bool(facts.no_root)}",
+            mend="allow it sudo without a password, or export HASHELL_SSH_USER=root (here, not on the node)",
             is_blocking=True,
         )
     if not facts.has_systemd:
-        yield Finding(node=node, text="systemd is missing", mend="apt-get install systemd", is_blocking=True)
+        yield Defect(node=node, text="systemd is missing", mend="apt-get install systemd", is_blocking=True)
     yield from _others(node, facts, wanted)
     yield from _other_timers(node, facts, wanted)
     apart_ms = max(span_ms[0] - facts.time_ms, facts.time_ms - span_ms[1])
     if apart_ms >= CLOCKS_APART_MS:
         text = f"the clock differs by {apart_ms / 1000:.0f} s from the one here"
-        yield Finding(node=node, text=text, mend="timedatectl set-ntp true")
+        yield Defect(node=node, text=text, mend="timedatectl set-ntp true")
     if facts.firewall:
         mend = _OPEN_PORT[facts.firewall].format(port=wanted.port)
-        yield Finding(node=node, text=f"{facts.firewall} blocks port {wanted.port}", mend=mend)
+        yield Defect(node=node, text=f"{facts.firewall} blocks port {wanted.port}", mend=mend)
 
 
-def _others(node: str, facts: Facts, wanted: Wanted) -> Iterator[Finding]:
+def _others(node: str, facts: Facts, wanted: Wanted) -> Iterator[Defect]:
     """Another program on the port, or another cluster."""
     if facts.listener and not facts.is_running:
         program = facts.listener.partition('users:(("')[2].partition('"')[0] or "another program"
         text = f"port {wanted.port} is used by {program}"
-        yield Finding(node=node, text=text, mend="cluster init --port NUMBER (here)", is_blocking=True)
+        yield Defect(node=node, text=text, mend="cluster init --port NUMBER (here)", is_blocking=True)
     if facts.config and not is_same_cluster(facts.config, wanted.toml) and not wanted.replaces:
-        yield Finding(
+        yield Defect(
             node=node,
             text=f"{DEFAULT_DIR}/{CONFIG_NAME} is that of another cluster, or names other nodes",
             mend="cluster init --force (here) replaces it",
@@ -80,11 +80,11 @@ def _others(node: str, facts: Facts, wanted: Wanted) -> Iterator[Finding]:
         )
 
 
-def _other_timers(node: str, facts: Facts, wanted: Wanted) -> Iterator[Finding]:
+def _other_timers(node: str, facts: Facts, wanted: Wanted) -> Iterator[Defect]:
     """The files of this cluster are kept, so --timers would have no effect."""
     timers, present = timers_in(wanted.toml), timers_in(facts.config) or DEFAULT_TIMERS
     if timers and is_same_cluster(facts.config, wanted.toml) and TIMER_SETS.get(timers) != TIMER_SETS.get(present):
-        yield Finding(
+        yield Defect(
             node=node,
             text=f"{DEFAULT_DIR}/{CONFIG_NAME} exists, and has other timers",
             mend=f"cluster reconfigure --timers {timers} (here, while the cluster runs)",

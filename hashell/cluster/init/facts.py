@@ -1,4 +1,4 @@
-"""What a new cluster needs to know of a machine: one command line asks for all of it, and its output is read here."""
+"""What a new cluster needs to know of a machine: one script asks for all of it, and its answer is read here."""
 
 from __future__ import annotations
 
@@ -11,8 +11,12 @@ from typing import Final
 import msgspec
 
 from hashell.cluster.service import UNIT
+from hashell.cluster.ssh.answer import Answer
+from hashell.cluster.ssh.script import Script
+from hashelld.model.number import is_number
 
 
+_FACTS: Final = Script.beside(__file__, "facts.sh")
 _CONFIG_MARK: Final = "--- configuration"
 _PROBE: Final = """\
 PATH="$PATH":/usr/local/bin:/usr/sbin:/sbin:{beside}
@@ -38,6 +42,8 @@ class Facts(msgspec.Struct, frozen=True, kw_only=True):
 
     time_ms: int = 0
     user: str = ""
+    no_root: str = ""
+    """Why sudo did not make it root."""
     version: str = ""
     """The output of `hashell --version`; empty if hashell is missing."""
     has_systemd: bool = False
@@ -49,8 +55,40 @@ class Facts(msgspec.Struct, frozen=True, kw_only=True):
     """Names of nodes for which the machine knows no address."""
     firewall: str = ""
     """The firewall that does not let the cluster's port through: firewalld or ufw."""
+    rivals: tuple[str, ...] = ()
+    """The services of other cluster managers that run."""
     config: str = ""
     """Its hashelld.toml."""
+
+
+def facts_script(names: Iterable[str], port: int, config: Path, unit: str = UNIT) -> Script:
+    """The script that tells the facts."""
+    return _FACTS.given(names=list(names), port=port, config=config, unit=unit)
+
+
+def facts_of(answer: Answer) -> Facts:
+    """Read the answer of `facts_script`."""
+    return Facts(
+        time_ms=time_ms_in(answer.text("time")),
+        user=answer.text("user"),
+        no_root=answer.no_root,
+        version=answer.text("version"),
+        has_systemd=bool(answer.text("systemd")),
+        is_running=answer.text("service") == "active",
+        listener=answer.text("listener"),
+        unknown=tuple(answer.texts("unknown")),
+        firewall=answer.text("firewall"),
+        rivals=tuple(answer.texts("rival")),
+        config=answer.text("config"),
+    )
+
+
+def time_ms_in(printed: str) -> int:
+    """Read the output of `date +%s.%N`. Not every date knows %N, and not all cut it to a width."""
+    seconds, _, nanoseconds = printed.strip().partition(".")
+    if not is_number(seconds):
+        return 0
+    return int(seconds) * 1000 + (int(nanoseconds) // 1_000_000 if is_number(nanoseconds) else 0)
 
 
 def probe(names: Iterable[str], port: int, config: Path, unit: str = UNIT) -> str:

@@ -2,59 +2,45 @@
 
 from __future__ import annotations
 
-import shlex
 import sys
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Final
+
+from hashell.cluster.ssh.answer import Answer
+from hashell.cluster.ssh.frame import Rights
+from hashell.cluster.ssh.runner import Runner
+from hashell.cluster.ssh.script import Script
 
 
 PACKAGE_HOME: Final = "/usr/lib/hashell"
-_PACKAGE: Final = """\
-set -e
-tree=$(mktemp -d)
-trap 'rm -rf "$tree" "$tree.tar" "$tree.deb"' EXIT
-mkdir "$tree/DEBIAN"
-dpkg -s hashell | grep -v '^Status:' >"$tree/DEBIAN/control"
-for script in $(dpkg-query --control-list hashell | grep -x 'p[a-z]*'); do
-    dpkg-query --control-show hashell "$script" >"$tree/DEBIAN/$script"
-    chmod 755 "$tree/DEBIAN/$script"
-done
-dpkg -L hashell | sed -n 's:^/\\(..*\\):\\1:p' | tar -C / -c --no-recursion --ignore-failed-read -T - >"$tree.tar"
-tar -C "$tree" -x -f "$tree.tar"
-chmod 755 "$tree"
-dpkg-deb --root-owner-group -Zgzip --build "$tree" "$tree.deb" >/dev/null
-{ssh} {install} <"$tree.deb"
-"""
-_INSTALL: Final = """\
-file=$(mktemp --suffix=.deb) && cat >"$file" && chmod 644 "$file" || exit
-export DEBIAN_FRONTEND=noninteractive
-apt-get install -q -y "$file" || { apt-get update -q && apt-get install -q -y "$file"; }
-code=$?
-rm -f "$file"
-exit "$code"
-"""
-_ENVIRONMENT: Final = "set -e\n{ssh} {needs} </dev/null\ntar -C / -c {paths} | {ssh} 'tar -C / -x'\n"
-_NEEDS: Final = """\
-for program in {python} tar; do
-    command -v "$program" >/dev/null || {{ echo "$program is missing: install it with apt-get or dnf" >&2; exit 1; }}
-done
-"""
-"""A small installation of Red Hat has no tar, and its python3 may be another version than that of the environment."""
+INSTALL_S: Final = 900.0
+_BUILD_PACKAGE: Final = Script.beside(__file__, "build_package.sh")
+_INSTALL_PACKAGE: Final = Script.beside(__file__, "install_package.sh")
+INSTALL_ENVIRONMENT: Final = Script.beside(__file__, "install_environment.sh")
 
 
-def install_line(ssh: tuple[str, ...]) -> str:
-    """The command line, for this machine, that installs hashell on the machine that `ssh` reaches.
+def can_install() -> bool:
+    """Is this hashell in the Debian package, or in a virtual environment?"""
+    return sys.prefix == PACKAGE_HOME or sys.prefix != sys.base_prefix
 
-    Empty if this hashell is neither in the Debian package nor in a virtual environment.
-    """
-    login = shlex.join(ssh)
-    if sys.prefix == PACKAGE_HOME:
-        return _PACKAGE.format(ssh=login, install=shlex.quote(_INSTALL))
-    if sys.prefix == sys.base_prefix:
-        return ""
-    home = Path(sys.prefix)
+
+def install(runner: Runner, way: str) -> Answer:
+    """Install it at this address, if `can_install`."""
+    return _install_package(runner, way) if sys.prefix == PACKAGE_HOME else _install_environment(runner, way)
+
+
+def _install_package(runner: Runner, way: str) -> Answer:
+    with TemporaryDirectory(prefix="hashell-package-") as folder:
+        built = runner.run(None, _BUILD_PACKAGE.given(folder=folder), rights=Rights.LOGIN)
+        if built.code != 0:
+            return built
+        return runner.send(way, _INSTALL_PACKAGE, ("cat", f"{folder}/hashell.deb"), limit_s=INSTALL_S)
+
+
+def _install_environment(runner: Runner, way: str) -> Answer:
+    home, python = Path(sys.prefix), Path(sys.executable).resolve()
     linked = [path for path in Path("/usr/local/bin").glob("hashell*") if path.resolve().is_relative_to(home.resolve())]
-    paths = " ".join(shlex.quote(str(path)[1:]) for path in (home, *linked))
-    python = Path(sys.executable).resolve()
-    needs = _NEEDS.format(python="" if python.is_relative_to(home.resolve()) else shlex.quote(str(python)))
-    return _ENVIRONMENT.format(paths=paths, ssh=login, needs=shlex.quote(needs))
+    programs = ["tar"] if python.is_relative_to(home.resolve()) else [str(python), "tar"]
+    packing = ("tar", "-C", "/", "-c", *(str(path)[1:] for path in (home, *linked)))
+    return runner.send(way, INSTALL_ENVIRONMENT.given(programs=programs), packing, limit_s=INSTALL_S)

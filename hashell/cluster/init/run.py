@@ -12,7 +12,7 @@ import msgspec
 from hashell.client.connect import BackEnd, connect
 from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Member, socket_of
 from hashell.cluster.init.arbiter import with_arbiter_placed
-from hashell.cluster.init.checks import Finding
+from hashell.cluster.init.checks import Defect
 from hashell.cluster.init.facts import Facts
 from hashell.cluster.init.questions import Ask, ask_members, ask_name, first_address, is_agreed
 from hashell.cluster.init.steps import InitPlan, Steps
@@ -149,15 +149,15 @@ def check_all(steps: Steps, members: list[Member], progress: Progress) -> dict[s
     """Ask all machines, and stop before anything is changed if one of them cannot be a node."""
     progress.heading("Check the nodes")
     facts: dict[str, Facts] = {}
-    wrong: list[Finding] = []
+    wrong: list[Defect] = []
     for member in members:
-        facts[member.name], findings = steps.ask(member)
-        wrong += findings
-        if not findings:
+        facts[member.name], defects = steps.ask(member)
+        wrong += defects
+        if not defects:
             progress.event(f"{member.name}: clock, port and service are fine")
-    for finding in wrong:
-        progress.event(f"{finding.node}: {finding.text}. Mend it there: {finding.mend}")
-    blocking = [f"{finding.node}: {finding.text}" for finding in wrong if finding.is_blocking]
+    for defect in wrong:
+        progress.event(f"{defect.node}: {defect.text}. Mend it there: {defect.mend}")
+    blocking = [f"{defect.node}: {defect.text}" for defect in wrong if defect.is_blocking]
     if blocking:
         raise Refused("\n".join(("Nothing was changed, because of these problems:", *blocking)))
     return facts

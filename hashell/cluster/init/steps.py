@@ -4,22 +4,24 @@ from __future__ import annotations
 
 import os
 from pathlib import Path
-from shlex import quote
 from typing import Final
 
 import msgspec
 
-from hashell.client.port import Ended
 from hashell.cluster import config_files
 from hashell.cluster.config_files import Member
-from hashell.cluster.init.checks import Finding, Wanted, findings, is_same_cluster
-from hashell.cluster.init.facts import Facts, probe, read_facts
-from hashell.cluster.init.packages import install_line
+from hashell.cluster.init.checks import Defect, Wanted, defects, is_same_cluster
+from hashell.cluster.init.facts import Facts, facts_of, facts_script, time_ms_in
+from hashell.cluster.init.packages import can_install, install
 from hashell.cluster.machines import machines_of
 from hashell.cluster.sbd.one_node import shared_disks
 from hashell.cluster.sbd.prepare import SbdRequest
-from hashell.cluster.service import PLAIN, Service, service_line
-from hashell.cluster.ssh import error_of, login, ssh_to
+from hashell.cluster.service import PLAIN, Service, service_script
+from hashell.cluster.ssh.answer import OF_SSH, Answer
+from hashell.cluster.ssh.frame import Rights
+from hashell.cluster.ssh.options import key_copying
+from hashell.cluster.ssh.runner import NOTHING, login
+from hashell.cluster.ssh.script import Script
 from hashell.errors import Refused
 from hashell.files import read_file
 from hashell.session.session import Session
@@ -28,11 +30,10 @@ from hashelld.model.text import LINES
 
 LOGIN_S: Final = 120.0
 """A user may have to type a password."""
-INSTALL_S: Final = 900.0
-_KNOW_KEY: Final = """\
-ssh-keygen -F {name} >/dev/null ||
-    ssh-keygen -F {address} | awk -v name={name} '!/^#/ {{ print name, $2, $3 }}' >>~/.ssh/known_hosts
-"""
+_KNOW_KEY: Final = Script.beside(__file__, "know_key.sh")
+_ADD_NAMES: Final = Script.beside(__file__, "add_names.sh")
+_VERSION: Final = Script.beside(__file__, "version.sh")
+_JOIN: Final = Script.beside(__file__, "join.sh")
 
 
 class InitPlan(msgspec.Struct, frozen=True, kw_only=True):
@@ -78,11 +79,11 @@ class InitPlan(msgspec.Struct, frozen=True, kw_only=True):
 class Steps:
     """The steps for one plan."""
 
-    __slots__ = ("_machines", "_plan", "_progress", "_session", "_wanted")
+    __slots__ = ("_plan", "_progress", "_runner", "_session", "_wanted")
 
     def __init__(self, session: Session, plan: InitPlan) -> None:
         self._session = session
-        self._machines = machines_of(session)
+        self._runner = machines_of(session).runner(plan.own)
         self._plan = plan
         self._progress = session.progress
         self._wanted = Wanted(
@@ -96,20 +97,20 @@ class Steps:
         """Log in with a key. If that fails and the user is there, copy a key. Returns why it is not possible."""
         address = member.addresses[0]
         tried = self._log_in(member)
-        if tried.code != 0 and may_ask:
+        if tried.code == OF_SSH and may_ask:
             self._progress.event(f"{member.name} does not accept a key yet: ssh-copy-id {login(address)}")
             self._copy_key(address)
             tried = self._log_in(member)
         if tried.code != 0:
-            return _last_line(tried)
+            return tried.error
         # Later commands, such as `cluster start --all`, log in by name: ssh knows the same key under it from now on.
-        self._machines.run_at(None, _KNOW_KEY.format(name=quote(member.name), address=quote(address)))
+        self._runner.run(None, _KNOW_KEY.given(name=member.name, address=address), rights=Rights.LOGIN)
         self._progress.event(f"{member.name}: ssh {login(address)} works")
         return ""
 
-    def _log_in(self, member: Member) -> Ended:
+    def _log_in(self, member: Member) -> Answer:
         with self._progress.waiting(f"{member.name}: logging in by ssh"):
-            return self._machines.run_at(member.addresses[0], "true")
+            return self._runner.run(member.addresses[0], NOTHING, rights=Rights.LOGIN)
 
     def _copy_key(self, address: str) -> None:
         key = Path("~/.ssh/id_ed25519").expanduser()
@@ -117,37 +118,35 @@ class Steps:
             key.parent.mkdir(mode=0o700, exist_ok=True)
             self._session.programs.run(("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", str(key)))
         # It asks for the password, and to confirm the host's key, on the terminal itself: no spinner may run.
-        self._session.programs.run(("ssh-copy-id", "-o", "ConnectTimeout=5", login(address)), timeout_s=LOGIN_S)
+        self._session.programs.run(key_copying(login(address)), timeout_s=LOGIN_S)
 
-    def ask(self, member: Member) -> tuple[Facts, tuple[Finding, ...]]:
+    def ask(self, member: Member) -> tuple[Facts, tuple[Defect, ...]]:
         """What a machine is like, and its problems."""
         service, port = self._plan.service_of(member), member.port or self._plan.port
         config = Path(os.devnull) if service.instance else self._plan.folder / config_files.CONFIG_NAME
-        line = probe(self._wanted.addresses, port, config, service.unit)
+        script = facts_script(self._wanted.addresses, port, config, service.unit)
         before_ms = self._now_ms()
-        ended = self._run(member, "checking clock, port and service", line)
-        if ended.code != 0:
-            raise Refused(f"{member.name}: {_last_line(ended)}")
-        facts = read_facts(ended.out)
+        facts = facts_of(self._run(member, "checking clock, port and service", script))
         wanted = msgspec.structs.replace(self._wanted, port=port)
-        return facts, tuple(findings(member.name, facts, wanted, (before_ms, self._now_ms())))
+        return facts, tuple(defects(member.name, facts, wanted, (before_ms, self._now_ms())))
 
     def _now_ms(self) -> int:
-        printed = self._session.programs.run(("date", "+%s%3N")).out.strip()
-        return int(printed) if printed.isdecimal() else 0
+        return time_ms_in(self._session.programs.run(("date", "+%s.%N")).out)
 
-    def _run(self, member: Member, doing: str, line: str, text: str = "") -> Ended:
+    def _run(self, member: Member, doing: str, script: Script, advice: str = "") -> Answer:
+        """Run a script by the first address of a node, whose name may be unknown yet. `Refused` if it fails."""
         with self._progress.waiting(f"{member.name}: {doing}"):
-            return self._machines.run_on_member(member, line, text, own=self._plan.own)
+            answer = self._runner.run(None if member.name == self._plan.own else member.addresses[0], script)
+        if answer.code != 0:
+            raise Refused(f"{member.name}: {answer.error}\n{advice}".strip())
+        return answer
 
     def add_names(self, member: Member, facts: Facts) -> None:
         """Add the names of nodes that a machine does not know to its /etc/hosts."""
         if not facts.unknown or (member.is_arbiter and self._plan.shares_host):  # Other clusters have these names, too.
             return
-        lines = "".join(f"{self._wanted.addresses[name]} {name}\n" for name in facts.unknown)
-        ended = self._run(member, "adding names to /etc/hosts", "cat >>/etc/hosts", lines)
-        if ended.code != 0:
-            raise Refused(f"{member.name}: {_last_line(ended)}")
+        lines = [f"{self._wanted.addresses[name]} {name}" for name in facts.unknown]
+        self._run(member, "adding names to /etc/hosts", _ADD_NAMES.given(file="/etc/hosts", lines=lines))
         self._progress.event(f"{member.name}: added {', '.join(facts.unknown)} to /etc/hosts")
 
     def install(self, member: Member, facts: Facts, version: str) -> None:
@@ -155,16 +154,16 @@ class Steps:
         if facts.version == version or (facts.version and member.is_arbiter and self._plan.shares_host):
             self._progress.event(f"{member.name}: {facts.version} is installed")
             return
-        line = install_line(ssh_to(member.addresses[0]))
         advice = f"Install {version} there as you did here, and run this command again."
-        if not line:
+        if not can_install():
             raise Refused(f"{member.name} has {facts.version or 'no hashell'}. {advice}")
         self._progress.event(f"{member.name}: installing {version} from here")
         with self._progress.waiting(f"{member.name}: installing {version}"):
-            ended = self._session.programs.run(("sh", "-c", line), timeout_s=INSTALL_S)
-        installed = self._run(member, "checking the version", 'PATH="$PATH":/usr/local/bin hashell --version')
-        if installed.out.strip() != version:
-            raise Refused(f"{member.name}: {_last_line(ended if ended.code else installed)}\n{advice}")
+            answer = install(self._runner, member.addresses[0])
+        if answer.code != 0:
+            raise Refused(f"{member.name}: {answer.error}\n{advice}")
+        if (found := self._run(member, "checking the version", _VERSION, advice).out.strip()) != version:
+            raise Refused(f"{member.name} still has {found}.\n{advice}")
         self._progress.event(f"{member.name}: {version} is installed")
 
     def write_own(self, facts: Facts) -> str:
@@ -182,28 +181,19 @@ class Steps:
         return config_files.make_token(self._wanted.toml, key)
 
     def join(self, member: Member, token: str) -> None:
-        """Write a node's files from the token, which goes through standard input: others could see an argument."""
-        line = f'PATH="$PATH":/usr/local/bin hashell cluster join --file - --own {quote(member.name)} --force'
+        """Write a node's files from the token."""
         instance = self._plan.service_of(member).instance
-        ended = self._run(member, "joining", f"{line} --instance {instance}" if instance else line, token)
-        if ended.code != 0:
-            raise Refused(f"{member.name}: {_last_line(ended)}")
+        self._run(member, "joining", _JOIN.given(token=token, node=member.name, instance=instance))
         self._progress.event(f"{member.name}: joined (hashell cluster join)")
 
     def start(self, member: Member) -> None:
         """Start the service, now and at every boot."""
         service = self._plan.service_of(member)
-        ended = self._run(member, "starting hashelld", service_line("enable --now", service))
-        if ended.code != 0:
-            raise Refused(f"{member.name}: {_last_line(ended)}\nIts log: journalctl -u {service.name}")
+        advice = f"Its log: journalctl -u {service.name}"
+        self._run(member, "starting hashelld", service_script("enable --now", service), advice)
         how = (
             f"port {member.port or self._plan.port}"
             if service.instance
             else "hashell cluster enable; hashell cluster start"
         )
         self._progress.event(f"{member.name}: {service.name} runs ({how})")
-
-
-def _last_line(ended: Ended) -> str:
-    """The end of a command's error: installers and systemctl say much before it."""
-    return error_of(ended).splitlines()[-1]

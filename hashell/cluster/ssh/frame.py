@@ -1,7 +1,7 @@
 """What is sent to the sh of a login to run a script there. Pure.
 
-The login's own shell, which may be fish or csh, gets only `sh -s NAME`. All else is standard input, which other users
-cannot see. It stands in braces, so nothing runs before all has arrived, and no command can read the rest of it.
+The login's own shell, which may be fish or csh, gets only the command that starts sh. All else is standard input, which
+other users cannot see. It stands in braces, so nothing runs before all has arrived, and no command can read the rest.
 """
 
 from __future__ import annotations
@@ -34,21 +34,22 @@ class Rights(enum.Enum):
     """As the login. The script can call `as_root` for single commands."""
 
 
-def framed(script: Script, rights: Rights) -> str:
-    """The standard input for `words_of_sh`."""
-    inner = _in_braces(_BEGIN + _FUNCTIONS + script)
-    return _in_braces(_FRAME.given(script=inner, script_name=script.name, rights=rights.value, mark=MARK))
-
-
-def words_of_sh(script: Script) -> tuple[str, ...]:
-    """The command that reads the frame. It needs no quotes, so it means the same to every shell."""
-    return ("sh", "-s", script.name)
+def framed(script: Script, rights: Rights, *, has_attachment: bool = False) -> tuple[tuple[str, ...], str]:
+    """The command that reads the frame, and its standard input. With `has_attachment`, other bytes follow that."""
+    command, text = _call_of(script.name, _BEGIN + _FUNCTIONS + script, has_attachment=has_attachment)
+    frame = _FRAME.given(script=text, command=command, has_attachment=has_attachment, rights=rights.value, mark=MARK)
+    return _call_of(script.name, frame, has_attachment=has_attachment)
 
 
 def standalone(script: Script) -> str:
     """A script with the PATH and the functions of the frame, as a value for one that stores or detaches it."""
-    return _in_braces(_FUNCTIONS + script)
+    return _call_of(script.name, _FUNCTIONS + script, has_attachment=False)[1]
 
 
-def _in_braces(script: Script) -> str:
-    return f"{{\n{script.source}}} </dev/null\n"
+def _call_of(name: str, script: Script, *, has_attachment: bool) -> tuple[tuple[str, ...], str]:
+    """Quoted by `shlex`, the command means the same to every shell. sh reads ahead, so dd must find an attachment."""
+    if not has_attachment:
+        return ("sh", "-s", name), f"{{\n{script.source}}} </dev/null\n"
+    text = f"{{\n{script.source}}} 4<&0 </dev/null\n"
+    size = len(text.encode(errors="surrogateescape"))
+    return ("sh", "-c", f'eval "$(dd bs=1 count={size} 2>/dev/null)"', name), text

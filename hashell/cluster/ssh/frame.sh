@@ -1,9 +1,9 @@
 # shellcheck shell=sh
 # What the sh of a login reads. It runs a script in a second sh, with the rights that are asked for, and marks its end.
 # printf is part of sh, so the script is in no argument list and in no file.
-: "${script?}" "${script_name?}" "${rights?}" "${mark?}"
+: "${script?}" "${command?}" "${has_attachment?}" "${rights?}" "${mark?}"
 
-set -- sh -s "$script_name"
+eval "set -- $command"
 if [ "$rights" != login ] && [ "$(id -u)" != 0 ]; then
     if refusal=$(LC_ALL=C sudo -n sh -c : 2>&1); then
         set -- sudo -n "$@"
@@ -13,7 +13,10 @@ if [ "$rights" != login ] && [ "$(id -u)" != 0 ]; then
         [ "$rights" != root ] || exit 1
     fi
 fi
-printf '%s\n' "$script" | "$@"
+{
+    printf %s "$script"
+    [ -z "$has_attachment" ] || cat <&4
+} | "$@"
 code=$?
 printf '\n%s end %s\n' "$mark" "$code"
 printf '\n%s end %s\n' "$mark" "$code" >&2

@@ -13,6 +13,16 @@ restore_environment() {
     if [ -n "$frame_locale" ]; then LC_ALL=$frame_locale; else unset LC_ALL; fi
 }
 
+# exec_in_login_shell LINE: end with a line of the user, in a new shell of the login. That reads its start-up files and
+# greets again, so the answer begins anew after them. bash reads .bashrc only as the first shell of a login.
+exec_in_login_shell() {
+    restore_environment
+    frame_line="echo; echo $frame_mark begin"
+    frame_line="/bin/sh -c '$frame_line; exec >&2; $frame_line'; $1"
+    case ${SHELL:=/bin/sh} in *csh | */fish) ;; *) frame_line="trap - EXIT; $frame_line" ;; esac
+    SHLVL=0 exec "$SHELL" -c "$frame_line"
+}
+
 # fail TEXT: end the script with an error.
 fail() {
     printf '%s\n' "$*" >&2
@@ -27,6 +37,11 @@ as_root() {
 # decoded VALUE: print a value that was given as bytes.
 decoded() {
     printf %s "$1" | base64 -d
+}
+
+# attached: print what `Runner.send` has attached to the script.
+attached() {
+    cat <&4
 }
 
 # say NAME [VALUE...]: add a fact to the answer. It goes to standard output, so do not redirect that.

@@ -29,6 +29,8 @@ put() (
     shift $((OPTIND - 1))
     target=$(readlink -m -- "$1") || fail "$1 cannot be resolved"
     folder=${target%/*}/
+    # readlink also follows what the kernel would not: the link of another user in /tmp.
+    case $(stat -L -- "$1" 2>&1 >/dev/null) in *denied) fail "$(id -un) may not write $1" ;; esac
     [ ! -e "$target" ] || [ -f "$target" ] || fail "$1 is not a plain file"
     (umask 022 && mkdir -p "$folder") || exit 1
 

@@ -12,15 +12,16 @@ answers = on_each(ways, lambda node: runner.run(ways[node], _CHANGE.given(port=a
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Iterable
+import shlex
+from collections.abc import Callable, Iterable, Sequence
 from typing import Final
 
 import msgspec
 
 from hashell.client.port import Ended, Programs
 from hashell.cluster.ssh.answer import OF_SSH, Answer, read_answer
-from hashell.cluster.ssh.frame import Rights, framed, words_of_sh
-from hashell.cluster.ssh.options import is_too_old, ssh_options
+from hashell.cluster.ssh.frame import Rights, framed
+from hashell.cluster.ssh.options import SSH, is_too_old, ssh_options
 from hashell.cluster.ssh.script import Script
 from hashelld.model.names import DESTINATION
 
@@ -65,6 +66,13 @@ class Runner(msgspec.Struct, frozen=True, kw_only=True):
         """Run a script that changes something. A dry run ends here."""
         return self._call(self.programs(), way, script, limit_s, rights)
 
+    def send(self, way: str | None, script: Script, source: Sequence[str], *, limit_s: float = COMMAND_S) -> Answer:
+        """Like `run`, with data of any size. `source` is a command that prints it here, `attached` prints it there.
+
+        If the source fails or the connection breaks, the script gets only a part.
+        """
+        return self._call(self.programs(), way, script, limit_s, Rights.HIGHEST, source)
+
     def read_first(
         self,
         ways: Iterable[str],
@@ -85,21 +93,36 @@ class Runner(msgspec.Struct, frozen=True, kw_only=True):
             failures.append((way, answer))
         return failures[0]
 
-    def _call(self, programs: Programs, way: str | None, script: Script, limit_s: float, rights: Rights) -> Answer:
-        words, text = words_of_sh(script), framed(script, rights)
+    def _call(
+        self,
+        programs: Programs,
+        way: str | None,
+        script: Script,
+        limit_s: float,
+        rights: Rights,
+        source: Sequence[str] = (),
+    ) -> Answer:
+        words, text = framed(script, rights, has_attachment=bool(source))
+        feeding = ("sh", "-c", '{ cat && eval "$0"; } | "$@"', shlex.join(source)) if source else ()
         if way is None or way == self.own:
-            return read_answer(programs.run(words, text=text, timeout_s=limit_s))
+            return read_answer(programs.run((*feeding, *words), text=text, timeout_s=limit_s))
         if flaw := DESTINATION.flaw(way):
             return Answer(code=None, err=flaw)
 
         def by_ssh(*, is_old: bool) -> Ended:
-            command = ("ssh", *ssh_options(*_OPTIONS, is_old=is_old), login(way), " ".join(words))
+            command = (*feeding, SSH, *ssh_options(*_OPTIONS, is_old=is_old), login(way), shlex.join(words))
             return programs.run(command, text=text, timeout_s=limit_s)
 
         ended = by_ssh(is_old=False)
         if ended.code == OF_SSH and not ended.out and is_too_old(ended.err):
             ended = by_ssh(is_old=True)
         return read_answer(ended)
+
+
+def read_here(probes: Programs, script: Script, *, limit_s: float = READ_S) -> Answer:
+    """Look at this machine with the rights of this process, whatever cluster the shell talks to."""
+    words, text = framed(script, Rights.LOGIN)
+    return read_answer(probes.run(words, text=text, timeout_s=limit_s))
 
 
 def login(way: str) -> str:

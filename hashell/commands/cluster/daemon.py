@@ -11,8 +11,9 @@ from hashell.client.port import Ended
 from hashell.cluster.crash_test.snapshot import is_member
 from hashell.cluster.machines import Machines, machines_of
 from hashell.cluster.rejoin import await_rejoin
-from hashell.cluster.ssh import Answers, Machine, error_of, refuse_failures
+from hashell.cluster.ssh.answer import error_of
 from hashell.cluster.waiting import await_status
+from hashell.commands.cluster.answers import Answers, Machine, refuse_failures
 from hashell.errors import Failed, HashellError, Refused, TimedOut, Usage
 from hashell.grammar.kinds import flag, span
 from hashell.grammar.registry import command

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import os
-import shlex
+import stat
 from difflib import unified_diff
-from typing import Annotated
+from typing import Annotated, Final
 
 from hashell.client.port import Ended
 from hashell.cluster.machines import Machines, machines_of
-from hashell.cluster.ssh import Answers, Machine, refuse_failures
+from hashell.cluster.ssh.frame import Rights
+from hashell.cluster.ssh.runner import Runner
+from hashell.cluster.ssh.script import Script
+from hashell.commands.cluster.answers import Answers, Machine, refuse_failures
 from hashell.errors import Refused
 from hashell.grammar.kinds import Use, flag, path, program
 from hashell.grammar.registry import command
@@ -21,15 +24,22 @@ from hashelld.model.wording import listed
 Command = Annotated[str, program("a shell command, in quotes", "command")]
 NodeFile = Annotated[str, path("a file of the nodes", Use.NODE)]
 Checksum = Annotated[bool, flag("compare checksums, not lines")]
+_RUN: Final = Script.beside(__file__, "run.sh")
+_COPY: Final = Script.beside(__file__, "copy.sh")
+_DIFF: Final = Script.beside(__file__, "diff.sh")
 
 
 @command("cluster", "run", changes=True, examples=("cluster run 'uname -r'", "cluster run 'df -h /srv' node1 node2"))
 def cluster_run(session: Session, line: Command, *nodes: Machine) -> Outcome:
-    """Run the same command on nodes (by default all), by ssh; exit code 1 if it fails on one of them."""
+    """Run the same command on nodes (by default all), by ssh; exit code 1 if it fails on one of them.
+
+    It runs as the user who logs in, without sudo.
+    """
     machines = _logged_in(session, "cluster run")
     names = nodes or machines.all_nodes()
     session.intend(f"run this on {listed(names)}: {line}")
-    return _table([(node, _run_on(session, machines, node, line)) for node in names])
+    runner = machines.runner()
+    return _table([(node, _run_on(session, runner, node, line)) for node in names])
 
 
 @command(
@@ -39,20 +49,25 @@ def cluster_run(session: Session, line: Command, *nodes: Machine) -> Outcome:
     examples=("cluster copy /etc/hashell/hashelld.toml node2", "cluster copy /etc/hosts"),
 )
 def cluster_copy(session: Session, path: NodeFile, *nodes: Machine) -> Outcome:
-    """Copy a file of this machine to the same place on other nodes (by default all), by scp."""
+    """Copy a file of this machine to the same place on other nodes (by default all), by ssh.
+
+    It gets the same mode and time, and keeps the owner that it has there. The file that it replaces is kept in
+    /var/backups/hashell, unless that is larger than 16 MiB.
+    """
     machines = _logged_in(session, "cluster copy")
-    if not os.path.exists(path):  # noqa: PTH110 - pathlib would cost start-up time
-        raise Refused(f"{path}: no such file")
-    full = os.path.abspath(path)  # noqa: PTH100 - as above
+    found = _plain_file(path)
+    full = os.path.abspath(path)  # noqa: PTH100 - pathlib would cost start-up time
     names = nodes or [name for name in machines.all_nodes() if name != machines.own_node()]
     if not names:
         raise Refused("There is no other node to copy to.")
     session.intend(f"copy {full} to {listed(names)}")
-    answers = []
+    mode = f"{found.st_mode & 0o777:o}"
+    script = _COPY.given(path=full, mode=mode, size=found.st_size, time=int(found.st_mtime))
+    runner = machines.runner()
+    answers: Answers = []
     for node in names:
         with session.progress.waiting(f"copying {path} to {node}"):
-            ended = machines.copy_to(node, full)
-        answers.append((node, Ended(code=ended.code, out="copied", err=ended.err)))
+            answers.append((node, runner.send(node, script, ("cat", full))))
     return _table(answers)
 
 
@@ -61,9 +76,9 @@ def cluster_diff(session: Session, path: NodeFile, *nodes: Machine, checksum: Ch
     """Compare a file of nodes (by default all) with the first one's."""
     machines = _logged_in(session, "cluster diff")
     names = nodes or machines.all_nodes()
-    line = f"{'sha256sum' if checksum else 'cat'} -- {shlex.quote(path)}"
+    runner, script = machines.runner(), _DIFF.given(path=path, checksum=checksum)
     with session.progress.waiting(f"reading {path} on {', '.join(names)}"):
-        answers = [(node, machines.run_on(node, line)) for node in names]
+        answers: Answers = [(node, runner.run(node, script)) for node in names]
     if checksum:
         rows = tuple((node, ended.out.partition(" ")[0] or ended.err.strip()) for node, ended in answers)
         return refuse_failures(answers, Table(columns=("node", "sha256"), rows=rows))
@@ -82,12 +97,25 @@ def _logged_in(session: Session, doing: str) -> Machines:
     return machines
 
 
-def _run_on(session: Session, machines: Machines, node: str, line: str) -> Ended:
+def _plain_file(path: str) -> os.stat_result:
+    try:
+        found = os.stat(path)  # noqa: PTH116 - pathlib would cost start-up time
+    except OSError:
+        raise Refused(f"{path}: no such file") from None
+    if not stat.S_ISREG(found.st_mode):
+        raise Refused(f"{path} is not a plain file.")
+    if not os.access(path, os.R_OK):
+        raise Refused(f"{path} cannot be read: permission denied.")
+    return found
+
+
+def _run_on(session: Session, runner: Runner, node: str, line: str) -> Ended:
     """On this node, the user's command can ask on the terminal, so no spinner is drawn there."""
-    if node == machines.own_node():
-        return machines.run_on(node, line)
+    script = _RUN.given(line=line, is_here=node == runner.own)
+    if node == runner.own:
+        return runner.run(node, script, rights=Rights.LOGIN)
     with session.progress.waiting(f"running the command on {node}"):
-        return machines.run_on(node, line)
+        return runner.run(node, script, rights=Rights.LOGIN)
 
 
 def _table(answers: Answers) -> Outcome:

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from shlex import quote
-from typing import Annotated
+from typing import Annotated, Final
 
 from msgspec.structs import replace
 
 from hashell.cluster.machines import machines_of
+from hashell.cluster.ssh.script import Script
 from hashell.commands.configure.agents import PrimitiveRef
 from hashell.configuration.changes import set_at_once
 from hashell.configuration.objects import resource_of
@@ -24,6 +24,7 @@ from hashelld.model.resource import value_of, with_value
 from hashelld.model.secret import referred
 
 
+_WRITE: Final = Script.beside(__file__, "secret.sh")
 Verb = Annotated[
     str,
     choice(
@@ -49,7 +50,7 @@ def resource_secret(
 ) -> Outcome:
     """Keep a password or other secret in a file instead of the configuration, where it becomes secret:RESOURCE-NAME.
 
-    stash writes the file on this machine, copies it to the other nodes with scp, and then changes the parameter. The
+    stash writes the file on this machine, copies it to the other nodes by ssh, and then changes the parameter. The
     resource restarts, and its agent gets the same value as before.
     """
     if action == "check":
@@ -90,19 +91,17 @@ def _stash(session: Session, cib: Cib, primitive: str, name: str, value: str) ->
     what = f"{name} of {primitive} into a file of {'the demo' if machines.demo else 'this machine'}{where}"
     session.intend(f"write {what}", edits=(_put(cib, primitive, name, f"secret:{secret}"),), question=f"Write {what}?")
     path, trouble = session.programs.keep_secret(secret, value)
-    troubles = [trouble] if trouble else [told for node in others if (told := _copied(session, path, node))]
+    troubles = [trouble] if trouble else [told for node in others if (told := _copied(session, path, value, node))]
     if troubles:
         raise Refused("\n".join(("The configuration was not changed:", *troubles)))
     return _changed(session, cib, primitive, name, f"secret:{secret}")
 
 
-def _copied(session: Session, path: str, node: str) -> str:
-    """Copy the file to another node; why that was not possible, or nothing."""
-    folder, machines = path.rpartition("/")[0], machines_of(session)
+def _copied(session: Session, path: str, value: str, node: str) -> str:
+    """Write the same file on another node; why that was not possible, or nothing."""
     with session.progress.waiting(f"copying the secret to {node}"):
-        made = machines.run_at(node, f"umask 077; mkdir -p -- {quote(folder)}")
-        copied = machines.copy_to(node, path) if made.code == 0 else made
-    return "" if copied.code == 0 else f"{node}: {copied.err.strip() or f'exit {copied.code}'}"
+        answer = machines_of(session).runner().run(node, _WRITE.given(path=path, value=value))
+    return answer.error and f"{node}: {answer.error}"
 
 
 def _unstash(session: Session, cib: Cib, primitive: str, name: str, value: str) -> Message:

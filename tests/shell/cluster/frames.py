@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from base64 import b64encode
 from collections.abc import Sequence
 
@@ -30,5 +31,12 @@ def answer_with(*printed: str, code: int = 0, err: str = "") -> Answer:
 
 def script_of(command: Sequence[str]) -> str:
     """The name of the script that a call of ssh or sh runs; empty for other calls."""
-    words = command[-1].split() if command[0] == "ssh" else list(command)
-    return words[-1] if words[:2] == ["sh", "-s"] else ""
+    words = shlex.split(command[-1]) if "ssh" in command else list(command)
+    return words[-1] if words[:2] == ["sh", "-s"] or (words[-4:-2] == ["sh", "-c"] and "dd bs" in words[-2]) else ""
+
+
+def values_in(text: str) -> dict[str, str]:
+    """The values that the script in a frame is given, if it is made of one file."""
+    script = shlex.split(text[: text.index("\ncommand=")].removeprefix("{\n"))[0]
+    assignments = script.rpartition("# shellcheck shell=sh")[0].rpartition("\n}\n\n")[2]
+    return dict(word.split("=", 1) for word in shlex.split(assignments))

@@ -8,11 +8,18 @@ from hashell.client.port import Ended
 from hashell.cluster.config_files import Member
 from hashell.cluster.init.steps import InitPlan
 from hashelld import __version__
+from tests.shell.cluster.frames import fact
 from tests.shell.memory import Shell
 
 
 NOW_MS = 1_800_000_000_000
-FACTS = f"time={NOW_MS}\nuser=0\nversion=hashell {__version__}\nsystemd=/bin/systemctl\nservice=inactive\nlistener=\n"
+FACTS = (
+    fact("time", f"{NOW_MS // 1000}.000000000")
+    + fact("user", 0)
+    + fact("version", f"hashell {__version__}")
+    + fact("systemd", "/bin/systemctl")
+    + fact("service", "inactive")
+)
 MEMBERS = (Member("node1", ("10.0.0.1",)), Member("node2", ("10.0.0.2",)))
 
 
@@ -26,6 +33,6 @@ def shell_with(here: str = FACTS, there: str = FACTS, code: int = 0) -> Shell:
     shell.programs.answers = {
         "sh": Ended(code=0, out=here),
         "ssh": Ended(code=code, out=there, err="Permission denied (publickey)." if code else ""),
-        "date": Ended(code=0, out=f"{NOW_MS}\n"),
+        "date": Ended(code=0, out=f"{NOW_MS // 1000}.000000000\n"),
     }
     return shell

@@ -11,15 +11,17 @@ from hashell.client.port import Ended
 from hashell.client.programs import LocalPrograms
 from hashell.cluster import config_files
 from hashell.cluster.config_files import config_text
-from hashell.cluster.init.checks import Wanted, findings
-from hashell.cluster.init.facts import Facts, probe, read_facts
-from hashell.cluster.init.packages import install_line
+from hashell.cluster.init.checks import Wanted, defects
+from hashell.cluster.init.facts import Facts, facts_of, facts_script, time_ms_in
+from hashell.cluster.init.packages import INSTALL_ENVIRONMENT
 from hashell.cluster.init.questions import first_address
 from hashell.cluster.init.run import asked, carry_out
 from hashell.cluster.init.steps import InitPlan
+from hashell.cluster.ssh.runner import read_here
 from hashell.errors import Refused, Usage
 from hashell.outcomes import Message
 from hashelld.config.file import load
+from tests.shell.cluster.frames import fact, values_in
 from tests.shell.cluster.new_machines import FACTS, MEMBERS, NOW_MS, plan_in, shell_with
 from tests.shell.memory import Shell
 
@@ -28,7 +30,7 @@ LISTENER = 'tcp LISTEN 0 100 0.0.0.0:5409 0.0.0.0:* users:(("nginx",pid=7,fd=3))
 
 
 def test_all_nodes_are_set_up_by_ssh(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    shell = shell_with(there=f"{FACTS}unknown=node1\n")
+    shell = shell_with(there=FACTS + fact("unknown", "node1"))
     said = carry_out(shell.session, plan_in(tmp_path), None)
     assert isinstance(said, Message)
     assert load(str(tmp_path / "hashelld.toml"), "node1").cluster_name == "web"
@@ -37,15 +39,16 @@ def test_all_nodes_are_set_up_by_ssh(tmp_path: Path, capsys: pytest.CaptureFixtu
     assert "crash-test" in said.text
     assert " node2: added node1 to /etc/hosts\n" in capsys.readouterr().out
     lines = [" ".join(words) for words in shell.programs.ran]
-    assert any("hashell cluster join --file - --own node2" in line for line in lines)
-    assert sum("systemctl enable --now hashelld.service" in line for line in lines) == 2
+    given = {(way, name): values_in(text) for way, name, text in shell.programs.scripts}
+    assert given["10.0.0.2", "join"] == {"token": said.data["token"], "node": "node2", "instance": ""}
+    assert [given[way, "service"]["verbs"] for way in ("here", "10.0.0.2")] == ["enable --now"] * 2
     assert not any(str(said.data["token"]) in line for line in lines), "others can see arguments"
 
 
 def test_a_second_run_keeps_the_key(tmp_path: Path) -> None:
     first = carry_out(shell_with().session, plan_in(tmp_path), None)
     config = (tmp_path / "hashelld.toml").read_text().replace("port = 5409\n", 'port = 5409\ndeadtime = "1s"\n')
-    facts = f"{FACTS}--- configuration\n{config}"
+    facts = FACTS + fact("config", config)
     second = carry_out(shell_with(here=facts, there=facts).session, plan_in(tmp_path), None)
     assert isinstance(first, Message)
     assert isinstance(second, Message)
@@ -81,14 +84,14 @@ def test_the_user_can_set_up_the_other_nodes_by_hand(tmp_path: Path) -> None:
 def test_timers_are_written_for_a_new_cluster_and_refused_for_one_that_has_others(tmp_path: Path) -> None:
     fast = msgspec.structs.replace(plan_in(tmp_path), timers="fast")
     assert config_files.timers_in(fast.toml) == "fast"
-    shell = shell_with(there=f"{FACTS}--- configuration\n{plan_in(tmp_path).toml}")
+    shell = shell_with(there=FACTS + fact("config", plan_in(tmp_path).toml))
     with pytest.raises(Refused, match=r"node2: .* has other timers"):
         carry_out(shell.session, fast, None)
 
 
 def test_another_cluster_is_not_overwritten(tmp_path: Path) -> None:
     other = config_text(cluster="old", members=MEMBERS, port=5409, folder=tmp_path, own="node2")
-    shell = shell_with(there=f"{FACTS}--- configuration\n{other}")
+    shell = shell_with(there=FACTS + fact("config", other))
     with pytest.raises(Refused, match=r"node2: .* another cluster"):
         carry_out(shell.session, plan_in(tmp_path), None)
     assert list(tmp_path.iterdir()) == []
@@ -110,8 +113,8 @@ def test_each_problem_names_the_command_that_mends_it(
 ) -> None:
     wanted = Wanted(toml="", port=5409, addresses={"node1": "10.0.0.1"})
     fine = {"time_ms": NOW_MS, "user": "0", "has_systemd": True}
-    assert not list(findings("node2", Facts(**fine), wanted, (NOW_MS - 500, NOW_MS + 500)))
-    (one,) = findings("node2", Facts(**{**fine, **facts}), wanted, (NOW_MS, NOW_MS))
+    assert not list(defects("node2", Facts(**fine), wanted, (NOW_MS - 500, NOW_MS + 500)))
+    (one,) = defects("node2", Facts(**{**fine, **facts}), wanted, (NOW_MS, NOW_MS))
     assert problem in one.text
     assert mend in one.mend
     assert one.is_blocking is is_blocking
@@ -133,10 +136,10 @@ def test_the_address_of_this_machine() -> None:
 def test_the_probe_runs_here(tmp_path: Path) -> None:
     """The real command line, on this machine."""
     (tmp_path / "hashelld.toml").write_text("[cluster]\n")
-    line = probe(("localhost", "no-such-host.invalid"), 1, tmp_path / "hashelld.toml")
-    ended = LocalPrograms().run(("sh", "-c", line))
-    facts = read_facts(ended.out)
-    assert ended.code == 0
+    script = facts_script(("localhost", "no-such-host.invalid"), 1, tmp_path / "hashelld.toml")
+    answer = read_here(LocalPrograms(), script)
+    facts = facts_of(answer)
+    assert answer.code == 0
     assert facts.time_ms > NOW_MS - 300_000_000_000
     assert facts.unknown == ("no-such-host.invalid",)
     assert facts.config == "[cluster]\n"
@@ -147,7 +150,13 @@ def test_ssh_needs_the_usual_folder(tmp_path: Path) -> None:
         Shell().run(f"cluster init node1=127.0.0.1 --own node1 --ssh --dir {tmp_path}")
 
 
-def test_the_environment_is_not_copied_to_a_machine_without_tar(tmp_path: Path) -> None:
-    line = install_line(("env", f"PATH={tmp_path}", "/bin/sh", "-c"))
-    ended = LocalPrograms().run(("sh", "-c", line))
-    assert (ended.code, ended.err) == (1, "tar is missing: install it with apt-get or dnf\n")
+def test_the_environment_is_not_copied_to_a_machine_without_its_programs() -> None:
+    answer = read_here(LocalPrograms(), INSTALL_ENVIRONMENT.given(programs=["/no/python3", "tar"]))
+    assert (answer.code, answer.err) == (1, "/no/python3 is missing: install it with apt-get or dnf\n")
+
+
+@pytest.mark.parametrize(
+    ("printed", "time_ms"), [("17.042000001\n", 17_042), ("17.42000001", 17_042), ("17.N", 17_000), ("17.", 17_000)]
+)
+def test_the_time_is_read_from_every_date(printed: str, time_ms: int) -> None:
+    assert time_ms_in(printed) == time_ms

@@ -12,13 +12,14 @@ from hashell.errors import Failed, Refused, TimedOut, Usage
 from hashell.outcomes import Listing, Message, Table
 from hashelld.model.ids import NodeId
 from hashelld.wire import client as wire
+from tests.shell.cluster.frames import values_in
 from tests.shell.memory import Shell
 from tests.shell.patience import Hasty
 
 
-def ran(shell: Shell) -> list[tuple[str, str]]:
-    """The node and the command line of each program that was run."""
-    return [("here" if words[0] == "sh" else words[-2], words[-1]) for words in shell.programs.ran]
+def ran(shell: Shell) -> list[tuple[str, dict[str, str]]]:
+    """The node and the values of each script that was run."""
+    return [(way, values_in(text)) for way, _, text in shell.programs.scripts]
 
 
 @pytest.mark.parametrize("verb", ["start", "enable", "disable"])
@@ -28,9 +29,10 @@ def test_daemons_are_started_and_enabled_on_any_node(verb: str) -> None:
     shell.run(f"cluster {verb} node2")
     shell.run(f"cluster {verb} --all")
     assert [where for where, _ in ran(shell)] == ["here", "node2", "here", "node2", "node3"]
-    (line,) = {line for _, line in ran(shell)}
-    assert line.endswith(f"systemctl {verb} hashelld.service")
-    assert ("hashelld unit >/etc/systemd/system/hashelld.service.new" in line) is (verb != "disable")
+    made = "/etc/systemd/system/hashelld.service" * (verb != "disable")
+    assert {(one["verbs"], one["unit"], one["unit_file"]) for _, one in ran(shell)} == {
+        (verb, "hashelld.service", made)
+    }
 
 
 @pytest.mark.parametrize("verb", ["stop", "restart --force"])
@@ -93,47 +95,44 @@ def test_names_and_all_exclude_each_other() -> None:
 
 def test_a_command_on_every_node() -> None:
     shell = Shell()
-    shell.programs.answers["uname -r"] = Ended(code=0, out="6.1\n6.2\n")
+    shell.programs.answers["run"] = Ended(code=0, out="6.1\n6.2\n")
     table = shell.run("cluster run 'uname -r'")
     assert isinstance(table, Table)
     assert table.rows[:3] == (("node1", "0", "6.1"), ("node1", "0", "6.2"), ("node2", "0", "6.1"))
-    shell.programs.answers["false"] = Ended(code=1, err="no\n")
+    shell.programs.answers["run"] = Ended(code=1, err="no\n")
     with pytest.raises(Refused, match="node2: no"):
         shell.run("cluster run false node2")
+    shell.programs.answers.clear()
     shell.programs.answers["ssh"] = Ended(code=None, err="ssh: not found")
     with pytest.raises(Refused, match="It succeeded on node1"):
         shell.run("cluster run true")
 
 
 @pytest.mark.parametrize("name", ["-oLogLevel=DEBUG3", "$(id)", "a/b"])
-def test_a_stored_name_that_is_no_host_never_reaches_ssh(name: str, tmp_path: Path) -> None:
+def test_a_stored_name_that_is_no_host_never_reaches_ssh(name: str) -> None:
     shell = Shell(f"node node1\nnode node2\nnode '{name}'\n")
-    for line in ("cluster run true", f"cluster copy {tmp_path}", "cluster diff /etc/hosts"):
+    for line in ("cluster run true", f"cluster copy {__file__}", "cluster diff /etc/hosts"):
         with pytest.raises(Refused, match="is not a valid destination for ssh"):
             shell.run(line)
-    remote = [words for words in shell.programs.ran if words[0] != "sh"]
+    remote = [words for words in shell.programs.ran if "ssh" in words]
     assert {words[-3] for words in remote} == {"--"}
     assert name not in repr(remote)
-
-
-def test_scp_gets_an_ipv6_address_in_brackets(tmp_path: Path) -> None:
-    shell = Shell()
-    shell.run(f"cluster copy {tmp_path} admin@2001:db8::2")
-    assert shell.programs.ran[0][-1] == f"admin@[2001:db8::2]:{tmp_path}"
 
 
 def test_a_file_is_copied_to_the_other_nodes(tmp_path: Path) -> None:
     shell = Shell()
     (tmp_path / "x").write_text("")
     shell.run(f"cluster copy {tmp_path}/x")
-    assert [words[-1] for words in shell.programs.ran] == [f"node2:{tmp_path}/x", f"node3:{tmp_path}/x"]
+    assert [(way, one["path"]) for way, one in ran(shell)] == [("node2", f"{tmp_path}/x"), ("node3", f"{tmp_path}/x")]
+    with pytest.raises(Refused, match="not a plain file"):
+        shell.run(f"cluster copy {tmp_path}")
     with pytest.raises(Refused, match="no such file"):
         shell.run(f"cluster copy {tmp_path}/y")
 
 
 def test_a_file_is_compared_between_nodes() -> None:
     shell = Shell()
-    shell.programs.answers["cat -- /etc/hosts"] = Ended(code=0, out="a\nb\n")
+    shell.programs.answers["diff"] = Ended(code=0, out="a\nb\n")
     said = shell.run("cluster diff /etc/hosts")
     assert isinstance(said, Message)
     assert said.text == "/etc/hosts is the same on node1, node2, node3."
@@ -142,7 +141,7 @@ def test_a_file_is_compared_between_nodes() -> None:
     assert isinstance(listing, Listing)
     assert "--- node1:/etc/hosts\n+++ node2:/etc/hosts" in listing.text
     assert "-b\n+c\n" in listing.text
-    shell.programs.answers = {"sha256sum -- /etc/hosts": Ended(code=0, out="abc  /etc/hosts\n")}
+    shell.programs.answers = {"diff": Ended(code=0, out="abc  -\n")}
     table = shell.run("cluster diff /etc/hosts --checksum")
     assert isinstance(table, Table)
     assert table.rows[0] == ("node1", "abc")
@@ -200,6 +199,6 @@ def test_start_works_without_a_running_daemon() -> None:
     shell = Shell()
     shell.client.status = replace(shell.client.status, node="")
     shell.run("cluster start")
-    ((where, line),) = ran(shell)
-    assert (where, line.rpartition(" && ")[2]) == ("here", "systemctl start hashelld.service")
+    ((where, given),) = ran(shell)
+    assert (where, given["verbs"], given["unit"]) == ("here", "start", "hashelld.service")
     assert isinstance(shell.client.ask(wire.GetStatus()), wire.StatusIs)

@@ -18,6 +18,7 @@ from tests.labs.loopback import Ran, environment
 LIMIT_S = 120.0
 SSH = """\
 #!/bin/sh
+[ "$3" != -V ] || exit 0
 echo "$*" >>{folder}/calls
 while [ "$1" != -- ]; do shift; done
 cd {folder}/hosts/"$2" 2>/dev/null || {{ echo "ssh: connect to host $2 port 22: No route to host" >&2; exit 255; }}

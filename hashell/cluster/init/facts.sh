@@ -1,0 +1,23 @@
+# shellcheck shell=sh
+# Tells what a new cluster needs to know of a machine.
+: "${names?}" "${port?}" "${config?}" "${unit?}"
+
+say time "$(date +%s.%N)"
+say user "$(id -u)"
+say version "$(hashell --version 2>/dev/null)"
+say systemd "$(command -v systemctl)"
+say service "$(systemctl is-active "$unit" 2>/dev/null)"
+say listener "$(ss -Hlntup "sport = :$port" 2>/dev/null | head -n 1)"
+for rival in pacemaker pacemaker_remote; do
+    if systemctl is-active --quiet "$rival" 2>/dev/null; then say rival "$rival"; fi
+done
+eval "set -- $names"
+for name; do
+    getent hosts "$name" >/dev/null || say unknown "$name"
+done
+if firewall-cmd --state >/dev/null 2>&1; then
+    { firewall-cmd -q --query-port="$port/tcp" && firewall-cmd -q --query-port="$port/udp"; } || say firewall firewalld
+elif ufw status 2>/dev/null | grep -q '^Status: active'; then
+    ufw status | grep -q "^$port " || say firewall ufw
+fi
+if [ -f "$config" ] && [ -r "$config" ]; then say_input config <"$config"; fi

@@ -1,0 +1,10 @@
+# shellcheck shell=sh
+# Unpacks the virtual environment that is attached.
+# A small installation of Red Hat has no tar, and its python3 may be another version than that of the environment.
+: "${programs?}"
+
+eval "set -- $programs"
+for program; do
+    command -v "$program" >/dev/null || fail "$program is missing: install it with apt-get or dnf"
+done
+attached | tar -C / -x
