@@ -291,7 +291,7 @@ class TestPrograms:
         self.scripts: list[tuple[str, str, str]] = []
         """The node or `here`, the name and the frame of each script for a node."""
         self.answers: dict[str, Ended] = {}
-        """The functions, by NODE:SCRIPT, the name of the program or of a node's script, or the last word of the command."""
+        """By NODE:SCRIPT, by the name of the program or of a node's script, or by the last word of the command."""
         self.filters: dict[str, Callable[[str], str]] = {"cat": str}
         self.running: dict[str, tuple[int, ...]] = {}
         """The processes of each resource."""

@@ -3,12 +3,9 @@
 from __future__ import annotations
 
 import os
-from typing import Annotated, Final
+from typing import Final
 
 from hashell.client.port import Ended
-from hashell.errors import Refused
-from hashell.grammar.kinds import Kind, node_candidates
-from hashell.outcomes import Outcome
 from hashelld.model.names import DESTINATION
 
 

@@ -29,8 +29,8 @@ def file_of(net: int, port: int | None = None, name: str = "web", more: str = ""
     return config_text(cluster=name, members=members, port=5409, folder=Path("/etc/hashell"), own="node1") + more
 
 
-def printed(files: dict[str, str], *more: str) -> Answer:
-    return answer_with(fact("name", "third"), *(fact("file", *file) for file in files.items()), *more)
+def printed(files: dict[str, str], *more: str) -> str:
+    return "".join((fact("name", "third"), *(fact("file", *file) for file in files.items()), *more))
 
 
 TWO = {
@@ -40,15 +40,15 @@ TWO = {
 
 
 def test_clusters_of_one_name_are_told_apart_by_their_nodes() -> None:
-    host = host_of(printed(TWO))
+    host = host_of(answer_with(printed(TWO)))
     assert [host.service_of(file_of(net)) for net in (1, 2, 3)] == [WEB, SECOND, None]
     assert host.service_of(file_of(1, name="mail")) is None
 
 
 def test_an_arbiter_with_the_plain_service_is_found_and_a_copy_of_its_file_is_no_instance() -> None:
     plain = file_of(1).replace('name = "node1"', 'name = "third"', 1)
-    assert host_of(printed({"copy.toml": plain, "hashelld.toml": plain})).service_of(file_of(1)) == PLAIN
-    assert host_of(printed({"copy.toml": plain})).service_of(file_of(1)) is None
+    assert host_of(answer_with(printed({"copy.toml": plain, "hashelld.toml": plain}))).service_of(file_of(1)) == PLAIN
+    assert host_of(answer_with(printed({"copy.toml": plain}))).service_of(file_of(1)) is None
 
 
 @pytest.mark.parametrize(
@@ -56,12 +56,12 @@ def test_an_arbiter_with_the_plain_service_is_found_and_a_copy_of_its_file_is_no
     [("web", "web-4"), ("broken", "broken-2"), ("hashelld", "hashelld-2"), ("a b/../c", "a-b-c"), ("ö", "cluster")],
 )
 def test_a_new_instance_takes_no_name_that_has_a_file_or_a_store(cluster: str, name: str) -> None:
-    host = host_of(printed({**TWO, "broken.toml": "[[["}, fact("store", "web-3")))
+    host = host_of(answer_with(printed({**TWO, "broken.toml": "[[["}, fact("store", "web-3"))))
     assert host.new_service(cluster) == Service(name)
 
 
 def test_a_port_is_free_if_no_file_names_it_and_nothing_listens() -> None:
-    host = host_of(printed(TWO, fact("port", 5411), fact("port", "*")))
+    host = host_of(answer_with(printed(TWO, fact("port", 5411), fact("port", "*"))))
     assert host.free_port(5409) == 5412
     assert [host.user_of(port, WEB) for port in (5409, 5410, 5411)] == ["", "hashelld@web-2.service", "another program"]
     assert Host().free_port(5409) == 5409
