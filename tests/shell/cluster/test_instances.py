@@ -11,7 +11,6 @@ from hashell.cluster import config_files, instances
 from hashell.cluster.config_files import Member, config_text, with_third_vote
 from hashell.cluster.instances import Host, host_of, instance_text
 from hashell.cluster.service import PLAIN, Service, service_line
-from hashell.cluster.ssh.answer import Answer
 from hashell.errors import Refused, Usage
 from hashelld.config.file import parse, to_settings
 from hashelld.config.instances import collisions

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from hashell.cluster.ssh.frame import PROGRAMS_FOLDER
 from hashell.cluster.init.steps import Steps
+from hashell.cluster.ssh.frame import PROGRAMS_FOLDER
 from hashell.outcomes import Message, Table
 from tests.shell.cluster.new_machines import MEMBERS, plan_in
 from tests.shell.cluster.ssh.logins import Login

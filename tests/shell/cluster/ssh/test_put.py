@@ -40,7 +40,7 @@ def test_a_file_keeps_its_mode_and_its_copy_is_in_a_private_folder(login: Login,
 
 
 def test_a_new_file_and_its_folders_do_not_depend_on_the_umask(login: Login, tmp_path: Path) -> None:
-    login.sh('umask 077; cd; echo a | put new/a; echo b | put -m 600 new/b; echo c | put -l new/b new/c')
+    login.sh("umask 077; cd; echo a | put new/a; echo b | put -m 600 new/b; echo c | put -l new/b new/c")
     assert [mode_of(tmp_path / "new" / name) for name in ("", "a", "b", "c")] == [0o755, 0o644, 0o600, 0o600]
 
 
