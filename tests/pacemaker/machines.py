@@ -21,7 +21,7 @@ from tests.labs.pacemaker import START, STOP, PacemakerCluster
 SSH = """\
 #!/bin/sh
 # ssh [-o OPTION]… -- HOST LINE: the test runs the line on that host.
-while [ "$1" = -o ]; do shift 2; done
+while [ "$1" != -- ]; do shift; done
 shift
 call=$(mktemp -d "{folder}/calls/new.XXXXXX")
 cat >"$call/in"
