@@ -56,6 +56,32 @@ def test_a_job_is_alone_and_one_that_is_killed_has_no_exit_code(hosts: SshHosts,
     assert (ended(hosts).name, ended(hosts).code) == ("first", None)
 
 
+@pytest.mark.parametrize("locale", [None, "C.UTF-8"])
+def test_a_command_has_the_user_folder_and_environment_of_the_login(
+    hosts: SshHosts, monkeypatch: pytest.MonkeyPatch, tmp_path: Path, locale: str | None
+) -> None:
+    monkeypatch.setenv("HOME", str(tmp_path))
+    monkeypatch.setenv("PATH", "/usr/bin:/bin")
+    monkeypatch.delenv("LC_ALL", raising=False)
+    if locale:
+        monkeypatch.setenv("LC_ALL", locale)
+    line = 'echo "$0 $# $(id -u) $(umask) $PWD"; env | grep -Ev "^(OLDPWD|SHLVL|_)=" | sort'
+    by_hand = LocalPrograms().run(("sh", "-c", f"cd && {line}"))
+    assert hosts.start(OWN, "first", line, look(hosts).boot) == ""
+    assert ended(hosts).output.decode() == by_hand.out
+
+
+def test_the_files_of_a_job_are_those_that_other_releases_read_and_write(hosts: SshHosts) -> None:
+    boot = look(hosts).boot
+    hosts.start(OWN, "first", "echo hello; exit 3", boot)
+    folder = Path(ended(hosts).path).parent
+    files = {path.name: path.read_text() for path in folder.iterdir()}
+    pid, started, began = files.pop("process").split(".", 2)
+    assert (pid.isdecimal(), started.isdecimal(), began) == (True, True, f"{boot}\n")
+    assert (folder.name, files) == ("command", {"name": "first\n", "code": "3\n", "output": "hello\n"})
+    assert boot.rpartition(".")[0] == Path("/proc/sys/kernel/random/boot_id").read_text().strip()
+
+
 def test_nothing_starts_in_another_boot(hosts: SshHosts) -> None:
     assert hosts.start(OWN, "late", "true", "an earlier boot") == ""
     assert look(hosts).name == ""
