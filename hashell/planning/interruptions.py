@@ -1,4 +1,4 @@
-"""How long resources did not work while a plan was carried out."""
+"""How long resources did not work while a plan was carried out, from incidents or from records of operations."""
 
 from __future__ import annotations
 
@@ -16,7 +16,8 @@ from hashelld.wire.client import StatusIs
 
 _INTERRUPTING: Final = frozenset({"move", "restart", "stop", "demote", "re-promote"})
 _DOWN: Final = frozenset({"stop", "demote"})
-_UP: Final = frozenset({"start", "promote"})
+_MIGRATED: Final = "migrate_from"
+_UP: Final = frozenset({"start", "promote", _MIGRATED})
 
 
 class Interruption(msgspec.Struct, frozen=True, kw_only=True):
@@ -52,9 +53,31 @@ def measured(before: StatusIs, after: StatusIs, names: Iterable[str], *, is_pace
 
 def _span_ms(results: list[ActionResult], first_ms: int | None) -> int | None:
     """From the records of operations. Where Pacemaker has replaced a stop by a start, the plan's first stop counts."""
-    down = min((one for one in results if one.operation in _DOWN), key=lambda one: one.started_ms, default=None)
-    up = max((one for one in results if one.operation in _UP), key=lambda one: one.started_ms, default=None)
-    began_ms = first_ms if down is None else down.started_ms
-    if up is None or began_ms is None:
+    down, up = first_down(results), last_up(results)
+    if up is None or first_ms is None:
         return None
-    return max(up.started_ms - began_ms, 0 if down is None else down.duration_ms) + up.duration_ms
+    began_ms, ended_ms = span_of(down, up, first_ms)
+    return ended_ms - began_ms
+
+
+def first_down(results: Iterable[ActionResult]) -> ActionResult | None:
+    """The stop or demotion with which an interruption began."""
+    return min((one for one in results if one.operation in _DOWN), key=lambda one: one.started_ms, default=None)
+
+
+def last_up(results: Iterable[ActionResult]) -> ActionResult | None:
+    """The start, promotion or arrival by live migration after which a resource works."""
+    ups = (one for one in results if one.operation in _UP)
+    return max(ups, key=lambda one: (one.started_ms, one.call), default=None)
+
+
+def span_of(down: ActionResult | None, up: ActionResult, caused_ms: int) -> tuple[int, int]:
+    """When an interruption began and ended. After a live migration, these are the same moment.
+
+    Pacemaker keeps only the last operation of a resource on a node, so `down` may be gone: then the interruption begins
+    at `caused_ms`. It records beginnings in whole seconds, so `up` may seem to begin before `down` has ended.
+    """
+    began_ms, down_ms = (caused_ms, 0) if down is None else (down.started_ms, down.duration_ms)
+    if up.operation == _MIGRATED:
+        return max(began_ms, up.started_ms), max(began_ms, up.started_ms)
+    return began_ms, max(up.started_ms, began_ms + down_ms) + up.duration_ms

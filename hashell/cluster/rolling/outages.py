@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from hashell.cluster.rolling.record import Gap, RollingRecord
 from hashell.cluster.rolling.snapshot import RollingSnapshot
 from hashell.planning.failback.failovers import Past
+from hashell.planning.interruptions import first_down, last_up, span_of
 from hashelld.cib.document import Cib
 from hashelld.cib.resources import containers_of, is_promotable
 from hashelld.model.history import ActionResult, Role
@@ -69,20 +70,16 @@ def _next_gap(
     A stop replaces the record of the demotion before it, and a start that of a stop on the same node. Without such a
     record, the gap begins when the run caused the move. Operations are recorded in whole seconds.
     """
-    ups = (one for node, one in results if node == place and one.operation in ("start", "promote", "migrate_from"))
-    up = max(ups, key=lambda one: one.call, default=None)
+    up = last_up(one for node, one in results if node == place)
     if last.ended_ms and place == last.to and (up is None or up.started_ms <= last.ended_ms):
         return None
-    since_ms = moved_ms // 1000 * 1000
-    stops = (one for node, one in results if node == last.to and one.operation == "stop" and one.started_ms >= since_ms)
-    stop = None if has_roles else next(stops, None)
-    at_ms = (since_ms if stop is None else stop.started_ms) if last.ended_ms else last.at_ms
+    caused_ms = moved_ms // 1000 * 1000 if last.ended_ms else last.at_ms
+    since = (one for node, one in results if node == last.to and one.started_ms >= caused_ms)
+    down = None if has_roles else first_down(since)
+    at_ms = caused_ms if down is None else down.started_ms
     if not place:
         return Gap(at_ms)
-    if up is None or up.operation == "migrate_from":
-        at_ms = max(at_ms, 0 if up is None else up.started_ms)
-        return Gap(at_ms, at_ms, place)
-    return Gap(at_ms, max(up.started_ms, at_ms + (0 if stop is None else stop.duration_ms)) + up.duration_ms, place)
+    return Gap(at_ms, at_ms, place) if up is None else Gap(*span_of(down, up, caused_ms), place)
 
 
 def incidents_of(record: RollingRecord) -> Iterator[Incident]:
