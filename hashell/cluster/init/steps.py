@@ -32,7 +32,7 @@ LOGIN_S: Final = 120.0
 """A user may have to type a password."""
 _KNOW_KEY: Final = Script.beside(__file__, "know_key.sh")
 _ADD_NAMES: Final = Script.beside(__file__, "add_names.sh")
-_VERSION: Final = Script.beside(__file__, "version.sh")
+INSTALLED_VERSION: Final = Script.beside(__file__, "version.sh")
 _JOIN: Final = Script.beside(__file__, "join.sh")
 
 
@@ -162,7 +162,7 @@ class Steps:
             answer = install(self._runner, member.addresses[0])
         if answer.code != 0:
             raise Refused(f"{member.name}: {answer.error}\n{advice}")
-        if (found := self._run(member, "checking the version", _VERSION, advice).out.strip()) != version:
+        if (found := self._run(member, "checking the version", INSTALLED_VERSION, advice).out.strip()) != version:
             raise Refused(f"{member.name} still has {found}.\n{advice}")
         self._progress.event(f"{member.name}: {version} is installed")
 

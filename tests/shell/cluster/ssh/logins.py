@@ -6,6 +6,8 @@ import os
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
+import pytest
+
 from hashell.client.port import Ended
 from hashell.client.programs import LocalPrograms
 from hashell.cluster.ssh.answer import Answer
@@ -13,6 +15,9 @@ from hashell.cluster.ssh.runner import Runner
 from hashell.cluster.ssh.script import Script
 
 
+ZSH = pytest.param("zsh", marks=pytest.mark.needs("zsh"))
+FISH = pytest.param("fish", marks=pytest.mark.needs("fish"))
+TCSH = pytest.param("tcsh", marks=pytest.mark.needs("tcsh"))
 SSH = """\
 printf '%s\\n' "$*" >>"$HOME/calls"
 given=$*

@@ -11,13 +11,13 @@ import pytest
 from hashell.cluster.ssh.frame import PROGRAMS_FOLDER, Rights, framed, standalone
 from hashell.cluster.ssh.script import Script
 from hashell.errors import Refused
-from tests.shell.cluster.ssh.logins import Login
+from tests.shell.cluster.ssh.logins import FISH, TCSH, ZSH, Login
 
 
 ODD = "a 'b' \"c\" $(touch x) `d` \\n ! * \n} é\n\n"
 ALL_BYTES = bytes(range(256))
 GREETING = "printf 'Authorized use only'; printf 'You have mail' >&2"
-SHELLS = ["sh", "bash", *(pytest.param(name, marks=pytest.mark.needs(name)) for name in ("zsh", "fish", "tcsh"))]
+SHELLS = ["sh", "bash", ZSH, FISH, TCSH]
 WHO = Script("who", "id -u")
 
 
