@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import json
 import tomllib
 from pathlib import Path
 
 import pytest
+from hatchling.builders.wheel import WheelBuilder
 
 from hashell.packaging.debian import FILES, VENDORED
 from hashelld.config.file import load
@@ -27,7 +29,17 @@ BROUGHT = (
     "lib/systemd/system/hashell-sign-in.socket",
     "lib/sysusers.d/hashell.conf",
 )
-AS_LIBRARY = 'import hashell, os; os.stat(hashell.__path__[0] + "/py.typed"); hashell.connect().run("schema")'
+SCRIPTS = sorted(str(path.relative_to(ROOT)) for path in (ROOT / "hashell").rglob("*.sh"))
+AS_LIBRARY = (
+    f"import hashell, os; files = {json.dumps(['hashell/py.typed', *SCRIPTS])}; "
+    '[os.stat(hashell.__path__[0] + "/../" + file) for file in files]; hashell.connect().run("schema")'
+)
+
+
+def test_the_wheel_takes_every_script_for_nodes() -> None:
+    """Modules read them at import. The Debian package is made of the wheel."""
+    assert SCRIPTS
+    assert set(SCRIPTS) <= {file.distribution_path for file in WheelBuilder(str(ROOT)).recurse_included_files()}
 
 
 def test_every_man_page_and_completion_is_installed() -> None:
