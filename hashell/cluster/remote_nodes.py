@@ -150,9 +150,9 @@ class _Addition:
         new = [member for member in self._members if member.name not in online]
         if not new:
             return self._answer(f"{stated(self._names, 'is')} in the cluster already.", is_changed=False)
-        wish = ReconfigureRequest(remotes=self._members)
+        request = ReconfigureRequest(remotes=self._members)
         if session.options.dry_run:
-            reconfigure(session, wish, FORM_S)  # Only for its refusals.
+            reconfigure(session, request, FORM_S)  # Only for its refusals.
         session.intend(
             f"log in to {names} by ssh, check the {by_count(len(new), 'machine')}, and install hashell there",
             f"add {names} to {CONFIG_NAME} on all nodes, and restart their daemons while the resources run on",
@@ -161,7 +161,7 @@ class _Addition:
         )
         facts = self._prepare(new)
         progress.heading("Tell the other nodes")
-        warnings = reconfigure(session, wish, FORM_S).warnings
+        warnings = reconfigure(session, request, FORM_S).warnings
         session.forget()
         edits, dropped = self._edits()
         session.commit(edits)

@@ -21,16 +21,16 @@ from hashell.session.session import Session
 from hashelld.model.text import TOML
 
 
-def add_to_file(session: Session, wish: ArbiterRequest, folder: str | None, why: str = "") -> Message:
+def add_to_file(session: Session, request: ArbiterRequest, folder: str | None, why: str = "") -> Message:
     """Name the arbiter in this machine's hashelld.toml, and print the other steps. `why` says why that is all."""
     machines = machines_of(session)
     path = machines.config_to_change(folder)
     before = read_file(str(path), TOML)
     named = config_files.arbiter_in(before)
-    member = Member(wish.name, wish.addresses, is_arbiter=True, port=wish.port)
-    if named is not None and (named.name, named.addresses) == (member.name, member.addresses) and wish.port is None:
+    member = Member(request.name, request.addresses, is_arbiter=True, port=request.port)
+    if named is not None and (named.name, named.addresses) == (member.name, member.addresses) and request.port is None:
         member = named
-    if not _is_free(session, wish, is_own=before == machines.toml()) and (
+    if not _is_free(session, request, is_own=before == machines.toml()) and (
         named not in (None, member) or config_files.disk_in(before)
     ):
         old = f"the arbiter {named.name}" if named else "a quorum disk"
@@ -39,19 +39,19 @@ def add_to_file(session: Session, wish: ArbiterRequest, folder: str | None, why:
     config_of(after, next(iter(config_files.names_in(after))), str(path))
     config_files.replace_config(path, after)  # A dry run writes no file, but tells if it could not.
     is_dry = session.options.dry_run
-    steps = by_hand.to_add(replace(wish, port=member.port), "", is_written_here=True)
-    text = f"{path} names {wish.name} as the arbiter{' after this' if is_dry else ' now'}. It has no vote yet. Then:"
-    data = {"config": str(path), "node": wish.name, "changed": not is_dry and after != before, "votes": False}
+    steps = by_hand.to_add(replace(request, port=member.port), "", is_written_here=True)
+    text = f"{path} names {request.name} as the arbiter{' after this' if is_dry else ' now'}. It has no vote yet. Then:"
+    data = {"config": str(path), "node": request.name, "changed": not is_dry and after != before, "votes": False}
     return Message(text=f"{text}\n\n{steps}", data=data, warnings=(f"Only this file was changed: {why}.",) * bool(why))
 
 
-def _is_free(session: Session, wish: ArbiterRequest, *, is_own: bool) -> bool:
+def _is_free(session: Session, request: ArbiterRequest, *, is_own: bool) -> bool:
     """Is the cluster of the file known to have no third vote? `Refused` if it has another one, or is too old."""
     with suppress(Unreachable):
         if is_own and session.client.has_cluster:
             refuse_older(session)
             now = electorate_of(session)
-            if now.network_arbiter != wish.name and (first := removal(now)) is not None:
+            if now.network_arbiter != request.name and (first := removal(now)) is not None:
                 off = f"cluster quorum set {'disk' if first.arbiter is None else 'arbiter'} off"
                 raise Refused(f"The cluster has {called(now)}. Nothing was changed. First: {off}")
             return removal(now) is None

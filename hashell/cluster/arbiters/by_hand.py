@@ -8,17 +8,17 @@ from hashell.cluster.arbiters.request import ARBITER, ArbiterRequest
 from hashell.cluster.by_hand import RESTARTS, table_of
 
 
-def to_add(wish: ArbiterRequest, cluster: str, *, is_written_here: bool = False) -> str:
+def to_add(request: ArbiterRequest, cluster: str, *, is_written_here: bool = False) -> str:
     """What gives an arbiter or a disk its vote."""
-    last = ("once", shlex.join(("hashell", "cluster", "quorum", "set", wish.kind, wish.name)))
-    if wish.kind == ARBITER:
-        port = "" if wish.port is None else f" --port {wish.port}"
-        adding = f"hashell cluster add --arbiter {wish.name}={','.join(wish.addresses) or 'ADDRESS'}{port}"
+    last = ("once", shlex.join(("hashell", "cluster", "quorum", "set", request.kind, request.name)))
+    if request.kind == ARBITER:
+        port = "" if request.port is None else f" --port {request.port}"
+        adding = f"hashell cluster add --arbiter {request.name}={','.join(request.addresses) or 'ADDRESS'}{port}"
         first = (f"on every {'other ' * is_written_here}node", f"{adding} --dir /etc/hashell")
-        joining = (f"on {wish.name}", f"hashell cluster join TOKEN --own {wish.name}, and start it as that says")
+        joining = (f"on {request.name}", f"hashell cluster join TOKEN --own {request.name}, and start it as that says")
         return table_of(first, *RESTARTS, ("on a node", "hashell cluster token"), joining, last)
     return table_of(
-        ("once", shlex.join(("hashell", "cluster", "qdisk", "create", wish.name, "--cluster", cluster))),
+        ("once", shlex.join(("hashell", "cluster", "qdisk", "create", request.name, "--cluster", cluster))),
         ("on every node", "add the table [quorum.disk] that it prints to hashelld.toml, and"),
         ("", "remove two_node, auto_tie_breaker and an arbiter from that file"),
         *RESTARTS,

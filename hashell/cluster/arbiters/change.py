@@ -74,29 +74,29 @@ def refuse_older(session: Session) -> None:
     refuse_missing(status.missing(ARBITER_CHANGES))
 
 
-def change(session: Session, wish: ArbiterRequest) -> Result:
-    """Carry a wish out, as far as this shell can."""
+def change(session: Session, request: ArbiterRequest) -> Result:
+    """Carry a request out, as far as this shell can."""
     if not session.client.has_cluster or session.client.software != HASHELLD:
         if session.client.has_cluster:
             raise Refused(QDEVICE, code="unsupported")
-        session.ask(wish.request)  # A file or a shadow says why this is not possible.
+        session.ask(request.last_change)  # A file or a shadow says why this is not possible.
         raise Refused(f"{session.client.name} has no arbiter to change.")
     refuse_older(session)
-    work = _Change(session, wish)
+    work = _Change(session, request)
     with nullcontext() if work.files is None else work.files.locked():
-        if not wish.name:
+        if not request.name:
             return work.remove()
-        return work.add_arbiter() if wish.kind == ARBITER else work.add_disk()
+        return work.add_arbiter() if request.kind == ARBITER else work.add_disk()
 
 
 class _Change:
-    def __init__(self, session: Session, wish: ArbiterRequest) -> None:
-        self._session, self._wish = session, wish
+    def __init__(self, session: Session, request: ArbiterRequest) -> None:
+        self._session, self._request = session, request
         self._before, self._status = votes.electorate_of(session), session.status()
         if self._status.dc is None or not self._status.quorum.has_quorum:
             text = "there is no DC with a quorum; nothing was changed. 'hashell cluster health' shows what is missing"
             raise Refused(text, code="no-quorum")
-        refuse_hopeless(self._status, self._before, wish)
+        refuse_hopeless(self._status, self._before, request)
         self._toml = machines_of(session).toml()
         self._named = config_files.arbiter_in(self._toml)
         """The arbiter in this node's file."""
@@ -112,56 +112,60 @@ class _Change:
 
     def remove(self) -> Result:
         """The vote goes in any case. What fails after that is a warning."""
-        wish, old = self._wish, self._before.network_arbiter or (self._named and self._named.name) or ""
+        request, old = self._request, self._before.network_arbiter or (self._named and self._named.name) or ""
         has_vote = {ARBITER: self._before.network_arbiter, DISK: self._before.arbiter}
         is_named = {ARBITER: self._named is not None, DISK: bool(config_files.disk_in(self._toml))}
-        other = DISK if wish.kind == ARBITER else ARBITER
+        other = DISK if request.kind == ARBITER else ARBITER
         # Files that name another arbiter or disk may have been prepared for it, and are left alone.
         is_tidied = not (has_vote[other] or is_named[other] or (self._named and self._named.name != old))
-        is_left = is_tidied and bool(has_vote[wish.kind] or is_named[wish.kind])
-        deeds = [f"remove {called(self._before)}"] * bool(has_vote[wish.kind])
-        deeds += ["set two_node to on"] * bool(wish.two_node)
+        is_left = is_tidied and bool(has_vote[request.kind] or is_named[request.kind])
+        deeds = [f"remove {called(self._before)}"] * bool(has_vote[request.kind])
+        deeds += ["set two_node to on"] * bool(request.two_node)
         if self.files is not None and is_left:
-            deeds += [f"stop hashelld on {old}, if ssh reaches it"] * (wish.kind == ARBITER)
+            deeds += [f"stop hashelld on {old}, if ssh reaches it"] * (request.kind == ARBITER)
             deeds.append(_RESTARTS.format(listed(sorted(self.files.nodes.routes))))
-        self._intend(deeds, wish.request, wish.question)
-        done = votes.send(self._session, wish.request, "waiting until the nodes have stored the change", PATIENCE_S / 6)
+        self._intend(deeds, request.last_change, request.question)
+        done = votes.send(
+            self._session, request.last_change, "waiting until the nodes have stored the change", PATIENCE_S / 6
+        )
         has_two_node = votes.electorate_of(self._session).two_node
-        steps = by_hand.to_clear(old if wish.kind == ARBITER else "", has_two_node=has_two_node)
+        steps = by_hand.to_clear(old if request.kind == ARBITER else "", has_two_node=has_two_node)
         if self.files is not None and (is_left or (is_tidied and self.files.is_unfinished)):
             self._retire_named()
             try:
                 self._warnings += self.files.change(partial(_without, has_two_node=has_two_node))
             except Refused as refusal:
-                self._warnings.append(f"The files of the nodes are as before. {refusal}\nLater, run again: {wish.line}")
+                self._warnings.append(
+                    f"The files of the nodes are as before. {refusal}\nLater, run again: {request.line}"
+                )
             except HashellError as error:
                 raise Failed(f"{done}, but the files were not changed. {error}") from None
         elif is_left:
-            self._warnings += [left_running(old)] * (wish.kind == ARBITER)
+            self._warnings += [left_running(old)] * (request.kind == ARBITER)
             self._warnings.append(f"The files of the nodes are as before ({self._why}). There is no hurry:\n{steps}")
         return Result(done, tuple(self._warnings))
 
     def add_arbiter(self) -> Result:
         """Add an arbiter, in place of what the cluster has."""
-        wish, session = self._wish, self._session
-        is_current = wish.name == self._before.network_arbiter
+        request, session = self._request, self._session
+        is_current = request.name == self._before.network_arbiter
         is_named = self._named is not None and self._named == self._member(self._named.addresses)
-        if is_current and (is_named or not self._toml) and is_heard(self._status, wish.name):
-            return self._confirmed(f"{wish.name} is the arbiter already")
+        if is_current and (is_named or not self._toml) and is_heard(self._status, request.name):
+            return self._confirmed(f"{request.name} is the arbiter already")
         if self.files is None:
-            return self._only_requests(is_prepared=not is_current and self._is_known(wish.name))
+            return self._only_requests(is_prepared=not is_current and self._is_known(request.name))
         member = self._member()
         try:
             host = ArbiterHost(session, member, is_new=True)
         except Refused as refusal:
-            self._why = f"ssh does not reach {wish.name}: {refusal}"
+            self._why = f"ssh does not reach {request.name}: {refusal}"
             if not is_named or removal(self._before) is not None:
-                return self._only_requests(is_prepared=not is_current and is_heard(self._status, wish.name))
+                return self._only_requests(is_prepared=not is_current and is_heard(self._status, request.name))
             return self._on_nodes(partial(with_third_vote, arbiter=member))
-        member = host.placed(wish, member)
+        member = host.placed(request, member)
         if is_current and host.runs(member):
             raise Refused(
-                f"{wish.name} is the arbiter already, and its daemon runs, but is not heard. See: cluster links"
+                f"{request.name} is the arbiter already, and its daemon runs, but is not heard. See: cluster links"
             )
         return self._on_host(host, member)
 
@@ -184,14 +188,14 @@ class _Change:
 
     def _member(self, known: tuple[str, ...] = ()) -> Member:
         """The new arbiter, with the addresses that the user gives, or else the file, or else its name."""
-        wish, named = self._wish, self._named
-        if named is not None and named.name == wish.name and wish.addresses in ((), named.addresses):
+        request, named = self._request, self._named
+        if named is not None and named.name == request.name and request.addresses in ((), named.addresses):
             port = named.port or config_files.port_in(self._toml)
-            return named if wish.port in (None, port) else msgspec.structs.replace(named, port=wish.port)
-        addresses = wish.addresses or known or tuple(filter(None, (reachable_address_of(wish.name),)))
+            return named if request.port in (None, port) else msgspec.structs.replace(named, port=request.port)
+        addresses = request.addresses or known or tuple(filter(None, (reachable_address_of(request.name),)))
         if not addresses:
-            raise Refused(f"No address of {wish.name} is known here. Name it: {wish.line}=ADDRESS")
-        return Member(wish.name, addresses, is_arbiter=True, port=wish.port)
+            raise Refused(f"No address of {request.name} is known here. Name it: {request.line}=ADDRESS")
+        return Member(request.name, addresses, is_arbiter=True, port=request.port)
 
     def _is_known(self, node: str) -> bool:
         """Has the user done enough for a request? Before an old one goes, the new one has to be heard."""
@@ -200,7 +204,7 @@ class _Change:
 
     def add_disk(self) -> Result:
         """Add a quorum disk, in place of what the cluster has."""
-        session, path = self._session, self._wish.name
+        session, path = self._session, self._request.name
         is_named = config_files.disk_in(self._toml, self._folder()) == path
         if self.files is None:
             return self._disk_by_hand(is_named=is_named)
@@ -232,24 +236,24 @@ class _Change:
         """Without an old vote to lose, the daemon is the one to judge."""
         disk = None
         with suppress(Refused):
-            disk = NewDisk(self._session, self._wish.name)
+            disk = NewDisk(self._session, self._request.name)
         if disk is not None and disk.votes_in(self._before):
-            return self._confirmed(f"{self._wish.name} is the quorum disk already")
+            return self._confirmed(f"{self._request.name} is the quorum disk already")
         is_possible = is_named or not self._toml
         is_checked = disk is not None and disk.is_ready(self._status.cluster, len(self._status.nodes), is_named=True)
         return self._only_requests(is_prepared=is_possible and (is_checked or removal(self._before) is None))
 
     def _only_requests(self, *, is_prepared: bool) -> Result:
-        wish, first = self._wish, removal(self._before)
-        steps = by_hand.to_add(wish, self._status.cluster)
+        request, first = self._request, removal(self._before)
+        steps = by_hand.to_add(request, self._status.cluster)
         if not is_prepared:
             kind = ARBITER if self._before.network_arbiter else DISK
             off = "" if first is None else table_of(("first", f"hashell cluster quorum set {kind} off")) + "\n"
-            told = f"{wish.name} is not ready, and this shell cannot set it up: {self._why}. Nothing was changed."
+            told = f"{request.name} is not ready, and this shell cannot set it up: {self._why}. Nothing was changed."
             refusal = OutOfReach(f"{told} By hand:\n\n{off}{steps}")
             refusal.why = self._why
             raise refusal
-        self._intend(self._deeds([]), first or wish.request)
+        self._intend(self._deeds([]), first or request.last_change)
         if first is not None:
             self._remove_old()
             old = self._before.network_arbiter
@@ -274,7 +278,7 @@ class _Change:
         plan = self.files.plan(edit)
         restarts = [_RESTARTS.format(listed(plan.new))] * plan.is_needed
         deeds = [*deeds, *self._deeds(restarts)]
-        self._intend(deeds, removal(self._before) or self._wish.request, question)
+        self._intend(deeds, removal(self._before) or self._request.last_change, question)
         return plan
 
     def _deeds(self, between: list[str]) -> list[str]:
@@ -283,7 +287,7 @@ class _Change:
 
     @property
     def _new(self) -> str:
-        return f"the {'arbiter' if self._wish.kind == ARBITER else 'quorum disk'} {self._wish.name}"
+        return f"the {'arbiter' if self._request.kind == ARBITER else 'quorum disk'} {self._request.name}"
 
     def _intend(self, deeds: list[str], request: ChangeQuorum, question: str = "") -> None:
         self._session.options.tells_effects = False  # The maintenance is no news, and no resource moves.
@@ -311,7 +315,9 @@ class _Change:
             self._named = None
 
     def _give_vote(self, patience_s: float) -> Result:
-        done = votes.send(self._session, self._wish.request, f"waiting until {self._new} has its vote", patience_s)
+        done = votes.send(
+            self._session, self._request.last_change, f"waiting until {self._new} has its vote", patience_s
+        )
         return self._checked(done)
 
     def _confirmed(self, done: str) -> Result:

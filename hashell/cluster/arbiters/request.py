@@ -40,8 +40,8 @@ class ArbiterRequest(msgspec.Struct, frozen=True, kw_only=True):
         return f"hashell cluster quorum set {self.kind} {self.name or 'off'}{' two_node on' * bool(self.two_node)}"
 
     @property
-    def request(self) -> ChangeQuorum:
-        """The last request."""
+    def last_change(self) -> ChangeQuorum:
+        """What the daemons are asked for last."""
         if self.kind == ARBITER:
             return ChangeQuorum(arbiter=self.name, two_node=self.two_node)
         return ChangeQuorum(disk=self.name, two_node=self.two_node)
@@ -69,16 +69,16 @@ def called(electorate: Electorate) -> str:
     return "the quorum disk" if electorate.network_arbiter is None else f"the arbiter {electorate.network_arbiter}"
 
 
-def refuse_hopeless(status: StatusIs, electorate: Electorate, wish: ArbiterRequest) -> None:
+def refuse_hopeless(status: StatusIs, electorate: Electorate, request: ArbiterRequest) -> None:
     """Raise `Refused` if the DC would refuse the change whatever the files say."""
     nodes = {view.node.casefold() for view in status.nodes}
-    if wish.kind == ARBITER and wish.name.casefold() in nodes:
-        raise Refused(f"{wish.name} {NO_ARBITER}. Nothing was changed.", code="invalid")
+    if request.kind == ARBITER and request.name.casefold() in nodes:
+        raise Refused(f"{request.name} {NO_ARBITER}. Nothing was changed.", code="invalid")
     present = {view.node for view in status.nodes if view.online}
     try:
-        if wish.name and (first := removal(electorate)) is not None:
+        if request.name and (first := removal(electorate)) is not None:
             electorate = changed(electorate, first, present)
-        changed(electorate, wish.request, present | ({NodeId(wish.name)} if wish.name else set()))
+        changed(electorate, request.last_change, present | ({NodeId(request.name)} if request.name else set()))
     except NotPossible as refusal:
         raise Refused(f"{refusal}; nothing was changed", code="invalid") from None
 

@@ -163,12 +163,12 @@ def check_all(steps: Steps, members: list[Member], progress: Progress) -> dict[s
     return facts
 
 
-def _check_sbd(session: Session, plan: InitPlan, wish: SbdRequest, by_hand: Mapping[str, str]) -> None:
+def _check_sbd(session: Session, plan: InitPlan, request: SbdRequest, by_hand: Mapping[str, str]) -> None:
     """SBD is set up when the cluster runs, but nothing is changed if that cannot succeed."""
     if by_hand:
         raise Refused(f"Nothing was changed: SBD needs ssh to {listed(by_hand)}. Or use cluster sbd setup later.")
     ways = {one.name: () if one.name == plan.own else one.addresses[:1] for one in plan.members if not one.is_arbiter}
-    if question := Preparation(session, Hosts(session, ways), wish, Cib(), 0).question:
+    if question := Preparation(session, Hosts(session, ways), request, Cib(), 0).question:
         session.confirm(question)
     session.progress.event(f"{listed(ways)}: sbd, the watchdog and the disks are fine")
 

@@ -10,7 +10,7 @@ from hashell.cluster.machines import machines_of
 from hashell.cluster.node_words import name_and_addresses
 from hashell.cluster.waiting import await_status
 from hashell.commands.cluster.init import Folder, NodeAddress, PrintOnly
-from hashell.commands.cluster.quorum import arbiter_wish, change_third_vote
+from hashell.commands.cluster.quorum import arbiter_request, change_third_vote
 from hashell.configuration.objects import carry_out
 from hashell.errors import HashellError, Refused, Unreachable, Usage
 from hashell.files import read_file
@@ -113,21 +113,21 @@ def _add_arbiter(session: Session, node: str, port: int | None, folder: str | No
     from hashell.cluster.arbiters.add import add_to_file
     from hashell.cluster.arbiters.change import OutOfReach
 
-    wish, why = arbiter_wish(node, port), ""
+    request, why = arbiter_request(node, port), ""
     if folder is None and session.client.has_cluster:
         try:
-            return change_third_vote(session, wish)
+            return change_third_vote(session, request)
         except OutOfReach as refusal:
-            if not (wish.addresses and machines_of(session).toml()):
+            if not (request.addresses and machines_of(session).toml()):
                 raise
             why = refusal.why
         except Unreachable:
             if not machines_of(session).toml():
                 raise
             why = "no daemon answers here"
-    if not wish.addresses:
-        raise Usage(f"The file needs the address of {wish.name}: cluster add --arbiter {wish.name}=ADDRESS")
-    return add_to_file(session, wish, folder, why)
+    if not request.addresses:
+        raise Usage(f"The file needs the address of {request.name}: cluster add --arbiter {request.name}=ADDRESS")
+    return add_to_file(session, request, folder, why)
 
 
 @command("cluster", "remove", aliases=("delete",), destroys=True, examples=("cluster remove node3",))

@@ -244,13 +244,13 @@ def cluster_quorum(
         case _ if option in _THIRD or (option == "two_node" and len(values) > 1 and values[1] in _THIRD):
             return change_third_vote(session, _third_vote((option or "", *values)))
         case _:
-            return _changed(session, _wish(option, values), f"set {option} to {' '.join(values)}")
+            return _changed(session, _read_change(option, values), f"set {option} to {' '.join(values)}")
 
 
-def _changed(session: Session, wish: ChangeQuorum, *deeds: str) -> Outcome:
-    session.intend(*deeds, requests=(wish,))
+def _changed(session: Session, request: ChangeQuorum, *deeds: str) -> Outcome:
+    session.intend(*deeds, requests=(request,))
     with session.progress.waiting("waiting until the nodes have stored the change"):
-        done = session.expect(wish, Done, CHANGE_MS)
+        done = session.expect(request, Done, CHANGE_MS)
     return _told(session, done.text)
 
 
@@ -262,15 +262,15 @@ def _told(session: Session, done: str, warnings: tuple[str, ...] = ()) -> Messag
     )
 
 
-def change_third_vote(session: Session, wish: ArbiterRequest) -> Message:
+def change_third_vote(session: Session, request: ArbiterRequest) -> Message:
     """Add, replace or remove the arbiter or the quorum disk, and show the votes."""
     from hashell.cluster.arbiters.change import change
 
-    result = change(session, wish)
+    result = change(session, request)
     return _told(session, result.done, result.warnings)
 
 
-def arbiter_wish(word: str, port: int | None = None) -> ArbiterRequest:
+def arbiter_request(word: str, port: int | None = None) -> ArbiterRequest:
     """The arbiter that NAME or NAME=ADDRESS[,ADDRESS…] names."""
     from hashell.cluster.arbiters.request import ARBITER, ArbiterRequest
 
@@ -296,7 +296,7 @@ def _third_vote(words: tuple[str, ...]) -> ArbiterRequest:
     if two_node:
         raise Usage(f"two_node and {'an arbiter' if kind == 'arbiter' else 'a quorum disk'} exclude each other")
     if kind != DISK:
-        return arbiter_wish(given[kind])
+        return arbiter_request(given[kind])
     if not given[kind].startswith("/") or not given[kind].isprintable():
         raise Usage(f"'{given[kind]}' is not an absolute path, which all nodes need for the disk; off removes the disk")
     return ArbiterRequest(kind=DISK, name=os.path.normpath(given[kind]))
@@ -318,7 +318,7 @@ def _votes(words: tuple[str, ...]) -> dict[NodeId, int]:
     return dict(zip(map(NodeId, words[::2]), map(int, numbers), strict=True))
 
 
-def _wish(option: str | None, values: tuple[str, ...]) -> ChangeQuorum:
+def _read_change(option: str | None, values: tuple[str, ...]) -> ChangeQuorum:
     if option not in _OPTIONS or not values or (len(values) > 1 and option != "auto_tie_breaker"):
         raise Incomplete("cluster quorum set", f"one of {', '.join(_OPTIONS)}, and its value", "OPTION VALUE")
     if option == "auto_tie_breaker":
