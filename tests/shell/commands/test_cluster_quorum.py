@@ -27,7 +27,7 @@ def said(shell: Shell, line: str) -> Message:
 
 
 @pytest.mark.parametrize(
-    ("words", "request"),
+    ("words", "change"),
     [
         ("votes node1 2", ChangeQuorum(votes={"node1": 2})),
         ("votes node1 2 node3 0", ChangeQuorum(votes={"node1": 2, "node3": 0})),
@@ -41,10 +41,10 @@ def said(shell: Shell, line: str) -> Message:
         ("set last_man_standing_window 2min", ChangeQuorum(last_man_standing_window_ms=120_000)),
     ],
 )
-def test_quorum_changes_votes_and_modes(words: str, request: ChangeQuorum) -> None:
+def test_quorum_changes_votes_and_modes(words: str, change: ChangeQuorum) -> None:
     shell = Shell()
     done = said(shell, f"cluster quorum {words}")
-    assert request in shell.client.asked
+    assert change in shell.client.asked
     assert done.text.startswith("changed.\nquorum   yes")
     assert done.data["done"] == "changed"
 
