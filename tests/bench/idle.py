@@ -8,7 +8,7 @@ import tempfile
 from pathlib import Path
 
 from tests.bench.usage import cpu_seconds, memory_mib
-from tests.labs.loopback import LoopbackCluster
+from tests.labs.loopback import TIMERS, LoopbackCluster
 from tests.labs.waiting import let_pass
 
 
@@ -19,7 +19,10 @@ def main(argv: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="python -m tests.bench.idle", description=__doc__)
     parser.add_argument("--seconds", type=float, default=30.0)
     options = parser.parse_args(argv)
-    with tempfile.TemporaryDirectory(prefix="hashell-bench-") as folder, LoopbackCluster(Path(folder)) as cluster:
+    with (
+        tempfile.TemporaryDirectory(prefix="hashell-bench-") as folder,
+        LoopbackCluster(Path(folder), timers=TIMERS) as cluster,
+    ):
         cluster.start()
         let_pass(SETTLE_S)
         before = {name: cpu_seconds(daemon.pid) for name, daemon in cluster.daemons.items()}

@@ -29,7 +29,7 @@ from hashell.session.session import Session
 from hashell.terminal.prompt.cluster_events import Watch, WatchedScope
 from hashelld.wire.client import CibIs, GetCib
 from tests.bench.cibs import Size, cib_xml
-from tests.labs.loopback import LoopbackCluster, environment
+from tests.labs.loopback import TIMERS, LoopbackCluster, environment
 
 
 SIZE = Size(nodes=3, primitives=40, grouped=4)
@@ -144,7 +144,7 @@ def asked_of_a_daemon(place: Place, runs: int) -> tuple[str, bool]:
     live.mkdir()
     harmless = live / "cib.xml"  # The daemon would set the addresses on this machine.
     harmless.write_text(place.cib.read_text().replace('"heartbeat" type="IPaddr2"', '"hashell" type="Dummy"'))
-    with LoopbackCluster(live, ("node1",)) as cluster:
+    with LoopbackCluster(live, ("node1",), timers=TIMERS) as cluster:
         cluster.start()
         cluster["node1"].shell("--yes", "--force", "configure", "load", "replace", str(harmless)).ok()
         return measured(place.live(cluster["node1"].socket), runs)

@@ -18,11 +18,14 @@ from typing import Final
 
 from tests.e2e.restarts import HEARTBEAT, dc_of, kill_and_restart, troubles
 from tests.e2e.tick import add_tick, signatures
+from tests.labs import loopback
 from tests.labs.loopback import START_LIMIT_S, LoopbackCluster, end_agents
 from tests.labs.waiting import let_pass, wait_until
 
 
-TIMERS: Final[Mapping[str, Mapping[str, str]]] = MappingProxyType({"default": {}, "heartbeat's": HEARTBEAT})
+TIMERS: Final[Mapping[str, Mapping[str, str]]] = MappingProxyType(
+    {"default": loopback.TIMERS, "heartbeat's": HEARTBEAT}
+)
 PAIR: Final = ("node1", "node2")
 APART_S: Final = 0.3
 """Daemons of a cold start are started one after the other."""
@@ -107,7 +110,10 @@ def lose_unfenced(number: signal.Signals) -> float:
 
     The host of a killed daemon still answers, so they wait for restart_grace first; a stopped one is just silent.
     """
-    with tempfile.TemporaryDirectory(prefix="hashell-bench-") as folder, LoopbackCluster(Path(folder)) as cluster:
+    with (
+        tempfile.TemporaryDirectory(prefix="hashell-bench-") as folder,
+        LoopbackCluster(Path(folder), timers=TIMERS["default"]) as cluster,
+    ):
         for daemon in cluster.daemons.values():
             daemon.config.write_text(daemon.config.read_text().replace('takeover_delay = "0s"', ""))
         cluster.start()

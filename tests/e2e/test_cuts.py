@@ -19,7 +19,6 @@ import pytest
 from hashelld.wire.sector import BLOCK_BYTES
 from tests.e2e.load.observers import Interval, intervals, overlaps
 from tests.labs.hosts.netns import GATEWAY, Host, Network, file_of, ip
-from tests.labs.loopback import status_of
 from tests.labs.waiting import wait_until
 from tests.takeover.matrix import DISK_SCHEME, FENCED, PING, TIE_BREAKER, rows
 
@@ -256,7 +255,7 @@ def test_two_nodes_and_an_arbiter(tmp_path):
         cluster.cut(["1", "23"])
         cluster.await_verdicts({"1": "none", "23": "quorum"})
         cluster.await_signer("2")
-        nodes = status_of(cluster["3"].shell("--json", "status"))["nodes"]
+        nodes = cluster["3"].status()["nodes"]
         assert {node["node"]: node["state"] for node in nodes} == {
             "node1": "offline",
             "node2": "online",

@@ -15,7 +15,6 @@ import pytest
 from tests.labs.hosts.fabric import AGENT, Ports, Power
 from tests.labs.hosts.netns import Network, file_of
 from tests.labs.hosts.pair import Pair
-from tests.labs.loopback import status_of
 from tests.labs.waiting import stays, wait_until
 
 
@@ -62,7 +61,7 @@ class Cluster(Pair):
     def is_steady(self) -> bool:
         is_written = self.ports.writers()[-1:] == ["node1"]
         report = {(row["node"], row["operation"], row["result"]) for row in self.fencings("node2")}
-        is_idle = status_of(self.network["node2"].shell("--json", "status")).get("status", {}).get("phase") == "idle"
+        is_idle = self.network["node2"].status().get("status", {}).get("phase") == "idle"
         return is_written and report >= {(name, "on", "done") for name in THREE} and is_idle
 
     def fencings(self, seer: str) -> list[dict[str, str]]:

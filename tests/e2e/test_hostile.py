@@ -10,11 +10,11 @@ from hashelld.io.keys import load
 from hashelld.wire.drops import DROPS
 from tests.e2e.load.hostile import Attacker, drops, rss_kib, span_s
 from tests.e2e.tick import add_tick, signatures
-from tests.labs.loopback import LoopbackCluster
+from tests.labs.loopback import TIMERS, LoopbackCluster
 from tests.labs.waiting import wait_until
 
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.timed]
 
 SEED = 7
 GROWTH_KIB_MAX = 5 * 1024
@@ -31,7 +31,7 @@ SEEN = {
 
 
 def test_junk_interrupts_nothing_and_is_counted(tmp_path: Path) -> None:
-    with LoopbackCluster(tmp_path) as cluster:
+    with LoopbackCluster(tmp_path, timers=TIMERS) as cluster:
         cluster.start()
         ticks = add_tick(cluster)
         (key,) = load((str(cluster.key),))

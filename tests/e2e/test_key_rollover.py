@@ -11,11 +11,11 @@ import pytest
 from hashelld.io.keys import load
 from tests.e2e.load.hostile import Attacker, drops
 from tests.e2e.tick import add_tick, signatures
-from tests.labs.loopback import Daemon, LoopbackCluster, run_program
+from tests.labs.loopback import TIMERS, Daemon, LoopbackCluster, run_program
 from tests.labs.waiting import wait_until
 
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.timed]
 
 LIMIT_S = 30.0
 BAD = ("Traceback", "event=peer.lost", "event=fence.", "event=dc.ended", "event=peer.restarted")
@@ -43,7 +43,7 @@ def new_key(folder: Path) -> str:
 
 
 def test_the_key_can_be_replaced_while_everything_runs(tmp_path: Path) -> None:
-    with LoopbackCluster(tmp_path) as cluster:
+    with LoopbackCluster(tmp_path, timers=TIMERS) as cluster:
         old, new = cluster.key.read_text().strip(), new_key(tmp_path)
         for daemon in cluster.daemons.values():
             write_keys(key_of(daemon), old)
@@ -92,7 +92,7 @@ def expect_stranger(cluster: LoopbackCluster, folder: Path, old: str) -> None:
 
 
 def test_a_bad_key_file_changes_nothing(tmp_path: Path) -> None:
-    with LoopbackCluster(tmp_path) as cluster:
+    with LoopbackCluster(tmp_path, timers=TIMERS) as cluster:
         daemon = cluster["node1"]
         write_keys(key_of(daemon), cluster.key.read_text().strip())
         daemon.config.write_text(cluster.file_of("node1", key_of(daemon)))

@@ -14,7 +14,7 @@ from tests.labs.hosts.fenced import SERVICE, Fenced
 from tests.labs.hosts.frames import CLEAR, Way
 from tests.labs.hosts.netns import file_of
 from tests.labs.hosts.switched import SwitchedNetwork
-from tests.labs.loopback import TIMERS, status_of
+from tests.labs.loopback import TIMERS
 from tests.labs.waiting import stays, wait_until
 
 
@@ -54,7 +54,7 @@ def running(folder: Path, timers: Mapping[str, str]) -> Iterator[tuple[Fenced, S
 
 
 def dc_of(cluster: Fenced, name: str) -> str:
-    return status_of(cluster.network[name].shell("--json", "status")).get("dc") or ""
+    return cluster.network[name].status().get("dc") or ""
 
 
 def commits(cluster: Fenced, number: int) -> None:

@@ -15,7 +15,7 @@ from hashelld.cib.edit import Put
 from hashelld.model.resource import AttributeSet, NvPair
 from hashelld.wire.client import CibIs, Committed, Conflict, GetCib, MakeCommit
 from tests.e2e.tick import add_tick, signatures
-from tests.labs.loopback import PATIENT, LoopbackCluster, run_program, status_of
+from tests.labs.loopback import PATIENT, LoopbackCluster, run_program
 from tests.labs.waiting import stays, wait_until
 
 
@@ -147,7 +147,7 @@ def test_terminate_moves_resources_away_and_leaves(cluster):
 
 @pytest.mark.parametrize("leaver", ["node1", "the DC"])
 def test_in_maintenance_resources_keep_running_while_a_daemon_is_restarted(cluster, leaver):
-    dc = status_of(cluster["node1"].shell("--json", "status"))["status"]["dc"]
+    dc = cluster["node1"].status()["status"]["dc"]
     home = dc if leaver == "the DC" else next(name for name in cluster.daemons if name != dc)
     seer = next(name for name in cluster.daemons if name != home)
     file = add_tick(cluster, home=home)

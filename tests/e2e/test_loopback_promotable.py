@@ -10,7 +10,7 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
-from tests.labs.loopback import PATIENT, LoopbackCluster, status_of
+from tests.labs.loopback import PATIENT, LoopbackCluster
 from tests.labs.waiting import stays, wait_until
 
 
@@ -41,7 +41,7 @@ def configure(cluster: LoopbackCluster, *lines: str, on: str = "node1") -> None:
 
 def roles(cluster: LoopbackCluster, resource: str, seer: str) -> dict[str, str]:
     """The nodes and roles of a resource's instances."""
-    report = status_of(cluster[seer].shell("--json", "status"))
+    report = cluster[seer].status()
     return {
         node: instance["role"]
         for instance in report.get("instances", [])

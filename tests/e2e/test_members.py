@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.labs.loopback import Daemon, LoopbackCluster, Ran, status_of
+from tests.labs.loopback import Daemon, LoopbackCluster, Ran
 from tests.labs.waiting import stays, wait_until
 
 
@@ -104,7 +104,7 @@ def test_a_pair_grows_to_three_and_shrinks_again(tmp_path: Path) -> None:
         history = cluster["node1"].shell("history", "log").out + cluster["node1"].shell("history").out
         assert "node3 was deleted from the configuration" in history
         assert "two_node on" in history
-        notices = status_of(cluster["node1"].shell("--json", "status"))["status"]["notices"]
+        notices = cluster["node1"].status()["status"]["notices"]
         assert any("names node3, which is not in the cluster" in notice for notice in notices), notices
         cluster["node3"].start()
         stays(lambda: set(quorum(cluster, "node1").get("voters", {})) == set(PAIR), 3.0, "node3 does not vote")

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 import pytest
 
 from tests.labs.hosts.systemd import SystemdHost
-from tests.labs.loopback import places_of, status_of
+from tests.labs.loopback import places_of
 from tests.labs.waiting import wait_until
 
 
@@ -52,9 +52,7 @@ def host(tmp_path_factory: pytest.TempPathFactory) -> Iterator[SystemdHost]:
 
 
 def await_web(host: SystemdHost) -> None:
-    wait_until(
-        lambda: places_of(status_of(host.shell("--json", "status")), "web") == ["node1"], LIMIT_S, "web is running", 0.3
-    )
+    wait_until(lambda: places_of(host.status(), "web") == ["node1"], LIMIT_S, "web is running", 0.3)
 
 
 def main_pid(host: SystemdHost, unit: str) -> int:

@@ -11,11 +11,11 @@ from pathlib import Path
 
 import pytest
 
-from tests.labs.loopback import ROOT, Daemon, LoopbackCluster
+from tests.labs.loopback import ROOT, TIMERS, Daemon, LoopbackCluster
 from tests.labs.waiting import wait_until
 
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.timed]
 
 WATCHDOG = """\
 [watchdog]
@@ -41,7 +41,7 @@ def cluster(tmp_path: Path) -> Iterator[LoopbackCluster]:
     agent.parent.mkdir(parents=True)
     agent.write_text(STUBBORN)
     agent.chmod(0o755)
-    with LoopbackCluster(tmp_path, quorum=WATCHDOG.format(root=tmp_path / "ocf")) as made:
+    with LoopbackCluster(tmp_path, quorum=WATCHDOG.format(root=tmp_path / "ocf"), timers=TIMERS) as made:
         made.start()
         yield made
 

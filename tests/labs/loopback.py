@@ -14,6 +14,8 @@ from types import MappingProxyType, TracebackType
 
 import msgspec
 
+import hashell
+from hashell.errors import HashellError
 from tests.labs.waiting import wait_until
 
 
@@ -21,6 +23,9 @@ ROOT = Path(__file__).resolve().parents[2]
 COMPILED = ROOT / ".pytest_cache" / "compiled"
 """The compiled modules of programs that tests start. Only the first program compiles, and the source stays clean."""
 TIMERS = {"keepalive": "100ms", "warntime": "300ms", "deadtime": "600ms", "initdead": "3s", "restart_grace": "3s"}
+"""The product's `deadtime`. It is for daemons with real-time priority, and for tests with the marker `timed`."""
+CALM = {**TIMERS, "warntime": "1s", "deadtime": "2s", "initdead": "6s"}
+"""Daemons on loopback have no priority, and must not lose each other on a busy machine."""
 PATIENT = {"restart_grace": "30s"}
 """For tests that restart a killed daemon: it is back in time even on a slow machine."""
 START_LIMIT_S = 30.0
@@ -147,6 +152,10 @@ class Daemon:
         """Run `hashell --socket … WORDS…` from this tree."""
         return run_program("hashell", "--socket", str(self.socket), *words, text=text, root=root)
 
+    def status(self) -> dict:
+        """The status according to this node; empty while it does not answer."""
+        return status_at(self.socket)
+
 
 class LoopbackCluster:
     """Daemons on loopback addresses that no other run uses; a context manager that cleans up everything."""
@@ -160,7 +169,7 @@ class LoopbackCluster:
     ) -> None:
         self.folder = folder
         self._quorum = quorum
-        self._timers = {**TIMERS, **timers}
+        self._timers = {**CALM, **timers}
         pid = os.getpid()
         net = f"127.{64 + pid % 128}.{pid // 128 % 256}"
         self.addresses = {name: f"{net}.{at}" for at, name in enumerate(names, start=1)}
@@ -237,18 +246,18 @@ class LoopbackCluster:
         )
 
     def online(self, seer: Daemon) -> set[str]:
-        return {node["node"] for node in status_of(seer.shell("--json", "status")).get("nodes", []) if is_online(node)}
+        return {node["node"] for node in seer.status().get("nodes", []) if is_online(node)}
 
     def places(self, resource: str, seer: str) -> list[str]:
         """Where the resource runs, according to that node."""
-        return places_of(status_of(self.daemons[seer].shell("--json", "status")), resource)
+        return places_of(self.daemons[seer].status(), resource)
 
     def await_place(self, resource: str, node: str, seer: str | None = None, limit_s: float = START_LIMIT_S) -> None:
         """Wait until the resource runs there. A start that is under way is not enough."""
         teller = self.daemons[seer or node]
 
         def is_there() -> bool:
-            report = status_of(teller.shell("--json", "status"))
+            report = teller.status()
             return places_of(report, resource) == [node] and not is_starting(report, resource)
 
         wait_until(is_there, limit_s, f"{resource} on {node}", 0.1)
@@ -262,6 +271,18 @@ def end_agents(folder: Path) -> None:
             variables = (process / "environ").read_bytes()
             if mark in variables and b"OCF_RESOURCE_INSTANCE=" in variables:
                 os.kill(int(process.name), signal.SIGKILL)
+
+
+def status_at(socket: Path) -> dict:
+    """What `hashell --json status` prints; empty while the daemon does not answer.
+
+    It is asked in this process: a new shell for each look would keep a processor busy for as long as a test waits.
+    """
+    try:
+        with hashell.connect(socket=socket) as cluster:
+            return cluster.status()
+    except HashellError:
+        return {}
 
 
 def status_of(ran: Ran) -> dict:

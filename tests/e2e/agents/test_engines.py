@@ -9,7 +9,7 @@ from contextlib import ExitStack
 import pytest
 
 from tests.labs.hosts.engine import Engine
-from tests.labs.loopback import LoopbackCluster, status_of
+from tests.labs.loopback import LoopbackCluster
 from tests.labs.waiting import wait_until
 
 
@@ -48,7 +48,7 @@ class Site:
         return self.east.calls + self.west.calls
 
     def status(self) -> dict[str, object]:
-        found: dict[str, object] = status_of(self.cluster["node3"].shell("--json", "status")).get("status", {})
+        found: dict[str, object] = self.cluster["node3"].status().get("status", {})
         return found
 
     def dc(self) -> str:

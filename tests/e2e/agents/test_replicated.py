@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.labs.loopback import LoopbackCluster, status_of
+from tests.labs.loopback import LoopbackCluster
 from tests.labs.waiting import wait_until
 
 
@@ -40,7 +40,7 @@ def test_the_primary_is_promoted_and_its_replica_takes_over(tmp_path: Path):
         seer.shell("--force", "-f", "-", text=CONFIGURATION.format(machines=machines)).ok()
 
         def roles() -> dict[str, str]:
-            found = status_of(seer.shell("--json", "status")).get("instances", [])
+            found = seer.status().get("instances", [])
             return {node: one["role"] for one in found for node in one.get("nodes", [])}
 
         wait_until(lambda: roles() == {"node1": "Unpromoted", "node2": "Promoted"}, LIMIT_S, "node2 is promoted", 0.2)

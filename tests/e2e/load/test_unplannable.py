@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.e2e.load.troubled_daemon import ENDLESS, RECURSES, SLOW
-from tests.labs.loopback import Daemon, LoopbackCluster, status_of
+from tests.labs.loopback import Daemon, LoopbackCluster
 from tests.labs.waiting import wait_until
 
 
@@ -21,7 +21,7 @@ DUMMY = "ocf:hashell:Dummy op monitor interval=1s timeout=120s op start timeout=
 
 def await_failure(daemon: Daemon) -> dict:
     def finding() -> dict | None:
-        found = status_of(daemon.shell("--json", "status")).get("findings", ())
+        found = daemon.status().get("findings", ())
         return next((one for one in found if one["kind"] == "unplanned" and "has failed" in one["text"]), None)
 
     told = wait_until(finding, LIMIT_S, f"{daemon.name} tells of the failure", 0.5)

@@ -15,7 +15,6 @@ from pathlib import Path
 from typing import Final
 
 from tests.labs.hosts.netns import Host, Network, command, file_of
-from tests.labs.loopback import status_of
 from tests.labs.waiting import wait_until
 from tests.needs import SYSTEM_PATH
 
@@ -113,7 +112,7 @@ class SbdLab:
 
     def status(self, host: Host) -> dict:
         """The status on a host; empty while its daemon does not answer."""
-        return status_of(host.shell("--json", "status"))
+        return host.status()
 
     def online(self, host: Host) -> list[str]:
         """The nodes that a host shows as online."""

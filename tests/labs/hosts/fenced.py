@@ -12,7 +12,7 @@ from collections.abc import Mapping
 from tests.labs.hosts.bmc import Bmcs
 from tests.labs.hosts.netns import FLOATING, Network, file_of
 from tests.labs.hosts.pair import Pair
-from tests.labs.loopback import TIMERS, status_of
+from tests.labs.loopback import TIMERS
 from tests.labs.waiting import wait_until
 
 
@@ -69,7 +69,7 @@ class Fenced(Pair):
 
     def is_off(self, name: str, seer: str) -> bool:
         """Does `seer` report that the node is off, needs no fencing, and that nothing is left to do?"""
-        report = status_of(self.network[seer].shell("--json", "status")).get("status", {})
+        report = self.network[seer].status().get("status", {})
         views = [view for view in report.get("nodes", ()) if view["node"] == name]
         is_gone = not any(view.get(state) for view in views for state in ("online", "pending", "unclean"))
         return report.get("phase") == "idle" and is_gone

@@ -16,7 +16,8 @@ from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
 
-from tests.labs.loopback import SHELL_LIMIT_S, TIMERS, Ran, environment
+from hashell.settings import SOCKET_DEFAULT
+from tests.labs.loopback import SHELL_LIMIT_S, TIMERS, Ran, environment, status_at
 from tests.labs.waiting import wait_until
 
 
@@ -184,6 +185,10 @@ class Host:
     def shell(self, *words: str, text: str = "") -> Ran:
         """Run `hashell WORDS…` on this host."""
         return self.run(sys.executable, "-m", "hashell", *words, text=text)
+
+    def status(self) -> dict:
+        """The status according to this host's daemon; empty while it does not answer."""
+        return status_at(Path(f"/proc/{self.pid}/root{SOCKET_DEFAULT}"))
 
     def start_daemon(self, command: str = "run") -> None:
         """Start `hashelld run` (or `arbiter`) as a child of PID 1. It logs to the host's disk."""

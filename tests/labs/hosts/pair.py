@@ -9,7 +9,7 @@ from pathlib import Path
 from hashell.migration.heartbeat.translate import HeartbeatFiles, read
 from tests.labs.hosts.client import Probe
 from tests.labs.hosts.netns import Host, Network
-from tests.labs.loopback import places_of, status_of
+from tests.labs.loopback import places_of
 from tests.labs.waiting import wait_until
 
 
@@ -64,11 +64,11 @@ class Pair:
         wait_until(self.is_steady, START_LIMIT_S, "node1 serves", 0.1)
 
     def online(self, seer: Host) -> set[str]:
-        report = status_of(seer.shell("--json", "status"))
+        report = seer.status()
         return {node["node"] for node in report.get("nodes", []) if node["state"] in ("online", "standby")}
 
     def place(self, seer: str, resource: str = VIP) -> list[str]:
-        return places_of(status_of(self.network[seer].shell("--json", "status")), resource)
+        return places_of(self.network[seer].status(), resource)
 
     def is_steady(self) -> bool:
         """Does only node1 have the address, and does it run everything?"""
