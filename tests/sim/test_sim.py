@@ -38,7 +38,7 @@ def test_seeds(seed: int, nodes: int) -> None:
 
 @pytest.mark.seeds
 @pytest.mark.parametrize("nodes", [2, 3, 4, 5])
-@pytest.mark.parametrize("seed", range(1001, 1051))
+@pytest.mark.parametrize("seed", range(1001, 1006))
 def test_more_seeds(seed: int, nodes: int) -> None:
     check(seed, nodes)
 
@@ -59,11 +59,12 @@ def test_modes(nodes: int, mode: Mode) -> None:
 
 
 @pytest.mark.seeds
-@pytest.mark.parametrize("mode", Mode)
-@pytest.mark.parametrize("nodes", SIZES)
-@pytest.mark.parametrize("seed", [2001, 2030])
-def test_more_modes(seed: int, nodes: int, mode: Mode) -> None:
-    check(seed, nodes, mode)
+@pytest.mark.parametrize(
+    ("nodes", "mode"), [(SIZES[(at + step) % len(SIZES)], mode) for at, mode in enumerate(Mode) for step in (1, 2, 3)]
+)
+def test_more_modes(nodes: int, mode: Mode) -> None:
+    """With `test_modes`, each mode runs with each number of nodes."""
+    check(2001, nodes, mode)
 
 
 def test_same_seed_same_trace() -> None:

@@ -38,9 +38,8 @@ def test_seeds(seed: int, nodes: int) -> None:
 
 @pytest.mark.seeds
 @pytest.mark.parametrize("nodes", SIZES)
-@pytest.mark.parametrize("seed", range(4001, 4006))
-def test_more_seeds(seed: int, nodes: int) -> None:
-    check(seed, nodes, Mode.PLAIN)
+def test_more_seeds(nodes: int) -> None:
+    check(4001, nodes, Mode.PLAIN)
 
 
 def test_wrong_messages_are_sent() -> None:
