@@ -30,8 +30,8 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 def pytest_itemcollected(item: pytest.Item) -> None:
-    if part_of(item) is Part.SLOW:
-        item.add_marker(pytest.mark.xdist_group(group_of(item)))
+    if part_of(item).is_in_real_time and (group := group_of(item)):
+        item.add_marker(pytest.mark.xdist_group(group))
 
 
 @pytest.hookimpl(trylast=True)

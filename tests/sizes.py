@@ -1,7 +1,7 @@
 """Which tests the short run has (`pytest --short`), and how the full run is divided (`pytest --part`).
 
-The short run is the test command of the README. It should end within minutes, touch every part of the product, and be
-the same on every machine.
+The short run is the test command of the README. It is for a newcomer: it should end soon, touch every part of the
+product, and be the same on every machine.
 """
 
 from __future__ import annotations
@@ -16,43 +16,62 @@ import pytest
 
 LEFT_OUT: Final = frozenset({"slow", "seeds", "hypothesis", "needs"})
 """The markers of tests that wait in real time, search at random, or use what may not be installed."""
+FROM_A_FILE: Final = 3
+"""The short run takes so many tests from the top of each file, and of each test the first case."""
 SIMULATED: Final = ("tests/sim/", "tests/e2e/liverun/test_dry.py")
-"""Each case of these tests runs a whole cluster, which takes a hundred times as long as most other tests."""
-SIMULATED_MAX: Final = 3
-"""Of each of those files, the short run takes so many tests from the top, and of each test the first case."""
+"""Each case of these tests runs a whole cluster, so the short run takes only one of each folder."""
 VIRTUAL: Final = (*SIMULATED, "tests/properties/")
 """These tests only compute."""
 WITH_TIME_LIMITS: Final = ("tests/sim/test_waiting.py",)
 """Except these: the shell counts the time of `--wait` in real seconds."""
-LONGEST: Final = ("tests/install/", "tests/pacemaker/", "tests/compare/")
-"""The slow tests that start first, so that the run does not end with one worker busy and the other idle."""
+INSTALLATIONS: Final = ("tests/install/test_guide.py", "tests/install/test_packages.py")
+"""They share the systems that are built for them."""
+LONGEST: Final = (
+    *("tests/e2e/leaks/", "tests/install/", "tests/e2e/logins/", "tests/e2e/released/", "tests/e2e/arbiters/"),
+    *("tests/pacemaker/", "tests/vrrp/", "tests/compare/", "tests/e2e/sbd/", "tests/e2e/rolling/", "tests/stacks/"),
+    *("tests/databases/", "tests/e2e/test_faultrun.py", "tests/e2e/"),
+)
+"""The slow tests that start first, in this order, so that the run does not end with one worker busy."""
 
 
 class Part(StrEnum):
-    """A part of the full run. Slow tests mostly wait, so those in virtual time run beside them, at a low priority."""
+    """A part of the full run; `tests/check/parts.py` runs them side by side."""
 
     QUICK = "quick"
     SLOW = "slow"
+    """They mostly wait, and bear a busy machine."""
+    TIMED = "timed"
+    """Slow tests that need a calm machine."""
     VIRTUAL = "virtual"
+    """They only compute, and bear any delay."""
+
+    @property
+    def is_in_real_time(self) -> bool:
+        return self in (Part.SLOW, Part.TIMED)
 
 
 def part_of(item: pytest.Item) -> Part:
     """Each test is in exactly one part."""
     if item.get_closest_marker("slow"):
-        return Part.SLOW
+        return Part.TIMED if item.get_closest_marker("timed") else Part.SLOW
     only_computes = item.nodeid.startswith(VIRTUAL) and not item.nodeid.startswith(WITH_TIME_LIMITS)
     return Part.VIRTUAL if only_computes or item.get_closest_marker("seeds") else Part.QUICK
 
 
 def group_of(item: pytest.Item) -> str:
-    """Slow tests of one group share clusters or systems, so one worker runs them all: a file, or all installations."""
-    return "install" if item.nodeid.startswith("tests/install/") else item.nodeid.partition("::")[0]
+    """One worker runs the slow tests of a group, in order. A test that shares no cluster is in no group."""
+    file = item.nodeid.partition("::")[0]
+    if file in INSTALLATIONS:
+        return "installations"
+    fixtures = item._fixtureinfo.name2fixturedefs.values() if isinstance(item, pytest.Function) else ()
+    return file if any(made[-1].scope in ("class", "module", "package") for made in fixtures) else ""
 
 
-def rank_of(item: pytest.Item) -> tuple[bool, bool]:
+def rank_of(item: pytest.Item) -> int:
     """The order of the tests: slow ones last, and among them the longest first."""
-    is_slow = part_of(item) is Part.SLOW
-    return is_slow, is_slow and not item.nodeid.startswith(LONGEST)
+    if not part_of(item).is_in_real_time:
+        return -1
+    return next((at for at, start in enumerate(LONGEST) if item.nodeid.startswith(start)), len(LONGEST))
 
 
 def short_run(items: Iterable[pytest.Item]) -> Iterator[pytest.Item]:
@@ -60,8 +79,11 @@ def short_run(items: Iterable[pytest.Item]) -> Iterator[pytest.Item]:
     taken: defaultdict[str, set[str]] = defaultdict(set)
     for item in items:
         markers = {marker.name for marker in item.iter_markers()}
-        file, _, function = item.nodeid.partition("[")[0].partition("::")
-        is_surplus = file.startswith(SIMULATED) and (function in taken[file] or len(taken[file]) >= SIMULATED_MAX)
-        if "short" in markers or not (markers & LEFT_OUT or is_surplus):
-            taken[file].add(function)
+        function = item.nodeid.partition("[")[0]
+        file = function.partition("::")[0]
+        place, most = (file.rpartition("/")[0], 1) if file.startswith(SIMULATED) else (file, FROM_A_FILE)
+        if "short" in markers:
+            yield item
+        elif not markers & LEFT_OUT and function not in taken[place] and len(taken[place]) < most:
+            taken[place].add(function)
             yield item
