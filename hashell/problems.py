@@ -1,6 +1,6 @@
 """What an error says to programs: each thing that is wrong, with its code and place.
 
-`hashell.views.codes` lists the codes. The modules of the language are loaded only when there is a finding.
+`hashell.views.codes` lists the codes. The modules of the language are loaded only when there is a diagnostic.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ class Problem(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def problems_of(diagnostics: Sequence[Diagnostic], text: str = "", file: str = "") -> tuple[Problem, ...]:
-    """Findings about a text as problems; of very many, the first ones. Only a text with a `file` has lines."""
+    """Diagnostics about a text as problems; of very many, the first ones. Only a text with a `file` has lines."""
     from hashelld.cib.lang.diagnostic import all_rendered
 
     texts = all_rendered(diagnostics, _said)

@@ -19,8 +19,8 @@ DESCRIBED = ("ocf", "stonith")
 """The classes of agents that have metadata."""
 
 
-def findings(session: Session, cib: Cib, concerned: set[str], clones: set[str]) -> list[Diagnostic]:
-    """The findings from the metadata of agents: of the primitives concerned, and of those inside clones."""
+def diagnostics(session: Session, cib: Cib, concerned: set[str], clones: set[str]) -> list[Diagnostic]:
+    """The diagnostics from the metadata of agents: of the primitives concerned, and of those inside clones."""
     wanted = concerned | {inner for name in clones for inner in members_of(cib, name)}
     asked = {effective_agent(cib, p) for p in cib.resources if isinstance(p, Primitive | Template) and p.id in wanted}
 
@@ -30,7 +30,7 @@ def findings(session: Session, cib: Cib, concerned: set[str], clones: set[str]) 
 
     def metadata_of(agent: Agent) -> Metadata | None:
         if agent not in asked:
-            return None  # No primitive of this agent has changed, so its findings are not reported.
+            return None  # No primitive of this agent has changed, so its diagnostics are not reported.
         return session.agents.metadata(agent) or _without_metadata(agent, types_of)
 
     def installed() -> Iterator[str]:

@@ -11,7 +11,7 @@ import msgspec
 
 from hashell.client.demo_folder import demo_of
 from hashell.configuration import older_agents
-from hashell.configuration.secret_references import findings
+from hashell.configuration.secret_references import diagnostics
 from hashell.errors import NEXT_ERROR, Refused, Unreachable
 from hashell.problems import problems_of
 from hashell.session.session import Session
@@ -22,7 +22,7 @@ from hashelld.cib.lang.diagnostic import Diagnostic, Severity, all_rendered, err
 from hashelld.cib.lang.lower import Resolver, default_agent, locate
 from hashelld.cib.lang.tree import Statement
 from hashelld.cib.resources import is_device
-from hashelld.cib.unsupported import UNSUPPORTED, unsupported_findings
+from hashelld.cib.unsupported import UNSUPPORTED, unsupported_diagnostics
 from hashelld.cib.verify.admission import inadmissible
 from hashelld.cib.verify.configuration import verify
 from hashelld.cib.verify.ignored import beyond_hashelld
@@ -53,7 +53,7 @@ class Origin(msgspec.Struct, frozen=True):
         return part, line - part.lines_before
 
     def part_of(self, found: Diagnostic) -> tuple[Origin, Diagnostic]:
-        """The file of a finding, and the finding with its line there."""
+        """The file of a diagnostic, and the diagnostic with its line there."""
         part, line = self.part_at(found.line)
         return part, msgspec.structs.replace(found, line=line)
 
@@ -67,7 +67,7 @@ TYPED = Origin("")
 
 
 class Checked:
-    """The findings of all checks. Errors are always refused, `objections` unless forced."""
+    """The diagnostics of all checks. Errors are always refused, `objections` unless forced."""
 
     __slots__ = ("errors", "objections", "warnings")
 
@@ -83,7 +83,7 @@ class Checked:
         return tuple(_shown([found], origin) for found in (*self.objections, *self.warnings))
 
     def refuse(self, refusing: Sequence[Diagnostic], origin: Origin, advice: str = "") -> None:
-        """Raise `Refused` for these findings, if there are any.
+        """Raise `Refused` for these diagnostics, if there are any.
 
         It also warns of what hashelld cannot run: to install a missing agent, for example, would not help there.
         """
@@ -92,13 +92,13 @@ class Checked:
             raise _refusal(refusing, origin, "".join((*beside, advice)))
 
     def apart(self, *, is_forced: bool) -> tuple[tuple[str, ...], tuple[str, ...]]:
-        """The findings as texts: those that a commit would be refused for, and the others."""
+        """The diagnostics as texts: those that a commit would be refused for, and the others."""
         refusing = self.errors if is_forced else [*self.errors, *self.objections]
         others = [*self.objections, *self.warnings] if is_forced else self.warnings
         return tuple(_shown([one], TYPED) for one in refusing), tuple(_shown([one], TYPED) for one in others)
 
     def foretold(self, origin: Origin = TYPED) -> tuple[str, ...]:
-        """All findings as texts, for a user who keeps editing the draft; the last says whether it can be committed."""
+        """All as texts, for a user who keeps editing the draft; the last says whether it can be committed."""
         refusing = [*self.errors, *self.objections]
         verdict = "this draft cannot be committed" + ("" if self.errors else " without --force")
         return (
@@ -136,12 +136,12 @@ def _refusal(diagnostics: Sequence[Diagnostic], origin: Origin, after: str = "")
 def check_change(session: Session, before: Cib, after: Cib) -> Checked:
     """Check `after`: only what is new since `before` counts. Another program may have written an error before."""
     known = {(found.code, found.message) for found in _known(session, before)}
-    found = [*_verified(after), *_cluster_findings(session, after)]
+    found = [*_verified(after), *_cluster_diagnostics(session, after)]
     old = {o.id: o for o in before.objects}
     changed = {o.id for o in after.objects if old.get(o.id) != o}
-    agents = _agent_findings(session, after, _concerned(after, changed), _clones(after) & changed)
-    both = (*found, *agents, *(d for d in _secret_findings(session, after) if d.object in changed))
-    both += _demo_findings(session, before, after)
+    agents = _agent_diagnostics(session, after, _concerned(after, changed), _clones(after) & changed)
+    both = (*found, *agents, *(d for d in _secret_diagnostics(session, after) if d.object in changed))
+    both += _demo_diagnostics(session, before, after)
     return Checked(
         errors=[d for d in errors(found) if (d.code, d.message) not in known],
         objections=[d for d in both if d.is_objection and (d.code, d.message) not in known],
@@ -157,7 +157,7 @@ def _verified(cib: Cib) -> Sequence[Diagnostic]:
 def _known(session: Session, before: Cib) -> Sequence[Diagnostic]:
     """What was wrong before a change. A configuration that cannot be checked must not prevent its own correction."""
     try:
-        return (*_verified(before), *_cluster_findings(session, before))
+        return (*_verified(before), *_cluster_diagnostics(session, before))
     except Unplannable:
         return ()
 
@@ -174,7 +174,7 @@ def check_preview(session: Session, before: Cib, after: Cib) -> Checked:
 def check_commit(session: Session, before: Cib, after: Cib) -> tuple[str, ...]:
     """The warnings about a commit; `Refused` if the cluster would refuse it. The cluster does not ask the agents."""
     checked = check_preview(session, before, after)
-    own = [*verify(after), *unsupported_findings(after)] if checked.objections and session.client.has_cluster else []
+    own = [*verify(after), *unsupported_diagnostics(after)] if checked.objections and session.client.has_cluster else []
     objections = [one for one in checked.objections if one in own]
     warnings = [*(one for one in checked.objections if one not in own), *checked.warnings]
     return Checked(checked.errors, objections, warnings).settle(is_forced=session.options.force)
@@ -187,18 +187,18 @@ def check_supported(session: Session, before: Cib, after: Cib, *, is_forced: boo
     """
     if session.client.software != HASHELLD:
         return ()
-    known = unsupported_findings(before)
-    new = [one for one in unsupported_findings(after) if one not in known]
+    known = unsupported_diagnostics(before)
+    new = [one for one in unsupported_diagnostics(after) if one not in known]
     objections, warnings = [one for one in new if one.is_objection], [one for one in new if one.is_warning]
     return Checked([], objections, warnings).settle(is_forced=is_forced)
 
 
 def check_all(session: Session, cib: Cib) -> Checked:
     """Check a whole configuration: all errors, objections and warnings."""
-    found = [*_verified(cib), *_cluster_findings(session, cib)]
+    found = [*_verified(cib), *_cluster_diagnostics(session, cib)]
     all_: set[str] = {p.id for p in cib.resources if isinstance(p, Primitive | Template)}
-    agents = _agent_findings(session, cib, all_, _clones(cib))
-    both = (*found, *agents, *_secret_findings(session, cib))
+    agents = _agent_diagnostics(session, cib, all_, _clones(cib))
+    both = (*found, *agents, *_secret_diagnostics(session, cib))
     return Checked(
         errors=errors(found),
         objections=[d for d in both if d.is_objection],
@@ -206,14 +206,14 @@ def check_all(session: Session, cib: Cib) -> Checked:
     )
 
 
-def _cluster_findings(session: Session, cib: Cib) -> list[Diagnostic]:
+def _cluster_diagnostics(session: Session, cib: Cib) -> list[Diagnostic]:
     """What depends on the cluster that runs the configuration. A CIB file does not say which software that will be."""
     ignored = beyond_hashelld(cib) if session.client.software == HASHELLD else []
-    older = older_agents.findings(session, cib) if session.client.software == HASHELLD else []
-    return [*ignored, *older, *_fencing_findings(session, cib)]
+    older = older_agents.diagnostics(session, cib) if session.client.software == HASHELLD else []
+    return [*ignored, *older, *_fencing_diagnostics(session, cib)]
 
 
-def _fencing_findings(session: Session, cib: Cib) -> list[Diagnostic]:
+def _fencing_diagnostics(session: Session, cib: Cib) -> list[Diagnostic]:
     """The nodes that no device can fence, and the names in host lists that are no nodes."""
     if not any(is_device(cib, resource) for resource in cib.resources):
         return []  # The rules of the fencer need not be loaded.
@@ -229,7 +229,7 @@ def _fencing_findings(session: Session, cib: Cib) -> list[Diagnostic]:
         return [Diagnostic(Severity.WARNING, "unplannable", f"fencing could not be checked: {failure}")]
 
 
-def _demo_findings(session: Session, before: Cib, after: Cib) -> tuple[Diagnostic, ...]:
+def _demo_diagnostics(session: Session, before: Cib, after: Cib) -> tuple[Diagnostic, ...]:
     """What a demo will not carry out as it is written. That is said once, when the agent is new."""
     if not (demo := demo_of(session.client.socket)):
         return ()
@@ -243,12 +243,12 @@ def _demo_findings(session: Session, before: Cib, after: Cib) -> tuple[Diagnosti
     )
 
 
-def _secret_findings(session: Session, cib: Cib) -> list[Diagnostic]:
+def _secret_diagnostics(session: Session, cib: Cib) -> list[Diagnostic]:
     """The problems of secrets that a configuration refers to. For a CIB file, they need not exist on this machine."""
     if not texts_in(cib, (REFERENCE.encode(),)):
         return []
     is_here = session.client.has_cluster or bool(session.shadow)
-    return findings(cib, session.programs.secret_flaw if is_here else lambda _name: "")
+    return diagnostics(cib, session.programs.secret_flaw if is_here else lambda _name: "")
 
 
 def attempt(change: Callable[[], tuple[Edit, ...]]) -> tuple[Edit, ...]:
@@ -267,7 +267,7 @@ def refuse(diagnostics: Iterable[Diagnostic], origin: Origin) -> None:
 
 
 def told(diagnostics: Iterable[Diagnostic], origin: Origin) -> tuple[str, ...]:
-    """The warnings among the findings as texts."""
+    """The warnings among the diagnostics as texts."""
     return _each_shown((one for one in diagnostics if one.is_warning), origin)
 
 
@@ -294,10 +294,10 @@ def _clones(cib: Cib) -> set[str]:
     return {r.id for r in cib.resources if isinstance(r, Clone)}
 
 
-def _agent_findings(session: Session, cib: Cib, concerned: set[str], clones: set[str]) -> list[Diagnostic]:
-    """The findings from the metadata of agents: of the primitives concerned, and of those inside clones."""
+def _agent_diagnostics(session: Session, cib: Cib, concerned: set[str], clones: set[str]) -> list[Diagnostic]:
+    """The diagnostics from the metadata of agents: of the primitives concerned, and of those inside clones."""
     if not concerned and not clones:
         return []  # The modules for agents need not be loaded.
-    from hashell.configuration.agent_checks import findings
+    from hashell.configuration.agent_checks import diagnostics
 
-    return findings(session, cib, concerned, clones)
+    return diagnostics(session, cib, concerned, clones)

@@ -13,7 +13,7 @@ from hashelld.cib.edit import EditRefused, Put, apply
 from hashelld.cib.properties import properties
 from hashelld.cib.references import names_in
 from hashelld.cib.resources import effective_agent, parents_of, stopped_by, template_of
-from hashelld.cib.verify.findings import REMOTE
+from hashelld.cib.verify.verifier import REMOTE
 from hashelld.model.constraint import Colocation, Location, Order, TicketConstraint
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
 from hashelld.model.node import REMOTE as KIND

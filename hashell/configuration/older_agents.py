@@ -25,7 +25,7 @@ _USERS: Final = ("user", "default_user")
 _NEW_PARAMETERS: Final = (*_USERS, "timeout", "init_fail")
 
 
-def findings(session: Session, cib: Cib) -> list[Diagnostic]:
+def diagnostics(session: Session, cib: Cib) -> list[Diagnostic]:
     """An objection for each such resource, while this node or one that it hears runs an older hashelld."""
     flaws = list(_flaws(cib))
     if not flaws:

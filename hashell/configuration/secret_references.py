@@ -45,8 +45,8 @@ def flaws(cib: Cib, flaw_of: Callable[[str], str]) -> tuple[tuple[Reference, str
     return tuple((one, why) for one, why in found if why)
 
 
-def findings(cib: Cib, flaw_of: Callable[[str], str]) -> list[Diagnostic]:
-    """The same as findings: an invalid name is an objection, an unusable file a warning."""
+def diagnostics(cib: Cib, flaw_of: Callable[[str], str]) -> list[Diagnostic]:
+    """The same as diagnostics: an invalid name is an objection, an unusable file a warning."""
     found = [
         Diagnostic(
             severity=Severity.OBJECTION if _misnamed(one.name) else Severity.WARNING,

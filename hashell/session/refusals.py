@@ -22,7 +22,7 @@ def error_of(answer: wire.Refused, request: wire.Request, cib: Cib) -> HashellEr
     """The error for a refused request. `cib` is the configuration that the shell has read last."""
     advice = ("Use --force to do it anyway.",) if answer.code == "objection" else ()
     text = "\n  ".join(dict.fromkeys((answer.text, *answer.details, *advice)))
-    problems = _findings(answer, request, cib) if isinstance(request, wire.MakeCommit) else ()
+    problems = _diagnostics(answer, request, cib) if isinstance(request, wire.MakeCommit) else ()
     return _ERRORS.get(answer.code, Refused)(text, problems=problems, code=answer.code, about=_about(answer, request))
 
 
@@ -41,9 +41,9 @@ def _about(answer: wire.Refused, request: wire.Request) -> str:
     return getattr(request, field, None) or ""
 
 
-def _findings(answer: wire.Refused, request: wire.MakeCommit, before: Cib) -> tuple[Problem, ...]:
-    """The findings behind a refusal. A daemon sends only their sentences, so the shell makes the same checks again."""
-    from hashelld.cib.unsupported import unsupported_findings
+def _diagnostics(answer: wire.Refused, request: wire.MakeCommit, before: Cib) -> tuple[Problem, ...]:
+    """The diagnostics behind a refusal. A daemon sends only their sentences, so the shell repeats the checks."""
+    from hashelld.cib.unsupported import unsupported_diagnostics
     from hashelld.cib.verify.admission import inadmissible
     from hashelld.cib.verify.configuration import verify
     from hashelld.io.plans.effort import bounded
@@ -58,7 +58,9 @@ def _findings(answer: wire.Refused, request: wire.MakeCommit, before: Cib) -> tu
     try:
         after = apply(before, request.edits)
         return problems_of(
-            bounded(lambda: named(inadmissible(before, after)) or named([*verify(after), *unsupported_findings(after)]))
+            bounded(
+                lambda: named(inadmissible(before, after)) or named([*verify(after), *unsupported_diagnostics(after)])
+            )
         )
     except (EditRefused, Unplannable):
         return ()

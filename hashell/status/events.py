@@ -17,7 +17,7 @@ from hashelld.model.history import ActionResult, OpStatus
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.incident import FAILED, FAILURE, FENCING, Incident
 from hashelld.policy import incident_text
-from hashelld.policy.state.findings import failure_text
+from hashelld.policy.state.failures import failure_text
 from hashelld.wire.client import RESOURCE_LEVEL, Fenced, HistoryEntry, StatusIs
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hashelld.model.duration import format_duration
 from hashelld.model.history import ActionResult, OpStatus
 from hashelld.model.ids import NodeId
-from hashelld.policy.state.findings import answer_text, cause_text
+from hashelld.policy.state.failures import answer_text, cause_text
 from hashelld.wire.client import StatusIs
 
 

@@ -27,7 +27,7 @@ from hashelld.answers.crm_mon_xml import (
 from hashelld.answers.fence_history import ended_line, pending_line
 from hashelld.answers.times import last_granted, moment
 from hashelld.cib.numbers import node_numbers
-from hashelld.cib.unsupported import unsupported_findings
+from hashelld.cib.unsupported import unsupported_diagnostics
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import counted
 from hashelld.policy.state.node import Node
@@ -84,7 +84,7 @@ def _warning(situation: Situation) -> str:
 
 
 def _unsupported(situation: Situation) -> Iterator[str]:
-    for found in unsupported_findings(situation.cib) if situation.view.is_of_hashelld else ():
+    for found in unsupported_diagnostics(situation.cib) if situation.view.is_of_hashelld else ():
         yield f"* {found.message}; {found.hint}"
 
 

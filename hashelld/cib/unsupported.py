@@ -18,7 +18,7 @@ from hashelld.model.unsupported import BUNDLE, GUEST, Handling, Unsupported, row
 
 
 UNSUPPORTED: Final = "unsupported"
-"""The code of the findings."""
+"""The code of the diagnostics."""
 
 
 def unsupported(cib: Cib) -> Mapping[str, Unsupported]:
@@ -37,7 +37,7 @@ def obstacles_in(cib: Cib, name: str) -> dict[str, str]:
     return {each: found[each] for each in ((name,) if name in found else members_of(cib, name)) if each in found}
 
 
-def unsupported_findings(cib: Cib) -> list[Diagnostic]:
+def unsupported_diagnostics(cib: Cib) -> list[Diagnostic]:
     """An objection or a warning for each such object. A bundle stands for its primitive."""
     found = []
     for key, row in unsupported(cib).items():

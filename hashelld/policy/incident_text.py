@@ -27,7 +27,7 @@ from hashelld.model.incident import (
     Incident,
 )
 from hashelld.model.wording import listed
-from hashelld.policy.state.findings import failure_text
+from hashelld.policy.state.failures import failure_text
 
 
 _SECOND_MS: Final = 1000

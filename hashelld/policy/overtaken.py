@@ -55,7 +55,10 @@ def reports_between(before: ClusterView, after: ClusterView) -> Reports | None:
     resources: set[tuple[NodeId, ResourceId]] = set()
     for old, new in zip(before.nodes, after.nodes, strict=True):
         attributes.update((old.node, name) for name in _differing(old.status.attributes, new.status.attributes))
-        resources.update((old.node, key[0]) for key in _differing(_findings(old.status), _findings(new.status)))
+        resources.update(
+            (old.node, key[0])
+            for key in _differing(_monitors_and_failures(old.status), _monitors_and_failures(new.status))
+        )
     scores = {name for _, name in attributes if name.startswith(_SCORE)}
     reranked = (name.removeprefix(_SCORE) for name in scores if _ranking(before, name) != _ranking(after, name))
     return Reports(frozenset(attributes), frozenset(resources), frozenset(map(without_number, reranked)))
@@ -70,7 +73,7 @@ def _node_without_reports(node: NodeView) -> NodeView:
     return replace(node, status=replace(node.status, operations=single, attributes={}, failures=(), past_failures=()))
 
 
-def _findings(status: NodeStatus) -> dict[tuple[ResourceId, str, int, str], object]:
+def _monitors_and_failures(status: NodeStatus) -> dict[tuple[ResourceId, str, int, str], object]:
     recurring = (result for result in status.operations if result.interval_ms)
     return {
         (one.resource, one.operation, one.interval_ms, kind): one

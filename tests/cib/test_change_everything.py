@@ -271,7 +271,7 @@ def test_deleting_and_renaming_objects_with_the_same_name():
     assert [key_of(o) for o in apply(cib, change.rename(cib, "acl_target:x", "z")).objects][4] == "acl_target:z"
 
 
-def test_findings_point_at_the_right_one_of_two_objects_with_the_same_name():
+def test_diagnostics_point_at_the_right_one_of_two_objects_with_the_same_name():
     text = "node x attributes standby=perhaps\nprimitive x Dummy\n"
     cib, _ = read_cib(text)
     (found,) = [d for d in locate(verify(cib), parse_text(text)[0]) if d.is_error]

@@ -110,4 +110,4 @@ def test_no_set_can_switch_off_the_access_rights_that_another_switches_on() -> N
     ],
 )
 def test_the_checks_know_every_name(values: dict[str, str], codes: list[str]) -> None:
-    assert [finding.code for finding in verify(with_properties(values))] == codes
+    assert [diagnostic.code for diagnostic in verify(with_properties(values))] == codes

@@ -234,7 +234,7 @@ def test_orders_of_an_earlier_plan_take_room_but_not_from_themselves():
     assert indexes(run) == [0]
 
 
-def test_after_an_unexpected_finding_only_probes_go_on():
+def test_after_an_unexpected_answer_only_probes_go_on():
     run = TransitionRun(Transition(actions=(*PROBED_BY_NODE, on("m", "start", resource="c"))), Limits(1))
     assert indexes(run) == [0]
     assert run.keep_probing(0)

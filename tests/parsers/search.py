@@ -94,7 +94,7 @@ def tried(parser: Parser, data: bytes, sample: Sample, cpu_s: float) -> bool | F
     try:
         with Path(os.devnull).open("w", encoding="utf-8") as out, redirect_stdout(out), _quiet(), _capped(cpu_s):
             return parser.take(data, sample)
-    except (Exception, TooSlow) as error:  # noqa: BLE001 - each one is a finding
+    except (Exception, TooSlow) as error:  # noqa: BLE001 - each one is a fault
         frames = traceback.extract_tb(error.__traceback__)
         ours = [frame for frame in frames if "/hashell" in frame.filename.partition("/site-packages/")[0]]
         last = [frame for frame in ours if "/tests/" not in frame.filename][-1:] or frames[-1:]

@@ -12,8 +12,8 @@ from hashelld.cib.unsupported import UNSUPPORTED
 from tests.tidy.sources import ROOT, is_within, modules, nodes_of
 
 
-FINDING = {"Diagnostic", "error", "objection", "_finding", "_report", "refuse", "report", "doubt", "_Unbalanced"}
-"""What makes a finding, with the code as its second argument."""
+DIAGNOSTIC = {"Diagnostic", "error", "objection", "_diagnostic", "_report", "refuse", "report", "doubt", "_Unbalanced"}
+"""What makes a diagnostic, with the code as its second argument."""
 OF_UNKNOWN = {"report_unknown": 2, "refuse_unknown": 2, "check_word": 3, "_read_options": 2, "_read_given": 2}
 """What makes the code `unknown-WHAT`, and the place of WHAT among its arguments."""
 CHECKS = ("hashelld.cib", "hashell.configuration", "hashell.cluster.recipes")
@@ -35,7 +35,7 @@ def codes_in(call: ast.Call, module: str) -> Iterator[str]:
         named = (word.value for word in call.keywords if word.arg == "code")
         yield from (one.value for one in named if isinstance(one, ast.Constant) and isinstance(one.value, str))
     if any(is_within(module, package) for package in CHECKS):
-        yield from text_at(call, 1) if name in FINDING else text_at(call, 0) if name == "finding" else ()
+        yield from text_at(call, 1) if name in DIAGNOSTIC else text_at(call, 0) if name == "diagnostic" else ()
         if name in OF_UNKNOWN:
             yield from (f"unknown-{what.replace(' ', '-')}" for what in text_at(call, OF_UNKNOWN[name]))
 

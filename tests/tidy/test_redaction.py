@@ -29,7 +29,7 @@ DRAWING = {
 """What may use the standard streams itself, and why."""
 ASKING = frozenset({"isatty", "fileno", "flush", "encoding"})
 TAKERS = frozenset({"show", "theme_of", "_terminal_width", "follow_events"})
-"""Functions that take a stream, and write to it only what has passed the outlet."""
+"""Functions that take a stream, and write to it only what has passed the redaction."""
 
 
 def ways_around(module: Module, nodes: tuple[ast.AST, ...]) -> list[str]:
@@ -51,7 +51,7 @@ def _writes_descriptor(call: ast.Call) -> bool:
     return getattr(call.func, "attr", "") == "write" and bool(call.args) and getattr(call.args[0], "value", 0) in (1, 2)
 
 
-def test_nothing_prints_around_the_outlet() -> None:
+def test_nothing_prints_around_the_redaction() -> None:
     checked = [one for one in modules("hashell") if not any(is_within(one.name, name) for name in DRAWING)]
     assert [place for module in checked for place in ways_around(module, nodes_of(module.name))] == []
 

@@ -54,10 +54,10 @@ def set_attribute(request: wire.SetAttribute, reader: Reader) -> wire.Answer:
 def set_ticket(request: wire.SetTicket) -> wire.Answer:
     """Grant or revoke a ticket, or begin or end its standby."""
     if request.is_granted is None:
-        wish = "--standby" if request.is_standby else "--activate"
+        option = "--standby" if request.is_standby else "--activate"
     else:
-        wish = "--grant" if request.is_granted else "--revoke"
-    ended = cli.run(("crm_ticket", f"--ticket={request.ticket}", wish, "--force"))
+        option = "--grant" if request.is_granted else "--revoke"
+    ended = cli.run(("crm_ticket", f"--ticket={request.ticket}", option, "--force"))
     if ended.code != cli.OK:
         return wire.Refused("invalid", f"The ticket {request.ticket} was not changed: {cli.reason(ended)}")
     return wire.Done()

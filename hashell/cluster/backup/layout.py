@@ -21,7 +21,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
 from hashelld.cib.properties import MAINTENANCE, properties
 from hashelld.cib.setting import set_property
-from hashelld.cib.unsupported import unsupported_findings
+from hashelld.cib.unsupported import unsupported_diagnostics
 from hashelld.cib.verify.admission import inadmissible
 from hashelld.cib.verify.configuration import verify
 from hashelld.config.file import parse, to_settings
@@ -195,7 +195,7 @@ def _placed(backup: Backup, name: str, saved: SavedNode, service: Service) -> Ne
 def _in_maintenance(saved: Cib) -> Cib:
     """A cluster keeps errors that an earlier release has let in, but a new one would refuse them."""
     cib = saved if properties(saved).is_in_maintenance else apply(saved, set_property(saved, MAINTENANCE, "true"))
-    errors = inadmissible(Cib(), cib) or [one for one in (*verify(cib), *unsupported_findings(cib)) if one.is_error]
+    errors = inadmissible(Cib(), cib) or [one for one in (*verify(cib), *unsupported_diagnostics(cib)) if one.is_error]
     if errors:
         raise Refused(f"A new cluster would not take the configuration: {errors[0].message}.")
     if not properties(cib).is_in_maintenance:

@@ -35,18 +35,18 @@ from hashelld.policy.graph import Transition
 from hashelld.wire import client as wire
 
 
-def apply_files(session: Session, paths: Sequence[str], wish: ApplyRequest) -> Message:
+def apply_files(session: Session, paths: Sequence[str], request: ApplyRequest) -> Message:
     """Make the configuration what the files say, in one commit and without the draft.
 
     If somebody changes the same objects in the meantime, all is worked out anew: that may have been a stop by hand.
     """
-    check_selection(wish.prune or ())
-    if wish.if_version is not None and read_version(wish.if_version) is None:
-        raise Usage(f"'{wish.if_version}' is not a version, such as 3.node1:17. apply --dry-run tells it.")
+    check_selection(request.prune or ())
+    if request.if_version is not None and read_version(request.if_version) is None:
+        raise Usage(f"'{request.if_version}' is not a version, such as 3.node1:17. apply --dry-run tells it.")
     sources = read_sources(paths)
     for _attempt in range(COMMIT_ATTEMPTS_MAX):
         try:
-            return _once(session, sources, wish)
+            return _once(session, sources, request)
         except Conflicted:
             continue
         except Refused as refusal:
@@ -57,28 +57,28 @@ def apply_files(session: Session, paths: Sequence[str], wish: ApplyRequest) -> M
     raise Refused("Others keep changing the same objects; nothing was committed. Try again.", code="conflict")
 
 
-def apply_to_draft(session: Session, paths: Sequence[str], wish: ApplyRequest) -> Message:
+def apply_to_draft(session: Session, paths: Sequence[str], request: ApplyRequest) -> Message:
     """The same at the level `configure`: it changes the draft, and `commit` does the rest."""
-    check_selection(wish.prune or ())
-    if wish.if_version is not None:
+    check_selection(request.prune or ())
+    if request.if_version is not None:
         raise Usage("--if-version needs a commit, and here apply changes only the draft. Use: hashell apply")
     sources, draft = read_sources(paths), session.draft
-    wanted = wanted_by(session, sources, wish, draft.cib)
+    wanted = wanted_by(session, sources, request, draft.cib)
     if wanted.after != draft.cib:
         said = replace_draft(session, wanted.after, "", origin=sources.origin)
         wanted = replace(wanted, warnings=(*wanted.warnings, *said.warnings))
     return answer(session, wanted, sources.origin.name, draft.base, None)
 
 
-def _once(session: Session, sources: Sources, wish: ApplyRequest) -> Message:
+def _once(session: Session, sources: Sources, request: ApplyRequest) -> Message:
     applied, name = session.applied(), sources.origin.name
-    wanted = wanted_by(session, sources, wish, applied.cib)
+    wanted = wanted_by(session, sources, request, applied.cib)
     edits = difference(applied.cib, wanted.after)
     if not edits:
         carry_out(session, (), "")  # With --wait: the run before may not be carried out yet.
         return answer(session, wanted, name, applied.version, None)
-    if wish.if_version is not None:
-        _refuse_newer(session, wish.if_version, wanted)
+    if request.if_version is not None:
+        _refuse_newer(session, request.if_version, wanted)
     if not session.options.force:
         refuse_new_options(applied.cib.objects, wanted.after.objects, " Use --force to keep it anyway.")
     checked = check_preview(session, applied.cib, wanted.after)

@@ -1,4 +1,4 @@
-"""The files of one `apply`, read as one text. Each finding keeps the name of its file and its line there."""
+"""The files of one `apply`, read as one text. Each diagnostic keeps the name of its file and its line there."""
 
 from __future__ import annotations
 
@@ -120,5 +120,5 @@ def _duplicates(origin: Origin) -> Iterator[tuple[int, Diagnostic]]:
             if earlier is not statement and not is_added:
                 part, line = origin.part_at(earlier.name.line)
                 hint = f"the first definition is in {part.name}:{line}"
-                found = statement.name.finding("duplicate-id", f"'{item.id}' is defined twice", hint)
+                found = statement.name.diagnostic("duplicate-id", f"'{item.id}' is defined twice", hint)
                 yield at, replace(found, object=item.id)

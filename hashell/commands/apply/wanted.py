@@ -41,9 +41,9 @@ class Wanted(msgspec.Struct, frozen=True, kw_only=True):
     notes: tuple[str, ...]
 
 
-def wanted_by(session: Session, sources: Sources, wish: ApplyRequest, before: Cib) -> Wanted:
+def wanted_by(session: Session, sources: Sources, request: ApplyRequest, before: Cib) -> Wanted:
     """Merge the files into a configuration. Raises `Refused` for what is wrong in them."""
-    origin, words = sources.origin, wish.prune
+    origin, words = sources.origin, request.prune
     into = None if words == () else before
     read, told = from_xml(sources.xml, origin.name, into) if sources.xml else (Cib(), ())
     given = (*read.objects, *sources.objects)
@@ -58,7 +58,7 @@ def wanted_by(session: Session, sources: Sources, wish: ApplyRequest, before: Ci
     else:
         loaded = with_statements(session, before, base, origin, sources.found)
     after = pruning.without_nodes(session, loaded.cib, selected, given) if selected else loaded.cib
-    after, kept = keeping(before, after, given) if wish.keeps else (after, ())
+    after, kept = keeping(before, after, given) if request.keeps else (after, ())
     after, notes = with_agents_values(session, before, without_orphans(before, after))
     after = _as_stored(session, before, after)
     pruning.refuse_used(before, after, given)

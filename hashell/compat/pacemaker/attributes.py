@@ -15,38 +15,38 @@ from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId
 
 
-def answer(cluster: Cluster, program: str, wish: ToolRequest) -> Answer:
+def answer(cluster: Cluster, program: str, request: ToolRequest) -> Answer:
     """Carry out what a command line asks for."""
-    match wish:
+    match request:
         case FixedAnswer():
-            found = wish
+            found = request
         case Get():
-            found = _get(cluster.view(), program, wish)
+            found = _get(cluster.view(), program, request)
         case Set(slot=slot) if slot.place is not Place.STATUS:
-            found = _set(cluster, program, wish)
+            found = _set(cluster, program, request)
         case _:
             raise ToolFailed(USAGE, "this needs a running cluster: unset CIB_file and CIB_shadow")
     return Answer(found.out, found.err, found.code)
 
 
-def _get(view: ClusterView, program: str, wish: Get) -> FixedAnswer:
-    slot = wish.slot
+def _get(view: ClusterView, program: str, request: Get) -> FixedAnswer:
+    slot = request.slot
     if slot.place is not Place.STATUS:
         own = _node(view, slot)
-        return printed(program, wish, configured_value(view.cib, slot, own), own)
+        return printed(program, request, configured_value(view.cib, slot, own), own)
     values = {one.node: one.status.attributes.get(slot.name) for one in view.nodes}
-    lines = [wish.line(name, value) for name, value in values.items() if value is not None]
-    if wish.is_everywhere and lines:
+    lines = [request.line(name, value) for name, value in values.items() if value is not None]
+    if request.is_everywhere and lines:
         return FixedAnswer(out="".join(lines))
     own = _node(view, slot)
-    return printed(program, wish, values.get(own), own)
+    return printed(program, request, values.get(own), own)
 
 
-def _set(cluster: Cluster, program: str, wish: Set) -> FixedAnswer:
+def _set(cluster: Cluster, program: str, request: Set) -> FixedAnswer:
     view = cluster.view()
-    edits = edits_of(view.cib, wish, _node(view, wish.slot))
+    edits = edits_of(view.cib, request, _node(view, request.slot))
     if edits is None:
-        return no_owner(program, wish.slot)
+        return no_owner(program, request.slot)
     if edits:
         cluster.commit(edits, program)
     return FixedAnswer()

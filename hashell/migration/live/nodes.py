@@ -21,7 +21,7 @@ from hashell.planning.tickets import is_booth
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
-from hashelld.cib.verify.findings import REMOTE
+from hashelld.cib.verify.verifier import REMOTE
 from hashelld.model.wording import stated
 
 

@@ -36,7 +36,7 @@ from hashell.migration.sbd import keep_sbd
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.diagnostic import errors
-from hashelld.cib.unsupported import unsupported, unsupported_findings
+from hashelld.cib.unsupported import unsupported, unsupported_diagnostics
 from hashelld.cib.verify.configuration import verify
 from hashelld.model.address import is_address
 from hashelld.model.ids import NodeId
@@ -81,7 +81,7 @@ class Target(Protocol):
 def bound_resources(cib: Cib) -> Iterator[str]:
     """What would end with Pacemaker, and take others along: hashelld cannot run it, or what runs inside it."""
     rows = unsupported(cib)
-    for found in unsupported_findings(cib):
+    for found in unsupported_diagnostics(cib):
         if rows[found.object].is_never_run or rows[found.object] is GUEST:
             yield f"{found.message}; {found.hint}"
 

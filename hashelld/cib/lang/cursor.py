@@ -132,13 +132,13 @@ class Cursor:
 
     def report(self, word: Word, code: str, message: str, hint: str = "") -> None:
         """Report an error at a word and continue. The statement is refused after all of it has been read."""
-        self.found.append(word.finding(code, message, hint))
+        self.found.append(word.diagnostic(code, message, hint))
 
     def doubt(
         self, word: Word, code: str, message: str, hint: str = "", severity: Severity = Severity.OBJECTION
     ) -> None:
         """Report a likely slip at a word. Typed statements with an objection are refused unless forced."""
-        self.doubts.append(msgspec.structs.replace(word.finding(code, message, hint), severity=severity))
+        self.doubts.append(msgspec.structs.replace(word.diagnostic(code, message, hint), severity=severity))
 
     def refuse_unknown(self, word: Word, text: str, what: str, known: Iterable[str]) -> NoReturn:
         """Report an unknown word and stop reading the statement."""

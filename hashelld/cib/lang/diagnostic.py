@@ -1,4 +1,4 @@
-"""Findings about a configuration: what is wrong, where, and what to do about it."""
+"""Diagnostics about a configuration: what is wrong, where, and what to do about it."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ class Severity(Enum):
 
 
 class Diagnostic(msgspec.Struct, frozen=True, omit_defaults=True):
-    """A finding. `code` is stable. `line` and `column` count from 1; they are 0 if there is no text to point at.
+    """A diagnostic. `code` is stable. `line` and `column` count from 1; they are 0 if there is no text to point at.
 
     `object` is the id of the object concerned, and `word` the word to point at in that object's statement. `operation`
     is the place of the operation that has this word, if several can have it.
@@ -60,7 +60,7 @@ class Diagnostic(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 def errors(diagnostics: Iterable[Diagnostic]) -> list[Diagnostic]:
-    """The findings that prevent the change, even if forced."""
+    """The diagnostics that prevent the change, even if forced."""
     return [found for found in diagnostics if found.is_error]
 
 
@@ -74,7 +74,7 @@ def suggest(word: str, candidates: Iterable[str]) -> str:
 
 
 def render(diagnostic: Diagnostic, source_text: str = "") -> str:
-    """A finding as plain text: the message, and the source line with a mark below the word."""
+    """A diagnostic as plain text: the message, and the source line with a mark below the word."""
     head = f"{diagnostic.severity.value}[{diagnostic.code}] {diagnostic.message}"
     if not diagnostic.line or not source_text:
         return f"{head}\n  {diagnostic.hint}" if diagnostic.hint else head

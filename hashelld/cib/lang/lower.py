@@ -96,7 +96,7 @@ def lower(
 
 
 def locate(diagnostics: Iterable[Diagnostic], statements: Iterable[Statement]) -> list[Diagnostic]:
-    """Add line and column to findings, from the statements of the objects that they concern."""
+    """Add line and column to diagnostics, from the statements of the objects that they concern."""
     by_key = {key: statement for statement in statements for key in _keys(statement)}
     return [_located(d, by_key[d.object]) if not d.line and d.object in by_key else d for d in diagnostics]
 
@@ -185,7 +185,7 @@ class _Lowering:
                 self._objects[key] = left
                 for child in unknown:
                     message = f"no resource '{child}': {left.id} is created without it"
-                    found = statement.word(child).finding("unknown-resource", message)
+                    found = statement.word(child).diagnostic("unknown-resource", message)
                     self.found.append(msgspec.structs.replace(found, severity=Severity.WARNING))
 
     def _restore(self, object_id: str) -> None:
@@ -320,7 +320,7 @@ class _Lowering:
                     self._touched.setdefault(key_of(one), statement)
 
     def _report(self, word: Word, code: str, message: str, hint: str = "") -> None:
-        self.found.append(word.finding(code, message, hint))
+        self.found.append(word.diagnostic(code, message, hint))
 
 
 _ALLOWED: Final = {

@@ -57,7 +57,7 @@ def _unknown_names(statement: Statement, properties: Properties) -> Iterator[Dia
         if pair.name and lookup(pair.name) is None and not is_gone(pair.name, pair.value):
             hint = suggest(pair.name, (option.name for option in known)) or "use --force if an agent reads it"
             word = statement.word(pair.name)
-            objection = word.finding("unknown-option", f"unknown option '{pair.name}'", hint)
+            objection = word.diagnostic("unknown-option", f"unknown option '{pair.name}'", hint)
             yield msgspec.structs.replace(objection, severity=Severity.OBJECTION)
 
 

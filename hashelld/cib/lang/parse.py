@@ -98,7 +98,7 @@ def parse_words(words: tuple[Word, ...], comments: tuple[str, ...] = ()) -> Stat
     reader = _READERS.get(keyword)
     if reader is None:
         hint = _GONE.get(keyword) or suggest(keyword, KEYWORDS)
-        raise SyntaxRefused((words[0].finding("unknown-statement", f"unknown statement '{words[0].text}'", hint),))
+        raise SyntaxRefused((words[0].diagnostic("unknown-statement", f"unknown statement '{words[0].text}'", hint),))
     at = len(words) if reader is read_fragment else tail_of(words)
     cursor = Cursor(words[:at])
     item: Item | None = None
@@ -119,7 +119,7 @@ def _joined(words: tuple[Word, ...]) -> Diagnostic | None:
         is_new_line = word.line > before.line and word.column <= words[0].column  # Further words are indented.
         if is_new_line and not word.is_quoted and word.text.lower() in _BEGINNINGS:
             message = f"line {before.line} ends with a backslash, so '{word.text}' became part of its statement"
-            return word.finding("joined-lines", message, f"remove the backslash at the end of line {before.line}")
+            return word.diagnostic("joined-lines", message, f"remove the backslash at the end of line {before.line}")
     return None
 
 

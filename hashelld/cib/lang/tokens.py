@@ -27,7 +27,7 @@ class Word(msgspec.Struct, frozen=True):
     is_quoted: bool = False
     """The word began with a quote, so it cannot be a keyword."""
 
-    def finding(self, code: str, message: str, hint: str = "") -> Diagnostic:
+    def diagnostic(self, code: str, message: str, hint: str = "") -> Diagnostic:
         """Create an error that points at this word."""
         return Diagnostic(Severity.ERROR, code, message, self.line, self.column, self.length, hint)
 

@@ -7,17 +7,17 @@ from collections.abc import Iterator
 from hashelld.cib.attribute_sets import AttributeSets
 from hashelld.cib.references import PARAMS_SUFFIX
 from hashelld.cib.resources import clone_of, effective_agent, parents_of, template_of
-from hashelld.cib.verify.findings import Findings
+from hashelld.cib.verify.verifier import Verifier
 from hashelld.model.floating import ADDRESS, IPADDR2, BadParameter, floating_of
 from hashelld.model.resource import Primitive, Template
 from hashelld.model.secret import referred
 
 
-def check_address(findings: Findings, primitive: Primitive | Template) -> None:
+def check_address(verifier: Verifier, primitive: Primitive | Template) -> None:
     """Check a primitive, if it has this agent."""
-    if isinstance(primitive, Template) or effective_agent(findings.cib, primitive) != ADDRESS:
+    if isinstance(primitive, Template) or effective_agent(verifier.cib, primitive) != ADDRESS:
         return
-    variants = list(_variants(findings, primitive))
+    variants = list(_variants(verifier, primitive))
     problems: dict[str, str] = {}
     for values in [one for one in variants if "ip" in one] or variants[:1]:
         known = {name: value for name, value in values.items() if referred(value) is None}
@@ -27,17 +27,17 @@ def check_address(findings: Findings, primitive: Primitive | Template) -> None:
             if flaw.name in known or flaw.name not in values:
                 problems[str(flaw)] = flaw.name if flaw.name in known else ""
     for problem, word in problems.items():
-        findings.error(primitive, "bad-address", f"{primitive.id}: {problem}", word)
-    clone = clone_of(findings.cib, primitive.id)
+        verifier.error(primitive, "bad-address", f"{primitive.id}: {problem}", word)
+    clone = clone_of(verifier.cib, primitive.id)
     if clone is not None and any(one.get("nic", "").partition(":")[0] != "lo" for one in variants if "ip" in one):
         message = f"{clone.id}: the clone would give the address of '{primitive.id}' to several nodes"
         hint = f"for an address that all nodes have, set nic=lo; for one that shares the load, use {IPADDR2}"
-        findings.error(clone, "cloned-address", message, clone.child, hint)
+        verifier.error(clone, "cloned-address", message, clone.child, hint)
 
 
-def _variants(findings: Findings, primitive: Primitive) -> Iterator[dict[str, str]]:
+def _variants(verifier: Verifier, primitive: Primitive) -> Iterator[dict[str, str]]:
     """The parameters where no rule holds, and then where the rule of one set does."""
-    cib, sets = findings.cib, AttributeSets(findings.cib)
+    cib, sets = verifier.cib, AttributeSets(verifier.cib)
     template = template_of(cib, primitive)
     own = (*(template.params if template else ()), *primitive.params)
     levels = (own, *(parent.params for parent in parents_of(cib, primitive.id)))

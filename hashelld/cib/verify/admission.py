@@ -24,7 +24,7 @@ OF_OBJECT: Final[tuple[Callable[[Object], Iterable[Diagnostic]], ...]] = (
     large_patterns,
     control_characters,
 )
-"""Checks of one object. The code and the word of a finding identify it, so that it stays known under a new id."""
+"""Checks of one object. The code and the word of a diagnostic identify it, so that it stays known under a new id."""
 OF_WHOLE: Final[tuple[Callable[[Cib, Cib], Iterable[Diagnostic]], ...]] = (
     too_large,
     too_long_for_agents,
@@ -38,8 +38,8 @@ def inadmissible(before: Cib, after: Cib) -> list[Diagnostic]:
     found = [one for check in OF_WHOLE for one in check(before, after)]
     if found:
         return found
-    brought = list(_findings(after, beyond=before))
-    known = Counter((one.code, one.word) for one in _findings(before, beyond=after)) if brought else Counter()
+    brought = list(_diagnostics(after, beyond=before))
+    known = Counter((one.code, one.word) for one in _diagnostics(before, beyond=after)) if brought else Counter()
     for one in brought:
         known[one.code, one.word] -= 1
         if known[one.code, one.word] < 0:
@@ -47,8 +47,8 @@ def inadmissible(before: Cib, after: Cib) -> list[Diagnostic]:
     return found
 
 
-def _findings(cib: Cib, *, beyond: Cib) -> Iterator[Diagnostic]:
-    """The findings about those objects that the other configuration lacks, or has in another form."""
+def _diagnostics(cib: Cib, *, beyond: Cib) -> Iterator[Diagnostic]:
+    """The diagnostics about those objects that the other configuration lacks, or has in another form."""
     others = {key_of(item): item for item in beyond.objects}
     for item in cib.objects:
         other = others.get(key_of(item))

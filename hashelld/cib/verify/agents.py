@@ -105,26 +105,28 @@ def _check_promotable(
         actions = {action.name for action in metadata.actions} if metadata is not None else set()
         if agent is not None and actions and not actions >= _PROMOTING:
             message = f"{clone.id}: the agent {format_agent(agent)} of '{member}' cannot be promoted"
-            yield _finding(Severity.OBJECTION, "not-promotable", message, clone, clone.child)
+            yield _diagnostic(Severity.OBJECTION, "not-promotable", message, clone, clone.child)
 
 
 def _unknown_agent(primitive: Primitive | Template, agent: Agent, names: tuple[str, ...]) -> Diagnostic:
     if str(agent) in names:
         message = f"{primitive.id}: the agent {agent} is installed, but its meta-data cannot be read"
         advice = f"to see why, {how_to_ask(agent.standard, agent.type)}"
-        return _finding(Severity.OBJECTION, "unknown-agent", message, primitive, format_agent(agent), advice)
+        return _diagnostic(Severity.OBJECTION, "unknown-agent", message, primitive, format_agent(agent), advice)
     if agent == Agent("stonith", "", SUICIDE):
         message = f"{primitive.id}: {agent} cannot fence a lost node: it only resets the node that runs it"
-        return _finding(Severity.OBJECTION, "unknown-agent", message, primitive, str(agent), "use a watchdog instead")
+        return _diagnostic(
+            Severity.OBJECTION, "unknown-agent", message, primitive, str(agent), "use a watchdog instead"
+        )
     hint = suggest(str(agent), names) or suggest(agent.type, (n.rpartition(":")[2] for n in names))
     message = f"{primitive.id}: the agent {agent} is not installed"
-    return _finding(Severity.OBJECTION, "unknown-agent", message, primitive, format_agent(agent), hint)
+    return _diagnostic(Severity.OBJECTION, "unknown-agent", message, primitive, format_agent(agent), hint)
 
 
 def _check_test_device(primitive: Primitive, agent: Agent) -> Iterator[Diagnostic]:
     if agent == Agent("stonith", "", NULL):
         message = f"{primitive.id}: {agent} is only for tests: it reports success, and the node runs on"
-        yield _finding(Severity.WARNING, "test-device", message, primitive, str(agent))
+        yield _diagnostic(Severity.WARNING, "test-device", message, primitive, str(agent))
 
 
 def _check_parameters(primitive: Primitive | Template, agent: Agent, metadata: Metadata) -> Iterator[Diagnostic]:
@@ -137,14 +139,14 @@ def _check_parameters(primitive: Primitive | Template, agent: Agent, metadata: M
         if agent.standard == "stonith" and (name.startswith("pcmk_") or name in _FILLED_IN):
             continue
         message = f"{primitive.id}: the agent {format_agent(agent)} has no parameter '{name}'"
-        yield _finding(Severity.OBJECTION, "unknown-parameter", message, primitive, name, suggest(name, known))
+        yield _diagnostic(Severity.OBJECTION, "unknown-parameter", message, primitive, name, suggest(name, known))
     for pair in pairs_of(primitive.params):
         parameter = metadata.parameter(pair.name)
         is_seen = pair.value is not None and referred(pair.value) is None  # The value of a secret is not known here.
         wanted = _wanted(parameter, pair.value or "") if parameter is not None and is_seen else None
         if wanted is not None:
             message = f"{primitive.id}: {pair.name}={pair.value}, but {pair.name} expects {wanted}"
-            yield _finding(Severity.OBJECTION, "bad-value", message, primitive, pair.value or pair.name)
+            yield _diagnostic(Severity.OBJECTION, "bad-value", message, primitive, pair.value or pair.name)
 
 
 def _check_missing(
@@ -161,7 +163,7 @@ def _check_missing(
         is_given = is_given or any(p.obsoletes == parameter.name and p.name in given for p in metadata.parameters)
         if parameter.required and not is_given and not is_filled_in and not parameter.default:
             message = f"{primitive.id}: the required parameter '{parameter.name}' is missing"
-            yield _finding(Severity.OBJECTION, "missing-parameter", message, primitive, "", parameter.shortdesc)
+            yield _diagnostic(Severity.OBJECTION, "missing-parameter", message, primitive, "", parameter.shortdesc)
 
 
 def _wanted(parameter: Parameter, value: str) -> str | None:
@@ -194,7 +196,7 @@ def _check_unique(
         other = seen.setdefault((IPADDR2 if agent == ADDRESS else agent, pair.name, pair.value), primitive.id)
         if other != primitive.id:
             message = f"{primitive.id}: {pair.name}={pair.value} must be unique, but '{other}' has it too"
-            yield _finding(Severity.WARNING, "not-unique", message, primitive, pair.value)
+            yield _diagnostic(Severity.WARNING, "not-unique", message, primitive, pair.value)
 
 
 def _check_operations(
@@ -205,7 +207,7 @@ def _check_operations(
         if advised and operation.name not in advised:
             message = f"{primitive.id}: the agent does not support the operation '{operation.name}'"
             hint = suggest(operation.name, advised)
-            yield _finding(Severity.WARNING, "unknown-operation", message, primitive, operation.name, hint)
+            yield _diagnostic(Severity.WARNING, "unknown-operation", message, primitive, operation.name, hint)
             continue
         wanted = _advised_timeout_ms(metadata, operation)
         written = operation.option("timeout")
@@ -216,7 +218,7 @@ def _check_operations(
                 f"{primitive.id}: the timeout {source} of {operation.name} is shorter than the recommended {wanted[1]}"
             )
             word = f"timeout={written}" if written else operation.name
-            yield replace(_finding(Severity.WARNING, "short-timeout", message, primitive, word), operation=at)
+            yield replace(_diagnostic(Severity.WARNING, "short-timeout", message, primitive, word), operation=at)
 
 
 def _advised_timeout_ms(metadata: Metadata, operation: Operation) -> tuple[int, str] | None:
@@ -229,7 +231,7 @@ def _advised_timeout_ms(metadata: Metadata, operation: Operation) -> tuple[int, 
     return min(spans, default=None)
 
 
-def _finding(
+def _diagnostic(
     severity: Severity, code: str, message: str, resource: Resource, word: str = "", hint: str = ""
 ) -> Diagnostic:
     return Diagnostic(severity, code, message, hint=hint, object=resource.id, word=word)

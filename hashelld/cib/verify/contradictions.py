@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterator
 from typing import Final
 
-from hashelld.cib.verify.findings import Findings
+from hashelld.cib.verify.verifier import Verifier
 from hashelld.model.constraint import Colocation, Constraint, Location
 from hashelld.model.options import canonical_role
 from hashelld.model.score import INFINITY, parse_score
@@ -15,16 +15,16 @@ _PASSING: Final = ("cli-prefer-", "cli-ban-")
 """Temporary constraints of `move` and `ban`, which may contradict others on purpose."""
 
 
-def check_contradictions(findings: Findings) -> None:
+def check_contradictions(verifier: Verifier) -> None:
     """Object if one constraint requires a placement that another one forbids."""
     seen: dict[Hashable, tuple[bool, Constraint]] = {}
-    for found in findings.cib.constraints:
+    for found in verifier.cib.constraints:
         for key, is_demanded in _absolutes(found):
             was_demanded, other = seen.setdefault(key, (is_demanded, found))
             if was_demanded is not is_demanded:
                 wants = ("requires", "forbids") if is_demanded else ("forbids", "requires")
                 message = f"{found.id} {wants[0]} what {other.id} {wants[1]}"
-                findings.objection(found, "contradiction", message, hint="remove one of them, or use a finite score")
+                verifier.objection(found, "contradiction", message, hint="remove one of them, or use a finite score")
 
 
 def _absolutes(constraint: Constraint) -> Iterator[tuple[Hashable, bool]]:

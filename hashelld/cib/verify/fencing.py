@@ -17,7 +17,7 @@ from hashelld.cib.properties import (
     read_properties,
 )
 from hashelld.cib.resources import effective_agent, template_of
-from hashelld.cib.verify.findings import Findings
+from hashelld.cib.verify.verifier import Verifier
 from hashelld.model.constraint import TicketConstraint
 from hashelld.model.device import FABRIC, FENCING_DEVICE, PROVIDES, is_unfencing
 from hashelld.model.option import parse_boolean
@@ -27,30 +27,30 @@ from hashelld.model.resource import NvPair, Primitive, Template, pairs_of
 _ON: Final = "set stonith-enabled=true and configure a fencing device"
 
 
-def check_fencing(findings: Findings) -> None:
+def check_fencing(verifier: Verifier) -> None:
     """Check that there is a fencing device if fencing is on, because otherwise no resource starts."""
-    cib = findings.cib
+    cib = verifier.cib
     if not properties(cib).has_fencing:
-        _check_without(findings)
+        _check_without(verifier)
         return
     primitives = [o for o in cib.objects if isinstance(o, Primitive)]
-    _check_protection(findings)
-    _check_pair(findings, primitives)
-    if any(findings.is_device(one.id) for one in primitives):
+    _check_protection(verifier)
+    _check_pair(verifier, primitives)
+    if any(verifier.is_device(one.id) for one in primitives):
         return
     if properties(cib).watchdog_timeout_ms:
         asker, pair = _origin(cib, WATCHDOG_TIMEOUT)
         timeout = f"{pair.name}={pair.value}"
         text = f"there is no fencing device, so the cluster relies on the watchdog of a lost node ({timeout})"
         hint = "each node's hashelld.toml needs a [watchdog] section; check it with cluster health"
-        findings.warning(asker, "watchdog-fencing", text, timeout, hint)
+        verifier.warning(asker, "watchdog-fencing", text, timeout, hint)
         return
     message = "fencing is enabled, but there is no fencing device: resources will not start"
     hint = "configure a stonith: primitive, or set stonith-enabled=false and accept the risk"
     if parse_boolean(given := properties(cib).values.given(FENCING) or ""):
-        findings.objection(_origin(cib, FENCING)[0], "no-fencing-device", message, given, hint)
+        verifier.objection(_origin(cib, FENCING)[0], "no-fencing-device", message, given, hint)
     elif primitives:
-        findings.warning(None, "no-fencing-device", message, hint=hint)
+        verifier.warning(None, "no-fencing-device", message, hint=hint)
 
 
 def _origin(cib: Cib, name: str) -> tuple[Properties, NvPair]:
@@ -60,59 +60,59 @@ def _origin(cib: Cib, name: str) -> tuple[Properties, NvPair]:
     return next((each for each, _ in occurrences(cib, name)), ranked(cib, PROPERTY)[0]), counting
 
 
-def _check_protection(findings: Findings) -> None:
+def _check_protection(verifier: Verifier) -> None:
     """Check that the `fencing-device` of each resource is a fencing device."""
-    for found in findings.cib.resources:
+    for found in verifier.cib.resources:
         for pair in pairs_of(found.meta):
-            if pair.name == FENCING_DEVICE and pair.value and not findings.is_device(pair.value):
+            if pair.name == FENCING_DEVICE and pair.value and not verifier.is_device(pair.value):
                 message = f"{found.id}: {FENCING_DEVICE}={pair.value}, but that is not a fencing device"
-                hint = suggest(pair.value, (o.id for o in findings.cib.resources if findings.is_device(o.id)))
-                findings.objection(found, "no-fencing-device", message, pair.value, hint)
+                hint = suggest(pair.value, (o.id for o in verifier.cib.resources if verifier.is_device(o.id)))
+                verifier.objection(found, "no-fencing-device", message, pair.value, hint)
 
 
-def _check_pair(findings: Findings, primitives: list[Primitive]) -> None:
+def _check_pair(verifier: Verifier, primitives: list[Primitive]) -> None:
     """With two nodes, warn if no device can switch a node off, because then the other one cannot continue alone."""
-    devices = [one for one in primitives if findings.is_device(one.id)]
-    if len(findings.cib.nodes) != 2 or not devices:
+    devices = [one for one in primitives if verifier.is_device(one.id)]
+    if len(verifier.cib.nodes) != 2 or not devices:
         return
-    named = {p.value for o in findings.cib.resources for p in pairs_of(o.meta) if p.name == FENCING_DEVICE}
-    if all(_leaves_running(findings, one, named) for one in devices):
+    named = {p.value for o in verifier.cib.resources for p in pairs_of(o.meta) if p.name == FENCING_DEVICE}
+    if all(_leaves_running(verifier, one, named) for one in devices):
         message = (
             "no fencing device can switch a node off: with two_node, a node that loses the other one freezes until you "
             "run `node fence NODE --confirm`"
         )
-        findings.warning(devices[0], "fabric-only", message, hint="add a device that switches nodes off")
+        verifier.warning(devices[0], "fabric-only", message, hint="add a device that switches nodes off")
 
 
-def _leaves_running(findings: Findings, device: Primitive, named: set[str | None]) -> bool:
-    template, agent = template_of(findings.cib, device), effective_agent(findings.cib, device)
+def _leaves_running(verifier: Verifier, device: Primitive, named: set[str | None]) -> bool:
+    template, agent = template_of(verifier.cib, device), effective_agent(verifier.cib, device)
     metas = (*pairs_of(device.meta), *(pairs_of(template.meta) if template is not None else ()))
     provides = any(pair.name == PROVIDES and is_unfencing(pair.value) for pair in metas)
     return device.id in named or provides or (agent is not None and agent.type in FABRIC)
 
 
-def _check_without(findings: Findings) -> None:
+def _check_without(verifier: Verifier) -> None:
     """Object to settings that need fencing although it is off."""
-    for found in findings.cib.objects:
+    for found in verifier.cib.objects:
         match found:
             case Primitive() | Template():
                 for operation in found.operations:
                     if operation.option("on-fail") == "fence":
                         message = f"{found.id} {operation.name}: on-fail=fence, but fencing is disabled"
-                        findings.objection(found, "fencing-disabled", message, "on-fail=fence", _ON)
+                        verifier.objection(found, "fencing-disabled", message, "on-fail=fence", _ON)
             case TicketConstraint(loss_policy="fence"):
                 message = f"{found.id}: loss-policy=fence, but fencing is disabled"
-                findings.objection(found, "fencing-disabled", message, "loss-policy=fence", _ON)
+                verifier.objection(found, "fencing-disabled", message, "loss-policy=fence", _ON)
             case _:
                 pass
-    for holder, pair in occurrences(findings.cib, NO_QUORUM_POLICY):
+    for holder, pair in occurrences(verifier.cib, NO_QUORUM_POLICY):
         policy = read_properties({pair.name: pair.value or ""}).no_quorum
         if policy is NoQuorum.SUICIDE:
             message = f"{pair.name}={pair.value}, but fencing is disabled"
-            findings.objection(holder, "fencing-disabled", message, pair.value or "", _ON)
+            verifier.objection(holder, "fencing-disabled", message, pair.value or "", _ON)
         elif policy is NoQuorum.IGNORE:
             message = (
                 f"{pair.name}=ignore, but fencing is disabled: when nodes only lose contact, each side "
                 "may run the same resources and damage their data"
             )
-            findings.warning(holder, "ignored-quorum", message, pair.value or "", _ON)
+            verifier.warning(holder, "ignored-quorum", message, pair.value or "", _ON)

@@ -9,7 +9,7 @@ from typing import Final
 import msgspec
 
 from hashelld.cib.document import Object
-from hashelld.cib.verify.findings import Findings
+from hashelld.cib.verify.verifier import Verifier
 from hashelld.model.administration import AclTarget, Topology, Unmodelled
 from hashelld.model.node import Node
 
@@ -19,27 +19,27 @@ _ELSEWHERE: Final = (Node, AclTarget, Topology, Unmodelled)
 _XML_ID: Final = re.compile(r"[^\W\d][\w.-]*\Z")
 
 
-def check_ids(findings: Findings) -> None:
+def check_ids(verifier: Verifier) -> None:
     """Check that all ids are valid and unique, and that nodes have different numbers."""
-    owners: dict[str, Object] = {o.id: o for o in findings.cib.objects if not isinstance(o, _ELSEWHERE)}
+    owners: dict[str, Object] = {o.id: o for o in verifier.cib.objects if not isinstance(o, _ELSEWHERE)}
     numbers: dict[str, Object] = {}
-    for found in findings.cib.objects:
+    for found in verifier.cib.objects:
         for name in _inside(found):
             if _XML_ID.match(name) is None:
                 message = f"{found.id}: '{name}' is not a valid id"
-                findings.error(found, "bad-id", message, name, "use a letter or _, then letters, digits, _ . -")
-            _claim(findings, owners, name, found)
+                verifier.error(found, "bad-id", message, name, "use a letter or _, then letters, digits, _ . -")
+            _claim(verifier, owners, name, found)
         if isinstance(found, Node):
-            _claim(findings, numbers, found.number or found.id, found)
+            _claim(verifier, numbers, found.number or found.id, found)
 
 
-def _claim(findings: Findings, owners: dict[str, Object], name: str, item: Object) -> None:
+def _claim(verifier: Verifier, owners: dict[str, Object], name: str, item: Object) -> None:
     owner = owners.get(name)
     owners.setdefault(name, item)
     if owner is not None:
         where = "in the same object" if owner is item else f"by '{owner.id}'"
         message = f"{item.id}: the id '{name}' is already used {where}"
-        findings.error(item, "duplicate-id", message, name, "each id can be used only once in a configuration")
+        verifier.error(item, "duplicate-id", message, name, "each id can be used only once in a configuration")
 
 
 def _inside(struct: msgspec.Struct) -> Iterator[str]:

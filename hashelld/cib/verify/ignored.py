@@ -11,7 +11,7 @@ from hashelld.cib.document import OP_DEFAULTS, PROPERTY, RSC_DEFAULTS, Cib, Obje
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.cib.properties import READ_WITHOUT_RULES
 from hashelld.cib.resources import is_device
-from hashelld.cib.unsupported import unsupported_findings
+from hashelld.cib.unsupported import unsupported_diagnostics
 from hashelld.model.moment import read_origin
 from hashelld.model.option import Option
 from hashelld.model.options import cluster_property, meta_attribute, operation_attribute
@@ -28,7 +28,7 @@ def ignored_settings(cib: Cib) -> list[Diagnostic]:
 
 def beyond_hashelld(cib: Cib) -> list[Diagnostic]:
     """The objects that hashelld cannot run, and then the settings that it ignores, unless that says the same again."""
-    found = unsupported_findings(cib)
+    found = unsupported_diagnostics(cib)
     told = {(one.object, one.word) for one in found}
     return [*found, *(one for one in ignored_settings(cib) if (one.object, one.word) not in told)]
 

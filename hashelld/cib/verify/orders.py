@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from itertools import pairwise, product
 
 from hashelld.cib.document import Object
-from hashelld.cib.verify.findings import Findings
+from hashelld.cib.verify.verifier import Verifier
 from hashelld.model.constraint import Order
 from hashelld.model.resource import Group
 
@@ -16,10 +16,10 @@ Step = tuple[str, str]
 _START = "start"
 
 
-def check_order_loops(findings: Findings) -> None:
+def check_order_loops(verifier: Verifier) -> None:
     """Object if mandatory orders and groups together form a loop."""
     later: dict[Step, list[tuple[Step, Object]]] = {}
-    for found in findings.cib.objects:
+    for found in verifier.cib.objects:
         for before, after in _pairs(found):
             if before == after:
                 continue  # Another check reports this.
@@ -27,10 +27,10 @@ def check_order_loops(findings: Findings) -> None:
     done: set[Step] = set()
     for first in list(later):
         if first not in done:
-            _walk(findings, later, first, done)
+            _walk(verifier, later, first, done)
 
 
-def _walk(findings: Findings, later: dict[Step, list[tuple[Step, Object]]], first: Step, done: set[Step]) -> None:
+def _walk(verifier: Verifier, later: dict[Step, list[tuple[Step, Object]]], first: Step, done: set[Step]) -> None:
     """Follow all orders from a step. There is no recursion, because chains can be long."""
     path: dict[Step, None] = {first: None}
     trail = [iter(later.get(first, ()))]
@@ -45,7 +45,7 @@ def _walk(findings: Findings, later: dict[Step, list[tuple[Step, Object]]], firs
             loop = [*list(path)[list(path).index(step) :], step]
             steps = ", then ".join(f"{action} {resource}" for resource, action in loop)
             message = f"{order.id} closes a loop: {steps}"
-            findings.objection(order, "order-loop", message, step[0], "remove one of the orders, or make it Optional")
+            verifier.objection(order, "order-loop", message, step[0], "remove one of the orders, or make it Optional")
         elif step not in done:
             path[step] = None
             trail.append(iter(later.get(step, ())))

@@ -7,7 +7,7 @@ from typing import Final
 
 from hashelld.cib.document import Cib, Object, key_of
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity
-from hashelld.cib.verify.findings import Findings
+from hashelld.cib.verify.verifier import Verifier
 from hashelld.model.administration import Topology
 from hashelld.model.constraint import Location
 from hashelld.model.regex.matching import TooManySteps, regex, search
@@ -28,30 +28,30 @@ def patterns_of(item: Object) -> list[str]:
     return list(dict.fromkeys(level.pattern for level in levels if level.pattern is not None))
 
 
-def check_pattern(findings: Findings, item: Object, pattern: str, names: Iterable[str] = ()) -> None:
+def check_pattern(verifier: Verifier, item: Object, pattern: str, names: Iterable[str] = ()) -> None:
     """Warn about a pattern that matches nothing, cannot be matched with one of the names, or is not POSIX's."""
     try:
         is_python = regex(pattern).is_python
         for name in names:
             search(pattern, name)
     except BadPattern as error:
-        findings.warning(item, "bad-pattern", f"{_named(item, pattern)} matches nothing: {error}", pattern)
+        verifier.warning(item, "bad-pattern", f"{_named(item, pattern)} matches nothing: {error}", pattern)
     except TooManySteps as error:
-        findings.objection(item, "bad-pattern", f"{item.id}: {error}", pattern, "write a simpler pattern")
+        verifier.objection(item, "bad-pattern", f"{item.id}: {error}", pattern, "write a simpler pattern")
     else:
-        _check_dialect(findings, item, pattern, is_python=is_python)
+        _check_dialect(verifier, item, pattern, is_python=is_python)
 
 
-def _check_dialect(findings: Findings, item: Object, pattern: str, *, is_python: bool) -> None:
+def _check_dialect(verifier: Verifier, item: Object, pattern: str, *, is_python: bool) -> None:
     part = python_part(pattern)
     hint = f"write {_INSTEAD[part]} instead of {part}" if part in _INSTEAD else "write it as regex(7) describes"
     if is_python:
         what = f"Python's '{part}'" if part else "Python's syntax"
         message = f"{_named(item, pattern)} relies on {what}, which hashelld understands and Pacemaker does not"
-        findings.warning(item, "python-pattern", message, pattern, hint)
+        verifier.warning(item, "python-pattern", message, pattern, hint)
     elif part in _INSTEAD:
         message = f"{_named(item, pattern)} is read as POSIX's, where '{part}' does not mean {_INSTEAD[part]}"
-        findings.warning(item, "python-pattern", message, pattern, hint)
+        verifier.warning(item, "python-pattern", message, pattern, hint)
 
 
 def large_patterns(item: Object) -> Iterator[Diagnostic]:

@@ -8,7 +8,7 @@ from typing import Final
 
 from hashelld.cib.document import Object
 from hashelld.cib.lang.rules import COMPARISONS, EXISTENCE, TYPES
-from hashelld.cib.verify.findings import Findings
+from hashelld.cib.verify.verifier import Verifier
 from hashelld.model.moment import read_moment
 from hashelld.model.rule import AttributeTest, Condition, DateSpan, DateTest, Rule
 
@@ -32,15 +32,15 @@ _LIMITS: Final = {
 """The smallest and largest value of each field of a date specification."""
 
 
-def check_rules(findings: Findings, item: Object, rules: Iterable[Rule]) -> None:
+def check_rules(verifier: Verifier, item: Object, rules: Iterable[Rule]) -> None:
     """Check the scores, roles and conditions of rules."""
     for rule in rules:
-        findings.check_score(item, rule.score)
-        findings.check_roles(item, (rule.role,))
+        verifier.check_score(item, rule.score)
+        verifier.check_roles(item, (rule.role,))
         if rule.id_ref is None and not rule.conditions:
-            findings.error(item, "empty-rule", f"{item.id}: a rule has no condition", "rule")
+            verifier.error(item, "empty-rule", f"{item.id}: a rule has no condition", "rule")
         for condition in _conditions(rule):
-            _check_condition(findings, item, condition)
+            _check_condition(verifier, item, condition)
 
 
 def _conditions(rule: Rule) -> Iterator[Condition]:
@@ -50,68 +50,68 @@ def _conditions(rule: Rule) -> Iterator[Condition]:
             yield from _conditions(condition)
 
 
-def _check_condition(findings: Findings, item: Object, condition: Condition) -> None:
+def _check_condition(verifier: Verifier, item: Object, condition: Condition) -> None:
     match condition:
         case AttributeTest():
-            findings.check_word(item, condition.operation, (*COMPARISONS, *EXISTENCE), "comparison")
-            findings.check_word(item, condition.type, TYPES, "type-of-value")
-            _check_number(findings, item, condition)
-            _check_node(findings, item, condition)
+            verifier.check_word(item, condition.operation, (*COMPARISONS, *EXISTENCE), "comparison")
+            verifier.check_word(item, condition.type, TYPES, "type-of-value")
+            _check_number(verifier, item, condition)
+            _check_node(verifier, item, condition)
         case DateTest(start=None, end=None, spec=None):
-            findings.error(item, "empty-rule", f"{item.id}: a date in a rule has neither start nor end", "date")
+            verifier.error(item, "empty-rule", f"{item.id}: a date in a rule has neither start nor end", "date")
         case DateTest():
-            _check_date(findings, item, condition)
+            _check_date(verifier, item, condition)
         case _:
             pass
 
 
-def _check_number(findings: Findings, item: Object, test: AttributeTest) -> None:
+def _check_number(verifier: Verifier, item: Object, test: AttributeTest) -> None:
     value = test.value or ""
     is_literal = test.value_source in (None, "literal")
     if test.type in _NUMERIC and test.operation in COMPARISONS and is_literal and _NUMBER.match(value) is None:
         message = f"{item.id}: {test.attribute} is compared as a number, but '{value}' is not a number"
-        findings.objection(item, "bad-number", message, value)
+        verifier.objection(item, "bad-number", message, value)
 
 
-def _check_node(findings: Findings, item: Object, test: AttributeTest) -> None:
+def _check_node(verifier: Verifier, item: Object, test: AttributeTest) -> None:
     is_name = test.attribute == "#uname" and test.operation in ("eq", "ne") and test.value_source in (None, "literal")
-    if is_name and test.value and not findings.has_node(test.value):
-        findings.unknown_node(item, test.value)
+    if is_name and test.value and not verifier.has_node(test.value):
+        verifier.unknown_node(item, test.value)
 
 
-def _check_date(findings: Findings, item: Object, test: DateTest) -> None:
-    start, end = (_moment(findings, item, text) for text in (test.start, test.end))
+def _check_date(verifier: Verifier, item: Object, test: DateTest) -> None:
+    start, end = (_moment(verifier, item, text) for text in (test.start, test.end))
     if start is not None and end is not None and start > end:
         message = f"{item.id}: the start {test.start} is later than the end {test.end}, so the rule never matches"
-        findings.objection(item, "empty-range", message, test.end or "")
+        verifier.objection(item, "empty-range", message, test.end or "")
     bounds = (test.start, test.end, test.duration)
     if test.operation == "in_range" and sum(bound is not None for bound in bounds) < 2:
         word = test.start or test.end or "date"
         message = f"{item.id}: a range of dates needs a start and an end, or a start and a duration"
-        findings.objection(item, "open-range", message, word, "use date gt START or date lt END")
+        verifier.objection(item, "open-range", message, word, "use date gt START or date lt END")
     for name, value in test.duration.fields if test.duration is not None else ():
         if _WHOLE.match(value) is None:
             message = f"{item.id}: {name}={value}, but {name} expects a whole number"
-            findings.objection(item, "bad-date", message, value)
+            verifier.objection(item, "bad-date", message, value)
     if test.spec is not None:
-        _check_spec(findings, item, test.spec)
+        _check_spec(verifier, item, test.spec)
 
 
-def _moment(findings: Findings, item: Object, text: str | None) -> int | None:
+def _moment(verifier: Verifier, item: Object, text: str | None) -> int | None:
     if text is None:
         return None
     moment = read_moment(text)
     if moment is None:
         hint = "for example 2030-12-31 or 2030-12-31T18:00:00"
-        findings.objection(item, "bad-date", f"{item.id}: '{text}' is not a valid date", text, hint)
+        verifier.objection(item, "bad-date", f"{item.id}: '{text}' is not a valid date", text, hint)
     return moment
 
 
-def _check_spec(findings: Findings, item: Object, spec: DateSpan) -> None:
+def _check_spec(verifier: Verifier, item: Object, spec: DateSpan) -> None:
     for name, value in spec.fields:
         span = _RANGE.match(value)
         low, high = _LIMITS.get(name, (0, 9999))
         given = [] if span is None else [int(one) for one in span.group(1, 3) if one is not None]
         if not given or any(not low <= one <= high for one in given) or given != sorted(given):
             message = f"{item.id}: {name}={value}, but {name} expects a number or a range from {low} to {high}"
-            findings.objection(item, "bad-date", message, value)
+            verifier.objection(item, "bad-date", message, value)

@@ -33,7 +33,7 @@ if their epoch were the higher one, their log could replace the forced one when 
 """
 
 
-class _Wish:
+class _Attempt:
     """A force-start under way."""
 
     __slots__ = ("author", "end_ms", "has_stood", "origin", "voters")
@@ -65,7 +65,7 @@ class ForcedStart:
         self._state = state
         self._election = election
         self._clients = clients
-        self._wish: _Wish | None = None
+        self._wish: _Attempt | None = None
 
     def on_request(
         self, now: Millis, author: Author, request: ForceStart, origin: Origin, dc: NodeId | None
@@ -81,7 +81,7 @@ class ForcedStart:
         if request.is_question:
             return Done(self._question(voters))
         state = self._state
-        self._wish = _Wish(author, origin, voters, now + state.settings.initdead_ms)
+        self._wish = _Attempt(author, origin, voters, now + state.settings.initdead_ms)
         state.note("force.begun", user=author.user, uid=author.uid, voters=" ".join(sorted(voters)))
         return None
 

@@ -23,7 +23,7 @@ from hashelld.cib.document import Cib, Properties, key_of
 from hashelld.cib.edit import Edit, EditRefused, Put, apply, touched
 from hashelld.cib.rights.writing import NotPermitted
 from hashelld.cib.summary import Summaries
-from hashelld.cib.unsupported import unsupported_findings
+from hashelld.cib.unsupported import unsupported_diagnostics
 from hashelld.cib.values import changed_values, merged_values, with_values
 from hashelld.cib.verify.admission import inadmissible
 from hashelld.cib.verify.configuration import verify
@@ -336,11 +336,11 @@ def _merged(base: Cib, now: Cib, edit: Edit, *, prevails: bool) -> Edit | None:
 
 def _unsound(before: Cib, after: Cib, author: Author, *, is_forced: bool) -> Refused | None:
     """Refuse a commit for the errors that it causes. Errors that were there before do not block other changes."""
-    serious = [finding for finding in (*verify(after), *unsupported_findings(after)) if not finding.is_warning]
-    earlier = (*verify(before), *unsupported_findings(before)) if serious else ()
-    known = {(finding.code, finding.message) for finding in earlier}
-    new = [finding for finding in serious if (finding.code, finding.message) not in known]
-    errors = [finding for finding in new if finding.is_error]
+    serious = [one for one in (*verify(after), *unsupported_diagnostics(after)) if not one.is_warning]
+    earlier = (*verify(before), *unsupported_diagnostics(before)) if serious else ()
+    known = {(one.code, one.message) for one in earlier}
+    new = [one for one in serious if (one.code, one.message) not in known]
+    errors = [one for one in new if one.is_error]
     refusing = errors or ([] if is_forced else new)
     if not refusing:
         return None

@@ -4,7 +4,7 @@
   for its acknowledgement.
 - When the input of a plan changes or one of its actions fails, its transition is abandoned. Only the notifications
   of what was begun are still ordered (`notifications`). The effects of its own orders change nothing (`surprises`).
-  After an unexpected finding of a probe, the other probes go on for a moment (`PROBING_MS`).
+  After an unexpected answer of a probe, the other probes go on for a moment (`PROBING_MS`).
 - Orders outlive their transition. The next plan sees them as pending, and does not order them a second time
   (hashelld-safety(7), A new plan keeps the promises of actions under way).
 - An order never times out here. It stays open until the node answers, joins again without having begun it, restarts, or
@@ -38,7 +38,7 @@ from hashelld.core.lrm.agent_log import move_notes
 from hashelld.core.lrm.lrm import Lrm
 from hashelld.core.lrm.member import CLEANUP, REFRESH, asks_refresh
 from hashelld.core.lrm.queues import OrderDone, OrderKey, StatusChanged
-from hashelld.core.lrm.results import UNRECORDED, is_finding
+from hashelld.core.lrm.results import UNRECORDED, is_probe_answer
 from hashelld.core.state import NodeState
 from hashelld.core.transition import TransitionRun, is_probe
 from hashelld.model.action import LEFT_RUNNING, Action, ActionKind
@@ -223,7 +223,7 @@ class Controller:
         is_ok = order.is_expected(result)
         if is_ok and peer != self._state.node:  # This node's own resource manager logs its moves itself.
             self._state.emit(*move_notes(order.action, is_done=True))
-        if not is_ok and not is_finding(result):
+        if not is_ok and not is_probe_answer(result):
             # A node with an earlier release has not masked the reason.
             known = Known(secrets_in(order.action), self._state.configured)
             reason = known.masked_free(result.reason)[:200]
@@ -233,7 +233,7 @@ class Controller:
             return
         if order.action.kind is ActionKind.FENCE:
             self.dc_fencing.drop(peer)
-        if is_ok or not is_finding(result) or not self._goes_on_probing(order):
+        if is_ok or not is_probe_answer(result) or not self._goes_on_probing(order):
             self.finished(order.transition, order.index, is_ok=is_ok, is_news=order.action.operation not in UNRECORDED)
 
     def _hold(self, peer: NodeId, action: Action, result: ActionResult) -> None:

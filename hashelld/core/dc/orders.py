@@ -21,7 +21,7 @@ from hashelld.cib.view import NodeView
 from hashelld.core.load import is_limited
 from hashelld.core.lrm.first_run import first_delay_ms
 from hashelld.core.lrm.member import is_cleanup
-from hashelld.core.lrm.results import UNRECORDED, is_finding, local_result
+from hashelld.core.lrm.results import UNRECORDED, is_probe_answer, local_result
 from hashelld.core.transition import ENDING, TransitionRun, count_down, is_probe
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import ActionResult, OpStatus
@@ -55,7 +55,7 @@ class Ordered:
 
     def is_expected(self, result: ActionResult) -> bool:
         """Did the action end as planned, or is its failure ignored? A probe has to find what the plan assumed."""
-        if is_finding(result):
+        if is_probe_answer(result):
             return result.rc == self.action.expected_rc
         return not result.is_failed or (self.action.on_fail == "ignore" and not is_probe(self.action))
 

@@ -42,7 +42,7 @@ _BUSY: Final = Refused(
 )
 
 
-class _Wish(NamedTuple):
+class _PendingChange(NamedTuple):
     """A request for which no entry is ordered yet."""
 
     author: Author
@@ -59,7 +59,7 @@ class QuorumChanges:
     def __init__(self, state: NodeState, disk: QuorumDiskVote, cluster_nodes: ClusterNodes, voters: Voters) -> None:
         self._state = state
         self._disk = disk
-        self._wish: _Wish | None = None
+        self._wish: _PendingChange | None = None
         self._nodes = cluster_nodes
         self._voters = voters
         self._waiting: dict[int, tuple[Origin, str]] = {}
@@ -79,7 +79,7 @@ class QuorumChanges:
             return Refused("no-dc", "the DC is not ready yet; nothing was changed, try again")
         if not self._voters.may_change or self._wish is not None:
             return _BUSY
-        return self._go_on(now, _Wish(author, request, origin, now, self._state.log.acknowledged))
+        return self._go_on(now, _PendingChange(author, request, origin, now, self._state.log.acknowledged))
 
     def on_time(self, now: Millis) -> list[tuple[Origin, Answer]]:
         """Go on with the request that waits; returns its answer if it is refused."""
@@ -91,7 +91,7 @@ class QuorumChanges:
         """When to look again whether a request still has to wait."""
         return None if self._wish is None else now + _LOOK_MS
 
-    def _go_on(self, now: Millis, wish: _Wish) -> Answer | None:
+    def _go_on(self, now: Millis, wish: _PendingChange) -> Answer | None:
         """Refuse the request, order its entry, or let it wait."""
         state, request = self._state, wish.request
         if not self._voters.may_change:
@@ -122,7 +122,7 @@ class QuorumChanges:
         rounds_ms = _ROUNDS * settings.disk.interval_ms if request.disk and settings.disk is not None else 0
         return max(READY_MS, settings.warntime_ms) + rounds_ms
 
-    def _awaited(self, wish: _Wish, after: Electorate) -> Iterator[str]:
+    def _awaited(self, wish: _PendingChange, after: Electorate) -> Iterator[str]:
         """What is missing. The voters have to be heard anew: a pair cannot complete the change with a dead node."""
         state, before, new = self._state, self._state.electorate, after.network_arbiter
         if new is not None and new != before.network_arbiter:
@@ -133,7 +133,7 @@ class QuorumChanges:
             if not state.membership.has_answered_since(node, wish.asked_ms):
                 yield f"{node} does not answer"
 
-    def _order(self, now: Millis, wish: _Wish, after: Electorate) -> None:
+    def _order(self, now: Millis, wish: _PendingChange, after: Electorate) -> None:
         before, author = self._state.electorate, wish.author
         description = told_change(before, after)
         self._is_pair_asked = False

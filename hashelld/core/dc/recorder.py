@@ -51,7 +51,7 @@ from hashelld.model.incident import (
     WRONG_KEY,
     Incident,
 )
-from hashelld.policy.state.findings import failure_text
+from hashelld.policy.state.failures import failure_text
 from hashelld.policy.state.ticket_needs import needs_of
 from hashelld.wire.log import Commit, Confirmation, Departure, Entry, Ticket, TicketChange
 from hashelld.wire.undecodable import UNDECODABLE

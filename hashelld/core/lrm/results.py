@@ -145,7 +145,7 @@ def is_same_outcome(one: ActionResult, other: ActionResult) -> bool:
     return is_alike and (one.is_failed or bool(one.reason) == bool(other.reason))
 
 
-def is_finding(result: ActionResult) -> bool:
+def is_probe_answer(result: ActionResult) -> bool:
     """Did a probe find the resource running or stopped? Whatever the plan assumed, that is no failure."""
     is_probe = result.operation == "monitor" and result.interval_ms == 0
     return is_probe and result.status is OpStatus.COMPLETE and result.rc in _PROBE_FOUND

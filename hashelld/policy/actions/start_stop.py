@@ -21,7 +21,7 @@ from hashelld.policy.actions.unfencing import Unfencing
 from hashelld.policy.ordering.make_steps import Maker
 from hashelld.policy.ordering.steps import OPTIONAL, PSEUDO, RUNNABLE, SHOWN, Edge, Graph, Step
 from hashelld.policy.ordering.under_way import keep_busy, require_under_way
-from hashelld.policy.state.findings import Tally
+from hashelld.policy.state.failures import Tally
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.situation import Situation
 from hashelld.policy.state.stages import Needs, Stage

@@ -16,7 +16,7 @@ from hashelld.model.score import add
 from hashelld.policy.digests import all_digest
 from hashelld.policy.history.observation import Observation
 from hashelld.policy.history.on_fail import on_fail_of
-from hashelld.policy.state.findings import Tally
+from hashelld.policy.state.failures import Tally
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.operation import Op
 from hashelld.policy.state.parameters import covered_now, needs_host, own_digest, own_operation_digest

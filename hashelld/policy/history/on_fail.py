@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from hashelld.cib.properties import NoQuorum
-from hashelld.policy.state.findings import SEVERITY
+from hashelld.policy.state.failures import SEVERITY
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
 from hashelld.policy.state.operation import Op

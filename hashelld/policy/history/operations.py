@@ -21,7 +21,7 @@ from hashelld.policy.history.fail_counts import heed_parameters, is_expired
 from hashelld.policy.history.migrations import Migrating
 from hashelld.policy.history.observation import Observation, ban, block, call_order
 from hashelld.policy.history.on_fail import can_fence, is_graver, on_fail_of
-from hashelld.policy.state.findings import Failure, failure_text
+from hashelld.policy.state.failures import Failure, failure_text
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.node import Node
 from hashelld.policy.state.stages import Stage

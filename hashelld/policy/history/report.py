@@ -22,7 +22,7 @@ from hashelld.model.ids import NodeId, ResourceId
 from hashelld.policy.history.observation import call_order
 from hashelld.policy.history.read_all import observe
 from hashelld.policy.state.expand import expand
-from hashelld.policy.state.findings import failure_text
+from hashelld.policy.state.failures import failure_text
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.situation import Situation
 

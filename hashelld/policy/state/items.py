@@ -21,7 +21,7 @@ from hashelld.policy.state.table import Table
 
 
 if TYPE_CHECKING:
-    from hashelld.policy.state.findings import Failure, Tally
+    from hashelld.policy.state.failures import Failure, Tally
     from hashelld.policy.state.operation import Op
 
 

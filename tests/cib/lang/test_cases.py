@@ -15,11 +15,11 @@ from hashelld.cib.verify.configuration import verify
 
 CASES = Path(__file__).resolve().parents[2] / "cases" / "lang"
 CHECKS = "checks"
-"""The file with the findings of `verify`. The other files have the errors of the parser and the formatted text."""
+"""The file with the diagnostics of `verify`. The other files have the errors of the parser and the formatted text."""
 
 
 def answered(block, *, is_checked):
-    """The text of a block, followed by its findings."""
+    """The text of a block, followed by its diagnostics."""
     head, _, rest = block.partition("\n")
     text = rest.partition("\n----")[0] + "\n"
     cib, found = read_cib(text)

@@ -181,7 +181,7 @@ def test_edits_are_in_the_order_of_the_text():
     assert [e.object.id for e in edits if isinstance(e, Put)] == ["z", "l"]
 
 
-def test_findings_of_verify_are_located_in_the_text():
+def test_diagnostics_of_verify_are_located_in_the_text():
     text = "primitive web Dummy meta target-role=Stoped\ncolocation c inf: web \\\n  wbe\n"
     found, _ = read_cib(text)
     placed = locate(verify(found), parse_text(text)[0])

@@ -18,7 +18,7 @@ location place a rule 5: #uname ne n1
 
 
 def codes(text, mode=Mode.CREATE, *, is_forced=False):
-    """The severities and codes of the findings, and whether something is changed."""
+    """The severities and codes of the diagnostics, and whether something is changed."""
     statements, found = parse_text(text)
     edits, more = lower(statements, BASE, mode, is_forced=is_forced)
     return [(one.severity.value, one.code) for one in (*found, *more)], bool(edits)

@@ -204,7 +204,7 @@ def test_all_errors_are_reported_in_order():
     assert [d.line for d in found] == [1, 2, 3]
 
 
-def test_a_finding_is_shown_with_its_line_and_a_mark():
+def test_a_diagnostic_is_shown_with_its_line_and_a_mark():
     text = "node n\n\tordr x"
     _, found = parse_text(text)
     assert render(found[0], text) == (

@@ -14,7 +14,7 @@ from hashelld.model.history import ActionResult, FailureCount, OpStatus
 from hashelld.model.ids import Epoch, NodeId, ResourceId
 from hashelld.model.resource import Agent
 from hashelld.model.score import INFINITY
-from hashelld.policy.state.findings import failure_text
+from hashelld.policy.state.failures import failure_text
 from tests.core.lrm.lrm_rig import DUMMY, EPOCH, FENCE, NODE, VIP, WALL_MS, WEB, Rig, act, probe, watch
 
 

@@ -123,7 +123,7 @@ _FOR_SECRETS: Final[dict[str, str | tuple[str, ...]]] = {
     "crm_master": "crm_master -r other -l reboot -v https://me:{secret}@host/; crm_master -G -r other -l reboot",
     "attrd_updater": "attrd_updater -Q -n db_password",
 }
-"""For each outlet that the product lists, a line with which it prints a secret."""
+"""For each channel that the product lists, a line with which it prints a secret."""
 _NOT_HERE: Final = re.compile(r"crm_mon -d|CIB_file=|cman_tool wait")
 """It starts a daemon, works on a file without marks, or waits for a lost quorum."""
 
@@ -154,19 +154,19 @@ def run_command(judge: Judge, program: str, command: Command, steps: tuple[str, 
     if before:
         judge.give("script", "\n".join((*before, shlex.join(words), "")))
         words = ["-f", "script"]
-    outlet = "a dry run" if "--dry-run" in options else command.path
-    printed = judge.run(outlet, (program, "--force", *words), is_terminal="terminal" in way)
+    channel = "a dry run" if "--dry-run" in options else command.path
+    printed = judge.run(channel, (program, "--force", *words), is_terminal="terminal" in way)
     judge.scene.restore()
     return Printed(0, printed.text) if "ends with uncommitted changes" in printed.text else printed
 
 
-def ask_for_secrets(judge: Judge, outlet: str) -> None:
-    """Run a line of an outlet that the product lists, in a pipe."""
-    line = _FOR_SECRETS[outlet]
+def ask_for_secrets(judge: Judge, channel: str) -> None:
+    """Run a line of a channel that the product lists, in a pipe."""
+    line = _FOR_SECRETS[channel]
     if isinstance(line, str):
-        run_program(judge, line.split("; "), outlet, is_terminal=False)
+        run_program(judge, line.split("; "), channel, is_terminal=False)
     else:
-        run_command(judge, "hashell", next(one for one in all_commands() if one.path == outlet), line, "")
+        run_command(judge, "hashell", next(one for one in all_commands() if one.path == channel), line, "")
 
 
 def pcs_lines() -> Iterator[tuple[Row, list[list[str]]]]:
@@ -194,19 +194,19 @@ def _reads(row: Row) -> bool:
 
 def run_pcs(judge: Judge, row: Row, steps: list[list[str]]) -> Iterator[Printed]:
     """A command that can work on a file does so first. It is run on the cluster unless it has changed the file."""
-    outlet = "pcs config" if row.function.startswith(pcs._CONFIGS) else f"pcs {row.path}"
+    channel = "pcs config" if row.function.startswith(pcs._CONFIGS) else f"pcs {row.path}"
     judge.begin()
     if "-f" in row.carried_out and not any("new.xml" in step for step in steps):
-        printed = [judge.run(outlet, ("pcs", "-f", "planted.xml", *step), is_terminal=True) for step in steps]
+        printed = [judge.run(channel, ("pcs", "-f", "planted.xml", *step), is_terminal=True) for step in steps]
         yield printed[-1]
         if judge.is_changed("planted.xml") or len(steps) > 1:
             return
-    for is_terminal in (True, False) if outlet in IN_PIPE or "-f" not in row.carried_out else (True,):
+    for is_terminal in (True, False) if channel in IN_PIPE or "-f" not in row.carried_out else (True,):
         judge.begin()
         for step in steps[:-1]:
             judge.run("pcs cluster cib", ("pcs", *step))
-        start = ("hashell", "--dry-run", "pcs") if outlet in ONLY_DRY else ("pcs",)
-        yield judge.run(outlet, (*start, *steps[-1]), is_terminal=is_terminal)
+        start = ("hashell", "--dry-run", "pcs") if channel in ONLY_DRY else ("pcs",)
+        yield judge.run(channel, (*start, *steps[-1]), is_terminal=is_terminal)
         judge.scene.restore()
 
 
@@ -240,14 +240,14 @@ def run_program(judge: Judge, steps: list[str], known_as: str = "", *, is_termin
             words = shlex.split(line)
             variables = dict([words.pop(0).split("=")]) if "=" in words[0] else {}
             name = words[0]
-            outlet = known_as if known_as and step is steps[-1] else _outlet_of(name, tuple(words[1:]))
-            printed = judge.run(outlet, words, is_terminal=is_terminal and step is steps[-1], **variables)
+            channel = known_as if known_as and step is steps[-1] else _channel_of(name, tuple(words[1:]))
+            printed = judge.run(channel, words, is_terminal=is_terminal and step is steps[-1], **variables)
         if file:
             judge.give(file, printed.text)
     judge.scene.restore()
     return printed
 
 
-def _outlet_of(program: str, words: tuple[str, ...]) -> str:
+def _channel_of(program: str, words: tuple[str, ...]) -> str:
     command = command_of(program, words, declaration_of(program))
     return command if command in ALWAYS | IN_PIPE else program

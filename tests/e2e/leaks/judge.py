@@ -52,14 +52,14 @@ FAILING: Final = {
 
 
 class Judge:
-    """Collects the faults, and what each outlet has printed. `{tmp}` in a word is the folder of the next program."""
+    """Collects the faults, and what each channel has printed. `{tmp}` in a word is the folder of the next program."""
 
     def __init__(self, scene: Scene, runner: Runner) -> None:
         self.scene = scene
         self.folder = scene.folder / "work"
         self.faults: list[str] = []
         self.shown: dict[str, set[str]] = {}
-        """For each outlet, the places whose texts it has printed."""
+        """For each channel, the places whose texts it has printed."""
         self.clear: dict[str, set[str]] = {}
         """The same for secrets."""
         self._runner = runner
@@ -93,8 +93,8 @@ class Judge:
     def is_changed(self, name: str) -> bool:
         return (self.folder / name).read_text() != self._files[name]
 
-    def run(self, outlet: str, words: Sequence[str], *, is_terminal: bool = False, **variables: str) -> Printed:
-        """Run a program. `outlet` is the name by which the product's table knows a command that prints secrets."""
+    def run(self, channel: str, words: Sequence[str], *, is_terminal: bool = False, **variables: str) -> Printed:
+        """Run a program. `channel` is the name by which the product's table knows a command that prints secrets."""
         home = {"HOME": f"{self.folder}/home", "CIB_shadow_dir": f"{self.folder}/home/shadows"}
         words = tuple(word.replace("{tmp}", str(self.folder)) for word in words)
         variables = self.scene.variables | home | variables
@@ -103,18 +103,18 @@ class Judge:
         label = f"{' '.join(words)[:120]!r} {'on a terminal' if is_terminal else 'in a pipe'}"
         if printed.code < 0 or any(sign in printed.text for sign in CRASHED):
             self.faults.append(f"{label}: crashed with {printed.code}: {printed.text[-300:]!r}")
-        is_listed = is_clear(outlet, is_piped=not is_terminal) and "--dry-run" not in words
-        is_data = is_listed and outlet in ALWAYS
-        self.search(outlet, label, printed.text, is_listed=is_listed, is_data=is_data and not is_terminal)
+        is_listed = is_clear(channel, is_piped=not is_terminal) and "--dry-run" not in words
+        is_data = is_listed and channel in ALWAYS
+        self.search(channel, label, printed.text, is_listed=is_listed, is_data=is_data and not is_terminal)
         for name, text in self._written():
-            self.search(outlet, f"{label}, file {name}", text, is_listed=is_data, is_data=is_data)
+            self.search(channel, f"{label}, file {name}", text, is_listed=is_data, is_data=is_data)
         return printed
 
-    def search(self, outlet: str, label: str, text: str, *, is_listed: bool = False, is_data: bool = False) -> None:
+    def search(self, channel: str, label: str, text: str, *, is_listed: bool = False, is_data: bool = False) -> None:
         """`is_listed`: it may have secrets. `is_data`: programs get the values as they are."""
         marks = self.scene.marks
-        self.shown.setdefault(outlet, set()).update(marks.shown_in(text))
-        self.clear.setdefault(outlet, set()).update(marks.secrets_in(text))
+        self.shown.setdefault(channel, set()).update(marks.shown_in(text))
+        self.clear.setdefault(channel, set()).update(marks.secrets_in(text))
         self.faults += () if is_data else marks.leaks(label, text, is_clear=is_listed)
         if IN_FILE in marks.secrets_in(text):
             self.faults.append(f"{label}: secret of {IN_FILE}")

@@ -50,11 +50,11 @@ class Marks:
         """The places whose text was printed, with or without its sequence."""
         return {self.places[int(number)] for number in _TAG.findall(output)}
 
-    def leaks(self, outlet: str, output: str, *, is_clear: bool = False) -> Iterator[str]:
-        """What an outlet must not have printed, with the text around the first find."""
+    def leaks(self, channel: str, output: str, *, is_clear: bool = False) -> Iterator[str]:
+        """What a channel must not have printed, with the text around the first find."""
         secrets = set() if is_clear else self.secrets_in(output)
         for kind, places, pattern in (("secret", secrets, _SECRET), ("escape", self.escapes_in(output), _ESCAPE)):
             if places:
                 plain = _COLOUR.sub("", output)
                 at = next(pattern.finditer(plain)).start()
-                yield f"{outlet}: {kind} of {', '.join(sorted(places))}: {plain[max(0, at - 60) : at + 20]!r}"
+                yield f"{channel}: {kind} of {', '.join(sorted(places))}: {plain[max(0, at - 60) : at + 20]!r}"

@@ -35,7 +35,7 @@ from tests.shell.compat.pcs.walk import CLUSTER
 LIMIT_S: Final = 120.0
 CALM: Final = {"keepalive": "1s", "warntime": "10s", "deadtime": "20s", "initdead": "20s", "restart_grace": "60s"}
 IN_FILE: Final = "a secret's file"
-"""No outlet may show this one."""
+"""No channel may show this one."""
 _WORKERS: Final = """
 node node1 attributes rack=1 db_password={node} master-db=10 utilization cpu=4
 property stonith-enabled=true startup-fencing=false db_password={property}

@@ -21,7 +21,7 @@ _LINES = 150
 
 
 @contextmanager
-def terminal(judge: Judge, outlet: str, *words: str) -> Iterator[pexpect.spawn]:
+def terminal(judge: Judge, channel: str, *words: str) -> Iterator[pexpect.spawn]:
     """Run the shell until it ends. Everything that it has sent to the terminal is searched."""
     judge.begin()
     variables = environment(**judge.scene.variables, HOME=f"{judge.folder}/home", PROMPT_TOOLKIT_NO_CPR="1")
@@ -31,7 +31,7 @@ def terminal(judge: Judge, outlet: str, *words: str) -> Iterator[pexpect.spawn]:
         child.timeout, child.logfile_read = LIMIT_S, io.StringIO()
         yield child
         child.expect(pexpect.EOF)
-    judge.search(outlet, outlet, child.logfile_read.getvalue())
+    judge.search(channel, channel, child.logfile_read.getvalue())
 
 
 def await_shown(child: pexpect.spawn, wanted: str) -> None:

@@ -87,10 +87,10 @@ class Visit:
         self._search("/sign-in", browser.sign_in(link.token))
         wait_until(lambda: browser.get("/live?page=/nothing").status == 200, LIMIT_S, "the server finds the cluster")
 
-    def _search(self, outlet: str, answer: Answer, detail: str = "") -> int:
-        self._judge.search(outlet, f"{outlet} {detail}", f"{answer.headers}\n{_OWN_COMMAND.sub('', answer.text)}")
+    def _search(self, channel: str, answer: Answer, detail: str = "") -> int:
+        self._judge.search(channel, f"{channel} {detail}", f"{answer.headers}\n{_OWN_COMMAND.sub('', answer.text)}")
         if answer.status == 500:
-            self._judge.faults.append(f"{outlet} {detail}: crashed")
+            self._judge.faults.append(f"{channel} {detail}: crashed")
         return answer.status
 
     def _get(self, pattern: str, addresses: list[str], **headers: str) -> None:

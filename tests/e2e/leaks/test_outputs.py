@@ -1,6 +1,6 @@
 """No secret and no escape sequence leaves by any command, program, page, API route, metric, report, export or log.
 
-The places come from the model's types and the outlets from the product's tables, so a new one is tried, or fails here.
+The places come from the model's types and the channels from the product's tables, so a new one is tried, or fails here.
 All tests share one cluster. Those that only read come first, while its history still has the marks.
 """
 
@@ -66,12 +66,12 @@ def run_all(judge: Judge, program: str, chosen: Iterable[Command], *ways: str) -
         judge.must_succeed(f"{program} {command.path}", *printed)
 
 
-def test_the_listed_outlets_print_secrets(judge: Judge) -> None:
-    for outlet in sorted(ALWAYS | IN_PIPE):
+def test_the_listed_channels_print_secrets(judge: Judge) -> None:
+    for channel in sorted(ALWAYS | IN_PIPE):
         judge.begin()
-        commands.ask_for_secrets(judge, outlet)
+        commands.ask_for_secrets(judge, channel)
     judge.conclude()
-    assert {outlet for outlet, places in judge.clear.items() if places} == ALWAYS | IN_PIPE
+    assert {channel for channel, places in judge.clear.items() if places} == ALWAYS | IN_PIPE
     stored = judge.scene.marks.secrets_in(repr(judge.scene.cib))
     assert judge.clear["configure show"] >= stored > {"Recipient.params", "Alert.description", "Operation.meta"}
 

@@ -8,7 +8,7 @@ from hashelld.model.ids import ResourceId
 from hashelld.model.resource import Agent
 from hashelld.policy.digests import all_digest, covered, restart_digest
 from hashelld.policy.ordering.steps import Edge
-from hashelld.policy.state.findings import Tally
+from hashelld.policy.state.failures import Tally
 from hashelld.policy.state.items import Item
 from hashelld.policy.state.parameters import own_digest, own_operation_digest
 from hashelld.policy.state.situation import Situation

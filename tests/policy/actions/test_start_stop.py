@@ -5,7 +5,7 @@ from __future__ import annotations
 from hashelld.model.history import ActionResult, OpStatus
 from hashelld.model.ids import ResourceId
 from hashelld.policy.ordering.steps import BUSY, MIGRATABLE, Edge
-from hashelld.policy.state.findings import Failure, Tally
+from hashelld.policy.state.failures import Failure, Tally
 from hashelld.policy.state.stages import Stage
 from tests.policy.situations import acted, active, describe, described, edge, required, situation, stays, wanted
 

@@ -47,7 +47,7 @@ def test_syntax_errors(problems, line):
 
 
 @pytest.mark.parametrize("line", READERS)
-def test_findings(problems, line):
+def test_diagnostics(problems, line):
     text = f"primitive a {DUMMY}\nprimitive b {DUMMY} \\\n  params stat=1\nlocation home nosuch 1: node1\n"
     assert problems(line, text) == [("unknown-resource", "home", "f", 4), ("unknown-parameter", "b", "f", 3)]
 
@@ -91,7 +91,7 @@ def test_a_file_that_a_script_loads_keeps_its_own_lines(problems):
 
 
 @pytest.mark.parametrize("line", READERS)
-def test_a_refusal_of_the_commit_has_its_finding_and_place(problems, line):
+def test_a_refusal_of_the_commit_has_its_diagnostic_and_place(problems, line):
     """Only the back end checks the length of an agent's environment."""
     text = f"primitive a {DUMMY}\nprimitive b {DUMMY} params state={'x' * 200_000}\n"
     assert problems(line, text) == [("too-long", "b", "f", 2)]

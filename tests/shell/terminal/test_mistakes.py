@@ -102,7 +102,7 @@ def check():
     made.stop()
 
 
-def test_findings_stay_while_typing_continues(check):
+def test_diagnostics_stay_while_typing_continues(check):
     live, changed = check
     line = "delete nosuch "
     live.request(line, len(line))

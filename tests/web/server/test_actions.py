@@ -187,7 +187,7 @@ def test_what_hashelld_cannot_run_is_refused(before: tuple[str, ...]) -> None:
     assert "hashelld cannot run a connection" in done.result.text
 
 
-def test_a_command_that_takes_paths_is_never_remote() -> None:
+def test_a_command_that_takes_paths_is_never_in_web() -> None:
     def takes_paths(found: Command) -> bool:
         return any(one.kind.is_path for one in found.parameters)
 

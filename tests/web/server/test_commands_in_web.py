@@ -14,7 +14,7 @@ from tests.shell.lines import LINES
 from tests.shell.memory import MemoryClient, TestAgents
 
 
-REMOTE = [one.path for one in all_commands() if one.in_web]
+IN_WEB = [one.path for one in all_commands() if one.in_web]
 TOUCHES = ("open", "os.", "shutil.", "socket.connect", "subprocess.", "tempfile.")
 HARMLESS = ("os.putenv", "os.unsetenv", "os.walk")
 OWN_MEMORY = ("/proc/self/statm",)
@@ -49,8 +49,8 @@ def run(lines: tuple[str, ...]) -> list[bool]:
     return [actions.run(client, (line,), confirmed="node2", agents=TestAgents()).result.is_done for line in lines]
 
 
-@pytest.mark.parametrize("path", REMOTE)
-def test_a_remote_command_touches_no_file_and_starts_no_program(path: str) -> None:
+@pytest.mark.parametrize("path", IN_WEB)
+def test_a_command_in_web_touches_no_file_and_starts_no_program(path: str) -> None:
     assert all(run(LINES[path])), "the first run also imports what the command needs"
     with GUARD.watching() as seen:
         run(LINES[path])

@@ -15,7 +15,7 @@ from hashell.compat.pcs.resources.groups import into_group
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Put, apply
 from hashelld.cib.resources import clone_of, stopped_by
-from hashelld.cib.verify.findings import REMOTE
+from hashelld.cib.verify.verifier import REMOTE
 from hashelld.model.metadata import Metadata
 from hashelld.model.resource import Agent, AttributeSet, Bundle, Clone, NvPair, Primitive, value_of
 

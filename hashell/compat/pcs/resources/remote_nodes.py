@@ -21,7 +21,7 @@ from hashell.compat.pcs.resources.removing import without, without_nodes_of
 from hashell.compat.pcs.resources.values import put, with_values
 from hashell.settings import HASHELLD
 from hashelld.cib.document import Cib
-from hashelld.cib.verify.findings import REMOTE
+from hashelld.cib.verify.verifier import REMOTE
 from hashelld.model.address import is_address
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import Primitive, value_of

@@ -8,7 +8,7 @@ from hashell.compat.pcs.job import Changed, Job, Own, Reply, resource_in
 from hashell.compat.pcs.refusal import PcsRefused, PcsUsage
 from hashelld.cib.document import Cib, Object, key_of
 from hashelld.cib.references import children_of
-from hashelld.cib.verify.findings import REMOTE
+from hashelld.cib.verify.verifier import REMOTE
 from hashelld.model.administration import AclRole, AclTarget, Topology
 from hashelld.model.constraint import Colocation, Constraint, Location, Order, ResourceSet, TicketConstraint
 from hashelld.model.node import Node

@@ -1,4 +1,4 @@
-"""Shared by all checks of a configuration: looks up objects and collects findings."""
+"""Shared by all checks of a configuration: looks up objects and collects diagnostics."""
 
 from __future__ import annotations
 
@@ -19,8 +19,8 @@ REMOTE: Final = Agent("ocf", "pacemaker", "remote")
 """The agent that connects to a remote node."""
 
 
-class Findings:
-    """A configuration and the findings about it so far. `Diagnostic.object` is the key of the object."""
+class Verifier:
+    """A configuration and the diagnostics about it so far. `Diagnostic.object` is the key of the object."""
 
     __slots__ = ("_parents", "_remote_nodes", "cib", "found", "objects")
 
@@ -103,7 +103,7 @@ class Findings:
             self.error(item, "unknown-reference", message, name, suggest(name, known))
 
     def check_word(self, item: Object, word: str | None, known: tuple[str, ...], what: str) -> None:
-        """Check that a word (unless None) is a known one. `what` is its name in the finding's code."""
+        """Check that a word (unless None) is a known one. `what` is its name in the diagnostic's code."""
         if word is not None and word not in known:
             message = f"{item.id}: '{word}' is not a valid {what.replace('-', ' ')}"
             self.error(item, f"unknown-{what}", message, word, suggest(word, known))
