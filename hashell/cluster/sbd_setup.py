@@ -23,7 +23,7 @@ from hashell.cluster.sbd.examine import examine, hosts_of, nodes_of
 from hashell.cluster.sbd.one_node import shared_disks
 from hashell.cluster.sbd.prepare import Preparation, SbdRequest
 from hashell.cluster.sbd.service import TIE, has_mode
-from hashell.cluster.service import service_line
+from hashell.cluster.service import service_script
 from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.outcomes import CRITICAL, Message
 from hashell.planning.wait import settle
@@ -49,7 +49,7 @@ HEAD_START_S: Final = 5
 _AGAIN: Final = "SBD is not set up yet. Mend the cause, and run: hashell cluster sbd setup"
 
 
-def set_up_sbd(session: Session, wish: SbdRequest, *, is_agreed_to: bool = False) -> Message:
+def set_up_sbd(session: Session, request: SbdRequest, *, is_agreed_to: bool = False) -> Message:
     """Check all nodes, and do what is missing. `is_agreed_to`: the user was asked about the disks already."""
     machines = machines_of(session)
     machines.require_system("cluster sbd setup")
@@ -69,7 +69,7 @@ def set_up_sbd(session: Session, wish: SbdRequest, *, is_agreed_to: bool = False
     config = _config()
     workers = [name for name in names_in(toml) if command_of(toml, name) != "arbiter"]
     hosts = hosts_of(session, (status and nodes_of(status)) or workers)
-    work = Preparation(session, hosts, wish, cib, config.deadtime_ms)
+    work = Preparation(session, hosts, request, cib, config.deadtime_ms)
     restarts = bool(work.outdated) or not has_mode(toml)
     _refuse_risks(work, cib, config, status if restarts else None)
     starting = (
@@ -84,7 +84,7 @@ def set_up_sbd(session: Session, wish: SbdRequest, *, is_agreed_to: bool = False
         if restarts:
             warnings = reconfigure(session, reconfiguring.ReconfigureRequest(sets_up_sbd=True), FORM_S).warnings
         else:
-            hosts.run("starting sbd", dict.fromkeys(work.machines, f"{TIE}{service_line('start')}"))
+            hosts.run("starting sbd", dict.fromkeys(work.machines, TIE + service_script("start")))
         _await_nodes(session, tuple(work.machines))
         _configure(session, work, config)
     except HashellError as error:
@@ -94,11 +94,11 @@ def set_up_sbd(session: Session, wish: SbdRequest, *, is_agreed_to: bool = False
     return _result(session, work, warnings)
 
 
-def after_init(session: Session, made: Message, wish: SbdRequest) -> Message:
+def after_init(session: Session, made: Message, request: SbdRequest) -> Message:
     """Set SBD up in the cluster that was just created. Its token changes with its files."""
     session.progress.heading("Set up SBD")
     session.forget()
-    done = set_up_sbd(session, wish, is_agreed_to=True)
+    done = set_up_sbd(session, request, is_agreed_to=True)
     toml, folder = machines_of(session).toml(), Path(DEFAULT_DIR)
     token = make_token(toml, read_token(str(made.data["token"])).key, shared_disks(session, toml, folder))
     data = {**made.data, "token": token, "dc": session.status().dc, "sbd": done.data}

@@ -27,6 +27,7 @@ from hashell.cluster.reconfigure.record import ReconfigureRecord
 from hashell.cluster.sbd.service import following
 from hashell.cluster.service import PLAIN, Service
 from hashell.cluster.ssh import error_of
+from hashell.cluster.ssh.frame import standalone
 from hashell.errors import Refused
 from hashelld.cib.properties import MAINTENANCE
 from hashelld.config.file import DEFAULT_PATH
@@ -220,7 +221,7 @@ class Nodes:
         for node in (node for node in self.routes if node in files):
             suffixes = {path.removeprefix(DEFAULT_PATH): content for path, content in files[node].items()}
             puts = (f'put "$config"{suffix} {_input(content, "|| exit")}' for suffix, content in suffixes.items())
-            sbd = following(text_in(files[node][DEFAULT_PATH], node), node)
+            sbd = f"({standalone(following(text_in(files[node][DEFAULT_PATH], node), node))}) >/dev/null || exit\n"
             scripts[node] = f"{_PUT}{''.join(puts)}{sbd}{starting}; exit 1; }}"
         return self._change(scripts, limit_s)
 

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Final
 
-from hashell.cluster.at_once import on_each
 from hashell.cluster.machines import machines_of
-from hashell.cluster.sbd.service import block
 from hashell.cluster.sbd.survey import DISK_S, MACHINE, Machine, asking_disks, read_machine, with_disks
-from hashell.cluster.ssh import error_of
+from hashell.cluster.ssh.answer import error_of
+from hashell.cluster.ssh.at_once import on_each
+from hashell.cluster.ssh.frame import Rights
+from hashell.cluster.ssh.script import Script
 from hashell.errors import Refused
 from hashell.session.session import Session
 
@@ -29,14 +30,12 @@ def as_configured(_node: str, machine: Machine) -> tuple[Sequence[str], str]:
 class Hosts:
     """Some nodes. `ways` has the names and addresses by which ssh may reach each; none means this machine."""
 
-    __slots__ = ("_here", "_machines", "_read", "_session", "_ways")
+    __slots__ = ("_runner", "_session", "_ways")
 
     def __init__(self, session: Session, ways: Mapping[str, Iterable[str]]) -> None:
         self._session = session
-        self._machines = machines_of(session)
-        self._read = self._machines.reader(_READ_S)
-        self._here = self._machines.own_node()
-        self._ways = {node: tuple(dict.fromkeys(known)) or (self._here,) for node, known in ways.items()}
+        self._runner = machines_of(session).runner()
+        self._ways = {node: tuple(known) or (self._runner.own,) for node, known in ways.items()}
 
     def survey(self, wanted: Wanted = as_configured) -> tuple[dict[str, Machine], dict[str, str]]:
         """What the machines say, and why the others say nothing."""
@@ -52,31 +51,26 @@ class Hosts:
         machines, silent = self.survey(wanted)
         if silent:
             reasons = (f"{node}: {why}" for node, why in silent.items())
-            raise Refused("\n  ".join(("SBD needs root's ssh to every node:", *reasons)))
+            raise Refused("\n  ".join(("SBD needs ssh to every node, as root or with sudo:", *reasons)))
         return machines
 
     def _machine(self, node: str, wanted: Wanted) -> Machine | str:
-        reasons = []
-        for way in self._ways[node]:
-            ended = self._read(way, block(MACHINE))
-            if ended.code != 0:
-                reasons.append(error_of(ended))
-                continue
-            self._ways[node], machine = (way,), read_machine(ended.out)
-            if not machine.is_root:
-                return "only root can read the disks"
-            paths, watchdog = wanted(node, machine)
-            ended = self._read(way, block(asking_disks(paths, watchdog)))
-            return with_disks(machine, paths, ended.out) if ended.code == 0 else error_of(ended)
-        return reasons[0]
+        way, answer = self._runner.read_first(self._ways[node], MACHINE, limit_s=_READ_S, rights=Rights.ROOT)
+        if answer.no_root:
+            return f"only root can read the disks: {answer.no_root}"
+        if answer.code != 0:
+            return answer.error
+        self._ways[node], machine = (way,), read_machine(answer)
+        paths, watchdog = wanted(node, machine)
+        answer = self._runner.read(way, asking_disks(paths, watchdog), limit_s=_READ_S, rights=Rights.ROOT)
+        return with_disks(machine, paths, answer) if answer.code == 0 else answer.error
 
-    def run(self, doing: str, scripts: Mapping[str, str]) -> None:
+    def run(self, doing: str, scripts: Mapping[str, Script]) -> None:
         """Run a script on each of these nodes; `Refused` names those where it failed."""
 
         def one(node: str) -> str:
-            way = self._ways[node][0]
-            ended = self._machines.run_at(None if way == self._here else way, "sh", block(scripts[node]))
-            return "" if ended.code == 0 else f"{node}, {doing}: {error_of(ended)}"
+            answer = self._runner.run(self._ways[node][0], scripts[node], rights=Rights.ROOT)
+            return "" if answer.code == 0 else f"{node}, {doing}: {error_of(answer)}"
 
         with self._session.progress.waiting(doing):
             failures = list(filter(None, on_each(scripts, one).values()))

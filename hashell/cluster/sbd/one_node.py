@@ -97,5 +97,5 @@ class NewNode:
     def carry_out(self) -> None:
         """sbd starts with hashelld."""
         lacking = [path for path, disk in self._machine.disks.items() if disk.slot_of(self._name) is None]
-        script = f"{writing(self._machine.file, self._text)}{TIE}{allocating(lacking, self._name)}"
+        script = writing(self._machine.file, self._text) + TIE + allocating(lacking, self._name)
         self._hosts.run("setting up sbd", {self._node: script})

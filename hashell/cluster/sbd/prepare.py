@@ -12,9 +12,11 @@ from hashell.cluster.sbd import checks
 from hashell.cluster.sbd.device import pill_devices, slot_name
 from hashell.cluster.sbd.disks import Disk, Timeouts
 from hashell.cluster.sbd.hosts import Hosts
-from hashell.cluster.sbd.service import OUTDATED, writing
+from hashell.cluster.sbd.service import MARK_OUTDATED, writing
 from hashell.cluster.sbd.settings import for_hashelld, settings_of
 from hashell.cluster.sbd.survey import Machine
+from hashell.cluster.ssh.runner import NOTHING
+from hashell.cluster.ssh.script import Script
 from hashell.errors import Refused
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
@@ -24,6 +26,7 @@ from hashelld.takeover.pills import disks_of
 
 WATCHDOG_S: Final = 15
 """Without Pacemaker, a node resets itself when it cannot read its disks for so long. sbd's own default is 5."""
+_ALLOCATE: Final = Script.beside(__file__, "allocate.sh")
 
 
 class SavedSbd(msgspec.Struct, frozen=True, kw_only=True):
@@ -47,12 +50,12 @@ class SbdRequest(msgspec.Struct, frozen=True, kw_only=True):
 class Preparation:
     """One set-up, from the look at the machines on. It raises `Refused` with all that stands in its way."""
 
-    def __init__(self, session: Session, hosts: Hosts, wish: SbdRequest, cib: Cib, deadtime_ms: int) -> None:
+    def __init__(self, session: Session, hosts: Hosts, request: SbdRequest, cib: Cib, deadtime_ms: int) -> None:
         self._session = session
         self._hosts = hosts
-        self._wish = wish
+        self._request = request
         self._cib = cib
-        self.paths = wish.disks or self._present_disks()
+        self.paths = request.disks or self._present_disks()
         self.machines = hosts.survey_all(self._wanted)
         self.agent = checks.agent_of(self.machines)
         self._first = next(iter(self.machines))
@@ -60,8 +63,8 @@ class Preparation:
         if found := list(dict.fromkeys(self._obstacles())):
             raise Refused("\n  ".join(("Nothing was changed, because SBD cannot be set up:", *found)))
         # A machine that may pause for deadtime must not be reset for it.
-        watchdog_s = wish.watchdog_s or max(WATCHDOG_S, -(-deadtime_ms // 500))
-        usual = (wish.saved and wish.saved.timeouts) or Timeouts(watchdog=watchdog_s, msgwait=2 * watchdog_s)
+        watchdog_s = request.watchdog_s or max(WATCHDOG_S, -(-deadtime_ms // 500))
+        usual = (request.saved and request.saved.timeouts) or Timeouts(watchdog=watchdog_s, msgwait=2 * watchdog_s)
         self.timeouts = next((disk.header.timeouts for disk in self._disks.values() if disk.header), usual)
         self.cautions = tuple(checks.cautions(self.paths))
 
@@ -76,12 +79,12 @@ class Preparation:
 
     def _text(self, node: str, machine: Machine) -> str:
         """The file to begin with."""
-        saved = self._wish.saved.files if self._wish.saved and not machine.settings.disks else {}
+        saved = self._request.saved.files if self._request.saved and not machine.settings.disks else {}
         content = saved.get(node) or next(iter(saved.values()), None)
         return machine.text if content is None else content.decode(errors="surrogateescape")
 
     def _wanted(self, node: str, machine: Machine) -> tuple[Sequence[str], str]:
-        return self.paths, self._wish.watchdog or settings_of(self._text(node, machine)).watchdog
+        return self.paths, self._request.watchdog or settings_of(self._text(node, machine)).watchdog
 
     @property
     def _disks(self) -> dict[str, Disk]:
@@ -98,7 +101,7 @@ class Preparation:
             is_named = (settings_of(text).name or machine.host).lower() == name.lower()
             try:
                 self._texts[node] = for_hashelld(
-                    text, disks=self.paths, watchdog=self._wish.watchdog, name="" if is_named else name
+                    text, disks=self.paths, watchdog=self._request.watchdog, name="" if is_named else name
                 )
             except Refused as refusal:
                 yield f"{node}: {machine.file}: {refusal}"
@@ -107,7 +110,7 @@ class Preparation:
         if not self.agent and not pill_devices(self._cib):
             yield "not all nodes have fence_sbd: apt-get install fence-agents, or dnf install fence-agents-sbd"
         yield from checks.of_sharing(self.machines, self.paths)
-        yield from checks.of_timeouts(self._disks, self._wish.watchdog_s)
+        yield from checks.of_timeouts(self._disks, self._request.watchdog_s)
         if not self._session.options.force:
             files = (settings_of(self._text(*one)).disks for one in self.machines.items())
             named = (*files, *map(disks_of, pill_devices(self._cib)))
@@ -147,9 +150,7 @@ class Preparation:
         """The files name a disk before it gets slots: so a second run knows that these are this cluster's."""
         progress = self._session.progress
         if blank := self._blank:
-            spans = zip("1234", ("watchdog", "allocate", "loop", "msgwait"), strict=True)
-            options = [word for digit, name in spans for word in (f"-{digit}", str(getattr(self.timeouts, name)))]
-            self._hosts.run("writing the headers", {self._first: _sbd(blank, *options, "create")})
+            self._hosts.run("writing the headers", {self._first: _creating(blank, self.timeouts)})
             self.machines = self._hosts.survey_all(self._wanted)
             unshared = [*checks.of_sharing(self.machines, self.paths), *self._doubled()]
             if unshared or self._blank:
@@ -158,7 +159,7 @@ class Preparation:
         progress.event(f"all nodes see the same header on {listed(self.paths)} ({self.timeouts.text})")
         changed = {node: one for node, one in self.machines.items() if self._texts[node] != one.text}
         scripts = {node: writing(one.file, self._texts[node]) for node, one in changed.items()}
-        scripts |= {node: f"touch {OUTDATED} || exit\n{scripts.get(node, '')}" for node in self.outdated}
+        scripts |= {node: MARK_OUTDATED + scripts.get(node, NOTHING) for node in self.outdated}
         self._hosts.run("writing sbd's file", scripts)
         for name in (slot_name(self._cib, node) for node in self.machines):
             if lacking := [path for path, disk in self._disks.items() if disk.slot_of(name) is None]:
@@ -173,11 +174,13 @@ class Preparation:
                 yield f"{paths[disk.header.uuid]} and {path} are the same disk"
 
 
-def allocating(paths: Sequence[str], name: str) -> str:
-    """The script that gives a name a slot on each disk. sbd waits after each, so all are written at once."""
-    starts = "".join(f'{_sbd([path], "allocate", name)} & jobs="$jobs $!"\n' for path in paths)
-    return f'jobs=\n{starts}for job in $jobs; do wait "$job" || exit; done\n'
+def allocating(paths: Sequence[str], name: str) -> Script:
+    """The script that gives a name a slot on each disk."""
+    return _ALLOCATE.given(disks=paths, slot_name=name)
 
 
-def _sbd(paths: Sequence[str], *words: str) -> str:
-    return shlex.join(("sbd", *(word for path in paths for word in ("-d", path)), *words))
+def _creating(paths: Sequence[str], timeouts: Timeouts) -> Script:
+    """The command that writes a header to each disk."""
+    spans = {"-1": timeouts.watchdog, "-2": timeouts.allocate, "-3": timeouts.loop, "-4": timeouts.msgwait}
+    options = (*(("-d", path) for path in paths), *spans.items())
+    return Script("sbd-create", shlex.join(("sbd", *(str(word) for option in options for word in option), "create")))

@@ -1,4 +1,4 @@
-"""The scripts that tie sbd.service to hashelld.service on a node, and that write sbd's file. Pure.
+"""The scripts that tie sbd.service to hashelld.service on a node, and that write sbd's file.
 
 hashelld requires sbd, but sbd is no part of hashelld: it goes on reading its slot while the daemon restarts, or is
 stopped in maintenance and leaves its resources running. A start of sbd clears the slot, so a restart could lose a pill.
@@ -6,13 +6,13 @@ stopped in maintenance and leaves its resources running. A start of sbd clears t
 
 from __future__ import annotations
 
-from base64 import b64encode
 from contextlib import suppress
-from shlex import quote
 from typing import Final
 
 from hashell.cluster.config_files import command_of, tables_in, with_values
 from hashell.cluster.service import UNIT
+from hashell.cluster.ssh.runner import NOTHING
+from hashell.cluster.ssh.script import Script
 from hashell.errors import Refused
 
 
@@ -42,30 +42,24 @@ TimeoutStartSec=15min
 # The delay is for a node that was just reset. This file turns it off for the boot in which hashell has set sbd up.
 EnvironmentFile=-{_THIS_BOOT}
 """
-_STOP: Final = f"systemctl stop {SBD_UNIT} && rm -f {OUTDATED} || exit\n"
-"""It works while `TIE` is in effect."""
+_WRITE_FILE: Final = Script.beside(__file__, "write_file.sh")
+_TIE: Final = Script.beside(__file__, "tie.sh").given(this_boot=_THIS_BOOT, outdated=OUTDATED, sbd_unit=SBD_UNIT)
 
 
-def writing(path: str, text: str) -> str:
-    """Replace a file at once. It keeps its owner and mode, and a link to it stays."""
-    return (
-        f'mkdir -p {quote(path.rpartition("/")[0])} && to=$(readlink -f {quote(path)}) && rm -f "$to.new"'
-        ' && if [ -e "$to" ]; then cp -p "$to" "$to.new"; else install -m 644 /dev/null "$to.new"; fi'
-        f' && echo {quote(b64encode(text.encode(errors="surrogateescape")).decode())} | base64 -d >"$to.new"'
-        ' && sync "$to.new" && mv -f "$to.new" "$to" || exit\n'
-    )
+def writing(path: str, text: str) -> Script:
+    """Replace a file. It keeps its owner and mode, and a link to it stays."""
+    content = text.encode(errors="surrogateescape")
+    return _WRITE_FILE.given(sbd_path=path, sbd_content=content, sbd_size=len(content))
 
 
-TIE: Final = (
-    f"{writing(_ADAPTATION, _ADAPTATION_TEXT)}{writing(REQUIREMENT, _REQUIREMENT_TEXT)}"
-    f"echo SBD_DELAY_START=no >{_THIS_BOOT} && systemctl daemon-reload || exit\n"
-)
+_DROP_INS: Final = writing(_ADAPTATION, _ADAPTATION_TEXT) + writing(REQUIREMENT, _REQUIREMENT_TEXT)
+MARK_OUTDATED: Final = Script.beside(__file__, "mark_outdated.sh").given(outdated=OUTDATED)
+TIE: Final = _DROP_INS + _TIE.given(renews=False)
 """From now on, each start of hashelld starts sbd first."""
-RENEW: Final = f"{TIE}if [ -e {OUTDATED} ]; then\n{_STOP}fi\n"
+RENEW: Final = _DROP_INS + _TIE.given(renews=True)
 """The same, and an outdated sbd is stopped. For a node whose daemon is stopped, in a cluster that fences nobody."""
-UNTIE: Final = (
-    f"if [ -e {REQUIREMENT} ]; then\n{_STOP}"
-    f"rm -f {REQUIREMENT} {_ADAPTATION} {_THIS_BOOT} && systemctl daemon-reload || exit\nfi\n"
+UNTIE: Final = Script.beside(__file__, "untie.sh").given(
+    requirement=REQUIREMENT, adaptation=_ADAPTATION, this_boot=_THIS_BOOT, outdated=OUTDATED, sbd_unit=SBD_UNIT
 )
 """Stops sbd, and takes `TIE` back. It leaves an sbd alone that hashell has not set up."""
 FOR_PACEMAKER: Final = (
@@ -93,14 +87,9 @@ def needs_sbd(toml: str, node: str) -> bool:
     return has_mode(toml) and command_of(toml, node) != "arbiter"
 
 
-def following(toml: str, node: str) -> str:
+def following(toml: str, node: str) -> Script:
     """The script that makes the services of a node follow its hashelld.toml, before its daemon starts.
 
     The machine of an arbiter is left alone: it may be a node of another cluster.
     """
-    return "" if command_of(toml, node) == "arbiter" else RENEW if has_mode(toml) else UNTIE
-
-
-def block(script: str) -> str:
-    """In braces, nothing runs before all has arrived, and no command takes the rest of the script as its input."""
-    return f'{{\nPATH="$PATH":/usr/local/bin:/usr/sbin:/sbin\n{script}\n}} </dev/null\n'
+    return NOTHING if command_of(toml, node) == "arbiter" else RENEW if has_mode(toml) else UNTIE

@@ -14,6 +14,7 @@ from hashell.cluster.sbd.hosts import Hosts
 from hashell.cluster.sbd.service import SBD_UNIT, TIE, UNTIE, has_mode, writing
 from hashell.cluster.sbd.settings import NO_WATCHDOG, for_hashelld, for_pacemaker
 from hashell.cluster.sbd.survey import Machine
+from hashell.cluster.ssh.script import Script
 from hashell.files import read_file
 from hashell.migration.live.nodes import Nodes
 from hashell.outcomes import CRITICAL
@@ -87,9 +88,7 @@ def tie_to_hashelld(session: Session, nodes: Nodes) -> None:
     """Corosync has ended, and sbd with it. From now on it starts with hashelld."""
     if has_mode(own_toml()):
         hosts = _hosts(session, nodes)
-        scripts = {
-            node: f"{writing(one.file, for_hashelld(one.text))}{TIE}" for node, one in hosts.survey_all().items()
-        }
+        scripts = {node: writing(one.file, for_hashelld(one.text)) + TIE for node, one in hosts.survey_all().items()}
         hosts.run("having hashelld start sbd", scripts)
 
 
@@ -129,5 +128,6 @@ def tie_to_pacemaker(session: Session, nodes: Nodes, cib: Cib) -> None:
         scripts = {}
         for node, one in hosts.survey_all().items():
             unit = "sbd_remote.service" if node in nodes.remotes else SBD_UNIT
-            scripts[node] = f"{UNTIE}{writing(one.file, for_pacemaker(one.text))}systemctl enable --quiet {unit}"
+            enabling = Script("enable-sbd", f"systemctl enable --quiet {unit}")
+            scripts[node] = UNTIE + writing(one.file, for_pacemaker(one.text)) + enabling
         hosts.run("having corosync start sbd", scripts)

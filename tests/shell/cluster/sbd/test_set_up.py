@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
-import subprocess
 from pathlib import Path
 
 import pytest
 
+from hashell.client.programs import LocalPrograms
 from hashell.cluster.sbd import checks
 from hashell.cluster.sbd.device import fencing_edits
 from hashell.cluster.sbd.disks import Disk, Slot, Timeouts
-from hashell.cluster.sbd.service import block, writing
+from hashell.cluster.sbd.service import writing
 from hashell.cluster.sbd.settings import for_hashelld, for_pacemaker, settings_of
 from hashell.cluster.sbd.survey import Machine, asking_disks, with_disks
+from hashell.cluster.ssh.answer import Answer
+from hashell.cluster.ssh.frame import Rights
+from hashell.cluster.ssh.runner import Runner
+from hashell.cluster.ssh.script import Script
 from hashell.errors import Refused, Usage
 from hashell.migration.sources import COROSYNC, Order, convert
 from hashell.outcomes import Message
@@ -34,8 +38,11 @@ nodelist {
 """.replace("{ ", "{\n").replace(" }", "\n}")
 
 
-def sh(script: str) -> str:
-    return subprocess.run(["sh"], input=block(script), capture_output=True, text=True, check=True).stdout
+def sh(script: Script | str) -> Answer:
+    runner = Runner(own="here", probes=LocalPrograms(), programs=LocalPrograms)
+    answer = runner.run(None, script if isinstance(script, Script) else Script("test", script), rights=Rights.LOGIN)
+    assert answer.code == 0, answer
+    return answer
 
 
 @pytest.mark.needs("root", "sbd", "losetup")
@@ -85,7 +92,8 @@ def test_a_file_is_written_through_its_link_with_its_mode_and_its_bytes(tmp_path
     real.write_bytes(b"# gr\xfc\xdfe\n")
     real.chmod(0o640)
     link.symlink_to(real)
-    sh(writing(str(link), for_hashelld(real.read_text(errors="surrogateescape"))))
+    written = sh(writing(str(link), for_hashelld(real.read_text(errors="surrogateescape"))))
+    assert Path(written.text("kept")).read_bytes() == b"# gr\xfc\xdfe\n"
     assert real.read_bytes().startswith(b"# gr\xfc\xdfe\n# Before")
     assert (link.is_symlink(), real.stat().st_mode & 0o777) == (True, 0o640)
 
