@@ -151,7 +151,7 @@ def _made(session: Session, name: str, words: tuple[str, ...]) -> _Made:
     cluster = Cluster(before=cib, after=apply(cib, edits), status=status, nodes=nodes)
     checked, points = check_change(session, cib, cluster.after), tuple[Point, ...]()
     if recipe.preconditions and not checked.errors:
-        surveyed = survey(recipe.preconditions, values, cluster, machines_of(session).reader())
+        surveyed = survey(recipe.preconditions, values, cluster, machines_of(session).runner().read)
         points = surveyed.points
         for one in surveyed.diagnostics():
             (checked.warnings if one.is_warning else checked.objections).append(one)

@@ -1,6 +1,6 @@
 """What is known about the machine of one node, and the shell script that finds it out.
 
-The script is fixed and only reads. Paths and names reach it as quoted arguments, so neither a recipe nor a value can
+The script is fixed and only reads. Paths and names reach it as values, so neither a recipe nor a value can
 make it run anything. It needs only a POSIX shell and the base system: the node may run Pacemaker, without hashell.
 
 Checks ask as if everything were known. A new question gets an empty answer and is noted; whoever runs the checks then
@@ -9,9 +9,10 @@ sends all new questions at once, and runs them again. So a file that includes ot
 
 from __future__ import annotations
 
-import shlex
-from base64 import b64decode
 from typing import Final, Literal
+
+from hashell.cluster.ssh.answer import Answer
+from hashell.cluster.ssh.script import Script
 
 
 BYTES_MAX: Final = 1024 * 1024
@@ -21,77 +22,7 @@ Topic = Literal[
     "kind", "content", "names", "program", "driver", "unit", "addresses", "mounts", "fstab", "filesystem", "tickets"
 ]
 
-_MARK: Final = "hashell-answer"
-"""Begins the line of an answer: a login may print other lines."""
-_SCRIPT: Final = rf"""
-export LC_ALL=C PATH="$PATH:/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin"
-no() {{ printf %s "$*"; exit 1; }}
-has() {{ command -v "$1" >/dev/null || no "$1 is not installed"; }}
-of_kind() {{
-    if [ -d "$1" ]; then echo folder
-    elif [ -b "$1" ]; then echo device
-    elif [ -f "$1" ]; then echo file
-    elif [ -e "$1" ]; then echo other
-    else
-        above=$1
-        until [ -e "$above" ]; do above=$(dirname "$above"); done
-        [ -x "$above" ] || [ ! -d "$above" ] || no "$(id -un) may not look into $above"
-        echo missing
-    fi
-}}
-of_content() {{
-    [ -f "$1" ] || return 0
-    [ -r "$1" ] || no "$(id -un) may not read $1"
-    head -c {BYTES_MAX + 1} "$1"
-}}
-of_names() {{
-    [ -d "$1" ] || return 0
-    [ -r "$1" ] && [ -x "$1" ] || no "$(id -un) may not look into $1"
-    for name in "$1"/*; do [ ! -f "$name" ] || printf '%s\n' "$name"; done
-}}
-of_program() {{
-    case $1 in
-        /*) [ -f "$1" ] && [ -n "$(find -L "$1" -perm /111)" ] && echo yes ;;
-        *) command -v -- "$1" ;;
-    esac
-    return 0
-}}
-of_driver() {{
-    cut -f2 /proc/filesystems | grep -Fx -- "$1" && return
-    has modinfo
-    modinfo -F name "fs-$1"
-    return 0
-}}
-of_unit() {{
-    [ -d /run/systemd/system ] || no "systemd does not run"
-    systemctl --root=/ is-enabled -- "$1"
-    systemctl is-active -- "$1"
-    return 0
-}}
-of_addresses() {{ has ip; ip -o address show; }}
-of_mounts() {{ has lsblk; lsblk -nro MOUNTPOINT "$1" || no "lsblk does not know $1"; }}
-of_fstab() {{ has findmnt; findmnt --fstab --evaluate -nro OPTIONS --source "$1"; return 0; }}
-of_filesystem() {{
-    has blkid
-    [ -r "$1" ] || no "$(id -un) may not read $1"
-    blkid -p -o export "$1"
-    return 0
-}}
-of_tickets() {{
-    [ "$(id -u)" = 0 ] || no "only root can try what hacluster may do"
-    has setpriv
-    tool=crm_ticket
-    [ ! -S "$1" ] || tool=/var/lib/hashell/shims/crm_ticket
-    has "$tool"
-    said=$(cd / && setpriv --reuid hacluster --regid haclient --clear-groups "$tool" --raw 2>&1) ||
-        printf '%s\n' "${{said:-it fails}}"
-}}
-ask() {{
-    printf '\n{_MARK} '
-    {{ ("of_$1" "$2"); printf '\n%s' $?; }} </dev/null 2>/dev/null | base64 | tr -d '\n'
-    echo
-}}
-"""
+_SCRIPT: Final = Script.beside(__file__, "facts.sh").given(bytes_max=BYTES_MAX)
 
 
 class Unknown(Exception):
@@ -112,18 +43,15 @@ class Facts:
         self._answers: dict[tuple[Topic, str], tuple[bool, bytes]] = {}
         self._open: dict[tuple[Topic, str], None] = {}
 
-    def script(self) -> str:
-        """The input for `sh` that answers the new questions; empty if there are none."""
-        calls = "".join(f"ask {topic} {shlex.quote(subject)}\n" for topic, subject in self._open)
-        return calls and _SCRIPT + calls
+    def script(self) -> Script | None:
+        """The script that answers the new questions; None if there are none."""
+        return _SCRIPT.given(questions=[word for pair in self._open for word in pair]) if self._open else None
 
-    def learn(self, output: str) -> None:
-        """Take the output of `script`."""
-        lines = [line.removeprefix(_MARK) for line in output.splitlines() if line.startswith(_MARK)]
-        try:
-            answers = [b64decode(line.strip(), validate=True).rpartition(b"\n") for line in lines]
-        except ValueError:
-            answers = []
+    def learn(self, answer: Answer) -> None:
+        """Take the answer of `script`. Each fact ends with the exit code of its question."""
+        if answer.code != 0:
+            raise Unknown(answer.error)
+        answers = [b"".join(row).rpartition(b"\n") for row in answer.rows("answer")]
         if len(answers) != len(self._open) or not all(code.isdigit() for _, _, code in answers):
             raise Unknown("its shell did not answer the questions")
         for question, (data, _, code) in zip(self._open, answers, strict=True):

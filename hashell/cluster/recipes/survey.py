@@ -6,29 +6,28 @@ What could not be checked neither passes nor fails: it is reported as not checke
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from typing import Final, Literal, TypeVar
 
 import msgspec
 
-from hashell.client.port import Ended
 from hashell.cluster.recipes.cluster_checks import Cluster
 from hashell.cluster.recipes.facts import Facts, Unknown, Unmet
 from hashell.cluster.recipes.recipe import THIS_NODE, Precondition
 from hashell.cluster.recipes.vocabulary import TERMS
-from hashell.cluster.ssh import error_of
+from hashell.cluster.ssh.answer import Answer
+from hashell.cluster.ssh.at_once import on_each
+from hashell.cluster.ssh.script import Script
 from hashelld.cib.lang.diagnostic import Diagnostic, Severity
 from hashelld.model.wording import listed
 
 
 ROUNDS_MAX: Final = 24
 """Rounds of questions to one node. Each level of includes takes up to two."""
-NODES_AT_ONCE: Final = 16
 
 _More = TypeVar("_More")
 
-Look = Callable[[str, str], Ended]
+Look = Callable[[str, Script], Answer]
 """Runs a script that only reads on a node."""
 
 
@@ -89,8 +88,7 @@ def survey(preconditions: Sequence[Precondition], values: Mapping[str, str], clu
         if check := TERMS[one.term].in_cluster:
             found.append(_result(one, values, partial(check, cluster, *one.with_values(values)))[0])
     asked = [one for one, found in results.items() if TERMS[one.term].on_node and _holds(found)]
-    with ThreadPoolExecutor(NODES_AT_ONCE) as pool:
-        visits = dict(zip(cluster.nodes, pool.map(partial(_visit, asked, values, look), cluster.nodes), strict=True))
+    visits = on_each(cluster.nodes, partial(_visit, asked, values, look))
     for at, one in enumerate(asked):
         seen = {node: visit.found[at] for node, visit in visits.items()}
         results[one] += (result for result, _ in seen.values())
@@ -118,19 +116,13 @@ def _visit(asked: Sequence[Precondition], given: Mapping[str, str], look: Look, 
     try:
         for _login in range(ROUNDS_MAX):
             found = [_result(one, values, partial(do, facts, *one.with_values(values)), node) for one, do in checks]
-            if not (script := facts.script()):
+            if (script := facts.script()) is None:
                 return _Visit(found)
-            facts.learn(_output(look(node, script)))
+            facts.learn(look(node, script))
         failure = "its configuration files include too many others"
     except Unknown as unknown:
         failure = str(unknown)
     return _Visit([(Result(state="unchecked", node=node, why=failure), None)] * len(asked), failure)
-
-
-def _output(ended: Ended) -> str:
-    if ended.code != 0:
-        raise Unknown(error_of(ended).splitlines()[-1])
-    return ended.out
 
 
 def _result(

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-import subprocess
 from pathlib import Path
 
+from hashell.client.programs import LocalPrograms
 from hashell.cluster.recipes.facts import Facts, Unknown
 from hashell.cluster.sbd.checks import disks_in
+from hashell.cluster.ssh.frame import Rights
+from hashell.cluster.ssh.runner import Runner
 from hashell.errors import HashellError
 from tests.limits.trial import trial
 from tests.shell.memory import Shell
@@ -34,9 +36,12 @@ def disks_of_sbd(amount: int, _folder: Path) -> str:
 def file_of_a_server(amount: int, folder: Path) -> str:
     path, facts = folder / "my.cnf", Facts("node1")
     path.write_text("#" * amount)
+    runner = Runner(own="node1", probes=LocalPrograms(), programs=LocalPrograms)
     try:
         while len(facts.text(str(path))) < amount:
-            facts.learn(subprocess.run(["sh"], input=facts.script(), capture_output=True, text=True, check=True).stdout)
+            script = facts.script()
+            assert script is not None
+            facts.learn(runner.read(None, script, rights=Rights.LOGIN))
     except Unknown as refusal:
         return str(refusal)
     return ""

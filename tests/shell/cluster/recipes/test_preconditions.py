@@ -16,7 +16,7 @@ from tests.shell.memory import WEB
 
 ONE = ("node1",)
 FENCED = WEB.replace("stonith-enabled=false", "stonith-enabled=true") + "primitive power stonith:fence_ipmilan "
-NETWORK = "ip() { echo '2: eth0    inet 10.0.0.1/24 brd 10.0.0.255 scope global eth0'; }\n"
+NETWORK = "echo '2: eth0    inet 10.0.0.1/24 brd 10.0.0.255 scope global eth0'"
 UNIT = "[Service]\nExecStart=/bin/true\n[Install]\nWantedBy=multi-user.target\n"
 REJECT = "host replication all 10.0.0.9/32 reject\n"
 ALLOW = "host replication all 10.0.0.0/24 scram-sha-256\n"
@@ -74,7 +74,7 @@ def test_nodes_are_counted(nodes: Nodes) -> None:
     ],
 )
 def test_the_address_must_be_free_and_in_a_network_of_the_node(nodes: Nodes, words: str, expected: str) -> None:
-    nodes.profile = NETWORK
+    nodes.install("ip", NETWORK)
     cib = WEB + "primitive taken ocf:heartbeat:IPaddr2 params ip=10.0.0.8"
     assert "".join(nodes.findings(f"needs address {words}", cib=cib, nodes=ONE)) == expected
 
@@ -160,7 +160,7 @@ def test_standbys_must_be_copies_of_the_primary(nodes: Nodes) -> None:
     ],
 )
 def test_a_node_may_not_replicate_from_itself(nodes: Nodes, rules: str, expected: str) -> None:
-    nodes.profile = NETWORK
+    nodes.install("ip", NETWORK)
     nodes.write({"postgresql.conf": "", "pg_hba.conf": rules})
     file = f"{EACH}/postgresql.conf"
     header = (f"needs postgresql-replication {file}", f"needs postgresql-not-from-itself {file} 10.0.0.9")
@@ -212,9 +212,12 @@ def test_what_a_login_prints_does_not_matter(nodes: Nodes) -> None:
     assert nodes.findings("needs folder /") == []
 
 
-@pytest.mark.parametrize("profile", ["exit 0\n", "base64() { echo '?'; }\n"])
-def test_a_node_that_does_not_answer_passes_nothing(nodes: Nodes, profile: str) -> None:
-    nodes.profile = profile
+@pytest.mark.parametrize("is_damaged", [False, True])
+def test_a_node_that_does_not_answer_passes_nothing(nodes: Nodes, *, is_damaged: bool) -> None:
+    if is_damaged:
+        nodes.install("base64", "echo '?'")
+    else:
+        nodes.profile = "exit 0\n"
     (point,) = nodes.survey("needs no-file /no/such/file").points
     assert {result.state for result in point.results} == {"unchecked"}
 
