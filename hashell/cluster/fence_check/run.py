@@ -2,11 +2,8 @@
 
 from __future__ import annotations
 
-import shlex
-import sys
 import threading
 from collections.abc import Callable, Iterator, Sequence
-from concurrent.futures import FIRST_COMPLETED, ThreadPoolExecutor, wait
 from functools import partial
 from typing import Final
 
@@ -18,7 +15,10 @@ from hashell.cluster.fence_check.asking import ACTIONS, Asker
 from hashell.cluster.fence_check.last import last_fenced
 from hashell.cluster.fence_check.plan import FenceCheckPlan, Question
 from hashell.cluster.machines import machines_of
-from hashell.cluster.ssh import READ_S
+from hashell.cluster.ssh.answer import Answer
+from hashell.cluster.ssh.at_once import watch_each
+from hashell.cluster.ssh.runner import READ_S
+from hashell.cluster.ssh.script import Script
 from hashell.errors import Refused, Usage
 from hashell.outcomes import CRITICAL, NOTE, WARNING, FencingHealth, Finding
 from hashell.outcomes.fencing import PowerAnswer, PowerState
@@ -32,11 +32,11 @@ from hashelld.takeover.devices import configured_devices
 from hashelld.wire.client import GetHistory, HistoryIs, StatusIs
 
 
-AT_ONCE: Final = 32
-_LOCAL: Final = "cluster health --fencing --local"
-_BY_HAND: Final = f"or run there: hashell {_LOCAL}"
+_ASK_DEVICES: Final = Script.beside(__file__, "ask_devices.sh")
+_BY_HAND: Final = "or run there: hashell cluster health --fencing --local"
 _SINGLE: Final = "Try again later, or ask a single device: node power NODE status DEVICE"
 _ORDER: Final = (CRITICAL, WARNING, NOTE)
+_UNANSWERED: Final = (PowerState.FAILED, PowerState.NOT_ASKED)
 
 
 class _Heard(msgspec.Struct, frozen=True):
@@ -44,6 +44,8 @@ class _Heard(msgspec.Struct, frozen=True):
 
     answers: tuple[PowerAnswer, ...] = ()
     error: str = ""
+    lacks_root: bool = False
+    """The error is that the login did not get the rights of root."""
 
 
 def check_fencing(session: Session, *, is_local: bool) -> FencingHealth:
@@ -113,7 +115,11 @@ def _online(status: StatusIs) -> set[str]:
 
 def _of_silent(heard: dict[NodeId, _Heard], offline: Sequence[str]) -> Iterator[Finding]:
     for node, one in heard.items():
-        if one.error:
+        if one.lacks_root:
+            text = f"could not ask the devices from {node}: {one.error}"
+            advice = f"log in as root or allow sudo without a password, {_BY_HAND}"
+            yield verdict.finding(WARNING, text, node=node, advice=advice)
+        elif one.error:
             text = f"it is not known whether {node} reaches the devices: {one.error}"
             yield verdict.finding(CRITICAL, text, node=node, advice=f"mend that, {_BY_HAND}")
     for name in offline:
@@ -130,19 +136,17 @@ class _Questioning:
         self._own = session.status().node
         self._questions = plan.questions
         limit_ms = max(map(_limit_ms, self._questions.values()), default=0)
-        self._read = machines.reader(timeout_s=READ_S + limit_ms / 1000)
+        self._runner, self._limit_s = machines.runner(), READ_S + limit_ms / 1000
         state = config_files.tables_in(machines.toml()).get("node", {}).get("state", SYSTEM_STATE)
         self._cluster_map = "" if plan.is_pacemaker else f"{state}/shims/{CLUSTER_MAP}"
-        cluster = "pacemaker" if plan.is_pacemaker else "hashelld"
-        beside = shlex.quote(sys.executable.rpartition("/")[0])
-        self._script = f'PATH="$PATH":/usr/local/bin:{beside} exec hashell --cluster {cluster} --json {_LOCAL}\n'
+        self._script = _ASK_DEVICES.given(cluster="pacemaker" if plan.is_pacemaker else "hashelld")
         self._is_over = threading.Event()
 
     def of(self, callers: Sequence[NodeId]) -> tuple[dict[NodeId, _Heard], list[Finding]]:
         """What each node hears. One that a device has refused while it answered another asks again, alone."""
         heard = self._at_once([node for node in callers if self._questions[node]])
         answers = [one for said in heard.values() for one in said.answers]
-        answering = {one.device for one in answers if one.state not in (PowerState.FAILED, PowerState.NOT_ASKED)}
+        answering = {one.device for one in answers if one.state not in _UNANSWERED}
         remarks = []
         for node in tuple(heard) if len(heard) > 1 else ():
             if crowded := _failed(heard[node]) & answering:
@@ -154,20 +158,16 @@ class _Questioning:
 
     def _at_once(self, callers: Sequence[NodeId]) -> dict[NodeId, _Heard]:
         jobs = [(node, job) for node in callers for job in self._jobs(node)]
-        pool = ThreadPoolExecutor(AT_ONCE)
         try:
-            running = {pool.submit(job): node for node, job in jobs}
-            while left := {future: node for future, node in running.items() if not future.done()}:
-                self._progress.update(f"asking the fencing devices from {listed(dict.fromkeys(left.values()))}")
-                wait(left, return_when=FIRST_COMPLETED)
+            results = watch_each(
+                jobs, lambda left: self._progress.update(f"asking the fencing devices from {listed(left)}")
+            )
         except BaseException:
             self._is_over.set()
             raise
-        finally:
-            pool.shutdown(wait=False, cancel_futures=True)
         heard = dict.fromkeys(callers, _Heard())
-        for future, node in running.items():
-            heard[node] = _Heard(heard[node].answers + future.result().answers, future.result().error)
+        for (node, _), result in zip(jobs, results, strict=True):
+            heard[node] = msgspec.structs.replace(result, answers=heard[node].answers + result.answers)
         return heard
 
     def _jobs(self, node: NodeId) -> list[Callable[[], _Heard]]:
@@ -186,14 +186,19 @@ class _Questioning:
         return _Heard(tuple(answers))
 
     def _there(self, node: NodeId) -> _Heard:
-        ended = self._read(node, self._script)
-        last = ended.out.strip().rpartition("\n")[2]  # A login script may print something first.
-        try:
-            told = msgspec.json.decode(last, type=_Told)
-        except msgspec.DecodeError:
-            if ended.code == Usage.exit_code:
+        """The daemon calls the devices as root. What fails for another user, who cannot read secrets, says nothing."""
+        answer = self._runner.read(node, self._script, limit_s=self._limit_s)
+        heard = self._heard_in(answer, node)
+        is_refused = answer.has_run and answer.code != Usage.exit_code and _told_in(answer) is None
+        if answer.no_root and (is_refused or any(one.state in _UNANSWERED for one in heard.answers)):
+            return _Heard(error=answer.no_root, lacks_root=True)
+        return heard
+
+    def _heard_in(self, answer: Answer, node: NodeId) -> _Heard:
+        if (told := _told_in(answer)) is None:
+            if answer.code == Usage.exit_code:
                 return _Heard(error="its hashell is older, and has no cluster health --fencing")
-            return _Heard(error=_error_in(f"{ended.out}\n{ended.err}") or f"exit code {ended.code}")
+            return _Heard(error=_error_in(answer))
         if told.asked_from != (node,):
             return _Heard(error=f"ssh {node} leads to {listed(told.asked_from) or 'a machine that is no node'}")
         asked = {(one.node, one.device) for one in told.answers}
@@ -209,9 +214,16 @@ class _Told(msgspec.Struct, frozen=True):
     answers: tuple[PowerAnswer, ...]
 
 
-def _error_in(output: str) -> str:
+def _told_in(answer: Answer) -> _Told | None:
+    try:
+        return msgspec.json.decode(answer.out.strip().rpartition("\n")[2], type=_Told)
+    except msgspec.DecodeError:
+        return None
+
+
+def _error_in(answer: Answer) -> str:
     """The last line of ssh or hashell; of an error in JSON, its message."""
-    last = output.strip().rpartition("\n")[2]
+    last = answer.error or "its hashell has printed no answer"
     try:
         return str(msgspec.json.decode(last, type=dict[str, object]).get("text", last)).removesuffix(".")
     except msgspec.DecodeError:

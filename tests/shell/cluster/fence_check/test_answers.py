@@ -9,6 +9,7 @@ import pytest
 from msgspec.structs import replace
 
 from hashell.client.port import Ended
+from hashell.cluster.ssh.answer import MARK
 from hashell.errors import Refused, Usage
 from hashell.outcomes import FencingHealth
 from hashell.outcomes.fencing import LastFenced
@@ -23,6 +24,7 @@ from hashelld.model.incident import DONE, FAILED, FENCING, Incident
 from hashelld.model.metadata import AdvisedAction, Metadata, Parameter
 from hashelld.model.resource import Agent
 from hashelld.wire.client import Fenced
+from tests.shell.cluster.frames import in_frame
 from tests.shell.data.schema import check_schema
 from tests.shell.memory import MemoryClient, TestAgents, TestPrograms
 
@@ -57,6 +59,8 @@ class Nodes:
         self.text, self.device = text, device
         self.calls: list[tuple[str, dict[str, str]]] = []
         self.logins: dict[str, Ended] = {}
+        self.before = dict.fromkeys(("node2", "node3"), "Welcome")
+        """What a login prints before the script runs."""
         self.clients = {name: MemoryClient(text) for name in ("node1", "node2", "node3")}
         for name, client in self.clients.items():
             client.status = replace(client.status, node=NodeId(name))
@@ -87,7 +91,8 @@ class Programs(TestPrograms):
         if command[0] == "ssh":
             there = command[-2]
             found = self._nodes.logins.get(there)
-            return found or Ended(code=0, out=f"Welcome\n{to_json(self._nodes.check(there, '--local')).decode()}\n")
+            ended = in_frame(found or Ended(code=0, out=to_json(self._nodes.check(there, "--local")).decode()))
+            return replace(ended, out=f"{self._nodes.before[there]}{ended.out}Goodbye\n")
         told = dict(line.partition("=")[::2] for line in text.splitlines())
         self._nodes.calls.append((self._node, told))
         return self._nodes.device(self._node, told) or Ended(code=0)
@@ -219,6 +224,29 @@ def test_a_node_that_cannot_be_told_to_ask_is_a_problem(ended: Ended, why: str) 
     (problem,) = said(health)
     assert problem.startswith(f"it is not known whether node2 reaches the devices: {why}")
     assert (health.asked_from, nodes.check(more="--local").is_working) == (("node1", "node3"), True)
+
+
+NO_ROOT = f"\n{MARK} no-root ops sudo: a password is required\n"
+
+
+@pytest.mark.parametrize("login", [None, Ended(code=1, err='{"type":"error","text":"Permission denied."}')])
+def test_what_fails_without_root_is_no_problem_of_the_cluster(login: Ended | None) -> None:
+    unread = Ended(code=None, err="[Errno 13] Permission denied: '/etc/hashell/secrets/pdu'")
+    nodes = Nodes(ON + PDU, lambda node, _told: unread if node == "node2" else None)
+    nodes.before["node2"] = NO_ROOT
+    nodes.logins |= {"node2": login} if login else {}
+    health = nodes.check()
+    assert (said(health), health.asked_from) == ([], ("node1", "node3"))
+    assert said(health, "warning") == [
+        "could not ask the devices from node2: ops is not root, and may not use sudo -n (sudo: a password is required)"
+    ]
+
+
+def test_a_device_that_answers_without_root_counts() -> None:
+    nodes = Nodes(ON + PDU)
+    nodes.before["node2"] = NO_ROOT
+    health = nodes.check()
+    assert (health.findings, health.asked_from) == ((), ("node1", "node2", "node3"))
 
 
 def fencing(node: str, at_ms: int, ended_ms: int, outcome: str = DONE, device: str = "pdu") -> Incident:
