@@ -6,13 +6,12 @@ with a store of the old cluster never gets its vote.
 
 from __future__ import annotations
 
-from base64 import b64decode
 from collections.abc import Callable
 from contextlib import suppress
 from typing import Final
 
 from hashell.cluster.backup import scripts
-from hashell.cluster.backup.scripts import Read, answer_of
+from hashell.cluster.backup.scripts import Read, succeeded
 from hashell.errors import Refused
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashelld.config.values import DaemonConfig
@@ -27,11 +26,11 @@ _WATCHED_ROUNDS: Final = 3
 
 def content_at(read: Read, place: str, path: str) -> bytes:
     """The beginning of the disk as a node sees it; empty if it is a file that can be created. Else `Refused`."""
-    answer = answer_of(read(place, scripts.reading_disk(path)))
-    if not answer.all("disk") and (not answer.all("absent") or path.startswith("/dev/")):
+    answer = succeeded(read(place, scripts.reading_disk(path)))
+    if not answer.has("disk") and (not answer.has("absent") or path.startswith("/dev/")):
         raise Refused("it does not exist")
-    content = b64decode(answer.one("disk")[1:])
-    if int(answer.one("size") or 0) > len(content):
+    content = answer.data("disk")
+    if (answer.number("size") or 0) > len(content):
         raise Refused("it is a larger file than a quorum disk")
     return content
 

@@ -22,15 +22,16 @@ from hashell.cluster.backup import disk, scripts
 from hashell.cluster.backup.contents import Backup, File
 from hashell.cluster.backup.layout import Layout, layout_of
 from hashell.cluster.backup.new_cluster import NewCluster
-from hashell.cluster.backup.scripts import Answer, answer_of
 from hashell.cluster.backup.survey import Machine, Survey, Surveyor, arbiter_service, belonging, obstacles
 from hashell.cluster.backup.words import about_agents, contents_data, contents_text, made_text
 from hashell.cluster.machines import machines_of
 from hashell.cluster.sbd.hosts import Hosts
 from hashell.cluster.sbd.prepare import Preparation, SbdRequest
 from hashell.cluster.sbd.service import RENEW
-from hashell.cluster.service import service_line
-from hashell.cluster.ssh import error_of
+from hashell.cluster.service import service_script
+from hashell.cluster.ssh.answer import Answer, error_of
+from hashell.cluster.ssh.frame import Rights
+from hashell.cluster.ssh.script import Script
 from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.outcomes import Message
 from hashell.session.session import Session
@@ -42,7 +43,7 @@ def restore(session: Session, backup: Backup, *, ends_maintenance: bool) -> Mess
     """Check the machines, and create the cluster. A dry run tells what the backup holds, and what was found."""
     layout = layout_of(backup)
     _require_machines(session)
-    if (arbiter := arbiter_service(backup, layout, machines_of(session).reader())).instance:
+    if (arbiter := arbiter_service(backup, layout, machines_of(session).runner())).instance:
         layout = layout_of(backup, arbiter)
     work = _Restore(session, backup, layout)
     found = work.obstacles()
@@ -96,8 +97,7 @@ class _Restore:
         self._session = session
         self._backup = backup
         self._layout = layout
-        self._machines = machines_of(session)
-        self._read, self._here = self._machines.reader(), self._machines.own_node()
+        self._runner = machines_of(session).runner()
         self._mark = f"{backup.made_ms}-{backup.digest}"
         self._aside = f"before-restore-{time.strftime('%Y%m%d-%H%M%S')}-{os.urandom(2).hex()}"
         self._kept: dict[str, str] = {}
@@ -106,7 +106,7 @@ class _Restore:
         self._disk = b""
         """What the quorum disk held."""
         with session.progress.waiting("checking the nodes"):
-            self._survey: Survey = Surveyor(backup, layout, self._read, self._here).survey()
+            self._survey: Survey = Surveyor(backup, layout, self._runner).survey()
         self._config = layout.nodes[self._survey.own].config
         self._is_begun = self._survey.is_begun(self._mark)
 
@@ -121,9 +121,9 @@ class _Restore:
             for name, place, path in self._disks():
                 try:
                     if name == self._survey.own:
-                        self._disk = disk.unused_content(self._read, place, self._config)
+                        self._disk = disk.unused_content(self._runner.read, place, self._config)
                     else:
-                        disk.content_at(self._read, place, path)
+                        disk.content_at(self._runner.read, place, path)
                 except Refused as refusal:
                     found.append(f"{name} cannot use the quorum disk {path}: {refusal}")
         return found
@@ -133,9 +133,9 @@ class _Restore:
         workers = (name for name, node in self._layout.nodes.items() if not node.config.own.is_arbiter)
         places = {name: self._survey.nodes[name].place for name in workers}
         hosts = Hosts(self._session, {name: () if place is None else (place,) for name, place in places.items()})
-        wish, cib = SbdRequest(saved=self._backup.sbd), self._backup.configuration
+        request, cib = SbdRequest(saved=self._backup.sbd), self._backup.configuration
         try:
-            self._sbd = hosts, Preparation(self._session, hosts, wish, cib, self._config.deadtime_ms)
+            self._sbd = hosts, Preparation(self._session, hosts, request, cib, self._config.deadtime_ms)
         except Refused as refusal:
             return [line.strip() for line in str(refusal).splitlines()[1:]] or [str(refusal)]
         return []
@@ -149,7 +149,7 @@ class _Restore:
         """For each node: its name, where it is reached, and its path of the quorum disk."""
         for name, node in self._layout.nodes.items():
             if node.config.disk is not None:
-                yield name, self._survey.nodes[name].place or self._here, node.config.disk.path
+                yield name, self._survey.nodes[name].place or self._runner.own, node.config.disk.path
 
     def cautions(self) -> Iterator[str]:
         """What may keep the daemons from meeting."""
@@ -198,15 +198,15 @@ class _Restore:
         progress.heading("Set the old cluster aside")
         for name, machine in {**belonging(self._survey.former, self._backup), **self._survey.nodes}.items():
             script = scripts.setting_aside(machine.states, self._aside, machine.service)
-            answer = self._on(name, "setting the store aside", script)
-            progress.event(f"{name}: {self._note_kept(name, answer, 'its store is in') or 'has no store'}")
+            folder = self._on(name, "setting the store aside", script).text("kept")
+            progress.event(f"{name}: {self._note_kept(name, folder, 'its store is in') or 'has no store'}")
         progress.heading("Write the files")
         for name, node in self._layout.nodes.items():
             config = node.config
             private = config.secrets if any(path.startswith(f"{config.secrets}/") for path in node.files) else ""
             script = scripts.writing(config.state, self._aside, private, node.files, node.service)
-            answer = self._on(name, "writing files", script)
-            progress.event(f"{name}: has its files{self._note_kept(name, answer, '; those before are in')}")
+            folder = f"{config.state}/{self._aside}" if self._on(name, "writing files", script).has("kept") else ""
+            progress.event(f"{name}: has its files{self._note_kept(name, folder, '; those before are in')}")
         if self._config.disk is not None:
             self._create_disk()
         if self._sbd is not None:
@@ -216,8 +216,8 @@ class _Restore:
         for name, node in self._layout.nodes.items():
             self._on(name, "marking the restore", scripts.marking(node.config.state, self._mark))
 
-    def _note_kept(self, name: str, answer: Answer, words: str) -> str:
-        if not (folder := answer.one("kept")):
+    def _note_kept(self, name: str, folder: str, words: str) -> str:
+        if not folder:
             return ""
         self._kept.setdefault(name, folder)
         return f"{words} {folder}"
@@ -232,8 +232,11 @@ class _Restore:
             )
             self._kept.setdefault(own, f"{state}/{self._aside}")
         words = (sys.executable, "-m", "hashell", "--cluster", HASHELLD, "--force")
-        self._run(own, "creating the quorum disk", shlex.join((*words, *disk.creation(self._config, self._disk))))
-        seen = {name: disk.image_in(disk.content_at(self._read, place, path)) for name, place, path in self._disks()}
+        creating = Script("qdisk-create", shlex.join((*words, *disk.creation(self._config, self._disk))))
+        self._on(own, "creating the quorum disk", creating)
+        seen = {
+            name: disk.image_in(disk.content_at(self._runner.read, place, path)) for name, place, path in self._disks()
+        }
         if blind := [name for name, image in seen.items() if image is None or image != seen[own]]:
             raise Refused(f"The new quorum disk of {own} is not the one of {listed(blind)}. Is it shared, and mounted?")
         self._session.progress.event("the quorum disk is new")
@@ -242,10 +245,10 @@ class _Restore:
         session = self._session
         session.progress.heading("Start the new cluster")
         for name, node in self._layout.nodes.items():
-            self._run(
+            self._on(
                 name,
                 "starting hashelld",
-                service_line("enable --now" if node.starts_at_boot else "start", node.service),
+                service_script("enable --now" if node.starts_at_boot else "start", node.service),
             )
             session.progress.event(f"{name}: hashelld runs")
         if session.client.socket != self._config.socket:
@@ -254,15 +257,9 @@ class _Restore:
     def _machine(self, name: str) -> Machine:
         return self._survey.nodes.get(name) or self._survey.former[name]
 
-    def _run(self, name: str, doing: str, line: str) -> None:
+    def _on(self, name: str, doing: str, script: Script) -> Answer:
         with self._session.progress.waiting(f"{name}: {doing}"):
-            ended = self._machines.run_at(self._machine(name).place, line)
-        if ended.code != 0:
-            raise Refused(f"{name}, {doing}: {error_of(ended)}")
-
-    def _on(self, name: str, doing: str, script: str) -> Answer:
-        try:
-            with self._session.progress.waiting(f"{name}: {doing}"):
-                return answer_of(self._machines.run_at(self._machine(name).place, "sh", script))
-        except Refused as refusal:
-            raise Refused(f"{name}, {doing}: {refusal}") from None
+            answer = self._runner.run(self._machine(name).place, script, rights=Rights.ROOT)
+        if answer.code != 0:
+            raise Refused(f"{name}, {doing}: {error_of(answer)}")
+        return answer

@@ -8,19 +8,23 @@ from __future__ import annotations
 
 import ipaddress
 from collections.abc import Iterator, Mapping
+from functools import partial
 from pathlib import Path
 
 import msgspec
 
-from hashell.cluster.at_once import on_each
 from hashell.cluster.backup import scripts
 from hashell.cluster.backup.contents import Backup
 from hashell.cluster.backup.layout import Layout
-from hashell.cluster.backup.scripts import Read, answer_of
+from hashell.cluster.backup.scripts import succeeded
 from hashell.cluster.config_files import CONFIG_NAME, addresses_in, arbiter_in, cluster_name_in, state_in
-from hashell.cluster.init.facts import Facts, probe, read_facts
-from hashell.cluster.instances import LOOK, read_host
+from hashell.cluster.init.facts import Facts, facts_of, facts_script
+from hashell.cluster.instances import HOST_SURVEY, host_of
 from hashell.cluster.service import PLAIN, Service
+from hashell.cluster.ssh.at_once import on_each
+from hashell.cluster.ssh.frame import Rights
+from hashell.cluster.ssh.runner import Runner
+from hashell.cluster.ssh.ways import first_fitting
 from hashell.errors import Refused
 from hashelld.config.instances import is_instance, state_path
 from hashelld.config.tables import SYSTEM_STATE, ClusterTable
@@ -59,14 +63,13 @@ class Survey(msgspec.Struct, frozen=True, kw_only=True):
         return all(one.mark == mark for one in nodes) and any(one.has_daemon for one in nodes)
 
 
-def arbiter_service(backup: Backup, layout: Layout, read: Read) -> Service:
+def arbiter_service(backup: Backup, layout: Layout, runner: Runner) -> Service:
     """The service for the arbiter: the one that this cluster has on its machine, or else one that no other has."""
     name = backup.electorate.network_arbiter
     if name is None or name == backup.made_on:
         return PLAIN
     config = layout.nodes[name].config
-    looks = (read(place, LOOK) for place in (*config.own.addresses, name))
-    host = read_host(next((ended.out for ended in looks if ended.code == 0), ""))
+    host = host_of(runner.read_first((*config.own.addresses, name), HOST_SURVEY)[1])
     if ours := host.service_of(backup.nodes[backup.made_on].files[CONFIG_NAME].content.decode(errors="replace")):
         return ours
     saved = Service(Path(config.state).name)
@@ -76,15 +79,15 @@ def arbiter_service(backup: Backup, layout: Layout, read: Read) -> Service:
 
 
 class Surveyor:
-    """Looks at the machines for one backup. `here` is the name under which `read` reaches this machine."""
+    """Looks at the machines for one backup."""
 
     __slots__ = ("_arbiters", "_backup", "_here", "_layout", "_read")
 
-    def __init__(self, backup: Backup, layout: Layout, read: Read, here: str) -> None:
+    def __init__(self, backup: Backup, layout: Layout, runner: Runner) -> None:
         self._backup = backup
         self._layout = layout
-        self._read = read
-        self._here = here
+        self._read = partial(runner.read, rights=Rights.ROOT)
+        self._here = runner.own
         self._arbiters: dict[str, str] = {}
         """The arbiters that the present files name, each with such a file."""
 
@@ -115,40 +118,39 @@ class Surveyor:
 
     def _machine(self, name: str, addresses: tuple[str, ...], *, is_own: bool) -> Machine:
         """A name may lead to another machine, such as the one that is being replaced. So the addresses decide."""
-        reasons = []
-        for place in (self._here,) if is_own else (*addresses, name):
-            try:
-                if self._addresses_at(place) & _normal(addresses):
-                    return self._looked_at(name, place, is_own=is_own)
-                reasons.append(f"the machine at {place} does not have its address")
-            except Refused as refusal:
-                reasons.append(str(refusal))
-        return Machine(silence=reasons[0])
+
+        def look(place: str) -> Machine:
+            if not self._addresses_at(place) & _normal(addresses):
+                raise Refused(f"the machine at {place} does not have its address")
+            return self._looked_at(name, place, is_own=is_own)
+
+        try:
+            return first_fitting((self._here,) if is_own else (*addresses, name), look)
+        except Refused as refusal:
+            return Machine(silence=str(refusal))
 
     def _addresses_at(self, place: str) -> frozenset[str]:
-        return _normal(tuple(answer_of(self._read(place, scripts.addresses())).all("address")))
+        return _normal(tuple(succeeded(self._read(place, scripts.ADDRESSES)).texts("address")))
 
     def _looked_at(self, name: str, place: str, *, is_own: bool) -> Machine:
         node, folder = self._layout.nodes.get(name), Path(self._backup.folder)
         service = self._former_service(name, place) if node is None else node.service
         path = Path(service.config) if service.instance else folder / CONFIG_NAME
-        probed = self._read(place, probe((), node.config.own.port if node else 0, path, service.unit))
-        facts = read_facts(probed.out)
-        if facts.user != "0":
-            raise Refused("the login has no root rights" if probed.code == 0 else probed.err.strip() or "no answer")
+        script = facts_script((), node.config.own.port if node else 0, path, service.unit)
+        facts = facts_of(succeeded(self._read(place, script)))
         present = str(
             folder / (state_in(facts.config) or (state_path(service.instance) if service.instance else SYSTEM_STATE))
         )
         states = tuple(dict.fromkeys((node.config.state, present) if node else (present,)))
-        answer = answer_of(self._read(place, scripts.looking(states, service)))
+        answer = succeeded(self._read(place, scripts.looking(states, service)))
         return Machine(
             place=None if is_own else place,
             facts=facts,
             states=states,
-            has_daemon=bool(answer.all("daemon")),
-            has_store=bool(answer.all("store")),
-            mark=answer.one("mark"),
-            rivals=() if service.instance else tuple(answer.all("rival")),
+            has_daemon=answer.has("daemon"),
+            has_store=answer.has("store"),
+            mark=answer.text("mark"),
+            rivals=() if service.instance else tuple(answer.texts("rival")),
             service=service,
         )
 
@@ -156,7 +158,7 @@ class Surveyor:
         """If a former arbiter has nothing of this cluster any more, an instance that does not exist stands for it."""
         if name not in self._arbiters:
             return PLAIN
-        host = read_host(self._read(place, LOOK).out)
+        host = host_of(succeeded(self._read(place, HOST_SURVEY)))
         return host.service_of(self._arbiters[name]) or (
             host.new_service(self._backup.cluster) if host.files else PLAIN
         )
@@ -166,7 +168,8 @@ def obstacles(survey: Survey, backup: Backup, mark: str, *, is_forced: bool) -> 
     """Why no new cluster may be created, a sentence each."""
     for name, machine in survey.nodes.items():
         if machine.silence:
-            yield f"{name} cannot be checked: {machine.silence.rstrip('.')}. Every node must answer root's ssh."
+            needed = "Every node must answer ssh, as root or with sudo."
+            yield f"{name} cannot be checked: {machine.silence.rstrip('.')}. {needed}"
             continue
         yield from _unfit(name, machine)
         if machine.has_store and _cluster_of(machine) not in (backup.cluster, "") and not is_forced:

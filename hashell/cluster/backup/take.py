@@ -4,22 +4,24 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator
+from functools import partial
 from typing import Final
 
 from msgspec.structs import replace
 
-from hashell.cluster.at_once import on_each
 from hashell.cluster.backup import scripts
-from hashell.cluster.backup.contents import KEYS, RECIPES, SECRETS, WEB, Backup, File, SavedNode, is_file_name
+from hashell.cluster.backup.contents import KEYS, RECIPES, SECRETS, WEB, Backup, SavedNode, is_file_name
 from hashell.cluster.backup.layout import config_of, layout_of
-from hashell.cluster.backup.scripts import Answer, Read, answer_of
+from hashell.cluster.backup.scripts import Read, files_in, succeeded
 from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR
-from hashell.cluster.instances import LOOK, read_host
+from hashell.cluster.instances import HOST_SURVEY, host_of
 from hashell.cluster.machines import OtherMachines, machines_of
 from hashell.cluster.sbd.examine import hosts_of, nodes_of
 from hashell.cluster.sbd.prepare import SavedSbd
 from hashell.cluster.service import PLAIN, Service
-from hashell.cluster.ssh import error_of
+from hashell.cluster.ssh.at_once import on_each
+from hashell.cluster.ssh.frame import Rights
+from hashell.cluster.ssh.ways import first_fitting
 from hashell.cluster.votes import present
 from hashell.errors import Refused
 from hashell.session.session import Session
@@ -57,7 +59,8 @@ def take(session: Session) -> Backup:
     if not machines.toml():
         where = "beside its socket" if is_own_daemon else f"in {DEFAULT_DIR}"
         raise Refused(f"No backup was made: the daemon's {CONFIG_NAME} cannot be read {where}.")
-    folder, read = str(machines.folder(None).absolute()), machines.reader()
+    folder = str(machines.folder(None).absolute())
+    read = partial(machines.runner().read, rights=Rights.LOGIN if is_own_daemon else Rights.HIGHEST)
     with session.progress.waiting("reading the files of the nodes"):
         try:
             own, config, left_out = _files_at(read, status.node, status.node, folder)
@@ -144,17 +147,16 @@ def _others(
     addresses = {entry.name: entry.addresses for entry in config.nodes}
     names = [name for name in sorted((*electorate.votes, *remotes)) if name != config.node]
 
+    def files_at(name: NodeId, place: str) -> tuple[SavedNode, list[str]]:
+        service = _service_at(read, place, toml) if name == electorate.network_arbiter else PLAIN
+        saved, _config, left_out = _files_at(read, place, name, folder, service)
+        return saved, left_out
+
     def files_of(name: NodeId) -> tuple[SavedNode | None, list[str]]:
-        reasons = []
-        for place in (name, *addresses.get(name, ())):
-            try:
-                service = _service_at(read, place, toml) if name == electorate.network_arbiter else PLAIN
-                saved, _config, left_out = _files_at(read, place, name, folder, service)
-            except Refused as refusal:
-                reasons.append(str(refusal))
-            else:
-                return saved, left_out
-        return None, [f"The files and secrets of {name} are missing: {reasons[0].rstrip('.')}."]
+        try:
+            return first_fitting((name, *addresses.get(name, ())), partial(files_at, name))
+        except Refused as refusal:
+            return None, [f"The files and secrets of {name} are missing: {str(refusal).rstrip('.')}."]
 
     found = on_each(names, files_of)
     nodes = {str(name): saved for name, (saved, _) in found.items() if saved is not None}
@@ -163,10 +165,9 @@ def _others(
 
 def _service_at(read: Read, place: str, toml: str) -> Service:
     """The machine of an arbiter may have the files of other clusters, which must not get into this backup."""
-    looked = read(place, LOOK)
-    service = read_host(looked.out).service_of(toml)
+    service = host_of(succeeded(read(place, HOST_SURVEY))).service_of(toml)
     if service is None:
-        raise Refused(error_of(looked) if looked.code != 0 else f"{place} has no file of this cluster in {DEFAULT_DIR}")
+        raise Refused(f"{place} has no file of this cluster in {DEFAULT_DIR}")
     return service
 
 
@@ -175,26 +176,20 @@ def _files_at(
 ) -> tuple[SavedNode, DaemonConfig, list[str]]:
     """The files of a node, its settings, and what was left out. hashelld.toml says where the other files are."""
     path = service.config if service.instance else f"{folder}/{CONFIG_NAME}"
-    first, toml = _asked(read, place, scripts.reading({CONFIG_NAME: path}, {}, {}, service))
+    first = succeeded(read(place, scripts.reading({CONFIG_NAME: path}, {}, {}, service)))
+    toml = files_in(first)
     if CONFIG_NAME not in toml:
         raise Refused(f"{path} is too large")
-    config = config_of(toml[CONFIG_NAME].content, folder, first.one("host"))
+    config = config_of(toml[CONFIG_NAME].content, folder, first.text("host"))
     if config.node != name:
         raise Refused(f"the {CONFIG_NAME} at {place} is that of {config.node}")
     keys = {f"{KEYS}{number}": path for number, path in enumerate(config.keys, 1)}
     web = {one: f"{folder}/{one}" for one in WEB if not service.instance}
     folders = {SECRETS: config.secrets} | ({} if service.instance else {RECIPES: f"{folder}/{RECIPES}"})
-    rest, files = _asked(read, place, scripts.reading(keys, web, folders))
-    odd = sorted((*rest.others(), *(one for one in files if not is_file_name(one))))
+    rest = succeeded(read(place, scripts.reading(keys, web, folders)))
+    files = files_in(rest)
+    odd = sorted((*rest.texts("other"), *(one for one in files if not is_file_name(one))))
     files = {one: file for one, file in files.items() if is_file_name(one)}
-    saved = SavedNode(files=toml | files, starts_at_boot=first.one("boot") != "disabled")
+    saved = SavedNode(files=toml | files, starts_at_boot=first.text("boot") != "disabled")
     told = f"Left out of {name}, for its name, kind or size: {listed(map(repr, odd))}."
     return saved, config, [told] if odd else []
-
-
-def _asked(read: Read, place: str, script: str) -> tuple[Answer, dict[str, File]]:
-    answer = answer_of(read(place, script))
-    try:
-        return answer, answer.files()
-    except ValueError:
-        raise Refused("its answer is damaged") from None
