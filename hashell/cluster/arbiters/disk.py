@@ -7,11 +7,13 @@ import sys
 from collections.abc import Mapping
 from typing import Final
 
-from hashell.client.port import Ended
 from hashell.cluster.at_once import on_each
 from hashell.cluster.backup.disk import content_at, creation, image_in, is_written_to
 from hashell.cluster.machines import machines_of
 from hashell.cluster.ssh import error_of
+from hashell.cluster.ssh.answer import Answer
+from hashell.cluster.ssh.runner import read_here
+from hashell.cluster.ssh.script import Script
 from hashell.errors import Refused
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
@@ -42,10 +44,10 @@ class NewDisk:
     def _read(self, way: str, path: str = "", node: str = "") -> bytes:
         path = path or self._path
 
-        def read(place: str, script: str) -> Ended:
+        def read(place: str, script: Script) -> Answer:
             if place == _HERE:
-                return self._session.probes.run(("sh",), text=script, timeout_s=READ_S)
-            return machines_of(self._session).reader(READ_S)(place, script)
+                return read_here(self._session.probes, script, limit_s=READ_S)
+            return machines_of(self._session).runner().read(place, script, limit_s=READ_S)
 
         try:
             return content_at(read, way, path)

@@ -22,7 +22,7 @@ from hashell.cluster.keys import key_of_cluster
 from hashell.cluster.machines import machines_of
 from hashell.cluster.reconfigure.nodes import RECORD_NAME
 from hashell.cluster.service import Service, service_line
-from hashell.cluster.ssh import error_of
+from hashell.cluster.ssh.script import Script
 from hashell.errors import Refused
 from hashell.session.refusals import refuse_missing
 from hashell.session.session import Session
@@ -154,9 +154,10 @@ class ArbiterHost:
             last = f"mv {service.config} {service.config}.{aside}"
         stopping = f"! systemctl cat {service.unit} >/dev/null 2>&1 || {service_line('disable --now', service)}"
         with self._session.progress.waiting(f"{node}: stopping {service.name}"):
-            for line, script in ((stopping, ""), ("sh", scripts.setting_aside((state,), aside, service)), (last, "")):
-                if (ended := self._machines.run_at(self._way, line, script)).code != 0:
-                    raise Refused(f"{node}: {error_of(ended).splitlines()[-1]}")
+            setting_aside = scripts.setting_aside((state,), aside, service)
+            for script in (Script("stop", stopping), setting_aside, Script("remove", last)):
+                if error := self._machines.runner().run(self._way, script).error:
+                    raise Refused(f"{node}: {error}")
         files = "its files and its store are deleted" if is_made else f"its file is {service.config}.{aside} now"
         self._session.progress.event(f"{node}: {service.name} is stopped and disabled; {files}")
         self._host, self._ours = self._cleared(), None
