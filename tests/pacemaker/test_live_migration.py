@@ -2,19 +2,26 @@
 
 from __future__ import annotations
 
+import json
 import threading
 from collections.abc import Iterator
+from contextlib import suppress
+from itertools import pairwise
 from pathlib import Path
-from typing import Self
+from typing import Any, Self
+from xml.etree import ElementTree as ET
 
 import pytest
 
 from tests.labs.hosts.client import Probe
 from tests.labs.hosts.netns import FLOATING, NET
-from tests.pacemaker.machines import Machines
+from tests.labs.loopback import Ran
+from tests.labs.stacks.servers import PacemakerLab
+from tests.labs.stacks.stack import LIMIT_S, Setup
+from tests.labs.waiting import wait_until
 
 
-pytestmark = [pytest.mark.slow, pytest.mark.needs("root", "ip", "nginx", "corosync", "pacemakerd", "heartbeat:IPaddr2")]
+pytestmark = [pytest.mark.slow, pytest.mark.needs(*PacemakerLab.needs, "nginx", "heartbeat:IPaddr2")]
 NAMES = ("node1", "node2")
 WEB = f"""
 primitive vip ocf:heartbeat:IPaddr2 params ip={FLOATING} cidr_netmask=24 nic=eth0 op monitor interval=5s
@@ -26,13 +33,14 @@ rsc_ticket here site-a: web
 OUTAGE_MAX_S = 5.0
 """The resources run on, so there is none; but a busy machine does not answer for a moment."""
 LOOK_S = 0.05
+OUT_OF_ORDER = "/etc/systemd/system/hashelld.service.d/out-of-order.conf"
 
 
 class Guard:
     """Looks all the time whether both cluster managers run; a context manager."""
 
-    def __init__(self, machines: Machines) -> None:
-        self._machines = machines
+    def __init__(self, lab: PacemakerLab) -> None:
+        self._lab = lab
         self._has_ended = threading.Event()
         self._thread = threading.Thread(target=self._watch, daemon=True)
         self.seen: list[tuple[bool, bool]] = []
@@ -48,32 +56,60 @@ class Guard:
 
     def _watch(self) -> None:
         while not self._has_ended.wait(LOOK_S):
-            found = self._machines.programs()
+            found = managers(self._lab)
             now = "pacemakerd" in found, "hashelld" in found
             if now not in self.seen[-1:]:
                 self.seen.append(now)
 
 
 @pytest.fixture(scope="module")
-def machines(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Machines]:
-    with Machines(tmp_path_factory.mktemp("move"), NAMES) as made:
+def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[PacemakerLab]:
+    with PacemakerLab(tmp_path_factory.mktemp("move"), Setup(names=NAMES)) as made:
         made.shell("node1", "--wait", "configure", "load", "update", "-", text=WEB).ok()
         made.shell("node1", "--yes", "cluster", "ticket", "grant", "site-a").ok()
-        made.await_place("httpd", "node2")
+        wait_until(lambda: place(made, "httpd") == ["node2"] and made.is_idle(), LIMIT_S, "httpd runs on node2", 0.25)
         yield made
 
 
-def web_server(machines: Machines) -> tuple[list[str], list[int]]:
+def managers(lab: PacemakerLab) -> set[str]:
+    """Which of the two cluster managers run on any host."""
+    spaces = {Path(f"/proc/{lab[name].pid}/ns/pid").stat().st_ino for name in NAMES}
+    found = set()
+    for process in Path("/proc").glob("[0-9]*"):
+        with suppress(OSError):
+            if (process / "ns/pid").stat().st_ino in spaces:
+                words = [word.rpartition("/")[2] for word in (process / "cmdline").read_text().split("\0")]
+                found |= {"pacemakerd"} & {words[0]}
+                found |= {"hashelld"} if ("hashelld", "run") in pairwise(words) else set()
+    return found
+
+
+def move(lab: PacemakerLab, direction: str) -> Ran:
+    """Run the import or the export. Its errors are in the output, too."""
+    ran = lab.shell("node1", "--yes", "cluster", direction, "pacemaker", limit_s=2 * LIMIT_S)
+    return Ran(ran.code, ran.out + ran.err, "")
+
+
+def answer(lab: PacemakerLab, command: str) -> Any:
+    return json.loads(lab.shell("node1", "--json", command).ok().out)
+
+
+def place(lab: PacemakerLab, resource: str) -> list[str]:
+    """Where a resource runs, as Pacemaker sees it."""
+    return lab.run("node1", "crm_resource", "--locate", "--quiet", "--resource", resource).out.split()
+
+
+def web_server(lab: PacemakerLab) -> tuple[list[str], list[int]]:
     """Where the web server runs, as hashell sees it, and its processes."""
-    status = machines.json("node1", "status")
+    status = answer(lab, "status")
     assert all(one["is_managed"] for one in status["instances"])
     nodes = next(one["nodes"] for one in status["instances"] if one["resource"] == "httpd")
-    return nodes, sorted(machines["node2"].pids_of("nginx"))
+    return nodes, sorted(lab["node2"].pids_of("nginx"))
 
 
-def configuration(machines: Machines, file: Path) -> str:
+def configuration(lab: PacemakerLab, file: Path) -> str:
     """Pacemaker's configuration in a file."""
-    file.write_text(machines.run("node1", "cibadmin", "--query", "--scope", "configuration").ok().out)
+    file.write_text(lab.run("node1", "cibadmin", "--query", "--scope", "configuration").ok().out)
     return str(file)
 
 
@@ -85,45 +121,46 @@ def longest_outage(client: Probe) -> float:
     return longest
 
 
-def test_to_hashelld_and_on_after_a_failure(machines: Machines):
-    configuration(machines, machines.folder / "before.xml")
-    before = web_server(machines)
+def test_to_hashelld_and_on_after_a_failure(lab: PacemakerLab):
+    configuration(lab, lab.folder / "before.xml")
+    before = web_server(lab)
     assert before[0] == ["node2"]
-    with Probe(machines.network) as client, Guard(machines) as guard:
+    with Probe(lab.network) as client, Guard(lab) as guard:
         # One node cannot start hashelld: the move stops in the middle, and everything runs on.
-        machines.break_start("node2", is_broken=True)
-        ran = machines.move("import", "pacemaker")
+        lab["node2"].write(OUT_OF_ORDER, "[Unit]\nAssertPathExists=/nowhere\n")
+        ran = move(lab, "import")
         assert ran.code == 1
-        assert "node2: hashelld.service: out of order" in ran.out
+        assert "Assertion failed on job for hashelld.service" in ran.out.partition("error: node2: ")[2], ran.out
         assert "run this again on node1: hashell cluster import pacemaker" in ran.out
-        machines.break_start("node2", is_broken=False)
-        ran = machines.move("import", "pacemaker")
+        lab.run("node2", "sh", "-ec", f"rm {OUT_OF_ORDER}; systemctl daemon-reload").ok()
+        ran = move(lab, "import")
         assert ran.code == 0, ran.out
         assert "Without effect here:" in ran.out
         assert "token: a node counts as lost after" in ran.out
-        assert machines.json("node1", "version")["data"]["cluster"] == "hashelld"
-        assert web_server(machines) == before
+        assert answer(lab, "version")["data"]["cluster"] == "hashelld"
+        assert web_server(lab) == before
     assert guard.seen == [(True, False), (False, False), (False, True)]
     assert longest_outage(client) < OUTAGE_MAX_S
-    log = machines["node2"].path("/var/lib/hashell/log").read_text()
+    log = lab.run("node2", "journalctl", "--unit=hashelld", "--output=cat").ok().out
     assert "action=vip_monitor_0@node2" in log
     assert "action=vip_st" not in log, "it was found, and neither started nor stopped"
 
 
-def test_back_to_pacemaker(machines: Machines):
-    before = web_server(machines)
+def test_back_to_pacemaker(lab: PacemakerLab):
+    before = web_server(lab)
     own = f"primitive own ocf:hashell:Address params ip={NET}.25 op monitor interval=5s"
-    machines.shell("node1", "--wait", "configure", *own.split()).ok()
-    with Probe(machines.network) as client, Guard(machines) as guard:
-        ran = machines.move("export", "pacemaker")
+    lab.shell("node1", "--wait", "configure", *own.split()).ok()
+    with Probe(lab.network) as client, Guard(lab) as guard:
+        ran = move(lab, "export")
         assert ran.code == 0, ran.out
-        assert web_server(machines) == before
-        assert machines.places("httpd") == ["node2"]
+        assert web_server(lab) == before
+        assert place(lab, "httpd") == ["node2"]
     assert guard.seen == [(False, True), (False, False), (True, False)]
     assert longest_outage(client) < OUTAGE_MAX_S
+    cib = ET.fromstring(lab.run("node1", "cibadmin", "--query").ok().out)
     for resource in ("[@id='vip']", "[@id='own'][@type='IPaddr2']"):
-        history = machines.cib().iterfind(f".//lrm_resource{resource}/lrm_rsc_op")
+        history = cib.iterfind(f".//lrm_resource{resource}/lrm_rsc_op")
         assert {one.get("operation") for one in history} == {"monitor"}
-    machines.run("node1", "crm_resource", "--delete", "--resource", "own", "--resource-type", "primitive").ok()
-    old, new = machines.folder / "before.xml", configuration(machines, machines.folder / "after.xml")
-    assert machines.run("node1", "crm_diff", "-o", str(old), "-n", new).out == "", "the configuration is the same"
+    lab.run("node1", "crm_resource", "--delete", "--resource", "own", "--resource-type", "primitive").ok()
+    old, new = lab.folder / "before.xml", configuration(lab, lab.folder / "after.xml")
+    assert lab.run("node1", "crm_diff", "-o", str(old), "-n", new).out == "", "the configuration is the same"
