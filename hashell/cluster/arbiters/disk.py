@@ -2,21 +2,17 @@
 
 from __future__ import annotations
 
-import shlex
-import sys
 from collections.abc import Mapping
 from typing import Final
 
-from hashell.cluster.at_once import on_each
 from hashell.cluster.backup.disk import content_at, creation, image_in, is_written_to
 from hashell.cluster.machines import machines_of
-from hashell.cluster.ssh import error_of
-from hashell.cluster.ssh.answer import Answer
+from hashell.cluster.ssh.answer import Answer, error_of
+from hashell.cluster.ssh.at_once import on_each
 from hashell.cluster.ssh.runner import read_here
 from hashell.cluster.ssh.script import Script
 from hashell.errors import Refused
 from hashell.session.session import Session
-from hashell.settings import HASHELLD
 from hashelld.config.values import DaemonConfig
 from hashelld.model.duration import format_duration
 from hashelld.model.wording import listed
@@ -99,11 +95,11 @@ class NewDisk:
 
     def format(self, config: DaemonConfig) -> None:
         """Make it a quorum disk for the nodes of this configuration."""
-        words = (sys.executable, "-m", "hashell", "--cluster", HASHELLD, "--force", *creation(config, self._content))
+        runner = machines_of(self._session).runner()
         with self._session.progress.waiting(f"formatting {self._path}"):
-            ended = machines_of(self._session).run_at(None, shlex.join(words), limit_s=3 * READ_S)
-        if ended.code != 0:
-            raise Refused(f"{error_of(ended).removeprefix('error: ')}\nThe votes were not changed.")
+            answer = runner.run(None, creation(config, self._content), limit_s=3 * READ_S)
+        if answer.code != 0:
+            raise Refused(f"{error_of(answer).removeprefix('error: ')}\nThe votes were not changed.")
         self._session.progress.event(f"{self._path} is a new quorum disk")
 
 

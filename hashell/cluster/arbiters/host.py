@@ -6,7 +6,6 @@ import socket
 import time
 from contextlib import suppress
 from pathlib import Path
-from shlex import quote
 from typing import Final
 
 from msgspec.structs import replace
@@ -21,7 +20,7 @@ from hashell.cluster.instances import Host
 from hashell.cluster.keys import key_of_cluster
 from hashell.cluster.machines import machines_of
 from hashell.cluster.reconfigure.nodes import RECORD_NAME
-from hashell.cluster.service import Service, service_line
+from hashell.cluster.service import Service
 from hashell.cluster.ssh.script import Script
 from hashell.errors import Refused
 from hashell.session.refusals import refuse_missing
@@ -33,6 +32,9 @@ from hashelld.wire.features import ARBITER_CHANGES, missing_text
 
 
 CONNECT_S: Final = 10.0
+_STOP: Final = Script.beside(__file__, "stop.sh")
+_DELETE: Final = Script.beside(__file__, "delete.sh")
+_RENAME: Final = Script.beside(__file__, "rename.sh")
 
 
 class ArbiterHost:
@@ -54,7 +56,7 @@ class ArbiterHost:
         """The node that this cluster has on the machine; empty if it has none."""
         return "" if self._ours is None else self._host.node_of(self._ours)
 
-    def placed(self, wish: ArbiterRequest, member: Member) -> Member:
+    def placed(self, request: ArbiterRequest, member: Member) -> Member:
         """The arbiter with a port that is free here; `Refused` if the machine cannot be it."""
         host, ours, usual = self._host, self._ours, config_files.port_in(self._toml)
         if any(view.node.casefold() == self.node.casefold() for view in self._session.status().nodes):
@@ -66,7 +68,7 @@ class ArbiterHost:
         named = config_files.arbiter_in(self._toml)
         is_named = named is not None and (named.name, named.addresses) == (member.name, member.addresses)
         kept = (member.port or usual) if is_named else ours and host.port_of(ours)
-        port = wish.port or (kept if kept and not host.user_of(kept, ours) else host.free_port(usual))
+        port = request.port or (kept if kept and not host.user_of(kept, ours) else host.free_port(usual))
         if user := host.user_of(port, ours):
             raise Refused(f"On {member.name}, port {port} is used by {user}; {host.free_port(port)} is free.")
         return member if port == (member.port or usual) else replace(member, port=None if port == usual else port)
@@ -148,16 +150,16 @@ class ArbiterHost:
         state = str(Path(DEFAULT_DIR, config_files.state_in(text) or SYSTEM_STATE))
         aside = f"removed-{time.strftime('%Y%m%d-%H%M%S')}"
         if is_made := bool(service.instance) and state == state_path(service.instance):
-            own = (service.own_file(KEY_NAME), service.own_file(RECORD_NAME), f"{service.config}.old")
-            last = f"rm -rf {quote(state)} && rm -f {' '.join(own)} {service.config}.failed {service.config}"
+            old = (f"{service.config}.old", f"{service.config}.failed")
+            own = (service.own_file(KEY_NAME), service.own_file(RECORD_NAME), *old, service.config)
+            last = _DELETE.given(state=state, files=own)
         else:
-            last = f"mv {service.config} {service.config}.{aside}"
-        stopping = f"! systemctl cat {service.unit} >/dev/null 2>&1 || {service_line('disable --now', service)}"
+            last = _RENAME.given(file=service.config, aside=aside)
+        script = _STOP.given(unit=service.unit) + scripts.setting_aside((state,), aside, service) + last
         with self._session.progress.waiting(f"{node}: stopping {service.name}"):
-            setting_aside = scripts.setting_aside((state,), aside, service)
-            for script in (Script("stop", stopping), setting_aside, Script("remove", last)):
-                if error := self._machines.runner().run(self._way, script).error:
-                    raise Refused(f"{node}: {error}")
+            answer = self._machines.runner().run(self._way, script)
+        if answer.code != 0:
+            raise Refused(f"{node}: {answer.error}")
         files = "its files and its store are deleted" if is_made else f"its file is {service.config}.{aside} now"
         self._session.progress.event(f"{node}: {service.name} is stopped and disabled; {files}")
         self._host, self._ours = self._cleared(), None

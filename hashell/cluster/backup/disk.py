@@ -6,20 +6,24 @@ with a store of the old cluster never gets its vote.
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable
 from contextlib import suppress
 from typing import Final
 
 from hashell.cluster.backup import scripts
 from hashell.cluster.backup.scripts import Read, succeeded
+from hashell.cluster.ssh.script import Script
 from hashell.errors import Refused
 from hashell.session.retry import Clock, NotYet, wait_until
+from hashell.settings import HASHELLD
 from hashelld.config.values import DaemonConfig
 from hashelld.model.duration import format_duration
 from hashelld.wire.codec import ProtocolError
 from hashelld.wire.sector import PLACES, Image, decode_image
 
 
+_CREATE: Final = Script.beside(__file__, "create_disk.sh")
 _WATCHED_ROUNDS: Final = 3
 """A daemon writes to the disk in each interval."""
 
@@ -70,19 +74,16 @@ def is_written_to(content_now: Callable[[], bytes], content: bytes, interval_ms:
     return wait_until(look, _WATCHED_ROUNDS * interval_s, Clock(interval_s)) is None
 
 
-def creation(config: DaemonConfig, before: bytes) -> tuple[str, ...]:
-    """The words of the command that creates the disk, as large as it was."""
+def creation(config: DaemonConfig, before: bytes) -> Script:
+    """The script that creates the disk on this machine, as large as it was."""
     disk, image = config.disk, image_in(before)
     assert disk is not None
-    places = max(len(config.nodes), PLACES if image is None else image.header.places)
-    timers = ("--interval", format_duration(disk.interval_ms), "--tko", str(disk.tko))
-    return (
-        "cluster",
-        "qdisk",
-        "create",
-        disk.path,
-        "--nodes",
-        str(places),
-        f"--cluster={config.cluster_name}",
-        *timers,
+    return _CREATE.given(
+        python=sys.executable,
+        kind=HASHELLD,
+        path=disk.path,
+        nodes=max(len(config.nodes), PLACES if image is None else image.header.places),
+        cluster=config.cluster_name,
+        interval=format_duration(disk.interval_ms),
+        tko=disk.tko,
     )

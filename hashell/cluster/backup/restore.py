@@ -12,8 +12,6 @@ The order makes it safe, wherever it is interrupted:
 from __future__ import annotations
 
 import os
-import shlex
-import sys
 import time
 from collections.abc import Iterator
 
@@ -231,9 +229,7 @@ class _Restore:
                 own, "keeping the quorum disk", scripts.writing(state, self._aside, f"{state}/{self._aside}", kept)
             )
             self._kept.setdefault(own, f"{state}/{self._aside}")
-        words = (sys.executable, "-m", "hashell", "--cluster", HASHELLD, "--force")
-        creating = Script("qdisk-create", shlex.join((*words, *disk.creation(self._config, self._disk))))
-        self._on(own, "creating the quorum disk", creating)
+        self._on(own, "creating the quorum disk", disk.creation(self._config, self._disk))
         seen = {
             name: disk.image_in(disk.content_at(self._runner.read, place, path)) for name, place, path in self._disks()
         }
