@@ -16,6 +16,7 @@ import msgspec
 
 import hashell
 from hashell.errors import HashellError
+from hashelld.io import keys
 from tests.labs.waiting import wait_until
 
 
@@ -177,7 +178,7 @@ class LoopbackCluster:
         self.key = folder / "cluster.key"
 
     def __enter__(self) -> LoopbackCluster:
-        run_program("hashelld", "keygen", str(self.key)).ok()
+        keys.generate(str(self.key))
         for daemon in self.daemons.values():
             daemon.folder.mkdir(parents=True)
             daemon.config.write_text(self.file_of(daemon.name, self.key))

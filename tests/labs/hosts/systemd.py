@@ -10,7 +10,8 @@ from contextlib import suppress
 from pathlib import Path
 from types import TracebackType
 
-from tests.labs.loopback import SHELL_LIMIT_S, Ran, environment
+from hashell.settings import SOCKET_DEFAULT
+from tests.labs.loopback import SHELL_LIMIT_S, Ran, environment, status_at
 from tests.labs.waiting import wait_until
 
 
@@ -131,6 +132,10 @@ class SystemdHost:
     def shell(self, *words: str, text: str = "") -> Ran:
         """Run `hashell WORDS…` on this host."""
         return self.run(sys.executable, "-m", "hashell", *words, text=text)
+
+    def status(self) -> dict:
+        """The status according to this host's daemon; empty while it does not answer."""
+        return status_at(Path(f"/proc/{self.pid}/root{SOCKET_DEFAULT}"))
 
     def write(self, path: str, text: str, mode: int = 0o644) -> None:
         """Write a file on this host."""

@@ -20,6 +20,8 @@ UNITS = Path("lib/systemd/system")
 KEPT = ("dbus.service", "dbus.socket", "systemd-journal-flush.service", "systemd-journald-dev-log.socket",
         "systemd-journald.service", "systemd-journald.socket", "systemd-tmpfiles-setup.service")  # fmt: skip
 """What systemd starts early and this host needs. All else belongs to hardware or to the machine around it."""
+KEPT_GENERATORS = ("systemd-fstab-generator", "systemd-sysv-generator")
+"""The others look for hardware and for words on the kernel's command line, at each boot and each reload."""
 
 CHECKOUT = Path(__file__).resolve().parents[3]
 
@@ -118,7 +120,6 @@ def name_host(name: str, root: Path) -> None:
 
 def leave_out_hardware(root: Path) -> None:
     masks = root / "etc/systemd/system"
-    masks.mkdir(parents=True, exist_ok=True)
     early = [*root.joinpath(UNITS).glob("sysinit.target.wants/*"), *root.joinpath(UNITS).glob("sockets.target.wants/*")]
     others = [
         *root.joinpath(UNITS).glob("multi-user.target.wants/*"),
@@ -126,9 +127,16 @@ def leave_out_hardware(root: Path) -> None:
     ]
     names = {unit.name for unit in (*early, *others)} - set(KEPT)
     for name in (*names, "systemd-remount-fs.service", "systemd-logind.service"):
-        mask = masks / name
-        if not mask.is_symlink():
-            mask.symlink_to("/dev/null")
+        mask(masks / name)
+    for generator in root.glob("lib/systemd/system-generators/systemd-*"):
+        if generator.name not in KEPT_GENERATORS:
+            mask(root / "etc/systemd/system-generators" / generator.name)
+
+
+def mask(path: Path) -> None:
+    if not path.is_symlink():
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.symlink_to("/dev/null")
 
 
 if __name__ == "__main__":
