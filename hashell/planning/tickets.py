@@ -13,7 +13,6 @@ from hashelld.cib.view import EXPIRED, UNCONFIRMED, ClusterView, TicketState
 from hashelld.model.constraint import TicketConstraint
 from hashelld.model.ids import without_number
 from hashelld.model.number import is_number
-from hashelld.policy import whatif
 
 
 class Waiting(msgspec.Struct, frozen=True):
@@ -139,6 +138,7 @@ def waiting_for(view: ClusterView, tickets: Iterable[TicketLine]) -> Waiting:
         return Waiting()
     from hashell.planning.engine import briefly
     from hashell.planning.preview import active, until_idle
+    from hashelld.policy import whatif
 
     holding = view
     for name in lacking:

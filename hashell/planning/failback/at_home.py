@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
-from hashelld.model.constraint import TicketConstraint
+from collections.abc import Container
+
+from hashell.planning.failback.failovers import Failovers, Past
+from hashelld.model.constraint import Colocation, Location, TicketConstraint
 from hashelld.model.score import INFINITY
 from hashelld.policy.resting.coupling import is_coupled
 from hashelld.policy.state.items import Item
@@ -28,6 +31,31 @@ def surely_at_home(situation: Situation) -> dict[str, Resting]:
             names = frozenset([top.id, *(part.id for part in parts)])
             found[top.id] = Resting(names, len(names), Turn(top.priority, loads), ())
     return found
+
+
+def may_be_away(situation: Situation, past: Past, at_home: Container[str]) -> bool:
+    """False if all is surely at home, or if neither a preference nor a fail-over gives anything a home."""
+    if all(top.id in at_home for top in situation.top):
+        return False
+    if has_preferences(situation):
+        return True
+    failovers = Failovers(situation.view, past)
+    return any(
+        failovers.origin(part.base_id, situation.node_id(at), is_role=False, is_single=is_single)
+        for part in situation.primitives()
+        for at in part.active
+        for is_single in (True, False)
+    )
+
+
+def has_preferences(situation: Situation) -> bool:
+    """Can anything make one node better than another?"""
+    return (
+        any(isinstance(one, Location | Colocation) for one in situation.cib.constraints)
+        or any(node.score is not None for node in situation.cib.nodes)
+        or any(top.is_promotable for top in situation.top)
+        or situation.settings.health_strategy in ("progressive", "custom")
+    )
 
 
 def _preferred(situation: Situation, leader: Item) -> int | None:

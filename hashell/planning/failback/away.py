@@ -11,11 +11,12 @@ from typing import Final
 
 import msgspec
 
+from hashell.planning.failback.at_home import has_preferences
 from hashell.planning.failback.failovers import Failovers, Past
 from hashell.planning.failback.homes import Homes, dependents_of, leaders_of, primaries_of, seats
 from hashelld.cib.document import Cib
 from hashelld.cib.view import ClusterView
-from hashelld.model.constraint import Colocation, Location
+from hashelld.model.constraint import Location
 from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.score import INFINITY, format_score
 from hashelld.model.wording import listed
@@ -79,7 +80,7 @@ def away_from_home(view: ClusterView, past: Past, at_home: Mapping[str, Resting]
         return ()
     failovers = Failovers(view, past)
     wanted = Homes(view, failovers, at_home)
-    if not (wanted.origins or wanted.role_origins or _has_preferences(wanted.situation)):
+    if not (wanted.origins or wanted.role_origins or has_preferences(wanted.situation)):
         return ()
     resting = [top for top in wanted.situation.top if _is_at_rest(wanted.situation, top)]
     wanted.place(is_all_ready=True)
@@ -114,16 +115,6 @@ def temporary_constraints(cib: Cib) -> tuple[Location, ...]:
     """The constraints of a failback that is under way, or whose shell was killed."""
     locations = (one for one in cib.constraints if isinstance(one, Location))
     return tuple(one for one in locations if one.rules and one.id.startswith((PREFER, BAN)))
-
-
-def _has_preferences(situation: Situation) -> bool:
-    """Can anything make one node better than another?"""
-    return (
-        any(isinstance(one, Location | Colocation) for one in situation.cib.constraints)
-        or any(node.score is not None for node in situation.cib.nodes)
-        or any(top.is_promotable for top in situation.top)
-        or situation.settings.health_strategy in ("progressive", "custom")
-    )
 
 
 def _is_at_rest(situation: Situation, top: Item) -> bool:

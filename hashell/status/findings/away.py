@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from hashell.outcomes import NOTE, Finding
-from hashell.planning.failback.away import Away, away_from_home, temporary_constraints
 from hashell.status.findings.facts import Facts, some
 from hashelld.model.wording import by_count, listed
 
+
+if TYPE_CHECKING:
+    from hashell.planning.failback.away import Away
 
 SHOWN_APART_MAX: Final = 3
 """If more services than this have the same home, they are one finding."""
@@ -23,8 +25,10 @@ def away(facts: Facts) -> Iterator[Finding]:
     While the cluster is at work, it may be about to move them itself.
     """
     status = facts.status
-    if facts.is_file or status.in_flight or status.pending:
+    if facts.is_file or status.in_flight or status.pending or not facts.may_be_away:
         return
+    from hashell.planning.failback.away import away_from_home
+
     together: dict[tuple[str, str, str], list[Away]] = {}
     ready = [one for one in away_from_home(facts.view, facts.past, facts.at_home) if one.is_ready]
     ready = _able(facts, ready)
@@ -65,6 +69,10 @@ def _finding(facts: Facts, ones: list[Away], name: str, command: str) -> Finding
 
 def unfinished(facts: Facts) -> Iterator[Finding]:
     """The constraints of a failback. They end by themselves, so they are no reason for a warning."""
+    if not facts.report.leftovers:
+        return
+    from hashell.planning.failback.away import temporary_constraints
+
     for name in dict.fromkeys(one.resource or "" for one in temporary_constraints(facts.cib)):
         text = f"a failback of {name} is under way, or was cut short and has left a constraint that ends by itself"
         yield Finding(NOTE, "leftover", "MOVED", text, name, command=f"failback {name}")

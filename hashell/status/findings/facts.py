@@ -7,7 +7,7 @@ from functools import cached_property
 from typing import Final
 
 from hashell.outcomes import Instance, Readiness, StatusReport
-from hashell.planning.failback.at_home import surely_at_home
+from hashell.planning.failback.at_home import may_be_away, surely_at_home
 from hashell.planning.failback.failovers import Past
 from hashell.planning.tickets import Waiting, depending, waiting_for
 from hashelld.model.ids import without_number
@@ -63,6 +63,11 @@ class Facts:
     def has_state(self) -> bool:
         """Is anything known of what runs? Not in a file that has only a configuration."""
         return not self.is_file or self.status.view is not None
+
+    @property
+    def may_be_away(self) -> bool:
+        """Can anything be away from home? This is told without a placement."""
+        return may_be_away(self._situation, self.past, self.at_home)
 
     @cached_property
     def states(self) -> dict[str, str]:

@@ -2,6 +2,9 @@
 
 To add a finding, write a function from `Facts` to findings, put it in one of the two tables below, and describe its
 label and kind in `labels.py`. Whatever shows findings then shows it.
+
+Every `status` loads and asks the first table. So a function tests its cheap condition first, and only then imports
+what takes time to load.
 """
 
 from __future__ import annotations

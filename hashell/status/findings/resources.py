@@ -6,8 +6,6 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from hashell.outcomes import CRITICAL, UNKNOWN, WARNING, CheckState, Finding, Instance
-from hashell.planning.failback.away import BAN, PREFER
-from hashell.planning.promotions import is_score_awaited
 from hashell.status.findings.facts import Facts, some
 from hashell.status.findings.past import counts_of, is_planned, service_of
 from hashell.views.times import WITHOUT_YEAR, local_time, since
@@ -177,6 +175,12 @@ def _outages(facts: Facts) -> dict[str, Incident]:
     return {without_number(one.resource): one for one in lasting if not is_planned(one, facts.status)}
 
 
+def _awaits_score(facts: Facts, name: str) -> bool:
+    from hashell.planning.promotions import is_score_awaited
+
+    return is_score_awaited(facts.status, facts.cib, name)
+
+
 def _is_calm(facts: Facts, parts: Sequence[Instance]) -> bool:
     """Has none of them failed, and are the nodes that may run them in the cluster?"""
     nodes = (facts.states.get(node) for one in parts for node in one.may_run_on)
@@ -245,7 +249,7 @@ def unpromoted(facts: Facts) -> Iterator[Finding]:
         if goal and is_meant and _is_working(facts):
             yield _about(name, running, WARNING, "starting", "STARTING", f"{name} is being promoted on {listed(goal)}")
             continue
-        if is_meant and not goal and is_score_awaited(facts.status, facts.cib, name):
+        if is_meant and not goal and _awaits_score(facts, name):
             text = f"{name} has no promoted instance: it is waiting for its agent to set a promotion score"
             yield _about(name, running, WARNING, "starting", "WAITING", text)
             continue
@@ -287,12 +291,21 @@ def held_back(facts: Facts) -> Iterator[Finding]:
             continue  # `not_running` tells it, for a bundle under the name of its primitive.
         if name not in told and not reason.startswith(_LIMIT) and (name, reason) not in failed:
             yield Finding(WARNING, "blocked", "BLOCKED", text, name, command=f"resource why {name}")
+    yield from _moved(facts)
+    if not facts.report.is_in_maintenance:
+        yield from _unmanaged(facts)
+
+
+def _moved(facts: Facts) -> Iterator[Finding]:
+    """The constraints of `move` and `ban`. Those of a failback have a finding of their own."""
+    if not facts.report.leftovers:
+        return
+    from hashell.planning.failback.away import BAN, PREFER
+
     for left in (one for one in facts.report.leftovers if not one.constraint.startswith((PREFER, BAN))):
         name = left.resource
         text = f"{name} is {'banned from' if left.is_ban else 'bound to'} {left.node}"
         yield Finding(WARNING, "leftover", "MOVED", text, name, left.node, command=f"resource clear {name}")
-    if not facts.report.is_in_maintenance:
-        yield from _unmanaged(facts)
 
 
 def _unmanaged(facts: Facts) -> Iterator[Finding]:

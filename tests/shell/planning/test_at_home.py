@@ -6,7 +6,7 @@ from textwrap import dedent
 
 import pytest
 
-from hashell.planning.failback.at_home import surely_at_home
+from hashell.planning.failback.at_home import may_be_away, surely_at_home
 from hashell.planning.failback.away import away_from_home
 from hashell.planning.failback.failovers import Past
 from hashelld.policy.plan import plan
@@ -32,6 +32,14 @@ def test_only_what_runs_on_its_best_node_is_surely_at_home() -> None:
     at_home = surely_at_home(located(view))
     assert list(at_home) == ["home"]
     assert [(one.resource, one.home) for one in away_from_home(view, Past(), at_home)] == [("away", "n1")]
+    assert may_be_away(located(view), Past(), at_home)
+
+
+@pytest.mark.parametrize("location", ["", "location l web 100: n1"])
+def test_there_is_no_search_if_nothing_has_a_home_or_all_is_there(location: str) -> None:
+    view = cluster(f"cluster nodes=n1,n2\n  primitive web ocf:hashell:Dummy\n  {location}\nactive web on n1")
+    situation = located(view)
+    assert not may_be_away(situation, Past(), surely_at_home(situation))
 
 
 @pytest.mark.seeds
@@ -39,8 +47,10 @@ def test_random_clusters_have_the_same_services_away() -> None:
     both = 0
     for seed in range(FRESH or 8):
         for view in Walk(seed).views(25, plan):
-            if at_home := surely_at_home(located(view)):
-                away = away_from_home(view, Past())
+            situation, away = located(view), away_from_home(view, Past())
+            at_home = surely_at_home(situation)
+            assert may_be_away(situation, Past(), at_home) or not away
+            if at_home:
                 assert away_from_home(view, Past(), at_home) == away
                 both += bool(away)
     assert both
