@@ -23,7 +23,6 @@ from tests.shell.conftest import Run
 from tests.shell.memory import Shell
 
 
-HEAVY = ("zmq", "rich", "prompt_toolkit", "pygments", "hashelld.policy.placing", "hashelld.policy.acting")
 ROOT = Path(__file__).resolve().parents[2]
 
 

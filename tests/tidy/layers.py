@@ -1,4 +1,4 @@
-"""Which part of the product may import which. Data for test_layers."""
+"""Which part of the product may import which. Data for test_layers and test_start."""
 
 from __future__ import annotations
 
@@ -75,6 +75,43 @@ LIBRARY = (
     "hashelld.io.plans.effort",
 )
 """The parts of the daemon that the shell may use."""
+
+ONLY_FOR_THE_SHELL = (
+    "hashelld.cib.change",
+    "hashelld.cib.containing",
+    "hashelld.cib.dropped",
+    "hashelld.cib.lang.bundle",
+    "hashelld.cib.lang.lower",
+    "hashelld.cib.lang.merging",
+    "hashelld.cib.lang.objects",
+    "hashelld.cib.lang.parse",
+    "hashelld.cib.lang.resolving",
+    "hashelld.cib.lang.rights",
+    "hashelld.cib.opening",
+    "hashelld.cib.path",
+    "hashelld.cib.removal",
+    "hashelld.cib.renaming",
+    "hashelld.cib.roles",
+    "hashelld.cib.schema",
+    "hashelld.cib.setting",
+    "hashelld.cib.spelling",
+    "hashelld.cib.upgrade",
+    "hashelld.cib.verify.agents",
+    "hashelld.cib.verify.devices",
+    "hashelld.cib.verify.ignored",
+    "hashelld.cib.xml.document",
+    "hashelld.cib.xml.oldest",
+    "hashelld.policy.action_text",
+    "hashelld.policy.certainty",
+    "hashelld.policy.explain",
+    "hashelld.policy.explanation",
+    "hashelld.policy.incident_text",
+    "hashelld.policy.prospects",
+    "hashelld.policy.simulate",
+    "hashelld.policy.simulated_node",
+    "hashelld.policy.whatif",
+)
+"""The parts of that library which the daemon does not load: nothing needs them while no shell runs."""
 
 THIRD_PARTIES: dict[str, tuple[str, ...]] = {
     "msgspec": ("hashell", "hashelld"),

@@ -39,6 +39,9 @@ HEADING: Final = re.compile(r"(\bhashelld?(?:[.-]\w+)*\([1-8]\))(?:\]\([^)]*\))?
 COMMENT: Final = re.compile(r"(?:^ *|  )# ?(.*)$", flags=re.MULTILINE)
 CODE: Final = re.compile(r"^ *```.*?^ *```|`[^`\n]*`", flags=re.DOTALL | re.MULTILINE)
 BASE: Final = re.compile(r"Paths on this page are below `([\w/]+)`")
+PATH: Final = re.compile(r"(?<![\w/.-])((?:hashelld?|tests)/[a-z_][\w/.-]*[\w/])")
+"""A path from the top of the source. Capital letters in it stand for any name."""
+PROGRAM: Final = re.compile(r"python3? -m ((?:hashelld?|tests)(?:\.\w+)*)")
 GUARDS: Final = re.compile(r"guards? ((?:`[a-z-]+`(?: and )?)+)")
 
 
@@ -112,6 +115,29 @@ def missing_headings(text: str) -> list[str]:
         if not any(re.match(rf"{re.escape(heading)}(?!\w)", rest) for heading in pages().get(match[1], ())):
             found.append(f"{match[1]}, {rest[:40]}")
     return found
+
+
+def missing_code(text: str) -> list[str]:
+    """Paths of the source that do not exist, and modules that `python -m` would not find."""
+    paths = [path for path in PATH.findall(text) if path.islower() and not (ROOT / path).exists()]
+    programs = {name: ROOT / name.replace(".", "/") for name in PROGRAM.findall(text)}
+    return paths + [
+        name for name, at in programs.items() if not (at.with_suffix(".py").exists() or (at / "__main__.py").exists())
+    ]
+
+
+def test_paths_in_pages_and_comments_exist() -> None:
+    """Also those in blocks of code and without quotes."""
+    written = {path: texts()[path] if path.suffix == ".md" else text for path, text in prose().items()}
+    wrong = [f"{path.relative_to(ROOT)}: {what}" for path, text in written.items() for what in missing_code(text)]
+    assert not wrong, "\n".join(wrong)
+
+
+def test_missing_code_is_found() -> None:
+    assert missing_code("see tests/nowhere.py, tests/tidy/, tests/cases/KIND and /etc/hashell/x.") == [
+        "tests/nowhere.py"
+    ]
+    assert missing_code("python -m tests.tidy, python -m hashell or python -m tests.e2e.faultrun") == ["tests.tidy"]
 
 
 def test_references_in_texts_exist() -> None:

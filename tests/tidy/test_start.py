@@ -4,13 +4,40 @@ from __future__ import annotations
 
 import subprocess
 import sys
+from collections.abc import Iterator
 
 import pytest
 
-from tests.tidy.sources import ROOT, imports_of, modules
+from tests.labs.loopback import SHELL_LIMIT_S, Daemon, LoopbackCluster, environment
+from tests.tidy.layers import ONLY_FOR_THE_SHELL
+from tests.tidy.sources import ROOT, imports_of, is_ours, is_within, modules
 
 
 HEAVY = ("asyncio", "zmq", "dataclasses", "argparse", "prompt_toolkit", "rich", "sqlite3", "xml.etree.ElementTree")
+PROGRAMS = {"hashelld.__main__", "hashelld.io.addresses.program", "hashelld.io.agents.asking"}
+"""Modules that run in a process of their own."""
+PACKAGES_OF_STATUS = {
+    *("hashell", "hashell.client", "hashell.commands", "hashell.grammar", "hashell.outcomes", "hashell.session"),
+    *("hashell.configuration", "hashell.configuration.gate", "hashell.planning", "hashell.planning.failback"),
+    *("hashell.status", "hashell.status.findings", "hashell.views", "hashell.views.redaction"),
+    *("hashelld", "hashelld.cib", "hashelld.cib.lang", "hashelld.config", "hashelld.io", "hashelld.io.plans"),
+    *("hashelld.model", "hashelld.model.secrecy", "hashelld.wire", "hashelld.policy", "hashelld.policy.history"),
+    *("hashelld.policy.placing", "hashelld.policy.resting", "hashelld.policy.state", "hashelld.model.regex"),
+}
+"""`status` may load modules of these packages while all is well. A subpackage has to be named, too."""
+PACKAGES_OF_FENCING = {"hashelld.takeover", "hashelld.agents", "hashelld.agents.shims", "hashelld.cib.verify"}
+"""And of these, if it has to tell which nodes can be fenced."""
+BEHIND_CONDITIONS = {
+    *("hashell.planning.failback.away", "hashell.planning.promotions", "hashell.planning.engine"),
+    *("hashell.status.findings.readiness", "hashell.status.findings.risks"),
+    *("hashelld.policy.placing.assign", "hashelld.policy.plan", "hashelld.policy.whatif"),
+}
+"""Modules of those packages that a finding loads only when its cheap condition holds."""
+SERVICE = """
+primitive db ocf:hashell:Dummy
+primitive web ocf:hashell:Dummy
+group shop db web
+"""
 
 
 def loaded_after(*names: str) -> set[str]:
@@ -51,3 +78,47 @@ def test_the_daemon_loads_all_its_code_when_it_starts():
         if imported.name not in loaded and not imported.is_for_types
     ]
     assert not late, "\n".join(late)
+
+
+def test_the_daemon_loads_nothing_that_only_the_shell_needs():
+    """Each module takes memory on every node, and can fail there."""
+    names = {module.name for module in modules("hashelld")}
+    listed = {name for name in names if any(is_within(name, part) for part in ONLY_FOR_THE_SHELL)}
+    assert set(ONLY_FOR_THE_SHELL) <= names
+    assert names - loaded_after("hashelld.cli") - PROGRAMS == listed
+
+
+@pytest.fixture(scope="module")
+def daemon(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Daemon]:
+    timers = {"warntime": "10s", "deadtime": "20s", "initdead": "40s", "restart_grace": "40s"}
+    with LoopbackCluster(tmp_path_factory.mktemp("start"), timers=timers) as cluster:
+        cluster.start()
+        yield cluster["node1"]
+
+
+def loaded_by_status(daemon: Daemon, configuration: str) -> set[str]:
+    """Our modules that `hashell status` loads, once the cluster has carried out these statements."""
+    daemon.shell("--force", "--wait", "configure", text=f"{configuration}\ncommit\n").ok()
+    code = "import sys; from hashell.main import main; main(sys.argv[1:]); print(*sys.modules, file=sys.stderr)"
+    words = [sys.executable, "-c", code, "--socket", str(daemon.socket), "status"]
+    done = subprocess.run(words, env=environment(), capture_output=True, text=True, check=True, timeout=SHELL_LIMIT_S)
+    assert "web Started" in " ".join(done.stdout.split()), done.stdout
+    return {name for name in done.stderr.split() if is_ours(name)}
+
+
+def packages_among(names: set[str]) -> set[str]:
+    return names & {module.name for module in modules() if module.path.name == "__init__.py"}
+
+
+@pytest.mark.slow
+def test_status_loads_only_the_packages_that_are_named(daemon: Daemon):
+    plain = loaded_by_status(daemon, f"property stonith-enabled=false{SERVICE}")
+    assert packages_among(plain) == PACKAGES_OF_STATUS
+    assert {module.name for module in modules()} - plain >= BEHIND_CONDITIONS
+
+    at_home = loaded_by_status(daemon, "location home shop 100: node1")
+    assert at_home == plain
+
+    device = 'primitive power stonith:null params hostlist="node1 node2 node3"'
+    fenced = loaded_by_status(daemon, f"{device}\nproperty stonith-enabled=true")
+    assert packages_among(fenced) == PACKAGES_OF_STATUS | PACKAGES_OF_FENCING

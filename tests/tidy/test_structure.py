@@ -1,10 +1,9 @@
-"""The structure of the source: no import cycles of files or folders, and no large files or folders."""
+"""The structure of the source: a closed top level, no import cycles of files or folders, and no large files."""
 
 from __future__ import annotations
 
 import ast
 import subprocess
-from collections import Counter
 from collections.abc import Mapping
 from graphlib import CycleError, TopologicalSorter
 
@@ -14,7 +13,7 @@ from tests.tidy.layers import ORDER
 from tests.tidy.sources import OURS, ROOT, Module, imports_of, is_ours, modules
 
 
-FILES_IN_A_FOLDER_MAX = 30
+FOLDERS_OF_THE_SHELL_MAX = 18
 LINES_IN_A_FILE_MAX = 600
 TOP_LEVEL = {
     *("pyproject.toml", "README.md", "CHANGELOG.md", "LICENSE", ".gitignore", ".ci"),
@@ -70,12 +69,10 @@ def test_no_import_cycles_of_folders_at_any_depth():
     assert not cycle_in(graph)
 
 
-def test_folders_are_small():
-    folders = Counter(
-        str(module.path.parent) for module in modules(*OURS, "tests") if module.path.name != "__init__.py"
-    )
-    large = [f"{folder}: {count} files" for folder, count in folders.items() if count > FILES_IN_A_FOLDER_MAX]
-    assert not large, "\n".join(large)
+def test_the_top_level_of_the_shell_is_closed():
+    """A feature is a subfolder. A file or folder that `ORDER` does not list fails in test_layers."""
+    folders = {module.name.split(".")[1] for module in modules("hashell") if module.path.parent != ROOT / "hashell"}
+    assert len(folders) <= FOLDERS_OF_THE_SHELL_MAX, sorted(folders)
 
 
 def test_files_are_short():
