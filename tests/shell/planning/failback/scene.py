@@ -5,10 +5,12 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from hashell.outcomes import Message
+from hashell.planning.failback.at_home import may_be_away, surely_at_home
 from hashell.planning.failback.away import Away, away_from_home
 from hashell.planning.failback.failovers import read_past
 from hashell.planning.preview import active
 from hashelld.model.ids import NodeId
+from hashelld.policy.prospects import located
 from hashelld.wire import client as wire
 from tests.shell.memory import NODES, MemoryClient, Shell
 
@@ -87,7 +89,10 @@ class Cluster(Shell):
     def away(self) -> tuple[Away, ...]:
         self.session.forget()
         view = self.session.applied_view()
-        return away_from_home(view, read_past(self.client, self.session.status(), view.cib))
+        past, situation = read_past(self.client, self.session.status(), view.cib), located(view)
+        away = away_from_home(view, past)
+        assert may_be_away(situation, past, surely_at_home(situation)) or not away, "the status would not search"
+        return away
 
     def homes(self) -> dict[str, str]:
         return {one.resource: one.home for one in self.away()}
