@@ -41,7 +41,7 @@ class Files:
         if not machines.toml():
             raise Refused(f"{DEFAULT_PATH} cannot be read here")
         self._session = session
-        self.nodes = Nodes(machines)
+        self.nodes = Nodes(machines.runner())
         self._here = self.nodes.survey_here()
         status = session.status()
         if status.node == status.quorum.arbiter:

@@ -1,15 +1,9 @@
-"""The nodes during a change of hashelld.toml: the scripts that run there, on all of them at once, and their answers.
-
-A script is one block of the shell, so a connection that breaks while it is sent runs nothing.
-"""
+"""The nodes during a change of hashelld.toml: the scripts that run there, on all of them at once, and their answers."""
 
 from __future__ import annotations
 
 import os
 import re
-import shlex
-import sys
-from base64 import b64decode, b64encode
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -17,17 +11,17 @@ from typing import Final
 
 import msgspec
 
-from hashell.client.port import Ended
-from hashell.cluster.at_once import on_each
 from hashell.cluster.config_files import own_name_in
-from hashell.cluster.init.facts import Facts, probe, read_facts
-from hashell.cluster.instances import LOOK, read_host
-from hashell.cluster.machines import Machines
+from hashell.cluster.init.facts import Facts, facts_of, facts_script
+from hashell.cluster.instances import HOST_SURVEY, host_of
 from hashell.cluster.reconfigure.record import ReconfigureRecord
 from hashell.cluster.sbd.service import following
-from hashell.cluster.service import PLAIN, Service
-from hashell.cluster.ssh import error_of
-from hashell.cluster.ssh.frame import standalone
+from hashell.cluster.service import PLAIN, Service, service_script
+from hashell.cluster.ssh.answer import Answer, error_of
+from hashell.cluster.ssh.at_once import on_each
+from hashell.cluster.ssh.frame import Rights
+from hashell.cluster.ssh.runner import Runner
+from hashell.cluster.ssh.script import Script
 from hashell.errors import Refused
 from hashelld.cib.properties import MAINTENANCE
 from hashelld.config.file import DEFAULT_PATH
@@ -41,32 +35,15 @@ OLD: Final = f"{DEFAULT_PATH}.old"
 FAILED: Final = f"{DEFAULT_PATH}.failed"
 RECORD_NAME: Final = "reconfigure.json"
 LOCK: Final = "/run/hashell-reconfigure.lock"
-_SURVEY: Final = f"""\
-echo "user=$(id -u)"
-echo "host=$(uname -n)"
-echo "boot=$(cat /proc/sys/kernel/random/boot_id)"
-echo "service=$(systemctl is-active "$unit" 2>/dev/null)"
-systemctl show -p KillMode "$unit" 2>/dev/null
-[ "$unit" = {PLAIN.unit} ] && [ -r {LOCK} ] && command -v flock >/dev/null && ! flock -sn {LOCK} true && echo locked=yes
-echo "addresses=$(ip -o address show 2>/dev/null | tr '\\n' ' ')"
-echo "config=$(head -c {CONFIG_BYTES_MAX} "$config" 2>/dev/null | base64 -w0)"
-echo "record=$(base64 -w0 "$record" 2>/dev/null)"
-"""
-_STUCK: Final = """\
-pid=$(systemctl show -p MainPID --value "$unit")
-for look in 1 2 3 4 5 6 7 8; do grep -qs '^State:.D' /proc/"$pid"/task/*/status || exit 0; sleep 0.25; done
-echo stuck
-"""
-_PUT: Final = """\
-put() {
-    target=$(readlink -f "$1") && fresh=$(mktemp "$target.XXXXXX") || return
-    base64 -d >"$fresh" && { [ "$2" = private ] || { chown --reference="$config" "$fresh" &&
-        chmod --reference="$config" "$fresh"; }; } && sync "$fresh" && mv -f "$fresh" "$target" &&
-        sync "${target%/*}" && return
-    rm -f "$fresh"; return 1
-}
-"""
-"""Replaces a file at once, and on the disk. Unless it is private, it gets the owner and mode of hashelld.toml."""
+_SURVEY: Final = Script.beside(__file__, "survey.sh").given(config_bytes_max=CONFIG_BYTES_MAX)
+_EDITED: Final = Script.beside(__file__, "edited.sh")
+_STUCK: Final = Script.beside(__file__, "stuck.sh")
+_CHECK: Final = Script.beside(__file__, "check.sh").given(beside=DEFAULT_PATH)
+_ASK_DAEMON: Final = Script.beside(__file__, "ask_daemon.sh")
+_NOTE: Final = Script.beside(__file__, "note.sh")
+_FORGET: Final = Script.beside(__file__, "forget.sh")
+_WRITE_CONFIG: Final = Script.beside(__file__, "write_config.sh")
+_RESTART: Final = Script.beside(__file__, "restart.sh")
 _ADDRESS: Final = re.compile(r"\binet6? ([0-9a-f.:]+)")
 
 
@@ -74,6 +51,8 @@ class Survey(msgspec.Struct, frozen=True, kw_only=True):
     """What a machine says of itself."""
 
     is_root: bool = True
+    no_root: str = ""
+    """Why the login of another node does not get the rights of root. Then nothing else is known of it."""
     host: str = ""
     boot: str = ""
     is_active: bool = True
@@ -109,23 +88,21 @@ class _Report(msgspec.Struct):
 class Nodes:
     """The machines of the cluster. ssh goes to whichever name or address of a node has answered first."""
 
-    __slots__ = ("_here", "_machines", "_read", "routes", "services")
+    __slots__ = ("_runner", "routes", "services")
 
-    def __init__(self, machines: Machines) -> None:
-        self._machines = machines
-        self._read = machines.reader()
-        self._here = machines.own_node()
+    def __init__(self, runner: Runner) -> None:
+        self._runner = runner
         self.routes: dict[str, str] = {}
         """The nodes that were reached, and by which name or address."""
         self.services: dict[str, Service] = {}
         """The service of the arbiter, which may be one of several on its machine."""
 
     def survey_here(self) -> Survey:
-        """Ask this machine."""
-        ended = self._read(self._here, _block(_SURVEY))
-        if ended.code != 0:
-            raise Refused(f"This machine cannot be examined: {error_of(ended)}")
-        return read_survey(ended.out)
+        """Ask this machine, with the rights of this process: it has to take the lock itself."""
+        answer = self._runner.read(None, _survey_of(PLAIN), rights=Rights.LOGIN)
+        if answer.code != 0:
+            raise Refused(f"This machine cannot be examined: {answer.error}")
+        return read_survey(answer)
 
     def survey(
         self, own: str, ways: Mapping[str, Iterable[str]], arbiter: str = "", files: Sequence[str] = ()
@@ -134,68 +111,68 @@ class Nodes:
 
         `files` are this node's, and tell which service on the machine of the arbiter belongs to this cluster.
         """
-        self.routes[own] = self._here
+        self.routes[own] = self._runner.own
         return on_each(ways, lambda node: self._find(node, ways[node], files if node == arbiter else ()))
 
     def _find(self, node: str, ways: Iterable[str], files: Sequence[str]) -> Survey | str:
         reasons = []
         for way in dict.fromkeys(ways):
-            if files:
-                looked = self._read(way, LOOK)
-                if (service := read_host(looked.out).service_of(*files)) is None:
-                    reasons.append(error_of(looked) if looked.code != 0 else f"{way} has no file of this cluster")
-                    continue
-                self.services[node] = service
-            ended = self._read(way, self._block(node, _SURVEY))
-            found = read_survey(ended.out)
-            if ended.code == 0 and (not found.is_root or found.is_of(node)):
+            found = self._look(node, way, files)
+            if isinstance(found, Survey):
                 self.routes[node] = way
                 return found
-            reasons.append(error_of(ended) if ended.code != 0 else f"{way} is another machine, {found.host}")
+            reasons.append(found)
         return "; ".join(dict.fromkeys(reasons))
+
+    def _look(self, node: str, way: str, files: Sequence[str]) -> Survey | str:
+        if files:
+            answer = self._runner.read(way, HOST_SURVEY, rights=Rights.ROOT)
+            if answer.code != 0:
+                return _unanswered(answer)
+            if (service := host_of(answer).service_of(*files)) is None:
+                return f"{way} has no file of this cluster"
+            self.services[node] = service
+        answer = self._runner.read(way, _survey_of(self._service(node)), rights=Rights.ROOT)
+        if answer.code != 0:
+            return _unanswered(answer)
+        found = read_survey(answer)
+        return found if found.is_of(node) else f"{way} is another machine, {found.host}"
 
     def edited(self, sockets: Mapping[str, str]) -> list[str]:
         """The nodes whose file was written after their daemon had read it, and had made its socket."""
-        scripts = {
-            node: f'[ -S {shlex.quote(socket)} ] && [ "$config" -nt {shlex.quote(socket)} ] && echo edited; true'
-            for node, socket in sockets.items()
-        }
-        return [node for node, ended in self._ask(scripts).items() if "edited" in ended.out.split()]
+        scripts = {node: _EDITED.given(config=self._service(node).config, socket=sockets[node]) for node in sockets}
+        return [node for node, answer in self._ask(scripts).items() if answer.has("edited")]
 
     def stuck(self) -> list[str]:
         """The nodes whose daemon waits in the kernel for a disk. It could not end, and no other could start."""
-        return [node for node, ended in self._ask(dict.fromkeys(self.routes, _STUCK)).items() if "stuck" in ended.out]
+        scripts = {node: _STUCK.given(unit=self._service(node).unit) for node in self.routes}
+        return [node for node, answer in self._ask(scripts).items() if answer.has("stuck")]
 
-    def check(self, contents: Mapping[str, bytes]) -> dict[str, Ended]:
-        """What each node's own hashelld says of a file. It stands beside the real one, for its relative paths."""
-        making = f"trial=$(mktemp {DEFAULT_PATH}.XXXXXX) || exit\ntrap 'rm -f \"$trial\"' EXIT\n"
-        scripts = {
-            node: f'{making}base64 -d >"$trial" {_input(content)}hashelld check "$trial"'
-            for node, content in contents.items()
-        }
-        return self._ask(scripts)
+    def check(self, contents: Mapping[str, bytes]) -> dict[str, Answer]:
+        """What each node's own hashelld says of a file."""
+        return self._ask({node: _CHECK.given(content=content) for node, content in contents.items()})
 
     def ports(self, ports: Mapping[str, int]) -> dict[str, Facts]:
         """What uses a port on each node, and which firewall blocks it."""
-        scripts = {node: probe((), port, Path(os.devnull)) for node, port in ports.items()}
-        return {node: read_facts(ended.out) for node, ended in self._ask(scripts).items()}
+        scripts = {node: facts_script((), port, Path(os.devnull)) for node, port in ports.items()}
+        return {node: facts_of(answer) for node, answer in self._ask(scripts).items()}
 
     def in_maintenance(self, sockets: Mapping[str, str]) -> dict[str, bool | None]:
         """Does each daemon know that the cluster is in maintenance? None if it does not answer."""
-        answers = self._shell(sockets, f"configure get-property {MAINTENANCE}")
+        answers = self._shell(sockets, "configure", "get-property", MAINTENANCE)
         return {
-            node: any(map(parse_boolean, ended.out.split())) if ended.code == 0 else None
-            for node, ended in answers.items()
+            node: any(map(parse_boolean, answer.out.split())) if answer.code == 0 else None
+            for node, answer in answers.items()
         }
 
     def unheard(self, sockets: Mapping[str, str]) -> list[str]:
         """Which of these nodes do not hear each other. One node's status shows only its own links."""
         found = []
-        for node, ended in self._shell(sockets, "--json status").items():
+        for node, answer in self._shell(sockets, "--json", "status").items():
             try:
-                links = msgspec.json.decode(ended.out, type=_Report).status.links
+                links = msgspec.json.decode(answer.out, type=_Report).status.links
             except UNDECODABLE:
-                found.append(f"{node} does not tell its status: {ended.err.strip()}")
+                found.append(f"{node} does not tell its status: {answer.error or 'its answer cannot be read'}")
                 continue
             silent = (one.node for one in links if one.node in sockets and one.presence != "alive")
             found += [f"{node} does not hear {peer}" for peer in silent]
@@ -203,64 +180,65 @@ class Nodes:
 
     def note(self, record: ReconfigureRecord, limit_s: float) -> list[str]:
         """Write the record. This and the following methods return what has failed."""
-        script = f'{_PUT}put "$record" private {_input(msgspec.json.encode(record))}'
-        return self._change(dict.fromkeys(self.routes, script), limit_s)
+        content = msgspec.json.encode(record)
+        script = _NOTE.given(content=content, size=len(content))
+        return self._change({node: script.given(record=self._record(node)) for node in self.routes}, limit_s)
 
     def forget(self, limit_s: float) -> list[str]:
         """Remove the record."""
-        return self._change(dict.fromkeys(self.routes, 'rm -f "$record"'), limit_s)
+        return self._change({node: _FORGET.given(record=self._record(node)) for node in self.routes}, limit_s)
 
     def stop(self, limit_s: float) -> list[str]:
         """Stop the daemons."""
-        return self._change(dict.fromkeys(self.routes, 'systemctl stop "$unit"'), limit_s)
+        return self._change({node: service_script("stop", self._service(node)) for node in self.routes}, limit_s)
 
     def start(self, files: Mapping[str, Mapping[str, bytes]], limit_s: float) -> list[str]:
         """Write the files of these nodes, by path, and start their daemons; anew, if they run."""
-        starting = 'systemctl restart "$unit" || { journalctl -u "$unit" -o cat -n 20 | grep ^hashelld: | tail -n 1'
-        scripts = {}
-        for node in (node for node in self.routes if node in files):
-            suffixes = {path.removeprefix(DEFAULT_PATH): content for path, content in files[node].items()}
-            puts = (f'put "$config"{suffix} {_input(content, "|| exit")}' for suffix, content in suffixes.items())
-            sbd = f"({standalone(following(text_in(files[node][DEFAULT_PATH], node), node))}) >/dev/null || exit\n"
-            scripts[node] = f"{_PUT}{''.join(puts)}{sbd}{starting}; exit 1; }}"
-        return self._change(scripts, limit_s)
+        return self._change({node: self._starting(node, files[node]) for node in self.routes if node in files}, limit_s)
 
-    def _shell(self, sockets: Mapping[str, str], words: str) -> dict[str, Ended]:
-        lines = {node: f"hashell --socket {shlex.quote(socket)} {words}" for node, socket in sockets.items()}
-        return self._ask({node: f"unset HASHELL_HOST\n{line}" for node, line in lines.items()})
+    def _starting(self, node: str, files: Mapping[str, bytes]) -> Script:
+        service = self._service(node)
+        script = following(text_in(files[DEFAULT_PATH], node), node) + _RESTART.given(unit=service.unit)
+        for path, content in reversed(list(files.items())):
+            writing = _WRITE_CONFIG.given(config=service.config, suffix=path.removeprefix(DEFAULT_PATH))
+            script = writing.given(content=content, size=len(content)) + script
+        return script
 
-    def _ask(self, scripts: Mapping[str, str]) -> dict[str, Ended]:
+    def _service(self, node: str) -> Service:
+        return self.services.get(node, PLAIN)
+
+    def _record(self, node: str) -> str:
+        return self._service(node).own_file(RECORD_NAME)
+
+    def _shell(self, sockets: Mapping[str, str], *words: str) -> dict[str, Answer]:
+        return self._ask({node: _ASK_DAEMON.given(socket=socket, words=words) for node, socket in sockets.items()})
+
+    def _ask(self, scripts: Mapping[str, Script]) -> dict[str, Answer]:
         reached = (node for node in scripts if node in self.routes)
-        return on_each(reached, lambda node: self._read(self.routes[node], self._block(node, scripts[node])))
+        return on_each(reached, lambda node: self._runner.read(self.routes[node], scripts[node], rights=Rights.ROOT))
 
-    def _block(self, node: str, script: str) -> str:
-        return _block(script, self.services.get(node, PLAIN))
-
-    def _change(self, scripts: Mapping[str, str], limit_s: float) -> list[str]:
-        def run(node: str) -> Ended:
-            way, block = self.routes[node], self._block(node, scripts[node])
-            return self._machines.run_at(None if way == self._here else way, "sh", block, limit_s)
+    def _change(self, scripts: Mapping[str, Script], limit_s: float) -> list[str]:
+        def run(node: str) -> Answer:
+            return self._runner.run(self.routes[node], scripts[node], limit_s=limit_s, rights=Rights.ROOT)
 
         answers = on_each(scripts, run)
-        return [f"{node}: {ended.out.strip() or error_of(ended)}" for node, ended in answers.items() if ended.code != 0]
+        return [f"{node}: {one.out.strip() or error_of(one)}" for node, one in answers.items() if one.code != 0]
 
 
-def read_survey(output: str) -> Survey:
+def read_survey(answer: Answer) -> Survey:
     """Read what a machine has answered."""
-    found = dict(line.partition("=")[::2] for line in output.splitlines())
-    config, record = b"", None
+    record = None
     with suppress(*UNDECODABLE):  # A damaged record is none: the cluster then counts as it is.
-        config = b64decode(found.get("config", ""))
-        record = msgspec.json.decode(b64decode(found.get("record", "")), type=ReconfigureRecord)
+        record = msgspec.json.decode(answer.data("record"), type=ReconfigureRecord)
     return Survey(
-        is_root=found.get("user") == "0",
-        host=found.get("host", ""),
-        boot=found.get("boot", ""),
-        is_active=found.get("service") == "active",
-        kill_mode=found.get("KillMode", ""),
-        is_locked="locked" in found,
-        addresses=tuple(_ADDRESS.findall(found.get("addresses", ""))),
-        config=config,
+        is_root=answer.text("user") == "0",
+        host=answer.text("host"),
+        boot=answer.text("boot"),
+        is_active=answer.text("service") == "active",
+        kill_mode=answer.text("kill_mode"),
+        is_locked=answer.has("locked"),
+        addresses=tuple(_ADDRESS.findall(answer.text("addresses"))),
+        config=answer.data("config"),
         record=record,
     )
 
@@ -273,12 +251,12 @@ def text_in(content: bytes, node: str) -> str:
         raise Refused(f"{node}:{DEFAULT_PATH}:{refused.line}: {refused.reason}") from None
 
 
-def _block(script: str, service: Service = PLAIN) -> str:
-    names = f"unit={service.unit} config={service.config} record={service.own_file(RECORD_NAME)}"
-    beside = shlex.quote(sys.executable.rpartition("/")[0])
-    return f'{{\nPATH="$PATH":/usr/local/bin:/usr/sbin:/sbin:{beside}\n{names}\n{script}\n}} </dev/null\n'
+def _survey_of(service: Service) -> Script:
+    """The lock of a machine belongs to the cluster of which it is a node, not to those for which it only votes."""
+    record, lock = service.own_file(RECORD_NAME), "" if service.instance else LOCK
+    return _SURVEY.given(unit=service.unit, config=service.config, record=record, lock=lock)
 
 
-def _input(content: bytes, rest: str = "") -> str:
-    """The end of a command line that reads this content in base64. As an argument, other users could see it."""
-    return f"<<'END.' {rest}\n{b64encode(content).decode()}\nEND.\n"
+def _unanswered(answer: Answer) -> Survey | str:
+    """A login without the rights of root was reached, so the other ways to its node are not tried."""
+    return Survey(is_root=False, no_root=answer.no_root) if answer.no_root else answer.error

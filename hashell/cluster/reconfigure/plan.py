@@ -21,7 +21,7 @@ from hashell.cluster.sbd.device import pill_devices
 from hashell.cluster.sbd.examine import hosts_of
 from hashell.cluster.sbd.service import with_mode
 from hashell.cluster.service import UNIT
-from hashell.cluster.ssh import error_of
+from hashell.cluster.ssh.answer import error_of
 from hashell.errors import HashellError, Refused
 from hashell.session.intent import Intent
 from hashell.session.refusals import refuse_missing
@@ -82,12 +82,12 @@ class ReconfigurePlan(msgspec.Struct, frozen=True, kw_only=True):
 class Planner:
     """Examines the cluster and its machines for one change."""
 
-    __slots__ = ("_cib", "_nodes", "_notes", "_session", "_status", "_surveys", "_wish")
+    __slots__ = ("_cib", "_nodes", "_notes", "_request", "_session", "_status", "_surveys")
 
-    def __init__(self, session: Session, nodes: Nodes, wish: ReconfigureRequest) -> None:
+    def __init__(self, session: Session, nodes: Nodes, request: ReconfigureRequest) -> None:
         self._session = session
         self._nodes = nodes
-        self._wish = wish
+        self._request = request
         self._surveys: dict[str, Survey] = {}
         self._status: StatusIs | None = None
         self._cib: Cib | None = None
@@ -96,24 +96,24 @@ class Planner:
     def plan(self, here: Survey) -> ReconfigurePlan:
         """The plan; `Refused` names all that stands in its way."""
         own = str(texts.config_of(text_in(here.config, here.host), here.host, DEFAULT_PATH).node)
-        if self._wish.text is not None:
-            texts.config_of(self._wish.text, own, self._wish.called)
+        if self._request.text is not None:
+            texts.config_of(self._request.text, own, self._request.called)
         if here.record is None:
             self._session.status()  # Without a daemon, that error is the answer.
         with suppress(HashellError):
             self._status, self._cib = self._session.status(), self._session.applied().cib
         members = tuple(here.record.old) if here.record else self._members()
         begun = self._survey(own, here, members)
-        is_in_turns = self._wish.third_vote is not None
+        is_in_turns = self._request.third_vote is not None
         if is_in_turns and begun is not None and not begun.is_in_turns:
             _refuse("cluster reconfigure has not come to its end: run it again, or use cluster reconfigure --back")
         old = begun.old if begun is not None else self._present() if is_in_turns else self._working_files()
         old_configs = _configs(old)
-        new = old if self._wish.goes_back else self._new_files(old if begun is not None else self._present())
+        new = old if self._request.goes_back else self._new_files(old if begun is not None else self._present())
         configs = _configs(new)
         is_needed = begun is not None or configs != old_configs or configs != _configs(self._present())
-        is_needed = is_needed or self._wish.sets_up_sbd or (is_in_turns and bool(self._edited()))
-        if is_needed and not self._wish.goes_back:
+        is_needed = is_needed or self._request.sets_up_sbd or (is_in_turns and bool(self._edited()))
+        if is_needed and not self._request.goes_back:
             self._check_sbd(old_configs, configs)
             self._check(old_configs, configs)
             new = self._accepted(old, new)
@@ -141,29 +141,29 @@ class Planner:
 
     def _members(self) -> tuple[str, ...]:
         status = self._session.status()
-        left_out = status.quorum.arbiter if self._wish.third_vote is not None else None
+        left_out = status.quorum.arbiter if self._request.third_vote is not None else None
         return tuple(node for node in checks.members_of(status) if node != left_out)
 
     def _survey(self, own: str, here: Survey, members: tuple[str, ...]) -> ReconfigureRecord | None:
         """Ask all machines. Returns the change that has begun, if there is one."""
         files = [text_in(here.config, own), *([text_in(here.record.old.get(own, b""), own)] if here.record else ())]
-        known = [addresses_in(text) for text in (*files, self._wish.text or "")]
+        known = [addresses_in(text) for text in (*files, self._request.text or "")]
         ways = {node: (node, *(way for one in known for way in one.get(node, ()))) for node in members if node != own}
         arbiter = arbiter_in(files[0])
-        texts_here = (*files, self._wish.text or "")
+        texts_here = (*files, self._request.text or "")
         answers = {own: here, **self._nodes.survey(own, ways, "" if arbiter is None else arbiter.name, texts_here)}
         self._surveys = {node: one for node in members if isinstance(one := answers[node], Survey)}
         unreached = [f"ssh does not reach {node}: {one}" for node, one in answers.items() if isinstance(one, str)]
         _refuse(
-            *(f"the login on {node} is not root's" for node, one in self._surveys.items() if not one.is_root),
+            *(f"{node}: {one.no_root}" for node, one in self._surveys.items() if one.no_root),
             *(f"cluster reconfigure is running on {node}" for node, one in self._surveys.items() if one.is_locked),
-            *(() if self._wish.goes_back else unreached),
-            *([_UNFINISHED] if unreached and here.record and not self._wish.goes_back else ()),
+            *(() if self._request.goes_back else unreached),
+            *([_UNFINISHED] if unreached and here.record and not self._request.goes_back else ()),
         )
         self._notes += unreached
         if here.record is not None and self._counts(here.record):
             return here.record
-        if self._wish.goes_back:
+        if self._request.goes_back:
             raise Refused(f"No change is under way. To undo the last one: cluster reconfigure {OLD}")
         if (present := self._members()) != members and here.record is not None:
             self._nodes.routes.clear()
@@ -212,17 +212,17 @@ class Planner:
         return present | {node: found[node].encode() for node in edited}
 
     def _new_files(self, base: Mapping[str, bytes]) -> dict[str, bytes]:
-        wish, found = self._wish, _texts(base)
-        if wish.text is not None:
-            found, kept = self._for_nodes(wish.text, found)
+        request, found = self._request, _texts(base)
+        if request.text is not None:
+            found, kept = self._for_nodes(request.text, found)
             self._notes += kept
-        if wish.third_vote is not None:
-            found = {node: wish.third_vote(text) for node, text in found.items()}
-        if wish.timers is not None:
-            found = {node: texts.with_timers(text, wish.timers) for node, text in found.items()}
-        for member in wish.remotes:
+        if request.third_vote is not None:
+            found = {node: request.third_vote(text) for node, text in found.items()}
+        if request.timers is not None:
+            found = {node: texts.with_timers(text, request.timers) for node, text in found.items()}
+        for member in request.remotes:
             found = {node: with_remote(text, member) for node, text in found.items()}
-        if wish.sets_up_sbd:
+        if request.sets_up_sbd:
             found = {node: with_mode(text) for node, text in found.items()}
         return {node: text.encode() for node, text in found.items()}
 
@@ -232,7 +232,7 @@ class Planner:
         starting = [node for node in workers if new[node].uses_sbd and not old[node].uses_sbd]
         if starting and self._status is not None:
             refuse_missing(self._status.missing(SBD))
-        if starting and not self._wish.sets_up_sbd:
+        if starting and not self._request.sets_up_sbd:
             _refuse(*unprepared(hosts_of(self._session, starting).survey_all()))
         ending = [node for node in workers if old[node].uses_sbd and not new[node].uses_sbd]
         if ending and (devices := [one.id for one in pill_devices(self._cib or Cib())]):
@@ -243,12 +243,12 @@ class Planner:
     def _check(self, old: Mapping[str, DaemonConfig], new: Mapping[str, DaemonConfig]) -> None:
         """Refuse what these files cannot do."""
         live = self._status.setup.electorate if self._status and self._status.setup else None
-        is_in_turns = self._wish.third_vote is not None
+        is_in_turns = self._request.third_vote is not None
         if is_in_turns:
             stuck = self._nodes.stuck() if any(config.disk for config in old.values()) else []
             _refuse(*checks.of_third_vote(new, stuck))
         else:
-            adding = [member.name for member in self._wish.remotes]
+            adding = [member.name for member in self._request.remotes]
             _refuse(*(text for node in new for text in checks.forbidden(old[node], new[node], new, live, adding)))
         found = [text for node in new for text in checks.of_machine(node, self._surveys[node], new[node])]
         if _have_other_timings(new):
@@ -260,7 +260,7 @@ class Planner:
             self._notes += [f"{node}: {facts.firewall} blocks port {ports[node]}"] * bool(facts.firewall)
         cib = self._cib or Cib()
         _refuse(*found, *(text for config in new.values() for text in checks.of_addresses(config, cib)))
-        if not (is_in_turns or self._wish.sets_up_sbd):  # The device of SBD takes the place of the watchdog.
+        if not (is_in_turns or self._request.sets_up_sbd):  # The device of SBD takes the place of the watchdog.
             self._doubt(*(text for node in new for text in checks.of_takeover(old[node], new[node], cib)))
 
     def _accepted(self, old: Mapping[str, bytes], new: dict[str, bytes]) -> dict[str, bytes]:
@@ -313,7 +313,7 @@ class Planner:
         if status is None or cib is None or (begun is not None and properties(cib).is_in_maintenance):
             assert begun is not None
             return begun.before
-        stays = self._wish.third_vote is None  # The arbiter, or the disk.
+        stays = self._request.third_vote is None  # The arbiter, or the disk.
         return Before(
             was_in_maintenance=properties(cib).is_in_maintenance,
             maintenance_value=properties(cib).values.given(MAINTENANCE),

@@ -21,32 +21,32 @@ from hashelld.config.file import DEFAULT_PATH
 from hashelld.model.wording import listed
 
 
-def reconfigure(session: Session, wish: ReconfigureRequest, within_s: float) -> Message:
+def reconfigure(session: Session, request: ReconfigureRequest, within_s: float) -> Message:
     """Check a change of hashelld.toml and, unless this is a dry run, carry it out."""
     machines = machines_of(session)
     machines.require_system("cluster reconfigure")
     if not machines.toml():
         session.status()  # If no daemon answers either, that error tells how to create a cluster.
         raise Refused(f"cluster reconfigure has to run on a node, as root: {DEFAULT_PATH} cannot be read here.")
-    nodes, is_dry = Nodes(machines), session.options.dry_run
+    nodes, is_dry = Nodes(machines.runner()), session.options.dry_run
     here = nodes.survey_here()
     if not here.is_root:
         raise Refused("Only root can reconfigure a cluster: it writes files and restarts services on all nodes.")
     with nullcontext() if is_dry or here.is_locked else alone():
         with session.progress.waiting("checking the nodes"):
-            plan = Planner(session, nodes, wish).plan(here)
+            plan = Planner(session, nodes, request).plan(here)
         if is_dry or not plan.is_needed:
             if plan.has_leftovers and not is_dry:
                 nodes.forget(SCRIPT_S)
-            return _foreseen(plan, wish)
+            return _foreseen(plan, request)
         session.options.tells_effects = False  # The maintenance is no news, and nothing is given up.
         session.intend(f"restart hashelld on {listed(plan.new)} with other files")
         change = Change(session, nodes, plan, within_s)
-        if wish.goes_back:
+        if request.goes_back:
             change.back()
         else:
             change.forward()
-    files = "its old file" if wish.goes_back else f"its new file; the old one is {OLD}"
+    files = "its old file" if request.goes_back else f"its new file; the old one is {OLD}"
     done = f"On {listed(node for node in plan.new if node in nodes.routes)}, hashelld runs with {files}."
     still = ("The cluster stays in maintenance, as it was before.",) * plan.record.before.was_in_maintenance
     return Message(
@@ -56,11 +56,11 @@ def reconfigure(session: Session, wish: ReconfigureRequest, within_s: float) -> 
     )
 
 
-def _foreseen(plan: ReconfigurePlan, wish: ReconfigureRequest) -> Message:
+def _foreseen(plan: ReconfigurePlan, request: ReconfigureRequest) -> Message:
     if not plan.is_needed:
         text = "The nodes have these settings already. Nothing was changed."
         return Message(text=text, data=_data(plan, is_changed=False), warnings=plan.notes)
-    steps = STEPS_BACK if wish.goes_back else STEPS
+    steps = STEPS_BACK if request.goes_back else STEPS
     begun = ("An earlier change has not come to its end. This goes on from there.",) * plan.is_resumed
     numbered = (f"{number}. {step}" for number, step in enumerate(steps, start=1))
     return Message(

@@ -9,10 +9,11 @@ from typing import Final
 
 import msgspec
 
-from hashell.client.port import Ended
 from hashell.cluster.config_files import Member
 from hashell.cluster.machines import machines_of
-from hashell.cluster.ssh import error_of
+from hashell.cluster.ssh.answer import Answer, error_of
+from hashell.cluster.ssh.frame import Rights
+from hashell.cluster.ssh.script import Script
 from hashell.configuration.files import from_xml
 from hashell.errors import Refused
 from hashell.migration.live.stacks import Stack, hashelld_stack
@@ -78,7 +79,7 @@ class Nodes:
         return tuple(member.name for member in members if stack.has_arbiter or not member.is_arbiter)
 
     def stack_on(self, name: str, stack: Stack) -> Stack:
-        """The command lines of a software for a node. The arbiter may be one of several on its machine."""
+        """The scripts of a software for a node. The arbiter may be one of several on its machine."""
         member, machines = next(one for one in self.members if one.name == name), machines_of(self._session)
         if member.is_remote:
             return stack.remote or stack
@@ -90,20 +91,19 @@ class Nodes:
             raise Refused(f"{name} has no file of this cluster, so its service is not known")
         return stack if service is None else hashelld_stack(service)
 
-    def on(self, name: str, line: str, text: str = "") -> Ended:
-        """Run a line on a node."""
+    def on(self, name: str, script: Script) -> Answer:
+        """Run a script on a node, as root. ssh goes to its first address: it may have no daemon, or an unknown name."""
         member = next(member for member in self.members if member.name == name)
-        return machines_of(self._session).run_on_member(member, line, text, own=self.own)
+        way = None if name == self.own else member.addresses[0]
+        return machines_of(self._session).runner(self.own).run(way, script, rights=Rights.ROOT)
 
-    def everywhere(
-        self, stack: Stack, line: str | Callable[[Stack], str], text: str = "", *, only_full: bool = False
-    ) -> None:
-        """Run a line on every node of this software; `Refused` names those where it failed."""
+    def everywhere(self, stack: Stack, script: Script | Callable[[Stack], Script], *, only_full: bool = False) -> None:
+        """Run a script on every node of this software; `Refused` names those where it failed."""
         wrong = []
         for name in self.full if only_full else self.of(stack):
-            ended = self.on(name, line if isinstance(line, str) else line(self.stack_on(name, stack)), text)
-            if ended.code != 0:
-                wrong.append(f"{name}: {error_of(ended)}")
+            answer = self.on(name, script if isinstance(script, Script) else script(self.stack_on(name, stack)))
+            if answer.code != 0:
+                wrong.append(f"{name}: {error_of(answer)}")
         if wrong:
             raise Refused("\n".join(wrong))
 

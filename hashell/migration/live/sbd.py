@@ -14,9 +14,9 @@ from hashell.cluster.sbd.hosts import Hosts
 from hashell.cluster.sbd.service import SBD_UNIT, TIE, UNTIE, has_mode, writing
 from hashell.cluster.sbd.settings import NO_WATCHDOG, for_hashelld, for_pacemaker
 from hashell.cluster.sbd.survey import Machine
-from hashell.cluster.ssh.script import Script
 from hashell.files import read_file
 from hashell.migration.live.nodes import Nodes
+from hashell.migration.live.stacks import systemctl
 from hashell.outcomes import CRITICAL
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
@@ -128,6 +128,5 @@ def tie_to_pacemaker(session: Session, nodes: Nodes, cib: Cib) -> None:
         scripts = {}
         for node, one in hosts.survey_all().items():
             unit = "sbd_remote.service" if node in nodes.remotes else SBD_UNIT
-            enabling = Script("enable-sbd", f"systemctl enable --quiet {unit}")
-            scripts[node] = UNTIE + writing(one.file, for_pacemaker(one.text)) + enabling
+            scripts[node] = UNTIE + writing(one.file, for_pacemaker(one.text)) + systemctl("enable", "--quiet", unit)
         hosts.run("having corosync start sbd", scripts)

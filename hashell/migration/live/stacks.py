@@ -6,57 +6,79 @@ from typing import Final
 
 import msgspec
 
-from hashell.cluster.service import PLAIN, Service, service_line
+from hashell.cluster.service import PLAIN, Service, service_script
+from hashell.cluster.ssh.script import Script
 from hashell.settings import HASHELLD, PACEMAKER
 from hashelld.config.instances import state_path
 from hashelld.config.tables import SYSTEM_STATE
 
 
+_SYSTEMCTL: Final = Script.beside(__file__, "systemctl.sh")
+_HAS_ENDED: Final = Script.beside(__file__, "has_ended.sh")
+_SET_STORE_ASIDE: Final = Script.beside(__file__, "set_store_aside.sh")
+
+
 class Stack(msgspec.Struct, frozen=True, kw_only=True):
-    """A cluster stack, with its command lines for one node; all of them can be repeated."""
+    """A cluster stack, with its scripts for one node; all of them can be repeated."""
 
     name: str
     """As `--cluster` takes it."""
     title: str
-    stop: str
+    units: tuple[str, ...]
+    program: str = ""
+    """A part of it that may also run without its unit."""
+    stop: Script
     """Stop it now, and do not start it at boot."""
+    start: Script
+    """Start it now and at every boot."""
+    takes_cib: bool = False
+    """Does `start` need the new configuration?"""
     has_arbiter: bool = False
     """Does it also run on the node that only votes?"""
-    start: str
-    """Start it now and at every boot, with the new configuration in standard input if it needs one."""
-    runs: str
-    """Succeeds while any part of it runs."""
     remote: Stack | None = None
     """What runs on a remote node, if that is another program. Such a node is reached through a connection resource."""
 
+    @property
+    def stop_text(self) -> str:
+        """What `stop` does, for people."""
+        return f"systemctl disable --now {' '.join(self.units)}"
 
-_CIB: Final = "/var/lib/pacemaker/cib"
+    @property
+    def end_check(self) -> Script:
+        """Fails while any part of it runs."""
+        return has_ended(self.title, self.units, self.program)
+
+    def start_with(self, cib: str) -> Script:
+        """`start`, with this configuration if it needs one."""
+        content = cib.encode()
+        return self.start.given(cib=content, size=len(content)) if self.takes_cib else self.start
+
+
+def systemctl(*words: str) -> Script:
+    """The script that runs systemctl with these arguments."""
+    return _SYSTEMCTL.given(words=words)
+
+
+def has_ended(title: str, units: tuple[str, ...], program: str) -> Script:
+    """The script that fails while one of these units is active, or this program runs."""
+    return _HAS_ENDED.given(title=title, units=units, program=program)
+
+
 PACEMAKER_STACK: Final = Stack(
     name=PACEMAKER,
     title="Pacemaker",
-    stop=(
-        # An enabled quorum device would start corosync at the next boot.
-        "systemctl disable --now pacemaker corosync"
-        " && if systemctl is-enabled --quiet corosync-qdevice 2>/dev/null; then"
-        " systemctl disable --now corosync-qdevice; fi"
-    ),
-    start=(
-        # The configuration has to be there at the first moment: an old one would not say that nobody may act yet.
-        f"systemctl is-active --quiet pacemaker || {{ rm -f {_CIB}/cib.xml.sig {_CIB}/cib.xml"
-        f" && (umask 077 && cat >{_CIB}/cib.xml)"
-        f" && chown hacluster:haclient {_CIB}/cib.xml"
-        " && systemctl enable --now corosync pacemaker"
-        " && if grep -q '^[[:space:]]*device' /etc/corosync/corosync.conf; then"
-        " systemctl enable --now corosync-qdevice; fi; }"
-    ),
-    runs="systemctl is-active --quiet pacemaker || systemctl is-active --quiet corosync",
+    units=("pacemaker", "corosync"),
+    stop=Script.beside(__file__, "stop_pacemaker.sh"),
+    start=Script.beside(__file__, "start_pacemaker.sh"),
+    takes_cib=True,
     remote=Stack(
         name=PACEMAKER,
         title="Pacemaker Remote",
+        units=("pacemaker_remote",),
+        program="pacemaker-remoted",
         # It is stopped after the full nodes. Then nobody is there to stop its resources, and it ends at once.
-        stop="systemctl disable --now pacemaker_remote",
-        start="systemctl enable --now pacemaker_remote",
-        runs="systemctl is-active --quiet pacemaker_remote || pidof pacemaker-remoted >/dev/null",
+        stop=systemctl("disable", "--now", "pacemaker_remote"),
+        start=systemctl("enable", "--now", "pacemaker_remote"),
     ),
 )
 
@@ -67,15 +89,10 @@ def hashelld_stack(service: Service) -> Stack:
     return Stack(
         name=HASHELLD,
         title="hashelld",
-        stop=f"systemctl disable --now {service.unit}",
+        units=(service.unit,),
+        stop=service_script("disable --now", service),
+        start=_SET_STORE_ASIDE.given(unit=service.unit, state=state) + service_script("enable --now", service),
         has_arbiter=True,
-        start=(
-            # A store of an earlier cluster would bring back its configuration, and with it the right to act.
-            f"systemctl is-active --quiet {service.unit} || {{ for old in {state}/hashelld.sqlite*; do"
-            f' [ ! -e "$old" ] || mv "$old" "{state}/before-move-${{old##*/}}" || exit 1; done;'
-            f" {service_line('enable --now', service)}; }}"
-        ),
-        runs=f"systemctl is-active --quiet {service.unit}",
     )
 
 

@@ -13,14 +13,15 @@ from typing import Final
 
 import msgspec
 
-from hashell.cluster.ssh import error_of
+from hashell.cluster.ssh.answer import error_of
+from hashell.cluster.ssh.script import Script
 from hashell.configuration.connections import is_only_connecting, only_connecting
 from hashell.configuration.files import as_xml, from_xml
 from hashell.errors import Refused
 from hashell.migration.live import record as records
 from hashell.migration.live.nodes import Nodes, Snapshot
 from hashell.migration.live.record import MoveRecord
-from hashell.migration.live.stacks import Stack
+from hashell.migration.live.stacks import Stack, has_ended
 from hashell.migration.live.targets import Target
 from hashell.session.session import Session
 from hashelld.cib.document import Cib
@@ -98,7 +99,8 @@ class Move:
     def _refuse_remote_sbd(self) -> None:
         """There, sbd belongs to pacemaker_remote, and may reset the node when the connection ends."""
         for name in self._nodes.remotes:
-            if self._nodes.on(name, "pidof sbd >/dev/null").code == 0:
+            answer = self._nodes.on(name, has_ended("sbd", (), "sbd"))
+            if answer.has_run and answer.code != 0:
                 raise Refused(
                     f"Nothing was changed: sbd runs on the remote node {name}, and may reset it during the move. Put"
                     " the node in standby, remove it from the cluster, move, and add it again."
@@ -133,21 +135,21 @@ class Move:
 
     def _make_sure(self) -> None:
         """The old software has ended on every node."""
-        self._nodes.everywhere(self._old, lambda old: f"if {old.runs}; then echo '{old.title} still runs'; exit 1; fi")
+        self._nodes.everywhere(self._old, lambda old: old.end_check)
 
     def _start(self) -> None:
         self._make_sure()
         self._target.before_start(self._nodes, self._read(self._record.frozen))
         text = self._target.adapted(self._record.frozen)
         for name in self._nodes.of(self._new):
-            self._on(name, f"starting {self._new.title}", self._nodes.stack_on(name, self._new).start, text)
+            self._on(name, f"starting {self._new.title}", self._nodes.stack_on(name, self._new).start_with(text))
             self._progress.event(f"{name}: {self._new.title} runs")
 
-    def _on(self, name: str, doing: str, line: str, text: str = "") -> None:
+    def _on(self, name: str, doing: str, script: Script) -> None:
         with self._progress.waiting(f"{name}: {doing}"):
-            ended = self._nodes.on(name, line, text)
-        if ended.code != 0:
-            raise Refused(f"{name}: {error_of(ended)}")
+            answer = self._nodes.on(name, script)
+        if answer.code != 0:
+            raise Refused(f"{name}: {error_of(answer)}")
 
     def _compare(self) -> None:
         """Load the configuration without the right to act, and wait until the resources are found where they run."""
@@ -263,12 +265,12 @@ def steps_of(old: Stack, new: Stack, names: tuple[str, ...], remotes: tuple[str,
         "check": f"Check that all nodes are online and idle, and that {new.title} can run this configuration",
         "prepare": f"{on}: install what {new.title} needs, and write its files",
         "freeze": f"{old.title}: {frozen}. Resources run on without monitors; no node can be fenced until the end",
-        "stop": f"{on}: {old.stop.partition(' && ')[0]}",
+        "stop": f"{on}: {old.stop_text}",
         "start": f"{on}: start {new.title}, now and at every boot",
         "compare": f"{new.title}: load the configuration with {frozen}, and find each resource where it runs",
         "release": f"{new.title}: set maintenance-mode and stonith-enabled as they were before",
     }
     if remotes and old.remote is not None:
         full = ", ".join(name for name in names if name not in remotes)
-        texts["stop"] = f"On {full}: {old.stop.partition(' && ')[0]}; then on {', '.join(remotes)}: {old.remote.stop}"
+        texts["stop"] = f"On {full}: {old.stop_text}; then on {', '.join(remotes)}: {old.remote.stop_text}"
     return tuple(Step(name=name, text=text) for name, text in texts.items())

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-from base64 import b64encode
 from collections.abc import Collection, Iterator, Mapping
 from pathlib import Path
 from typing import Final, Protocol
@@ -16,6 +15,7 @@ from hashell.cluster.init.run import check_all, set_up
 from hashell.cluster.init.steps import InitPlan, Steps
 from hashell.cluster.machines import machines_of
 from hashell.cluster.reconfigure.texts import config_of
+from hashell.cluster.ssh.script import Script
 from hashell.configuration.connections import as_nodes, lost_tickets, name_clashes, with_connections
 from hashell.configuration.files import as_xml, from_xml
 from hashell.errors import Refused
@@ -29,7 +29,7 @@ from hashell.migration.export.origin import read_origin
 from hashell.migration.export.pacemaker_cib import AGENTS, for_pacemaker, own_agents
 from hashell.migration.live import sbd
 from hashell.migration.live.nodes import Nodes
-from hashell.migration.live.stacks import HASHELLD_STACK, PACEMAKER_STACK, Stack
+from hashell.migration.live.stacks import HASHELLD_STACK, PACEMAKER_STACK, Stack, systemctl
 from hashell.migration.membership import Membership, add_remotes, complete, members_of, toml_of
 from hashell.migration.notices import Messages
 from hashell.migration.sbd import keep_sbd
@@ -49,6 +49,8 @@ COROSYNC: Final = Path("/etc/corosync/corosync.conf")
 KEY: Final = Path("/etc/corosync/authkey")
 REMOTE_KEY: Final = Path("/etc/pacemaker/authkey")
 KEY_BYTES: Final = 256
+_FIND_PROGRAMS: Final = Script.beside(__file__, "find_programs.sh")
+_WRITE_FILE: Final = Script.beside(__file__, "write_file.sh")
 _WITHOUT_IT: Final = (
     "\nLet root log in there. Or move without it: put the node in standby, delete its connection resource, stop"
     " pacemaker_remote there, move, and add it again with cluster add --remote."
@@ -155,7 +157,7 @@ class ToHashelld:
     def before_stop(self, nodes: Nodes) -> None:
         """With sbd, a node may reset itself if its Pacemaker loses quorum. So corosync runs on until all have ended."""
         if self._sbd.is_running:
-            nodes.everywhere(PACEMAKER_STACK, "systemctl stop pacemaker", only_full=True)
+            nodes.everywhere(PACEMAKER_STACK, systemctl("stop", "pacemaker"), only_full=True)
 
     def before_start(self, nodes: Nodes, cib: Cib) -> None:
         """sbd with disks starts again."""
@@ -221,27 +223,24 @@ class ToPacemaker:
             yield f"ocf:hashell:{name} is not installed for Pacemaker: cluster export corosync DIR writes {AGENTS}"
         yield from name_clashes(cib, nodes.remotes)
         for name in nodes.full:
-            if nodes.on(name, "command -v corosync pacemakerd cibadmin").code != 0:
-                yield f"{name}: Pacemaker is missing: apt-get install pacemaker, or dnf install pacemaker"
+            advice = "Pacemaker is missing: apt-get install pacemaker, or dnf install pacemaker"
+            if lacking := lack_on(nodes, name, ("corosync", "pacemakerd", "cibadmin"), advice):
+                yield lacking
 
     def prepare(self, nodes: Nodes) -> None:
         """The same corosync.conf and authkey on every full node, and the key for remote nodes on all."""
         for name in nodes.remotes:
-            if nodes.on(name, 'PATH="$PATH":/usr/sbin command -v pacemaker-remoted').code != 0:
-                raise Refused(f"{name}: Pacemaker Remote is missing: install the package pacemaker-remote there")
+            advice = "Pacemaker Remote is missing: install the package pacemaker-remote there"
+            if lacking := lack_on(nodes, name, ("pacemaker-remoted",), advice):
+                raise Refused(lacking)
         files = {COROSYNC: (self._conf.encode(), "644"), KEY: (_key_in(KEY), "400")}
         if nodes.remotes:
             files[REMOTE_KEY] = (_key_in(REMOTE_KEY), "640")
         for path, (content, mode) in files.items():
-            group = f" && chgrp haclient {path.parent} {path}.new" if path == REMOTE_KEY else ""
-            line = (
-                f"mkdir -p {path.parent} && rm -f {path}.new && (umask 077 && base64 -d >{path}.new)"
-                f" && chmod {mode} {path}.new{group}"
-                f" && {{ cmp -s {path}.new {path} || [ ! -e {path} ] || cp -p {path} {path}.before-move; }}"
-                f" && mv {path}.new {path}"
-            )
+            group = "haclient" if path == REMOTE_KEY else ""
+            script = _WRITE_FILE.given(path=path, content=content, size=len(content), mode=mode, group=group)
             with self._session.progress.waiting(f"writing {path} on all nodes"):
-                nodes.everywhere(self.stack, line, b64encode(content).decode(), only_full=path != REMOTE_KEY)
+                nodes.everywhere(self.stack, script, only_full=path != REMOTE_KEY)
         done = (
             "was there already" if self._is_kept else "is written; an older file is kept as corosync.conf.before-move"
         )
@@ -259,6 +258,13 @@ class ToPacemaker:
         ids = {NodeId(name): int(number) for name, number in _ids_in(self._conf).items() if is_number(number)}
         cib = for_pacemaker(from_xml(text, "the configuration")[0], ids, None, Messages())
         return as_xml(with_connections(cib, {one.name: one.addresses[0] for one in self.members if one.is_remote}))
+
+
+def lack_on(nodes: Nodes, name: str, programs: tuple[str, ...], advice: str) -> str:
+    """The advice if a node lacks one of these programs, or why it does not tell; empty if it has them all."""
+    answer = nodes.on(name, _FIND_PROGRAMS.given(programs=programs))
+    reason = answer.error or (advice if answer.has("missing") else "")
+    return reason and f"{name}: {reason}"
 
 
 def _key_in(path: Path) -> bytes:

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from base64 import b64encode
-
 import pytest
 
 from hashell.client.pacemaker.refusals import refusal
@@ -19,6 +17,7 @@ from hashelld.config.file import to_settings
 from hashelld.config.timers import TIMER_SETS
 from hashelld.config.values import DaemonConfig
 from hashelld.wire.client import Cleanup
+from tests.shell.cluster.frames import answer_with, fact
 from tests.shell.memory import Shell
 
 
@@ -147,12 +146,9 @@ def test_longer_timers_must_not_take_away_the_protection_of_a_takeover(rest: str
 
 
 def test_a_machine_needs_its_addresses_and_a_service_that_leaves_resources() -> None:
-    output = (
-        "user=0\nhost=node1\nservice=active\nKillMode=mixed\nrecord=e30\n"
-        "addresses=2: eth0 inet 10.0.0.11/24 brd 10.0.0.1 scope global 2: eth0 inet6 fd00::1/64 scope global\n"
-        f"config={b64encode(NODES.encode()).decode()}\n"
-    )
-    survey = read_survey(output)
+    addresses = "2: eth0 inet 10.0.0.11/24 brd 10.0.0.1 scope global\n2: eth0 inet6 fd00::1/64 scope global\n"
+    told = {"host": "node1", "kill_mode": "mixed", "record": "{}", "addresses": addresses, "config": NODES}
+    survey = read_survey(answer_with(*(fact(name, value) for name, value in told.items())))
     assert (survey.is_of("node1"), survey.is_of("node2"), survey.record) == (True, False, None)
     new = read(NODES.replace('"10.0.0.1"', '"10.0.0.1", "FD00:0::1"'))
     killing, lacking = checks.of_machine("node1", survey, new)

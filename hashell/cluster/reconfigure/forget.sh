@@ -1,0 +1,5 @@
+# shellcheck shell=sh
+# Removes the record of a change.
+: "${record?}"
+
+rm -f "$record"

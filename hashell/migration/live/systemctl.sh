@@ -1,0 +1,6 @@
+# shellcheck shell=sh
+# Runs systemctl for a service of Pacemaker or sbd.
+: "${words?}"
+
+eval "set -- $words"
+systemctl "$@"
