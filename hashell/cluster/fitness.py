@@ -109,6 +109,10 @@ class Snapshot:
         found = (*self._of_quorum(), *self._of_nodes(), *self._of_work(), *self._of_configuration())
         return tuple(one for one in found if one.concern not in bears)
 
+    def objections_of_configuration(self, bears: Collection[Concern] = ()) -> tuple[Objection, ...]:
+        """Those of them that no waiting ends, because they stand in the configuration."""
+        return tuple(one for one in self._of_configuration() if one.concern not in bears)
+
     def _of_quorum(self) -> Iterator[Objection]:
         status = self.status
         for link in status.links:

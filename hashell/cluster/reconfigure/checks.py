@@ -7,11 +7,11 @@ from ipaddress import ip_address
 from typing import Final
 
 from hashell.client.port import Ended
+from hashell.cluster.fitness import Concern, Snapshot
 from hashell.cluster.reconfigure.nodes import Survey
 from hashell.cluster.reconfigure.record import Before
 from hashell.cluster.reconfigure.texts import modes_of
 from hashell.cluster.service import UNIT
-from hashell.planning.activity import under_way
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import WATCHDOG_TIMEOUT, properties
 from hashelld.cib.resources import effective_agent
@@ -28,6 +28,20 @@ from hashelld.wire.log import Electorate
 
 _KILLING: Final = ("control-group", "mixed")
 _FOR_LIFE: Final = "cannot be changed in a running cluster"
+_BORNE: Final = frozenset(
+    {
+        # The timers that make heartbeats late may be what is to be changed.
+        Concern.SUSPECT,
+        # A restart forgets failures. The plan refuses only if the cluster would then interrupt something.
+        Concern.FAILURE,
+        # What cannot run stays as it is.
+        Concern.BLOCKED,
+        # The change needs it, and leaves it on if it was.
+        Concern.MAINTENANCE,
+    }
+)
+_WORK: Final = frozenset({Concern.UNPLANNED, Concern.BUSY, Concern.FENCING})
+"""What ends by itself. It may take longer than the cluster is given to form."""
 
 
 def members_of(status: StatusIs) -> tuple[str, ...]:
@@ -159,17 +173,15 @@ def warnings_in(node: str, checked: Ended) -> Iterator[str]:
 
 def unformed(status: StatusIs, members: Collection[str], online: Collection[str], before: Before) -> str:
     """Why these nodes are not a cluster; empty if they are. Those that are not `online` only have to be heard."""
-    reasons = [
-        f"{status.node} does not hear {link.node}"
-        for link in status.links
-        if link.node in members and link.presence not in ("alive", "suspect")
-    ]
-    if status.dc is None or not status.quorum.has_quorum:
-        return "; ".join(reasons) or "there is no DC with a quorum"
-    joined = {view.node for view in status.nodes if view.online and not view.pending and not view.unclean}
-    away = [node for node in online if node not in joined and node != status.quorum.arbiter]
-    reasons += [f"{node} is not online" for node in away if not reasons]
-    if not reasons and (status.quorum.changing or not set(before.voters) <= set(status.quorum.voters)):
+    found = Snapshot(status, Cib()).objections(_BORNE | _WORK)
+    if unheard := [one.text for one in found if one.concern is Concern.UNHEARD and one.node in members]:
+        return "; ".join(unheard)
+    if no_dc := [one.text for one in found if one.concern is Concern.NO_DC]:
+        return no_dc[0]
+    needed, known = {*online} - {status.quorum.arbiter}, {view.node for view in status.nodes}
+    reasons = [one.text for one in found if one.concern is not Concern.UNHEARD and one.node in ("", *needed)]
+    reasons += [f"{node} is not online" for node in sorted(needed - known)]
+    if not reasons and not set(before.voters) <= set(status.quorum.voters):
         reasons.append("not all nodes have their votes")
     if before.hears_arbiter and status.setup is not None and not status.setup.is_arbiter_heard and not reasons:
         reasons.append("the arbiter or the quorum disk does not answer")
@@ -178,8 +190,9 @@ def unformed(status: StatusIs, members: Collection[str], online: Collection[str]
 
 def unsettled(status: StatusIs) -> str:
     """What the cluster is doing; empty if it is idle."""
-    if status.unplanned is not None:
-        return f"the DC has no plan: {status.unplanned.text}"
-    if status.phase == "idle" and not (status.in_flight or status.pending or status.fencing):
-        return ""
-    return f"the cluster is not idle: {', '.join(step.text for step in under_way(status)) or status.phase}"
+    return next((one.text for one in Snapshot(status, Cib()).objections() if one.concern in _WORK), "")
+
+
+def of_configuration(status: StatusIs, cib: Cib) -> list[str]:
+    """What the configuration says against a change that has not begun yet, such as a rolling run."""
+    return [one.text for one in Snapshot(status, cib).objections_of_configuration(_BORNE)]

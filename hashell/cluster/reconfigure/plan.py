@@ -27,7 +27,6 @@ from hashell.session.intent import Intent
 from hashell.session.refusals import refuse_missing
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
-from hashell.status.findings.nodes import ROLLING
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import MAINTENANCE, properties
 from hashelld.config.file import DEFAULT_PATH, to_settings
@@ -288,8 +287,7 @@ class Planner:
         A node that cannot join because of its timers is what this command mends.
         """
         session = self._session
-        if session.applied().cib.find(ROLLING) is not None:
-            _refuse("a rolling run is under way, or has stopped before its end: use cluster rolling --continue first")
+        _refuse(*checks.of_configuration(session.status(), session.applied().cib))
         inactive = [node for node, one in self._surveys.items() if not one.is_active]
         _refuse(*([stated(inactive, f"does not run {UNIT}: use cluster start first")] if inactive else ()))
         online = (session.status().node,) if _have_other_timings(old) else tuple(old)

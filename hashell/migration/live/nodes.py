@@ -10,6 +10,7 @@ from typing import Final
 import msgspec
 
 from hashell.cluster.config_files import Member
+from hashell.cluster.fitness import Concern, Snapshot, status_in
 from hashell.cluster.machines import machines_of
 from hashell.cluster.ssh.answer import Answer, error_of
 from hashell.cluster.ssh.frame import Rights
@@ -24,20 +25,35 @@ from hashell.session.session import Session
 from hashelld.cib.document import Cib
 from hashelld.cib.verify.verifier import REMOTE
 from hashelld.model.wording import stated
+from hashelld.wire.client import StatusIs
 
 
 LOOK_S: Final = 0.3
 COMMAND_S: Final = 180.0
 _OWN_ATTRIBUTES: Final = ("#", "fail-count-", "last-failure-", "shutdown", "terminate", "probe_complete")
 """Transient attributes that belong to the cluster software itself."""
+BORNE: Final = frozenset(
+    {
+        # The DC says which nodes are members. An arbiter starts last, and Pacemaker has none.
+        Concern.UNHEARD,
+        Concern.SUSPECT,
+        # The first step names failed operations, also those without a fail count, and passes over fencing devices.
+        Concern.FAILURE,
+        # What cannot run stays as it is.
+        Concern.BLOCKED,
+        # The move needs it, and leaves it on if it was.
+        Concern.MAINTENANCE,
+    }
+)
 
 
-class Snapshot(msgspec.Struct, frozen=True, kw_only=True):
+class MoveSnapshot(msgspec.Struct, frozen=True, kw_only=True):
     """What one stack sees at one moment."""
 
-    online: frozenset[str]
-    phase: str
-    has_quorum: bool
+    status: StatusIs
+    """What `fitness` needs of it."""
+    connected: frozenset[str] = frozenset()
+    """Pacemaker's remote nodes whose connection runs. They count as online, whatever their own state says."""
     places: dict[str, list[str]]
     """`RESOURCE ROLE`, and the nodes. Fencing devices and connections to remote nodes are left out."""
     attributes: dict[str, dict[str, str]]
@@ -46,6 +62,11 @@ class Snapshot(msgspec.Struct, frozen=True, kw_only=True):
     tickets: tuple[TicketLine, ...] = ()
     booths: tuple[str, ...] = ()
     """The resources that run boothd now."""
+
+    @property
+    def online(self) -> frozenset[str]:
+        """The nodes that can run resources."""
+        return self.connected | {view.node for view in self.status.nodes if view.online}
 
 
 class Nodes:
@@ -127,16 +148,16 @@ class Nodes:
         except Refused:
             return None
 
-    def snapshot(self, stack: Stack) -> Snapshot:
+    def snapshot(self, stack: Stack) -> MoveSnapshot:
         """What it sees now."""
         return read_snapshot(self.hashell(stack, "--json", "status"))
 
     def await_snapshot(
         self, stack: Stack, limit_s: float, places: dict[str, list[str]] | None = None, *, only_full: bool = False
-    ) -> Snapshot:
+    ) -> MoveSnapshot:
         """Wait until all nodes are online, nothing is under way, and the resources run where they should."""
 
-        def look() -> Snapshot | NotYet:
+        def look() -> MoveSnapshot | NotYet:
             try:
                 seen = self.snapshot(stack)
             except Refused as refused:
@@ -151,7 +172,7 @@ class Nodes:
         return idle
 
 
-def read_snapshot(text: str) -> Snapshot:
+def read_snapshot(text: str) -> MoveSnapshot:
     """Read the output of `hashell --json status`."""
     found = json.loads(text)
     status = found["status"]
@@ -167,10 +188,9 @@ def read_snapshot(text: str) -> Snapshot:
         troubles += [f"{one['resource']}: {failure}" for failure in one["failures"]]
         if one["may_run_on"]:
             troubles.append(f"{one['resource']} may also run on {', '.join(one['may_run_on'])}")
-    return Snapshot(
-        online=frozenset((*(node["node"] for node in status["nodes"] if node["online"]), *connected)),
-        phase=status["phase"],
-        has_quorum=status["quorum"]["has_quorum"],
+    return MoveSnapshot(
+        status=status_in(status),
+        connected=frozenset(connected),
         places={name: sorted(nodes) for name, nodes in sorted(places.items())},
         attributes={
             node["node"]: {
@@ -186,13 +206,14 @@ def read_snapshot(text: str) -> Snapshot:
     )
 
 
-def missing(seen: Snapshot, names: tuple[str, ...], places: dict[str, list[str]] | None) -> str:
+def missing(seen: MoveSnapshot, names: tuple[str, ...], places: dict[str, list[str]] | None) -> str:
     """What is not as it should be; empty if all is."""
     away = [name for name in names if name not in seen.online]
     if away:
         return stated(away, "is not online")
-    if not seen.has_quorum or seen.phase != "idle":
-        return "it is not idle" if seen.has_quorum else "there is no quorum"
+    judged = ("", *(name for name in names if name not in seen.connected))
+    if objections := [one.text for one in Snapshot(seen.status, Cib()).objections(BORNE) if one.node in judged]:
+        return "; ".join(objections)
     if places is None:
         return ""
     wrong = [name for name in {**places, **seen.places} if places.get(name) != seen.places.get(name)]

@@ -13,13 +13,14 @@ from typing import Final
 
 import msgspec
 
+from hashell.cluster.fitness import Snapshot
 from hashell.cluster.ssh.answer import error_of
 from hashell.cluster.ssh.script import Script
 from hashell.configuration.connections import is_only_connecting, only_connecting
 from hashell.configuration.files import as_xml, from_xml
 from hashell.errors import Refused
 from hashell.migration.live import record as records
-from hashell.migration.live.nodes import Nodes, Snapshot
+from hashell.migration.live.nodes import BORNE, MoveSnapshot, Nodes
 from hashell.migration.live.record import MoveRecord
 from hashell.migration.live.stacks import Stack, has_ended
 from hashell.migration.live.targets import Target
@@ -87,9 +88,11 @@ class Move:
         seen = self._nodes.await_snapshot(self._old, IDLE_S)
         refuse_booth(seen)
         self._refuse_remote_sbd()
+        cib = self._read(self._nodes.saved(self._old))
         obstacles = [
+            *(one.text for one in Snapshot(seen.status, cib).objections_of_configuration(BORNE)),
             *seen.troubles,
-            *self._target.obstacles(self._read(self._nodes.saved(self._old)), self._nodes),
+            *self._target.obstacles(cib, self._nodes),
         ]
         if obstacles and not self._session.options.force:
             raise Refused("\n".join(("Nothing was changed, because of this (--force ignores it):", *obstacles)))
@@ -186,14 +189,14 @@ class Move:
         line = ("--yes", "--force", *words[:1], "configure", "load", "replace", "-", *words[1:])
         return self._nodes.hashell(self._new, *line, text=self._target.adapted(text))
 
-    def _restore_attributes(self, seen: Snapshot) -> None:
+    def _restore_attributes(self, seen: MoveSnapshot) -> None:
         """Rules may refer to what agents have noted, such as `pingd`; no monitor would note it again in time."""
         for node, attributes in self._record.attributes.items():
             for name, value in attributes.items():
                 if seen.attributes.get(node, {}).get(name) != value:
                     self._nodes.hashell(self._new, "node", "status-attr", node, "set", name, value)
 
-    def _restore_tickets(self, seen: Snapshot) -> None:
+    def _restore_tickets(self, seen: MoveSnapshot) -> None:
         """Tickets are no part of the configuration. Without them, the new software would stop their resources.
 
         A site whose resources have all gone may have been off for long, and another one may have its tickets now.
@@ -221,7 +224,7 @@ class Move:
         self._progress.event(f"{self._new.title} {now}; fencing is as it was before")
 
 
-def refuse_booth(seen: Snapshot) -> None:
+def refuse_booth(seen: MoveSnapshot) -> None:
     """Raise `Refused` while booth is at work here, even with --force.
 
     A boothd that runs on would call the `crm_ticket` of the old software. The new one would not learn that a ticket is
@@ -235,7 +238,7 @@ def refuse_booth(seen: Snapshot) -> None:
         raise Refused("\n  ".join((f"The cluster cannot move while booth works at this site: {reason}", *steps)))
 
 
-def ticket_steps(seen: Snapshot) -> list[tuple[str, str]]:
+def ticket_steps(seen: MoveSnapshot) -> list[tuple[str, str]]:
     """The arguments of `cluster ticket` that give another cluster the same tickets."""
     standby = [("standby", one.ticket) for one in seen.tickets if one.is_standby]
     return standby + [("grant", one.ticket) for one in seen.tickets if one.is_granted]

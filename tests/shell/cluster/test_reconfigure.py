@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 
 from hashell.client.pacemaker.refusals import refusal
 from hashell.client.port import Ended
 from hashell.cluster.config_files import tables_in
 from hashell.cluster.reconfigure import checks
 from hashell.cluster.reconfigure.nodes import Survey, read_survey
+from hashell.cluster.reconfigure.record import Before
 from hashell.cluster.reconfigure.texts import config_of, differences, for_nodes, with_timers, written_out
 from hashell.cluster.reconfigure.watch import interruptions, missing, places_of
 from hashell.errors import Refused, Usage
 from hashell.session.intent import Intent
+from hashell.status.findings.nodes import ROLLING
 from hashelld.config.file import to_settings
 from hashelld.config.timers import TIMER_SETS
 from hashelld.config.values import DaemonConfig
@@ -155,6 +158,32 @@ def test_a_machine_needs_its_addresses_and_a_service_that_leaves_resources() -> 
     assert "KillMode=mixed" in killing
     assert "does not have the address 10.0.0.1:" in lacking
     assert list(checks.of_machine("node1", Survey(), new)) == []
+
+
+@pytest.mark.parametrize(
+    ("state", "presence", "told"),
+    [
+        ({}, "suspect", ""),
+        ({"online": False}, "lost", "node1 does not hear node2"),
+        ({"online": False, "pending": True}, "alive", "node2 is joining"),
+        ({"is_leaving": True}, "alive", "node2 is leaving"),
+    ],
+)
+def test_a_cluster_has_formed_when_its_nodes_are_heard_and_stay(state: dict, presence: str, told: str) -> None:
+    status = Shell().session.status()
+    nodes = tuple(replace(view, **state) if view.node == "node2" else view for view in status.nodes)
+    links = tuple(replace(link, presence=presence) if link.node == "node2" else link for link in status.links)
+    status = replace(status, nodes=nodes, links=links, phase="executing", blocked=("db: no node may run it",))
+    assert checks.unformed(status, NAMES, NAMES, Before()) == told
+    assert checks.unformed(status, ("node1", "node3"), ("node1", "node3"), Before()) == ""
+    assert checks.unformed(status, ("node1",), ("node1", "node4"), Before()) == "node4 is not online"
+    assert checks.unsettled(status) == "the cluster is not idle: executing"
+
+
+def test_a_rolling_run_is_in_the_way_but_maintenance_is_not() -> None:
+    session = Shell(f"property maintenance-mode=true\nproperty {ROLLING}: run=1\n").session
+    (objection,) = checks.of_configuration(session.status(), session.applied().cib)
+    assert "cluster rolling --continue" in objection
 
 
 def test_a_floating_address_is_no_address_of_a_node() -> None:

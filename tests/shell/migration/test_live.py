@@ -5,16 +5,19 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from hashell.cluster.config_files import Member
+from hashell.configuration.files import as_xml
 from hashell.errors import Refused, Usage
 from hashell.migration.live import record as records
-from hashell.migration.live.nodes import Snapshot, missing, read_snapshot
+from hashell.migration.live.nodes import MoveSnapshot, Nodes, missing, read_snapshot
 from hashell.migration.live.record import MoveRecord
 from hashell.migration.live.run import acts, turned
-from hashell.migration.live.stacks import HASHELLD_STACK, PACEMAKER_STACK
-from hashell.migration.live.steps import steps_of, unwanted
+from hashell.migration.live.stacks import HASHELLD_STACK, PACEMAKER_STACK, Stack
+from hashell.migration.live.steps import Move, steps_of, unwanted
 from hashell.migration.live.targets import bound_resources
+from hashell.status.findings.nodes import ROLLING
 from hashell.views.as_json import to_json
 from hashelld.cib.lang.lower import read_cib
 from tests.shell.memory import Shell
@@ -27,9 +30,11 @@ def record(**more: object) -> MoveRecord:
     return MoveRecord(to="hashelld", own="node1", members=(Member("node1", ("10.0.0.1",)),), **more)
 
 
-def snapshot(**more: object) -> Snapshot:
-    seen = {"online": frozenset({"node1", "node2"}), "phase": "idle", "has_quorum": True, "places": PLACES}
-    return Snapshot(**{**seen, "attributes": {}, "troubles": (), **more})
+def snapshot(node2: dict[str, bool] | None = None, **more: object) -> MoveSnapshot:
+    """A cluster at rest, but for the state of node2 and these fields of the status."""
+    status = Shell().session.status()
+    nodes = tuple(replace(view, **node2 or {}) if view.node == "node2" else view for view in status.nodes)
+    return MoveSnapshot(status=replace(status, nodes=nodes, **more), places=PLACES, attributes={}, troubles=())
 
 
 def test_the_snapshot_is_that_of_status():
@@ -45,18 +50,60 @@ def test_the_snapshot_is_that_of_status():
 
 
 @pytest.mark.parametrize(
-    ("seen", "told"),
+    ("state", "told"),
     [
-        (snapshot(), ""),
-        (snapshot(online=frozenset({"node1"})), "node2 is not online"),
-        (snapshot(phase="executing"), "it is not idle"),
-        (snapshot(has_quorum=False), "there is no quorum"),
-        (snapshot(places={"web Started": ["node1"]}), "db Promoted ran on node2, and now runs on no node"),
-        (snapshot(places={**PLACES, "x Started": ["node1"]}), "x Started ran on no node, and now runs on node1"),
+        ({}, ""),
+        ({"blocked": ("db: no node may run it",)}, ""),
+        ({"node2": {"online": False}}, "node2 is not online"),
+        ({"node2": {"is_leaving": True}}, "node2 is leaving"),
+        ({"phase": "executing"}, "the cluster is not idle: executing"),
+        ({"fencing": ("node3 is being fenced",)}, "node3 is being fenced"),
+        ({"dc": None}, "there is no DC with a quorum"),
     ],
 )
-def test_what_is_not_as_it_was_is_named(seen: Snapshot, told: str):
-    assert missing(seen, ("node1", "node2"), PLACES) == told
+def test_a_move_waits_for_a_cluster_that_is_fit(state: dict, told: str):
+    assert missing(snapshot(**state), ("node1", "node2"), PLACES) == told
+
+
+def test_only_the_nodes_that_are_waited_for_count_and_a_connection_stands_for_its_node():
+    seen = snapshot({"online": False})
+    assert missing(seen, ("node1",), PLACES) == ""
+    assert missing(replace(seen, connected=frozenset({"node2"})), ("node1", "node2"), PLACES) == ""
+
+
+@pytest.mark.parametrize(
+    ("places", "told"),
+    [
+        ({"web Started": ["node1"]}, "db Promoted ran on node2, and now runs on no node"),
+        ({**PLACES, "x Started": ["node1"]}, "x Started ran on no node, and now runs on node1"),
+    ],
+)
+def test_what_is_not_as_it_was_is_named(places: dict[str, list[str]], told: str):
+    assert missing(replace(snapshot(), places=places), ("node1", "node2"), PLACES) == told
+
+
+class Asked(Nodes):
+    """Nodes that answer with the cluster of this session."""
+
+    def hashell(self, _stack: Stack, *words: str, **_how: object) -> str:
+        session = self._session
+        return to_json(Shell().run("status")).decode() if "status" in words else as_xml(session.applied().cib)
+
+
+class Ready:
+    """Software that has no objections of its own."""
+
+    stack = PACEMAKER_STACK
+
+    def obstacles(self, *_about: object) -> tuple[str, ...]:
+        return ()
+
+
+def test_no_move_begins_during_a_rolling_run():
+    session = Shell(f"property {ROLLING}: run=1\n").session
+    nodes = Asked(session, record().members, "node1")
+    with pytest.raises(Refused, match=r"Nothing was changed.*\na rolling run is under way"):
+        Move(session, nodes, record(), HASHELLD_STACK, Ready())._check()
 
 
 def test_only_starts_of_what_ran_nowhere_are_accepted():
