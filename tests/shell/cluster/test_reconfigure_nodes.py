@@ -12,7 +12,7 @@ from hashell.cluster.reconfigure.nodes import OLD, RECORD_NAME, Nodes, Survey
 from hashell.cluster.reconfigure.record import Before, ReconfigureRecord
 from hashell.cluster.service import Service
 from hashelld.config.file import DEFAULT_PATH
-from tests.shell.cluster.ssh.logins import Login
+from tests.shell.cluster.ssh.logins import FISH, TCSH, Login
 
 
 GREETING = "printf 'Authorized use only: on '; echo user=7; printf Welcome >&2"
@@ -69,7 +69,7 @@ def test_a_greeting_is_no_part_of_what_a_daemon_says(tmp_path: Path) -> None:
     assert (tmp_path / "socket").read_text() == SOCKETS["node2"]
 
 
-@pytest.mark.parametrize("name", [pytest.param(name, marks=pytest.mark.needs(name)) for name in ("fish", "tcsh")])
+@pytest.mark.parametrize("name", [FISH, TCSH])
 def test_files_and_services_change_as_root_behind_any_login(name: str, tmp_path: Path) -> None:
     login = Login(tmp_path, shell=str(shutil.which(name)), before=GREETING)
     nodes, survey = nodes_behind(login)

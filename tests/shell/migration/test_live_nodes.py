@@ -12,7 +12,7 @@ from hashell.errors import Refused
 from hashell.migration.live.nodes import Nodes
 from hashell.migration.live.stacks import HASHELLD_STACK, PACEMAKER_STACK
 from hashell.migration.live.targets import lack_on
-from tests.shell.cluster.ssh.logins import Login
+from tests.shell.cluster.ssh.logins import FISH, TCSH, Login
 from tests.shell.memory import Shell
 
 
@@ -33,7 +33,7 @@ def node_behind(login: Login, *active: str, has_sudo: bool = True) -> Nodes:
     return Nodes(shell.session, (Member("node2", ("10.0.0.2",)),), "node1")
 
 
-@pytest.mark.parametrize("name", [pytest.param(name, marks=pytest.mark.needs(name)) for name in ("fish", "tcsh")])
+@pytest.mark.parametrize("name", [FISH, TCSH])
 def test_the_old_software_ends_as_root_behind_any_login(name: str, tmp_path: Path) -> None:
     login = Login(tmp_path, shell=str(shutil.which(name)), before="printf Welcome; printf Welcome >&2")
     nodes = node_behind(login, "corosync")
