@@ -130,7 +130,7 @@ def _through_gate(session: Session, call: Call) -> Outcome | None:
         outcome = _carry_out(session, call)
         _wait(session, gate)
         if session.has_waited and session.touched and isinstance(outcome, Message):
-            from hashell.status.failed_actions import awaited_tickets
+            from hashell.status.unmet_changes import awaited_tickets
 
             outcome = msgspec.structs.replace(outcome, warnings=(*outcome.warnings, *awaited_tickets(session)))
         return gate.told(session, outcome)
@@ -159,7 +159,7 @@ def _wait(session: Session, gate: Gate) -> None:
 
         settle(session, session.committed, shows_change=showing(gate.settings))
     if session.before is not None:
-        from hashell.status.failed_actions import complain
+        from hashell.status.unmet_changes import complain
 
         complain(session)
 

@@ -32,7 +32,7 @@ from hashell.configuration.objects import carry_out
 from hashell.errors import Refused, TimedOut, Unreachable, Usage
 from hashell.files import read_file
 from hashell.outcomes import Message
-from hashell.session.refusals import refuse_missing
+from hashell.refusals import refuse_missing
 from hashell.session.retry import EventClock, NotYet
 from hashell.session.session import Session
 from hashell.settings import HASHELLD

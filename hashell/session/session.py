@@ -167,7 +167,7 @@ class Session:
             self._admit(intent_of(request))
         answer = retry.ask(self.client, request, timeout_ms, self.patience, lambda: self.progress)
         if isinstance(answer, wire.Refused):
-            from hashell.session.refusals import error_of
+            from hashell.refusals import error_of
 
             raise error_of(answer, request, self._seen)
         return answer

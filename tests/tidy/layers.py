@@ -23,7 +23,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("grammar", "start"),
         ("views",),
         ("settings",),
-        ("files",),
+        ("files", "refusals"),
         ("outcomes",),
         ("errors", "caller", "packaging"),
         ("problems",),

@@ -40,7 +40,7 @@ from hashell.cluster.host_names import reachable_address_of
 from hashell.cluster.machines import machines_of
 from hashell.cluster.reconfigure.plan import ReconfigurePlan
 from hashell.errors import Failed, HashellError, Refused, TimedOut
-from hashell.session.refusals import refuse_missing
+from hashell.refusals import refuse_missing
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld.model.wording import listed

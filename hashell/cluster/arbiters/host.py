@@ -23,7 +23,7 @@ from hashell.cluster.reconfigure.nodes import RECORD_NAME
 from hashell.cluster.service import Service
 from hashell.cluster.ssh.script import Script
 from hashell.errors import Refused
-from hashell.session.refusals import refuse_missing
+from hashell.refusals import refuse_missing
 from hashell.session.session import Session
 from hashelld import __version__
 from hashelld.config.instances import state_path

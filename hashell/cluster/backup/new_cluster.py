@@ -15,8 +15,8 @@ from hashell.outcomes import Message
 from hashell.planning.wait import settle
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
-from hashell.status.failed_actions import troubles
 from hashell.status.overview import instances
+from hashell.status.unmet_changes import troubles
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply

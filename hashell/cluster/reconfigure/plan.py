@@ -23,8 +23,8 @@ from hashell.cluster.sbd.service import with_mode
 from hashell.cluster.service import UNIT
 from hashell.cluster.ssh.answer import error_of
 from hashell.errors import HashellError, Refused
+from hashell.refusals import refuse_missing
 from hashell.session.intent import Intent
-from hashell.session.refusals import refuse_missing
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
 from hashelld.cib.document import Cib

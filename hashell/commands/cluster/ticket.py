@@ -10,8 +10,8 @@ from hashell.grammar.mistake import did_you_mean
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome, Table, TicketLine
 from hashell.planning.tickets import ticket_lines
+from hashell.refusals import refuse_missing
 from hashell.session.names import refuse_option
-from hashell.session.refusals import refuse_missing
 from hashell.session.session import Session
 from hashell.settings import HASHELLD
 from hashelld.wire.client import Done, SetTicket

@@ -195,7 +195,7 @@ def _settled(session: Session, moved: _Moved, target: NodeId, said: Message) -> 
         return Message(text=text, data={**data, "constraint": constraint}, warnings=said.warnings)
     if not moved.is_on(session, target):
         from hashell.planning.failures import fresh_failures
-        from hashell.status.failed_actions import troubles
+        from hashell.status.unmet_changes import troubles
 
         text = f"{moved} has not moved to {target}; it runs {moved.whereabouts(session)}. {advice}"
         raise Failed("\n".join((text, *(troubles(session) or fresh_failures(session)))))

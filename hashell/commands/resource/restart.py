@@ -73,7 +73,7 @@ def _intend(session: Session, resource: ResourceId, stop: tuple[Edit, ...], wher
 
 
 def _restart(session: Session, resource: ResourceId) -> Message:
-    from hashell.status.failed_actions import troubles
+    from hashell.status.unmet_changes import troubles
 
     cib = session.applied().cib
     before = value_of(resource_of(cib, resource).meta, _ROLE)
@@ -93,7 +93,7 @@ def _restart(session: Session, resource: ResourceId) -> Message:
 
 def _restart_instance(session: Session, resource: ResourceId, node: NodeId) -> Message:
     """The ban has an id of its own, so that the administrator's constraints stay as they are."""
-    from hashell.status.failed_actions import complain
+    from hashell.status.unmet_changes import complain
 
     name = ConstraintId(f"{CLI_BAN}{resource}-on-{node}-restart")
     ban = Location(id=name, resource=resource, node=node, score=format_score(-INFINITY))

@@ -122,7 +122,7 @@ def _as_it_is(session: Session, said: Message, names: tuple[str, ...], role: str
     text = " ".join(stated(same, f"{state}.") for state, same in by_state.items()) + advice
     is_promoted = bool(active_nodes(session, names[0], Role.PROMOTED))
     if role in ("Promoted", "Unpromoted") and is_promoted != (role == "Promoted"):
-        from hashell.status.failed_actions import complain
+        from hashell.status.unmet_changes import complain
 
         complain(session, f"{text} See: resource why {names[0]}")
     return replace(said, text=text)

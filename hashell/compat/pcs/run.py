@@ -259,8 +259,8 @@ def _await(session: Session, job: Job, changed: Changed) -> None:
     """With --wait, fail unless the cluster has done what the line says, even if an earlier line made the change."""
     if not (session.options.wait and job.is_live) or (changed.cib is job.cib and not changed.expected):
         return
-    from hashell.status.failed_actions import complain
     from hashell.status.overview import active_nodes, whereabouts
+    from hashell.status.unmet_changes import complain
 
     session.before = session.before or session.status()
     session.touched |= changed.expected.keys()

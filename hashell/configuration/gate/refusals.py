@@ -7,9 +7,9 @@ from typing import Final
 
 from hashell import files
 from hashell.client.offline import OfflineClient
+from hashell.refusals import error_of
 from hashell.session.draft import edited
 from hashell.session.intent import Intent
-from hashell.session.refusals import error_of
 from hashell.session.session import Session
 from hashell.settings import PACEMAKER
 from hashelld.cib.document import Cib

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import shutil
 import signal
 import socket
 import subprocess
@@ -27,7 +28,10 @@ from tests.labs.waiting import wait_until
 
 RELEASES = ("9cb7e7b1b07d3c700d69e72c280c121e238902df", "bba836551a3c620ca8e68d88adff9f21607d1a2a")
 """The released commits, oldest first. Their clusters, stores and scripts must keep working."""
-PARTS = ("hashell", "hashelld", "pyproject.toml")
+FIRST_ROLLING = "c46dc48082dd897a56ed80751664ec531b091d7a"
+"""Its `cluster rolling` imports modules after it has replaced its own files."""
+PACKAGES = ("hashell", "hashelld")
+PARTS = (*PACKAGES, "pyproject.toml")
 LIMIT_S = 60.0
 STEP_S = 0.1
 VISIT_S = 0.05
@@ -57,6 +61,15 @@ def unpack(release: str, cache: Path) -> Path:
         with suppress(OSError):  # Another run was faster. Use its folder.
             tree.rename(root)
     return root
+
+
+def install(source: Path, folder: Path) -> None:
+    """Replace the modules in a folder. Folders that held some stay, as they do when Python has left bytecode there."""
+    for module in list(folder.rglob("*.py")):
+        module.unlink()
+    for package in PACKAGES:
+        ignored = shutil.ignore_patterns("__pycache__")
+        shutil.copytree(source / package, folder / package, ignore=ignored, dirs_exist_ok=True)
 
 
 def _git(*words: str) -> subprocess.CompletedProcess[bytes] | None:

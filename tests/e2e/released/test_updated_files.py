@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shutil
 import signal
 import subprocess
 import sys
@@ -11,12 +10,12 @@ from pathlib import Path
 import pytest
 
 from hashelld.agents import shims
+from tests.e2e.released.releases import install
 from tests.labs.loopback import PATIENT, ROOT, SHELL_LIMIT_S, LoopbackCluster, Ran, environment, run_program
 
 
 pytestmark = pytest.mark.needs("git")
 
-PACKAGES = ("hashell", "hashelld")
 CONFIGURATION = """\
 configure
 property stonith-enabled=false
@@ -73,15 +72,6 @@ def installed(tmp_path: Path, last_release: Path) -> Path:
     """A folder with the packages of the last release."""
     install(last_release, tmp_path / "lib")
     return tmp_path / "lib"
-
-
-def install(source: Path, folder: Path) -> None:
-    """Replace the modules in a folder. Folders that held some stay, as they do when Python has left bytecode there."""
-    for module in list(folder.rglob("*.py")):
-        module.unlink()
-    for package in PACKAGES:
-        ignored = shutil.ignore_patterns("__pycache__")
-        shutil.copytree(source / package, folder / package, ignore=ignored, dirs_exist_ok=True)
 
 
 def call(folder: Path, line: str) -> Ran:

@@ -1,0 +1,139 @@
+"""Reports what the cluster could not carry out, in the agents' own words."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import product
+
+from msgspec.structs import replace
+
+from hashell.configuration.objects import CLI_BAN, leftovers_of, node_of
+from hashell.errors import Failed
+from hashell.outcomes import UNKNOWN, Instance
+from hashell.planning.failures import Failure, failures_of
+from hashell.planning.tickets import tickets_of, waiting_in
+from hashell.problems import Problem
+from hashell.session.session import Session
+from hashell.settings import HASHELLD
+from hashell.status.overview import active_nodes, instances, node_lines
+from hashell.status.roles import unmet_roles
+from hashelld.cib.document import Cib
+from hashelld.cib.resources import members_of
+from hashelld.cib.unsupported import obstacles
+from hashelld.model.ids import NodeId, without_number
+from hashelld.model.resource import Primitive, value_of
+from hashelld.model.wording import listed
+from hashelld.policy.history.report import failure_text
+from hashelld.wire.client import StatusIs
+
+
+def complain(session: Session, *unmet: str) -> None:
+    """Raise `Failed` if the change of the current command did not work. Without a change, do nothing.
+
+    `unmet` is what the command has noticed itself. It is told if nothing more exact is known.
+    """
+    if found := _troubles(session) or dict.fromkeys(unmet, ""):
+        problems = (Problem(code=Failed.kind, object=name, text=text) for text, name in found.items())
+        raise Failed("\n".join(("The change was made, but:", *found)), problems=problems)
+
+
+def troubles(session: Session) -> tuple[str, ...]:
+    """What is not as the current command wanted it, a sentence each."""
+    return tuple(_troubles(session))
+
+
+def awaited_tickets(session: Session) -> tuple[str, ...]:
+    """The tickets that hold back what the current command has changed. That is no failure: another site has them."""
+    view = session.applied_view()
+    waiting = waiting_in(view)
+    names = waiting.to_start | waiting.to_be_promoted
+    held = [name for name in sorted(session.touched) if not names.isdisjoint((name, *members_of(view.cib, name)))]
+    return tuple(
+        f"{name} waits for the ticket {one.ticket}, which {one.told}."
+        for name in held
+        for one in tickets_of(view, name)
+        if not one.is_usable
+    )
+
+
+def _troubles(session: Session) -> dict[str, str]:
+    """The sentences, each with the resource that it is about."""
+    if session.before is None:
+        return {}
+    status, cib = session.status(), session.applied().cib
+    before, by_resource = set(failures_of(session.before)), _failures_by_resource(status)
+    meant = {name for one in session.touched for name in (one, *members_of(cib, one))}
+    emptied = {line.node for line in node_lines(session, ()) if line.state == "standby"} & session.touched
+    left = set(_to_leave(session)) if session.options.wait else set()
+    unclean = {view.node for view in status.nodes if view.unclean}  # Without fencing, a lost node counts as off.
+    found: dict[str, str] = {}
+    blocked = obstacles(cib) if session.client.software == HASHELLD else {}
+    waiting = waiting_in(session.applied_view()).to_start if meant else frozenset()
+    for one in instances(session, None if emptied else {*meant, *by_resource, *(name for name, _node in left)}):
+        if one.resource in blocked and not one.nodes:
+            is_wanted = one.resource in meant and not one.is_to_stop
+            found |= {f"{one.resource} is not running: {blocked[one.resource]}": one.resource} if is_wanted else {}
+            continue
+        failed = by_resource.get(one.resource, [])
+        fresh = [failure for failure in failed if failure not in before]
+        is_stuck = any(result.operation == "stop" for _, result in failed)  # Without fencing, it is then not managed.
+        if not one.is_managed and not is_stuck:
+            continue
+        reason = "; ".join(failure_text(result, node) for node, result in fresh or failed) or _blocked(one, status)
+        if fresh or (one.resource in meant and (one.nodes or one.resource not in waiting)):
+            is_doubted = bool(failed) or not unclean.isdisjoint(one.may_run_on)
+            said = _trouble(_as_asked(cib, one), reason, is_doubted=is_doubted, is_fresh=bool(fresh))
+            found |= dict.fromkeys(said, one.resource)
+        if staying := tuple(node for node in one.nodes if node in emptied or (one.resource, node) in left):
+            found[f"{one.resource} is still running on {listed(staying)}: {reason}"] = one.resource
+    if session.has_waited:
+        found |= {text: "" for text in unmet_roles(session) if text not in found}
+    return found
+
+
+def _failures_by_resource(status: StatusIs) -> dict[str, list[Failure]]:
+    found: dict[str, list[Failure]] = {}
+    for node, result in failures_of(status):
+        found.setdefault(without_number(result.resource), []).append((node, result))
+    return found
+
+
+def _as_asked(cib: Cib, one: Instance) -> Instance:
+    """A member that is started by name runs, even though its group is stopped."""
+    found = cib.find(one.resource)
+    is_started = isinstance(found, Primitive) and (value_of(found.meta, "target-role") or "").lower() == "started"
+    return replace(one, is_to_stop=False) if is_started and one.member_of and not one.clone else one
+
+
+def _to_leave(session: Session) -> Iterator[tuple[str, NodeId]]:
+    """The primitives that the command has moved or banned, with each node that they have to leave."""
+    cib = session.applied().cib
+    for location in leftovers_of(cib):
+        node = node_of(location)
+        if location.id not in session.touched or location.resource is None or node is None:
+            continue
+        parts = (location.resource, *members_of(cib, location.resource))
+        if location.id.startswith(CLI_BAN):
+            nodes: tuple[NodeId, ...] = (node,) if location.role is None else ()
+        else:
+            running = active_nodes(session, location.resource)
+            nodes = () if node in running else running
+        yield from product(parts, nodes)
+
+
+def _blocked(one: Instance, status: StatusIs) -> str:
+    """Why a resource is not started or stopped, according to the DC."""
+    otherwise = "no node may run it" if one.role == "Stopped" else f"see resource why {one.resource}"
+    told = (text.partition(": ") for text in status.blocked)
+    return next((reason for name, _, reason in told if name == one.resource), otherwise)
+
+
+def _trouble(one: Instance, reason: str, *, is_doubted: bool, is_fresh: bool) -> Iterator[str]:
+    if one.role == UNKNOWN and is_doubted:
+        yield f"It is not known whether {one.resource} runs on {listed(one.may_run_on)}: {reason}"
+    elif one.role == "Stopped" and not one.note:
+        yield f"{one.resource} is not running: {reason}"
+    elif one.nodes and one.is_to_stop:
+        yield f"{one.resource} is still running on {listed(one.nodes)}: {reason}"
+    elif one.clone and is_fresh:
+        yield f"{one.resource} is not running everywhere: {reason}"
