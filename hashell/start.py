@@ -19,6 +19,10 @@ COLLECTED_AFTER: Final = 50_000
 """New objects before the next search for garbage. Imports and parsers create many objects and no garbage."""
 COLLECTED_FIRST_AFTER: Final = 500_000
 """The same before the first search. Most commands end earlier, even with a thousand resources."""
+_OF_DAEMON: Final = ("model", "cib", "wire", "policy", "agents", "takeover", "answers", "config")
+"""The packages of hashelld that the shell uses."""
+_NOT_LOADED: Final = ("hashell.generate", "hashell.packaging", "hashell.web.server")
+"""The tools of developers, and what needs Tornado: `web` imports that itself."""
 
 
 def collect_less_often() -> None:
@@ -30,6 +34,26 @@ def collect_less_often() -> None:
 
 def _collected(_phase: str, _details: dict[str, int]) -> None:
     gc.set_threshold(COLLECTED_AFTER)
+
+
+def load_all_code() -> None:
+    """Import every module that the shell may need later. The scripts for nodes are read with their modules.
+
+    A command that may outlast an update of its files calls this before it begins. A later import would mix two
+    versions, or fail because the module has moved.
+    """
+    for package in ("hashell", *(f"hashelld.{name}" for name in _OF_DAEMON)):
+        _load(package)
+
+
+def _load(name: str) -> None:
+    """Import a module, or a package with all that it contains."""
+    from importlib import import_module
+    from pkgutil import iter_modules
+
+    for inner in iter_modules(getattr(import_module(name), "__path__", ()), f"{name}."):
+        if inner.name not in _NOT_LOADED and not inner.name.endswith(".__main__"):
+            _load(inner.name)
 
 
 def report_errors_of_threads() -> None:

@@ -13,6 +13,7 @@ from hashell.grammar.offers import words
 from hashell.grammar.registry import command
 from hashell.outcomes import Listing, Message, Outcome
 from hashell.session.session import Session
+from hashell.start import load_all_code
 from hashell.status.monitoring.cluster_metrics import cluster_metrics
 from hashell.status.monitoring.exposition import Metric, exposition
 from hashell.status.monitoring.own_metrics import finding_metrics, incident_metrics, own_metrics, up
@@ -57,7 +58,9 @@ def metrics(session: Session, *, listen: Address = "", rules: Rules = False, das
         return Listing(text=_text(session, time.monotonic()).rstrip("\n"), language="text")
     from hashell.status.monitoring.exporter import parse_address, serve
 
-    serve(parse_address(listen), lambda: current(session))
+    address = parse_address(listen)
+    load_all_code()
+    serve(address, lambda: current(session))
     return Message(text="")
 
 

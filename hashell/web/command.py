@@ -19,6 +19,7 @@ from hashell.grammar.offers import words
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.session.session import Session
+from hashell.start import load_all_code
 
 
 Action = Annotated[
@@ -104,6 +105,7 @@ def web(
     from hashell.web.server import serve, service
     from hashell.web.server.sessions import Person
 
+    load_all_code()
     if action == "service":
         service.serve(
             service.Options(client=session.client, listen=listen, certificate=certificate, key=key, names=server_name)

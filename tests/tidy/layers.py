@@ -143,8 +143,9 @@ TABLES = (
     "hashell.compat.run",
     "hashell.compat.pcs.run",
     "hashell.generate.limits",
+    "hashell.start",
 )
 """The modules that may import by name: each has a table of commands or views, of which a run needs a single row.
 
-The table of limits reads one constant of each part for the manual.
+The table of limits reads one constant of each part for the manual. `start` loads all modules for long commands.
 """

@@ -1,16 +1,20 @@
-"""Which modules are loaded at the start: the shared model and single commands load few."""
+"""Which modules are loaded at the start: single commands load few, and what runs for long loads all."""
 
 from __future__ import annotations
 
+import ast
+import socket
 import subprocess
 import sys
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 
+from hashell.grammar.registry import LEVELS
 from tests.labs.loopback import SHELL_LIMIT_S, Daemon, LoopbackCluster, environment
 from tests.tidy.layers import ONLY_FOR_THE_SHELL
-from tests.tidy.sources import ROOT, imports_of, is_ours, is_within, modules
+from tests.tidy.sources import ROOT, imports_of, is_ours, is_within, modules, nodes_of
 
 
 HEAVY = ("asyncio", "zmq", "dataclasses", "argparse", "prompt_toolkit", "rich", "sqlite3", "xml.etree.ElementTree")
@@ -38,6 +42,7 @@ primitive db ocf:hashell:Dummy
 primitive web ocf:hashell:Dummy
 group shop db web
 """
+RUN_AND_LIST = "import sys; from hashell.main import main; main(sys.argv[1:]); print(*sys.modules)"
 
 
 def loaded_after(*names: str) -> set[str]:
@@ -122,3 +127,51 @@ def test_status_loads_only_the_packages_that_are_named(daemon: Daemon):
     device = 'primitive power stonith:null params hostlist="node1 node2 node3"'
     fenced = loaded_by_status(daemon, f"{device}\nproperty stonith-enabled=true")
     assert packages_among(fenced) == PACKAGES_OF_STATUS | PACKAGES_OF_FENCING
+
+
+@pytest.mark.parametrize(
+    ("line", "refusal"),
+    [
+        ("cluster rolling true", "talks to another daemon"),
+        ("metrics --listen {taken}", "in use"),
+        ("web --listen {taken}", "in use"),
+    ],
+)
+def test_a_command_that_may_outlast_an_update_loads_all_its_code_before_it_begins(
+    tmp_path: Path, line: str, refusal: str
+):
+    """Each is refused at its first step, and then tells what it has loaded."""
+    with socket.create_server(("127.0.0.1", 0)) as taken:
+        words = line.format(taken=f"127.0.0.1:{taken.getsockname()[1]}").split()
+        program = [sys.executable, "-c", RUN_AND_LIST, "--socket", tmp_path / "socket", *words]
+        done = subprocess.run(program, cwd=ROOT, capture_output=True, text=True, check=True, timeout=120)
+    assert refusal in done.stderr
+    loaded = set(done.stdout.split())
+    by_tables = ("hashell.commands", "hashell.views", "hashell.compat")
+    needed = {name for level in LEVELS.values() for name in level.modules}
+    needed |= {
+        module.name for module in modules() if module.name.startswith(by_tables) and "__main__" not in module.name
+    }
+    needed |= {
+        imported.name
+        for module in modules()
+        if module.name in loaded
+        for imported in imports_of(module)
+        if is_ours(imported.name) and not imported.is_for_types
+    }
+    if words[0] != "web":
+        needed = {name for name in needed if not is_within(name, "hashell.web.server")}
+    assert needed - loaded == set()
+
+
+def test_scripts_for_nodes_are_read_when_their_module_is_imported():
+    late = [
+        module.at(call.lineno, "reads a script inside a function")
+        for module in modules("hashell")
+        if "Script.beside" in module.text
+        for function in nodes_of(module.name)
+        if isinstance(function, ast.FunctionDef | ast.AsyncFunctionDef | ast.Lambda)
+        for call in ast.walk(function)
+        if isinstance(call, ast.Call) and ast.unparse(call.func) == "Script.beside"
+    ]
+    assert not late, "\n".join(late)

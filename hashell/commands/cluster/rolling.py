@@ -9,6 +9,7 @@ from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.session.retry import Clock
 from hashell.session.session import Session
+from hashell.start import load_all_code
 from hashelld.model.resource import Group
 
 
@@ -69,6 +70,8 @@ def cluster_rolling(
         line=line or "", nodes=nodes, reboots=reboot, fails_back=failback, only_goes_on=continue_, within_ms=within
     )
     check_request(request, aborts=abort)
+    if not (abort or dry_run):
+        load_all_code()  # The command may update hashell on this node.
     run = Run(session, SshHosts(session), request, Clock(LOOK_S))
     if abort:
         return run.abort()
