@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -22,6 +24,14 @@ def hosts(tmp_path: Path) -> SshHosts:
     folder = tmp_path / "it's a folder"
     folder.mkdir()
     return SshHosts(Session(MemoryClient(), programs=LocalPrograms()), str(folder))
+
+
+@pytest.fixture
+def restored_environment() -> Iterator[None]:
+    before = dict(os.environ)
+    yield
+    os.environ.clear()
+    os.environ.update(before)
 
 
 def look(hosts: SshHosts, offset: int | None = None) -> Job:
@@ -56,15 +66,13 @@ def test_a_job_is_alone_and_one_that_is_killed_has_no_exit_code(hosts: SshHosts,
     assert (ended(hosts).name, ended(hosts).code) == ("first", None)
 
 
+@pytest.mark.usefixtures("restored_environment")
 @pytest.mark.parametrize("locale", [None, "C.UTF-8"])
 def test_a_command_has_the_user_folder_and_environment_of_the_login(
-    hosts: SshHosts, monkeypatch: pytest.MonkeyPatch, tmp_path: Path, locale: str | None
+    hosts: SshHosts, tmp_path: Path, locale: str | None
 ) -> None:
-    monkeypatch.setenv("HOME", str(tmp_path))
-    monkeypatch.setenv("PATH", "/usr/bin:/bin")
-    monkeypatch.delenv("LC_ALL", raising=False)
-    if locale:
-        monkeypatch.setenv("LC_ALL", locale)
+    os.environ.pop("LC_ALL", None)
+    os.environ.update({"HOME": str(tmp_path), "PATH": "/usr/bin:/bin"}, **({"LC_ALL": locale} if locale else {}))
     line = 'echo "$0 $# $(id -u) $(umask) $PWD"; env | grep -Ev "^(OLDPWD|SHLVL|_)=" | sort'
     by_hand = LocalPrograms().run(("sh", "-c", f"cd && {line}"))
     assert hosts.start(OWN, "first", line, look(hosts).boot) == ""
