@@ -43,13 +43,15 @@ def _about(answer: wire.Refused, request: wire.Request) -> str:
 
 def _diagnostics(answer: wire.Refused, request: wire.MakeCommit, before: Cib) -> tuple[Problem, ...]:
     """The diagnostics behind a refusal. A daemon sends only their sentences, so the shell repeats the checks."""
-    from hashelld.cib.unsupported import unsupported_diagnostics
-    from hashelld.cib.verify.admission import inadmissible
-    from hashelld.cib.verify.configuration import verify
-    from hashelld.io.plans.effort import bounded
-
     told = frozenset(answer.details)
     if not told or answer.code not in _OF_CONTENT:
+        return ()
+    try:
+        from hashelld.cib.unsupported import unsupported_diagnostics
+        from hashelld.cib.verify.admission import inadmissible
+        from hashelld.cib.verify.configuration import verify
+        from hashelld.io.plans.effort import bounded
+    except ImportError:  # An earlier `cluster rolling` has installed these files, which do not fit what it has loaded.
         return ()
 
     def named(found: list[Diagnostic]) -> list[Diagnostic]:
