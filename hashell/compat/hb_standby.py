@@ -7,13 +7,13 @@ from typing import Final
 from hashell.compat.members import full_members
 from hashell.compat.run import ERROR, Answer
 from hashell.compat.services import services
-from hashell.configuration.objects import leftovers_of
 from hashell.errors import Refused
 from hashell.grammar.words import join
 from hashell.outcomes import Message
 from hashell.run import run_line
 from hashell.session.session import Session
 from hashelld.agents.shims.options import HELP, Command, Known, Options
+from hashelld.cib.moves import moves_of
 from hashelld.model.ids import NodeId
 
 
@@ -40,7 +40,7 @@ def _change_over(session: Session, options: Options, program: str, *, is_takeove
     told = []
     names = _meant(session, [one.resource for one in services(session) if one.owner == source], part, own, target)
     # A service cannot leave while a move holds another one that it must run with. So those that are held go first.
-    for name in sorted(names, key=lambda one: not leftovers_of(session.applied().cib, one)):
+    for name in sorted(names, key=lambda one: not moves_of(session.applied().cib, one)):
         session.forget()
         if any(one.resource == name and one.owner == source for one in services(session)):
             outcome = run_line(session, join(["resource", "move", name, target])).outcome

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from hashell.configuration.objects import CLI_PREFER, leftovers_of
 from hashell.planning.failback.failovers import Past, read_past
 from hashell.planning.failback.preferred import service_homes
 from hashell.session.session import Session
 from hashelld.cib.edit import Delete, apply
+from hashelld.cib.moves import PREFER, moves_of
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId
 
@@ -33,5 +33,5 @@ def failing_back(session: Session, home: NodeId) -> set[str]:
 
 def _without_moves(session: Session) -> tuple[ClusterView, Past]:
     view = session.applied_view()
-    preferences = tuple(Delete(one.id) for one in leftovers_of(view.cib) if one.id.startswith(CLI_PREFER))
+    preferences = tuple(Delete(one.id) for one in moves_of(view.cib) if one.id.startswith(PREFER))
     return replace(view, cib=apply(view.cib, preferences)), read_past(session.client, session.status(), view.cib)

@@ -10,7 +10,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashell.configuration.objects import CLI_PREFER, leftovers_of, node_of, resource_of
+from hashell.configuration.objects import resource_of
 from hashell.errors import Failed, HashellError, Refused, TimedOut
 from hashell.outcomes import Change, Message, Outcome, Table
 from hashell.planning.failback.away import Away, away_from_home, temporary_constraints
@@ -32,6 +32,7 @@ from hashell.session.session import COMMIT_ATTEMPTS_MAX, Session
 from hashell.views.times import TIME_OF_DAY, local_time
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, Put, apply
+from hashelld.cib.moves import moves_of, node_of, preference_id
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.cib.view import ClusterView
 from hashelld.model.ids import NodeId, Version, without_number
@@ -244,8 +245,8 @@ def _nothing(view: ClusterView, way: Way, resources: Sequence[str], nodes: Seque
         why = stated(tops, "is at home") if tops else "no resource is away from home"
     held = [
         f"{one.resource} stays on {node_of(one)} after resource move, until: resource clear {one.resource}"
-        for one in leftovers_of(view.cib)
-        if one.id == f"{CLI_PREFER}{one.resource}" and not one.rules and (not tops or one.resource in tops)
+        for one in moves_of(view.cib)
+        if one.id == preference_id(one.resource or "") and not one.rules and (not tops or one.resource in tops)
     ]
     return Message(text="\n".join((f"Nothing to do: {why}.", *held)), data={"changed": False, "moved": []})
 

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from hashell.configuration.changes import set_at_once
 from hashell.configuration.lifetimes import now_of
-from hashell.configuration.objects import CLI_BAN, CLI_PREFER, resource_of
+from hashell.configuration.objects import resource_of
 from hashell.errors import Refused
 from hashell.outcomes import Message
 from hashell.planning.failback.away import away_from_home
@@ -25,6 +25,7 @@ from hashell.session.session import Session
 from hashelld.cib.diff import difference
 from hashelld.cib.document import DEFAULT_SETS, PROPERTY, Cib, Properties
 from hashelld.cib.edit import Delete, Put, apply
+from hashelld.cib.moves import is_move
 from hashelld.cib.properties import RECHECK, is_set, properties
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.cib.view import ClusterView
@@ -131,7 +132,7 @@ def set_failback(session: Session, name: str, *, is_auto: bool, hours: Hours | N
 
 def _together(view: ClusterView, name: str) -> list[Item]:
     """The resource, then the others that move with it; with the scores of their locations, except those of `move`."""
-    moves = (one.id for one in view.cib.constraints if one.id.startswith((CLI_PREFER, CLI_BAN)))
+    moves = (one.id for one in view.cib.constraints if is_move(one.id))
     situation = observed(replace(view, cib=apply(view.cib, tuple(Delete(one) for one in moves))))
     read_colocations(situation)
     apply_locations(situation)

@@ -7,7 +7,6 @@ from collections.abc import Iterator
 from typing import Annotated, Final
 
 import msgspec
-from msgspec.structs import replace
 
 from hashell.errors import Usage
 from hashell.grammar.kinds import Kind, node_candidates
@@ -19,7 +18,7 @@ from hashelld.model.constraint import Location
 from hashelld.model.duration import format_duration, parse_duration
 from hashelld.model.ids import NodeId
 from hashelld.model.resource import AttributeSet, NvPair
-from hashelld.model.rule import AttributeTest, DateTest, Rule
+from hashelld.model.rule import DateTest, Rule
 
 
 FOR: Final = "for"
@@ -124,13 +123,12 @@ def without_timed(sets: tuple[AttributeSet, ...], name: str) -> tuple[AttributeS
     return tuple(one for one in sets if not (_is_timed(one) and [pair.name for pair in one.pairs] == [name]))
 
 
-def until(location: Location, end: str) -> Location:
-    """A constraint for one node that ends at a given time."""
-    tests = (
-        AttributeTest(attribute="#uname", operation="eq", value=location.node),
-        DateTest(operation="lt", end=end),
-    )
-    return replace(location, node=None, score=None, rules=(Rule(conditions=tests, score=location.score),))
+def has_expired(location: Location, now_ms: int) -> bool:
+    """Is the time over for which a move or ban was made?"""
+    from hashelld.policy.dates import date_holds
+
+    tests = (test for rule in location.rules for test in rule.conditions if isinstance(test, DateTest))
+    return any(test.operation == "lt" and not date_holds(test, now_ms) for test in tests)
 
 
 def _is_timed(attribute_set: AttributeSet) -> bool:

@@ -11,15 +11,11 @@ from hashell.settings import HASHELLD
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit, Put
 from hashelld.cib.unsupported import obstacles_in
-from hashelld.model.constraint import Location
 from hashelld.model.ids import NodeId, Version
 from hashelld.model.node import Node
 from hashelld.model.resource import Resource, value_of, with_value
-from hashelld.model.rule import AttributeTest
 
 
-CLI_PREFER = "cli-prefer-"
-CLI_BAN = "cli-ban-"
 TRACE = "trace_ra"
 UNCHANGED = "Nothing to change."
 
@@ -58,26 +54,6 @@ def with_attribute(cib: Cib, node: NodeId, name: str, value: str | None) -> tupl
     if value_of(found.attributes, name) == value:
         return ()
     return (Put(replace(found, attributes=with_value(found.attributes, name, value))),)
-
-
-def leftovers_of(cib: Cib, resource: str | None = None) -> tuple[Location, ...]:
-    """The constraints that `move` and `ban` created, for one resource or for all."""
-    return tuple(
-        found
-        for found in cib.constraints
-        if isinstance(found, Location)
-        and found.id.startswith((CLI_PREFER, CLI_BAN))
-        and resource in (None, found.resource)
-    )
-
-
-def node_of(location: Location) -> NodeId | None:
-    """The node in a constraint of `move` or `ban`; in one with a time limit, the node is in its rule."""
-    for rule in location.rules:
-        for test in rule.conditions:
-            if isinstance(test, AttributeTest) and test.attribute == "#uname" and test.value is not None:
-                return NodeId(test.value)
-    return location.node
 
 
 def carry_out(session: Session, edits: tuple[Edit, ...], text: str, *, wait: bool = False) -> Message:

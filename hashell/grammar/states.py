@@ -13,9 +13,9 @@ from hashell.grammar.offers import OfNode, OfResource
 from hashell.grammar.scope import Scope
 from hashell.outcomes import Candidate
 from hashelld.cib.document import Cib
+from hashelld.cib.moves import moves_of
 from hashelld.cib.resources import is_promotable, members_of, resource_names_of
 from hashelld.cib.view import ClusterView, NodeView
-from hashelld.model.constraint import Location
 from hashelld.model.history import Role
 from hashelld.model.ids import without_number
 from hashelld.model.option import parse_boolean
@@ -73,7 +73,7 @@ class States:
     @cached_property
     def moved(self) -> set[str | None]:
         """The resources for which a move or a ban has left a constraint."""
-        return {one.resource for one in self.cib.constraints if isinstance(one, Location) and one.id.startswith("cli-")}
+        return {one.resource for one in moves_of(self.cib)}
 
     @cached_property
     def services(self) -> dict[str, list[str]]:

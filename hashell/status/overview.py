@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
-from hashell.configuration.objects import CLI_BAN, leftovers_of, node_of
 from hashell.outcomes import UNKNOWN, Instance, Leftover, NodeLine, StatusReport
 from hashell.session.session import Session, view_of
 from hashell.status.unknown import unknown_nodes
 from hashelld.cib.document import Cib
 from hashelld.cib.lang.quoting import format_agent
+from hashelld.cib.moves import is_ban, moves_of, node_of
 from hashelld.cib.properties import properties
 from hashelld.cib.resources import effective_agent, is_promotable, members_of, parents_of, stopped_by
 from hashelld.cib.unsupported import unsupported
@@ -98,9 +98,9 @@ def report_of(
                 constraint=c.id,
                 resource=c.resource or "",
                 node=node_of(c) or NodeId(""),
-                is_ban=c.id.startswith(CLI_BAN),
+                is_ban=is_ban(c),
             )
-            for c in leftovers_of(cib)
+            for c in moves_of(cib)
         ),
         is_in_maintenance=properties(cib).is_in_maintenance,
         tickets=ticket_lines(view),

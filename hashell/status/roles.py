@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from hashell.configuration.objects import CLI_BAN, leftovers_of, node_of
 from hashell.planning.promotions import clone_with_roles
 from hashell.planning.tickets import waiting_in
 from hashell.session.session import Session
 from hashell.status.overview import active_nodes, instances
+from hashelld.cib.moves import is_ban, moves_of, node_of
 from hashelld.cib.resources import members_of
 from hashelld.model.history import Role
 from hashelld.model.wording import listed
@@ -17,7 +17,7 @@ from hashelld.model.wording import listed
 def unmet_roles(session: Session) -> Iterator[str]:
     """A sentence each, after the command has waited. Clones that do not run or are not managed are told elsewhere."""
     cib = session.applied().cib
-    moves = [one for one in leftovers_of(cib) if one.id in session.touched and one.resource is not None]
+    moves = [one for one in moves_of(cib) if one.id in session.touched and one.resource is not None]
     named = (*sorted(session.touched), *(str(one.resource) for one in moves))
     for clone in dict.fromkeys(filter(None, (clone_with_roles(cib, name) for name in named))):
         is_managed = all(one.is_managed for one in instances(session) if one.group == clone)
@@ -28,7 +28,7 @@ def unmet_roles(session: Session) -> Iterator[str]:
     for move in moves if session.options.wait else ():
         name, node = str(move.resource), node_of(move)
         promoted = active_nodes(session, name, Role.PROMOTED)
-        if move.role is not None and promoted and (node in promoted) is move.id.startswith(CLI_BAN):
+        if move.role is not None and promoted and (node in promoted) is is_ban(move):
             yield f"{name} is still promoted on {listed(promoted)}; see resource why {name}"
 
 

@@ -7,7 +7,6 @@ from itertools import product
 
 from msgspec.structs import replace
 
-from hashell.configuration.objects import CLI_BAN, leftovers_of, node_of
 from hashell.errors import Failed
 from hashell.outcomes import UNKNOWN, Instance
 from hashell.planning.failures import Failure, failures_of
@@ -18,6 +17,7 @@ from hashell.settings import HASHELLD
 from hashell.status.overview import active_nodes, instances, node_lines
 from hashell.status.roles import unmet_roles
 from hashelld.cib.document import Cib
+from hashelld.cib.moves import is_ban, moves_of, node_of
 from hashelld.cib.resources import members_of
 from hashelld.cib.unsupported import obstacles
 from hashelld.model.ids import NodeId, without_number
@@ -108,12 +108,12 @@ def _as_asked(cib: Cib, one: Instance) -> Instance:
 def _to_leave(session: Session) -> Iterator[tuple[str, NodeId]]:
     """The primitives that the command has moved or banned, with each node that they have to leave."""
     cib = session.applied().cib
-    for location in leftovers_of(cib):
+    for location in moves_of(cib):
         node = node_of(location)
         if location.id not in session.touched or location.resource is None or node is None:
             continue
         parts = (location.resource, *members_of(cib, location.resource))
-        if location.id.startswith(CLI_BAN):
+        if is_ban(location):
             nodes: tuple[NodeId, ...] = (node,) if location.role is None else ()
         else:
             running = active_nodes(session, location.resource)

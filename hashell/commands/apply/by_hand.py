@@ -14,9 +14,10 @@ from msgspec.structs import replace
 
 from hashell.configuration.failback_rules import HOME, RECHECK_ID, STICKINESS, has_window
 from hashell.configuration.lifetimes import end_in
-from hashell.configuration.objects import CLI_BAN, CLI_PREFER, TRACE
+from hashell.configuration.objects import TRACE
 from hashelld.cib.document import PROPERTY, RSC_DEFAULTS, Cib, Object, Properties, key_of
 from hashelld.cib.edit import Put, apply
+from hashelld.cib.moves import is_move
 from hashelld.cib.properties import MAINTENANCE, STOP_ALL
 from hashelld.cib.references import names_in
 from hashelld.cib.resources import is_promotable, parents_of
@@ -62,7 +63,7 @@ def without_orphans(before: Cib, after: Cib) -> Cib:
 def _is_steering(item: Object) -> bool:
     """Is it a constraint of `move`, `ban` or `failback`?"""
     is_own = isinstance(item, Location) and item.id == f"{item.resource}{HOME}"
-    return is_own or (isinstance(item, Location) and item.id.startswith((CLI_PREFER, CLI_BAN)))
+    return is_own or (isinstance(item, Location) and is_move(item.id))
 
 
 class _Keeper:

@@ -7,31 +7,21 @@ from typing import Annotated
 import msgspec
 from msgspec.structs import replace
 
-from hashell.configuration.lifetimes import LifetimeRequest, NodeFor, end_of, read_wish, until
-from hashell.configuration.objects import (
-    CLI_BAN,
-    CLI_PREFER,
-    carry_out,
-    check_runnable,
-    leftovers_of,
-    node_of,
-    resource_of,
-    settle,
-)
+from hashell.configuration.lifetimes import LifetimeRequest, NodeFor, end_of, read_wish
+from hashell.configuration.objects import carry_out, check_runnable, resource_of, settle
 from hashell.errors import Failed, Refused, Usage
 from hashell.grammar.kinds import NodeRef, ResourceRef, Wait, flag
 from hashell.grammar.registry import command
 from hashell.outcomes import Message, Outcome
 from hashell.session.session import Session
 from hashell.status.overview import active_nodes, whereabouts
-from hashelld.cib.document import Cib
-from hashelld.cib.edit import Delete, Edit, Put, apply
+from hashelld.cib.edit import Delete, Edit, apply
+from hashelld.cib.moves import ban, move_edits, moves_of, preference, preference_id, until
 from hashelld.cib.resources import promoted_max_of
 from hashelld.cib.unsupported import obstacles
 from hashelld.model.constraint import Location
 from hashelld.model.history import Role
-from hashelld.model.ids import ConstraintId, NodeId, ResourceId
-from hashelld.model.score import INFINITY, format_score
+from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.wording import listed
 
 
@@ -47,19 +37,19 @@ class _Moved(msgspec.Struct, frozen=True):
     def __str__(self) -> str:
         return f"The promoted instance of {self.resource}" if self.role else self.resource
 
+    @property
+    def role_name(self) -> str | None:
+        return self.role.value if self.role else None
+
     def nodes(self, session: Session) -> tuple[NodeId, ...]:
         return active_nodes(session, self.resource, self.role)
 
     def is_on(self, session: Session, node: NodeId) -> bool:
-        """Several instances may be promoted, and then the others stay where they are."""
+        """Does it run only on this node? A role may also be on others: a move leaves other promoted instances alone."""
         return node in self.nodes(session) if self.role else self.nodes(session) == (node,)
 
     def whereabouts(self, session: Session) -> str:
         return whereabouts(session, self.resource, self.role)
-
-    def location(self, name: str, node: NodeId, score: int) -> Location:
-        role = self.role.value if self.role else None
-        return Location(id=ConstraintId(name), resource=self.resource, node=node, score=format_score(score), role=role)
 
 
 @command(
@@ -92,23 +82,23 @@ def resource_move(
     resource_of(cib, resource)
     if resource in obstacles(cib):
         check_runnable(session, cib, resource)
-    wish = _one(session, node)
-    moved = _Moved(resource, Role.PROMOTED if _is_switchover(session, resource, wish) else None)
-    if not wish.nodes:
-        return _ban(session, moved, wish, wait=wait)
-    target = wish.nodes[0]
+    destination = _read_destination(session, node)
+    moved = _Moved(resource, Role.PROMOTED if _is_switchover(session, resource, destination) else None)
+    if not destination.nodes:
+        return _ban(session, moved, destination, wait=wait)
+    target = destination.nodes[0]
     if moved.is_on(session, target):
         raise Refused(f"{moved} already runs on {target}.")
-    edits = _bound(session, cib, moved, target, wish)
-    if keep or wish.for_ms or not session.client.has_cluster:
-        told = f"{moved} moves to {target} and stays there {_until(resource, wish)}"
+    edits = _edits(session, preference(resource, target, moved.role_name), destination)
+    if keep or destination.for_ms or not session.client.has_cluster:
+        told = f"{moved} moves to {target} and stays there {_told_end(resource, destination)}"
         said = carry_out(session, edits, told, wait=wait or session.options.wait)
         if session.has_waited and moved.is_on(session, target):
-            return replace(said, text=f"{moved} runs on {target} and stays there {_until(resource, wish)}")
+            return replace(said, text=f"{moved} runs on {target} and stays there {_told_end(resource, destination)}")
         return said
     session.intend(edits=edits)
     said = carry_out(session, edits, "", wait=True)
-    return _settled(session, moved, target, said)
+    return _finish_move(session, moved, target, said)
 
 
 @command(
@@ -121,61 +111,57 @@ def resource_move(
 def resource_ban(session: Session, resource: ResourceRef, *node: NodeFor, wait: Wait = False) -> Outcome:
     """Ban a resource from a node (by default where it runs) until `resource clear`, or for a time (`for 30min`)."""
     resource_of(session.applied().cib, resource)
-    return _ban(session, _Moved(resource), _one(session, node), wait=wait)
+    return _ban(session, _Moved(resource), _read_destination(session, node), wait=wait)
 
 
 @command("resource", "clear", aliases=("unmove", "unmigrate", "unban"), examples=("resource clear web",), in_web=True)
 def resource_clear(
     session: Session, resource: ResourceRef, node: NodeRef | None = None, *, wait: Wait = False
 ) -> Outcome:
-    """Delete the constraints that `move` and `ban` created."""
-    found = leftovers_of(session.applied().cib, resource)
-    gone = tuple(Delete(old.id) for old in found if node in (None, node_of(old)))
+    """Delete the constraints that `move` and `ban` created.
+
+    A clone and the resources in it share their constraints, so any of their names clears all.
+    """
+    gone = tuple(Delete(old.id) for old in moves_of(session.applied().cib, resource, node))
     if not gone:
         return Message(text=f"{resource} has no constraints of move or ban.", data={"changed": False})
     return carry_out(session, gone, f"Removed {listed(tuple(edit.id for edit in gone))}.", wait=wait)
 
 
-def _one(session: Session, words: tuple[str, ...]) -> LifetimeRequest:
-    """At most one node, and perhaps a time."""
-    wish = read_wish(session, words)
-    if len(wish.nodes) > 1 or wish.is_on is not None or wish.until_reboot:
+def _read_destination(session: Session, words: tuple[str, ...]) -> LifetimeRequest:
+    """Read the words after the resource: at most one node, and perhaps a time."""
+    destination = read_wish(session, words)
+    if len(destination.nodes) > 1 or destination.is_on is not None or destination.until_reboot:
         raise Usage("Name one node, optionally followed by a time: for 30min")
-    return wish
+    return destination
 
 
-def _until(resource: str, wish: LifetimeRequest) -> str:
-    return wish.told.strip() + "." if wish.for_ms else f"until: resource clear {resource}"
+def _told_end(resource: str, destination: LifetimeRequest) -> str:
+    return destination.told.strip() + "." if destination.for_ms else f"until: resource clear {resource}"
 
 
-def _is_switchover(session: Session, resource: ResourceId, wish: LifetimeRequest) -> bool:
-    """Is this a promotable clone of which no instance has to move, because one is on the node, or several run?"""
+def _is_switchover(session: Session, resource: ResourceId, destination: LifetimeRequest) -> bool:
+    """Does only the promoted role move? It does if the clone runs on the node already, or without one, on several."""
     if not promoted_max_of(session.applied().cib, resource):
         return False
     running = active_nodes(session, resource)
-    return wish.nodes[0] in running if wish.nodes else len(running) > 1
+    return destination.nodes[0] in running if destination.nodes else len(running) > 1
 
 
-def _bound(session: Session, cib: Cib, moved: _Moved, node: NodeId, wish: LifetimeRequest) -> tuple[Edit, ...]:
-    return _replacing(session, cib, moved.location(f"{CLI_PREFER}{moved.resource}", node, INFINITY), wish)
-
-
-def _ban(session: Session, moved: _Moved, wish: LifetimeRequest, *, wait: bool) -> Outcome:
-    nodes = wish.nodes or moved.nodes(session)
+def _ban(session: Session, moved: _Moved, destination: LifetimeRequest, *, wait: bool) -> Outcome:
+    nodes = destination.nodes or moved.nodes(session)
     if len(nodes) != 1:
         raise Refused(f"{moved} runs {moved.whereabouts(session)}: name the node.")
-    ban = moved.location(f"{CLI_BAN}{moved.resource}-on-{nodes[0]}", nodes[0], -INFINITY)
-    edits = _replacing(session, session.applied().cib, ban, wish)
-    told = f"{moved} is banned from {nodes[0]} {_until(moved.resource, wish)}"
+    edits = _edits(session, ban(moved.resource, nodes[0], moved.role_name), destination)
+    told = f"{moved} is banned from {nodes[0]} {_told_end(moved.resource, destination)}"
     return carry_out(session, edits, told, wait=wait)
 
 
-def _replacing(session: Session, cib: Cib, made: Location, wish: LifetimeRequest) -> tuple[Edit, ...]:
-    """The edits for a constraint, in the place of others for the same resource and node."""
-    assert made.resource is not None
-    old = leftovers_of(cib, made.resource)
-    stale = tuple(Delete(one.id) for one in old if one.id != made.id and node_of(one) == made.node)
-    return (*stale, Put(until(made, end_of(session, wish.for_ms)) if wish.for_ms else made))
+def _edits(session: Session, made: Location, destination: LifetimeRequest) -> tuple[Edit, ...]:
+    """The edits that add a constraint, for as long as the user has asked."""
+    return move_edits(
+        session.applied().cib, until(made, end_of(session, destination.for_ms) if destination.for_ms else None)
+    )
 
 
 def _is_disabled(session: Session, resource: ResourceId) -> bool:
@@ -185,9 +171,12 @@ def _is_disabled(session: Session, resource: ResourceId) -> bool:
     return all(item.is_disabled for item in named(observed(session.view()), resource))
 
 
-def _settled(session: Session, moved: _Moved, target: NodeId, said: Message) -> Outcome:
-    """The resource is where it was sent: remove what sent it there, if it then stays."""
-    constraint = ConstraintId(f"{CLI_PREFER}{moved.resource}")
+def _finish_move(session: Session, moved: _Moved, target: NodeId, said: Message) -> Outcome:
+    """Delete the constraint of a finished move, unless the resource would then move back.
+
+    Raises `Failed` if a resource that should run has not arrived; its constraint then stays.
+    """
+    constraint = preference_id(moved.resource)
     data: dict[str, object] = {**said.data, "node": target}
     advice = f"{constraint} stays until: resource clear {moved.resource}"
     if not active_nodes(session, moved.resource) and _is_disabled(session, moved.resource):

@@ -6,8 +6,8 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashell.configuration.lifetimes import end_of, until
-from hashell.configuration.objects import CLI_BAN, carry_out, obstacles_to, resource_of, settle, with_meta
+from hashell.configuration.lifetimes import end_of
+from hashell.configuration.objects import carry_out, obstacles_to, resource_of, settle, with_meta
 from hashell.errors import Failed, Refused
 from hashell.grammar.kinds import NodeRef, ResourceRef
 from hashell.grammar.registry import command
@@ -15,11 +15,10 @@ from hashell.outcomes import Message, Outcome
 from hashell.session.session import Session
 from hashell.status.overview import active_nodes, instances, whereabouts
 from hashelld.cib.edit import Delete, Edit, Put, apply
+from hashelld.cib.moves import ban, until
 from hashelld.cib.resources import containers_of, members_of
-from hashelld.model.constraint import Location
 from hashelld.model.ids import ConstraintId, NodeId, ResourceId
 from hashelld.model.resource import Bundle, Clone, value_of
-from hashelld.model.score import INFINITY, format_score
 
 
 _ROLE: Final = "target-role"
@@ -95,9 +94,9 @@ def _restart_instance(session: Session, resource: ResourceId, node: NodeId) -> M
     """The ban has an id of its own, so that the administrator's constraints stay as they are."""
     from hashell.status.unmet_changes import complain
 
-    name = ConstraintId(f"{CLI_BAN}{resource}-on-{node}-restart")
-    ban = Location(id=name, resource=resource, node=node, score=format_score(-INFINITY))
-    stop = (Put(until(ban, end_of(session, session.options.wait_ms + _BAN_MARGIN_MS))),)
+    usual = ban(resource, node)
+    name = ConstraintId(f"{usual.id}-restart")
+    stop = (Put(until(replace(usual, id=name), end_of(session, session.options.wait_ms + _BAN_MARGIN_MS))),)
     _intend(session, resource, stop, f" on {node}")
     try:
         carry_out(session, stop, "", wait=True)

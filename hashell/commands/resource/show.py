@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from functools import partial
 
-from hashell.configuration.objects import node_of, resource_of
+from hashell.configuration.objects import resource_of
 from hashell.grammar.kinds import NodeRef, ResourceRef
 from hashell.grammar.registry import command
 from hashell.outcomes import Instance, Outcome, Table, Why
 from hashell.session.session import Session
 from hashell.status.overview import instances
 from hashell.status.results import answer_told, interval_of, interval_told
+from hashelld.cib.moves import node_of
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.model.constraint import Colocation, Location, Order
 from hashelld.model.ids import without_number

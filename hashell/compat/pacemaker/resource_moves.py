@@ -7,23 +7,19 @@ import time
 from hashell.compat.pacemaker.arguments import node_in, resource_in, time_ms
 from hashell.compat.pacemaker.cluster import Cluster
 from hashell.compat.run import ERROR, EXISTS, USAGE, ToolFailed
-from hashell.configuration.lifetimes import moment_of, until
-from hashell.configuration.objects import CLI_BAN, CLI_PREFER, leftovers_of, node_of
+from hashell.configuration.lifetimes import has_expired, moment_of
 from hashelld.agents.shims.options import Options
 from hashelld.answers.crm_resource import named
 from hashelld.answers.results import Reply
-from hashelld.cib.edit import Delete, Edit, Put
-from hashelld.cib.resources import clone_of
+from hashelld.cib.edit import Delete, Edit
+from hashelld.cib.moves import ban, is_ban, is_for_promoted, move_edits, moves_of, node_of, placed_as, preference, until
 from hashelld.cib.unsupported import obstacles
 from hashelld.model.constraint import Location
 from hashelld.model.history import Role
-from hashelld.model.ids import ConstraintId, NodeId, ResourceId
-from hashelld.model.rule import DateTest
-from hashelld.model.score import INFINITY, format_score
+from hashelld.model.ids import NodeId, ResourceId
 from hashelld.policy.active import observed
-from hashelld.policy.dates import date_holds
 from hashelld.policy.state.situation import Situation
-from hashelld.policy.state.stages import STAGES, Stage
+from hashelld.policy.state.stages import Stage
 
 
 def relocate(cluster: Cluster, options: Options) -> Reply:
@@ -42,31 +38,22 @@ def relocate(cluster: Cluster, options: Options) -> Reply:
     return Reply(told)
 
 
-def _placed(situation: Situation, options: Options) -> ResourceId:
-    """The resource that gets the constraints. For a part of a clone, this is the clone."""
+def _resource(situation: Situation, options: Options) -> ResourceId:
     name = resource_in(situation, options).base_id
     if name != options.value("resource"):
         raise ToolFailed(USAGE, f"Cannot operate on clone resource instance '{options.value('resource')}'")
-    clone = clone_of(situation.cib, ResourceId(name))
-    return ResourceId(name) if clone is None else clone.id
+    return ResourceId(name)
 
 
 def _cleared(situation: Situation, options: Options, node: NodeId | None, now_ms: int) -> list[Location]:
     is_of_all = "expired" in options and "resource" not in options
-    names = None if is_of_all else (_placed(situation, options), options.value("resource"))
     return [
         one
-        for one in leftovers_of(situation.cib)
-        if (names is None or one.resource in names)
-        and (node in (None, node_of(one)) or ("force" in options and one.id.startswith(CLI_PREFER)))
-        and ("promoted" not in options or STAGES.get((one.role or "").lower()) is Stage.PROMOTED)
-        and ("expired" not in options or _has_expired(one, now_ms))
+        for one in moves_of(situation.cib, None if is_of_all else _resource(situation, options))
+        if (node in (None, node_of(one)) or ("force" in options and not is_ban(one)))
+        and ("promoted" not in options or is_for_promoted(one))
+        and ("expired" not in options or has_expired(one, now_ms))
     ]
-
-
-def _has_expired(location: Location, now_ms: int) -> bool:
-    tests = (test for rule in location.rules for test in rule.conditions if isinstance(test, DateTest))
-    return any(test.operation == "lt" and not date_holds(test, now_ms) for test in tests)
 
 
 class _Move:
@@ -74,12 +61,13 @@ class _Move:
 
     def __init__(self, situation: Situation, options: Options, node: NodeId | None, now_ms: int) -> None:
         self._options, self._node, self._cib = options, node, situation.cib
-        self._name = _placed(situation, options)
-        if "move" in options and not situation.view.feature_set and self._name in obstacles(self._cib):
+        self._name = _resource(situation, options)
+        whole = placed_as(self._cib, self._name)
+        if "move" in options and not situation.view.feature_set and obstacles(self._cib).keys() & {self._name, whole}:
             raise ToolFailed(ERROR, f"hashelld does not run {self._name}: see hashell resource why {self._name}")
         for_ms = time_ms(options, "lifetime")
         self._end = None if for_ms is None else moment_of(now_ms + for_ms)
-        stages = [(situation.node_id(at), one.stages[at]) for one in named(situation, self._name) for at in one.active]
+        stages = [(situation.node_id(at), one.stages[at]) for one in named(situation, whole) for at in one.active]
         active = {name for name, _ in stages}
         is_promotable = resource_in(situation, options).top.is_promotable
         if "promoted" in options and not is_promotable:
@@ -96,20 +84,13 @@ class _Move:
             text = f"Resource '{self._name}' not moved: active in {len(self._current)} locations"
             raise ToolFailed(USAGE, f"{text}. Name a node with --node.")
         if node is None or "ban" in self._options:
-            return self._banned(node or next(iter(self._current)))
+            return self._edits(ban(self._name, node or next(iter(self._current)), self._role))
         if self._current == {node} and not is_forced:
             raise ToolFailed(EXISTS, "Error performing operation: Requested item already exists")
-        preferred = self._located(f"{CLI_PREFER}{self._name}", node, INFINITY)
         left = self._current - {node} if is_forced and len(self._current) == 1 else ()
-        return (*preferred, *(edit for old in left for edit in self._banned(old)[-1:]))
-
-    def _banned(self, node: NodeId) -> tuple[Edit, ...]:
-        return self._located(f"{CLI_BAN}{self._name}-on-{node}", node, -INFINITY)
-
-    def _located(self, name: str, node: NodeId, score: int) -> tuple[Edit, ...]:
-        """The constraint comes last. Before it, the others for the same resource and node go."""
-        made = Location(
-            id=ConstraintId(name), resource=self._name, node=node, score=format_score(score), role=self._role
+        return self._edits(
+            preference(self._name, node, self._role), *(ban(self._name, old, self._role) for old in left)
         )
-        stale = (one for one in leftovers_of(self._cib, self._name) if one.id != name and node_of(one) == node)
-        return (*(Delete(one.id) for one in stale), Put(made if self._end is None else until(made, self._end)))
+
+    def _edits(self, *made: Location) -> tuple[Edit, ...]:
+        return move_edits(self._cib, *(until(one, self._end) for one in made))

@@ -8,11 +8,11 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from hashell.configuration.objects import CLI_BAN, CLI_PREFER
 from hashell.grammar.scope import AgentSource
 from hashell.grammar.words import join
 from hashelld.cib.document import DEFAULT_SETS, PROPERTY, Cib, Object, Properties, key_of
 from hashelld.cib.lang.format import format_object
+from hashelld.cib.moves import PREFER, is_ban, is_move
 from hashelld.model.constraint import Location
 from hashelld.model.node import Node
 from hashelld.model.resource import AttributeSet, Bundle, Clone, Group, Operation, Primitive, Resource, pairs_of
@@ -54,7 +54,7 @@ def _deleted(gone: list[Object], after: Cib) -> Iterator[str]:
     rest: list[str] = []
     resources = [one for one in gone if isinstance(one, Resource)]
     for one in resources or gone:
-        if isinstance(one, Location) and one.id.startswith((CLI_BAN, CLI_PREFER)):
+        if isinstance(one, Location) and is_move(one.id):
             yield join(["resource", "clear", one.resource or ""])
         elif isinstance(one, Properties) and one.id in DEFAULT_SETS.values():
             yield join(["configure", one.kind, *(f"-{pair.name}" for pair in one.set.pairs)])
@@ -68,10 +68,10 @@ def _deleted(gone: list[Object], after: Cib) -> Iterator[str]:
 
 def _created(item: Object, agents: AgentSource) -> Iterator[str]:
     if isinstance(item, Location) and item.resource and item.node:
-        if item.id.startswith(CLI_BAN):
+        if is_ban(item):
             yield join(["resource", "ban", item.resource, item.node])
             return
-        if item.id.startswith(CLI_PREFER):
+        if item.id.startswith(PREFER):
             yield join(["resource", "move", item.resource, item.node, "--keep"])
             return
     if isinstance(item, Properties) and item.id in DEFAULT_SETS.values() and not item.set.rules:

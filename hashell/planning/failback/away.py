@@ -14,6 +14,7 @@ import msgspec
 from hashell.planning.failback.at_home import has_preferences
 from hashell.planning.failback.failovers import Failovers, Past
 from hashell.planning.failback.homes import Homes, dependents_of, leaders_of, primaries_of, seats
+from hashelld.cib import moves
 from hashelld.cib.document import Cib
 from hashelld.cib.view import ClusterView
 from hashelld.model.constraint import Location
@@ -30,10 +31,9 @@ from hashelld.policy.state.stages import Kind, Stage
 
 Obstacle = tuple[str, str]
 """Why a home is not ready, and the command that helps."""
-PREFER: Final = "cli-prefer-failback-"
-BAN: Final = "cli-ban-failback-"
+PREFER: Final = f"{moves.PREFER}failback-"
+BAN: Final = f"{moves.BAN}failback-"
 """How the names of the constraints begin with which a failback moves a resource."""
-_BAN: Final = "cli-ban-"
 
 
 class Away(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
@@ -84,16 +84,16 @@ def away_from_home(view: ClusterView, past: Past, at_home: Mapping[str, Resting]
         return ()
     resting = [top for top in wanted.situation.top if _is_at_rest(wanted.situation, top)]
     wanted.place(is_all_ready=True)
-    moves = [(top, role, *move) for top in resting for role in (False, True) for move in _moves(top, is_role=role)]
+    returns = [(top, role, *move) for top in resting for role in (False, True) for move in _moves(top, is_role=role)]
     possible = wanted
-    if moves and wanted.has_assumed:
+    if returns and wanted.has_assumed:
         possible = Homes(view, failovers, at_home)
         possible.place(is_all_ready=False)
     found = []
     along: dict[tuple[int, int], set[Item]] = {}
-    for top, _is_role, at, home in moves:
+    for top, _is_role, at, home in returns:
         along.setdefault((at, home), set()).add(top)
-    for top, is_role, at, home in moves:
+    for top, is_role, at, home in returns:
         origins = wanted.role_origins if is_role else wanted.origins
         obstacle, advice = _obstacle(possible, possible.situation.by_id[top.id], at, home, is_role=is_role)
         found.append(
@@ -247,7 +247,7 @@ def _of_resource(situation: Situation, top: Item, node: Node) -> Obstacle | None
     }
     for one in situation.cib.constraints:
         if isinstance(one, Location) and f"location {one.id}" in forbidding:
-            if one.id.startswith(_BAN):
+            if moves.is_ban(one):
                 return f"{one.resource} is banned from {node.id}", f"resource clear {one.resource} {node.id}"
             return f"the location {one.id} forbids {node.id} for {top.id}", f"configure show {one.id}"
     return None

@@ -20,6 +20,7 @@ from hashell.errors import Refused
 from hashell.views.redaction.free_text import heard_incidents
 from hashelld.cib.document import Cib
 from hashelld.cib.edit import Delete, Put, touched
+from hashelld.cib.moves import is_move
 from hashelld.cib.resources import containers_of
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.model.constraint import Location, Order
@@ -43,7 +44,6 @@ FOLLOWS_MS: Final = 300_000
 SLACK_MS: Final = 1_000
 """Pacemaker records whole seconds, and the clocks of two nodes are never compared exactly."""
 _NEVER: Final = 2**62
-_STEERING: Final = ("cli-prefer-", "cli-ban-")
 _ARRIVALS: Final = {False: ("start", "migrate_from"), True: ("promote",)}
 _DEPARTURES: Final = {False: ("stop",), True: ("demote",)}
 _LEAVING: Final = ("in standby", "on-fail standby", "is leaving", "there was no DC")
@@ -218,7 +218,7 @@ class Failovers:
                     there.add(edit.object.id)
                 elif isinstance(edit, Delete) and entry.at_ms < at_ms:
                     there.discard(edit.id.rpartition(":")[2])
-        return any(name.startswith(_STEERING) for name in there)
+        return any(map(is_move, there))
 
     def _cleaned(self, resource: str, arrival: ActionResult) -> NodeId | None:
         """The one node that has probed the resource again since its start, without a restart of its own.

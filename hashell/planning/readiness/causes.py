@@ -6,6 +6,7 @@ import re
 from collections.abc import Collection, Iterator
 
 from hashell.planning.readiness.recovery import Recovery
+from hashelld.cib.moves import is_move
 from hashelld.model.constraint import Location, Order
 from hashelld.model.ids import NodeId
 from hashelld.model.score import INFINITY
@@ -84,7 +85,7 @@ class Causes:
     def _bans(self, item: Item) -> Iterator[str]:
         for node in self._others:
             for location in _forbidding(self._situation, item, node):
-                if location.id.startswith("cli-"):
+                if is_move(location.id):
                     yield f"run resource clear {location.resource}"
                 else:
                     yield f"if it may run on {node.id}, change or delete {location.id}"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hashell.commands.resource.show import resource_constraints
-from hashell.configuration.objects import leftovers_of, resource_of
+from hashell.configuration.objects import resource_of
 from hashell.outcomes import Instance, OperationLine, StatusReport, Table
 from hashell.session.session import Session
 from hashell.status.overview import report
@@ -30,6 +30,7 @@ from hashell.web.pages.record import past_of
 from hashell.web.pages.why import explanation_of, sentence
 from hashell.web.values import Page, Viewer
 from hashelld.cib.document import Cib
+from hashelld.cib.moves import moves_of
 from hashelld.cib.resources import containers_of, members_of
 from hashelld.model.ids import ResourceId, without_number
 from hashelld.model.resource import Group, Primitive, Resource, Template, value_of
@@ -83,7 +84,7 @@ def _deeds(
         viewer,
         *((f"resource start {name}",) if is_stopped else (f"resource stop {name}", f"resource restart {name}")),
         f"resource cleanup {name}" if has_failed else "",
-        f"resource clear {name}" if leftovers_of(cib, ResourceId(name)) else "",
+        f"resource clear {name}" if moves_of(cib, ResourceId(name)) else "",
         f"resource unmanage {name}" if is_managed else "" if shown.is_in_maintenance else f"resource manage {name}",
     )
 

@@ -1,18 +1,17 @@
-"""Finds constraints that contradict each other: one requires (inf) what another forbids (-inf)."""
+"""Finds constraints that contradict each other: one requires (inf) what another forbids (-inf).
+
+Those of move and ban may contradict others on purpose.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Hashable, Iterator
-from typing import Final
 
+from hashelld.cib.moves import is_move
 from hashelld.cib.verify.verifier import Verifier
 from hashelld.model.constraint import Colocation, Constraint, Location
 from hashelld.model.options import canonical_role
 from hashelld.model.score import INFINITY, parse_score
-
-
-_PASSING: Final = ("cli-prefer-", "cli-ban-")
-"""Temporary constraints of `move` and `ban`, which may contradict others on purpose."""
 
 
 def check_contradictions(verifier: Verifier) -> None:
@@ -29,7 +28,7 @@ def check_contradictions(verifier: Verifier) -> None:
 
 def _absolutes(constraint: Constraint) -> Iterator[tuple[Hashable, bool]]:
     """The placements that a constraint unconditionally requires (True) or forbids (False)."""
-    is_passing = constraint.id.startswith(_PASSING) or bool(constraint.lifetime)
+    is_passing = is_move(constraint.id) or bool(constraint.lifetime)
     if is_passing or not isinstance(constraint, Location | Colocation):
         return
     score = parse_score(constraint.score or "")

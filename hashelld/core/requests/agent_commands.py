@@ -23,12 +23,11 @@ from hashelld.answers.crm_attribute import OF_NODES, asked_value, edits_of, no_o
 from hashelld.answers.own_properties import OWN_NAMES, with_own
 from hashelld.answers.resource_values import configured_resource
 from hashelld.cib.document import Cib
-from hashelld.cib.edit import Edit, Put
+from hashelld.cib.edit import Edit
+from hashelld.cib.moves import ban, move_edits
 from hashelld.cib.numbers import node_numbers
 from hashelld.core.fencing.watchdog import counts_on_watchdogs
-from hashelld.model.constraint import Location
-from hashelld.model.ids import ConstraintId, NodeId, ResourceId, without_number
-from hashelld.model.resource import Group
+from hashelld.model.ids import NodeId, without_number
 from hashelld.model.secrecy.texts import masked_words
 from hashelld.wire.client import AgentAsk, AgentTold, MakeCommit
 from hashelld.wire.log import BY_TOOL, FOR_RESOURCE
@@ -137,14 +136,10 @@ class AgentCommands:
         found = configured_resource(self._cib, resource)
         if found is None:
             return AgentTold(NOT_FOUND, err=f"crm_resource: Resource '{resource}' not found\n")
-        name = found.id
-        while (parent := self._cib.parent_of(name)) is not None and not isinstance(parent, Group):
-            name = parent.id
         at = self._node_named(node)
         if at is None:
             return AgentTold(NOT_FOUND, err=f"crm_resource: Node '{node}' not found\n")
-        banned = ConstraintId(f"cli-ban-{name}-on-{at}")
-        return self._commit(ask, Put(Location(id=banned, resource=ResourceId(name), node=at, score="-INFINITY")))
+        return self._commit(ask, *move_edits(self._cib, ban(found.id, at)))
 
     def _commit(self, ask: AgentAsk, *edits: Edit) -> AgentTold | MakeCommit:
         """Agents may use names that hashell does not know: the commit is forced."""

@@ -113,7 +113,7 @@ def test_banning_an_instance_bans_the_whole_clone() -> None:
     dc, member = pair(world)
     assert isinstance(say(world, member, f"crm_resource -B -r db:0 -N {member} -Q"), Committed)
     world.until(lambda: member not in world.active_on("db"), SETTLE_MS, f"db away from {member}")
-    assert "cli-ban-dbs-on-" + member in {found.id for found in shown_by(world, dc).cib.objects}
+    assert "cli-ban-db-on-" + member in {found.id for found in shown_by(world, dc).cib.objects}
 
 
 def test_a_clone_is_cleaned_up_on_all_nodes() -> None:

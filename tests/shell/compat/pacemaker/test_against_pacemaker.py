@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from hashell.compat.pacemaker.run import run
 from hashell.compat.run import Answer
-from hashell.configuration.objects import leftovers_of
+from hashelld.cib.moves import moves_of
 from hashelld.cib.view import TicketState
 from hashelld.cib.xml.status import read_view
 from hashelld.cib.xml.tree import text_of
@@ -233,7 +233,7 @@ def test_crm_resource_changes_the_same(tied: Path, lines: str):
         tied.write_text(text)
         codes = [change(tied, "crm_resource", *line.split()).code for line in lines.split("; ")]
         cib = read_view(tied.read_text(), 0).cib
-        places = {(one.id, one.node, parse_score(one.score or ""), one.role == "Promoted") for one in leftovers_of(cib)}
+        places = {(one.id, one.node, parse_score(one.score or ""), one.role == "Promoted") for one in moves_of(cib)}
         values = {
             (one.id, pair.name, pair.value) for one in cib.resources for pair in pairs_of((*one.meta, *one.params))
         }

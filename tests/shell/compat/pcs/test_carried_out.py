@@ -7,11 +7,11 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from hashell.configuration.objects import leftovers_of
 from hashell.errors import Failed, Refused, Unreachable
 from hashell.outcomes import Listing, Planned
 from hashell.status.overview import active_nodes
 from hashelld.cib.edit import Delete
+from hashelld.cib.moves import moves_of
 from hashelld.model.rule import DateTest
 from hashelld.policy.dates import parse_date
 from hashelld.wire import client as wire
@@ -90,7 +90,7 @@ def test_a_move_without_a_node_leaves_no_ban():
     before = active_nodes(shell.session, "apps")
     shell.run("pcs resource move apps")
     assert active_nodes(shell.session, "apps") not in (before, ())
-    assert not leftovers_of(shell.client.cib)
+    assert not moves_of(shell.client.cib)
 
 
 @pytest.mark.parametrize(
@@ -115,7 +115,7 @@ def test_a_move_that_would_go_wrong_is_refused(more: str, line: str, told: str):
 )
 def test_lifetimes_are_those_of_iso_8601(lifetime: str, span_ms: int, tmp_path: Path):
     for role in ("", " --promoted"):
-        (ban,) = leftovers_of(Example(f"resource ban dbs node2 lifetime={lifetime}{role}").run(tmp_path).cib)
+        (ban,) = moves_of(Example(f"resource ban dbs node2 lifetime={lifetime}{role}").run(tmp_path).cib)
         ends = [parse_date(one.end or "") for one in ban.rules[0].conditions if isinstance(one, DateTest)]
         assert ends == [NOON_MS + span_ms]
 
@@ -126,7 +126,7 @@ def test_only_what_has_expired_is_cleared():
     shell.run("pcs resource ban web node3 lifetime=PT3H")
     shell.client.status = replace(shell.client.status, wall_ms=NOON_MS + 7_200_000)
     shell.run("pcs resource clear web --expired")
-    assert [one.id for one in leftovers_of(shell.client.cib)] == ["cli-ban-web-on-node3"]
+    assert [one.id for one in moves_of(shell.client.cib)] == ["cli-ban-web-on-node3"]
 
 
 @pytest.mark.parametrize(("option", "steps"), [("", [False, True]), (" --force", [True]), (" --no-stop", [True])])
