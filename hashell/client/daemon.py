@@ -1,4 +1,4 @@
-"""What all clients of a daemon share: checks of its socket, encoding of messages, and error messages."""
+"""What all clients of a daemon share: what they say of themselves, checks of the socket, encoding, and errors."""
 
 import errno
 import os
@@ -7,6 +7,7 @@ import sys
 
 # The module `socket` wraps this one, and makes enumerations that cost more time than to ask the daemon.
 from _socket import AF_UNIX, SO_PEERCRED, SOCK_STREAM, SOL_SOCKET, socket
+from abc import ABC, abstractmethod
 from contextlib import closing
 from typing import Final, get_args
 
@@ -174,6 +175,45 @@ class DaemonSocket:
         if isinstance(request, MakeCommit):
             return TimedOut(f"hashelld did not answer the commit {request.id} {what}.")
         return Unreachable(f"hashelld at {self.path} did not answer {what}.")
+
+
+class DaemonClient(ABC):
+    """What every client of a daemon says of itself."""
+
+    __slots__ = ()
+
+    @property
+    @abstractmethod
+    def daemon(self) -> DaemonSocket:
+        """The socket, the access token, and its owner."""
+
+    @property
+    def name(self) -> str:
+        """The name for the prompt."""
+        return "live"
+
+    @property
+    def has_cluster(self) -> bool:
+        """Does a cluster carry out what is committed?"""
+        return True
+
+    @property
+    def software(self) -> str:
+        """What answers."""
+        return "hashelld"
+
+    @property
+    def socket(self) -> str:
+        """The path of the daemon's socket."""
+        return self.daemon.path
+
+    def refusal(self, level: str, command: str) -> str:
+        """Empty: every command can work with a daemon. In a demo, one that would touch the machine refuses itself."""
+        return ""
+
+    def daemon_pid(self) -> int | None:
+        """The id of the process that listens on the socket."""
+        return self.daemon.pid()
 
 
 def _instances_in(folder: str) -> list[str]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Final
 
-from hashell.client.daemon import DaemonSocket
+from hashell.client.daemon import DaemonClient, DaemonSocket
 from hashell.client.demo_folder import demo_of, node_of, sockets_of
 from hashell.client.one_shot import OneShotClient
 from hashell.errors import Unreachable
@@ -16,7 +16,7 @@ LOOK_MS: Final = 200
 """How soon a client that follows events notices that its daemon has ended."""
 
 
-class DemoClient:
+class DemoClient(DaemonClient):
     """Talks to one node of a demo. If it `roams`, it goes on through another one when that daemon has ended."""
 
     __slots__ = ("_client", "_leader", "chosen", "tell")
@@ -41,27 +41,9 @@ class DemoClient:
         return "demo"
 
     @property
-    def has_cluster(self) -> bool:
-        """Does a cluster carry out what is committed?"""
-        return True
-
-    @property
-    def software(self) -> str:
-        """What answers."""
-        return "hashelld"
-
-    @property
-    def socket(self) -> str:
+    def daemon(self) -> DaemonSocket:
         """The socket of the node that it talks to."""
-        return self._client.socket
-
-    def refusal(self, level: str, command: str) -> str:
-        """Empty: commands that would touch the machine are refused where they would."""
-        return ""
-
-    def daemon_pid(self) -> int | None:
-        """The id of the process that listens on the socket."""
-        return self._client.daemon_pid()
+        return self._client.daemon
 
     def another(self) -> DemoClient:
         """A second connection, for whatever follows the cluster."""

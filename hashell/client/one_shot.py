@@ -10,7 +10,7 @@ import time
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from hashell.client.daemon import CONNECT_MS, NO_TICKET, DaemonSocket
+from hashell.client.daemon import CONNECT_MS, NO_TICKET, DaemonClient, DaemonSocket
 from hashell.client.zmtp import Connection, NotZmtp, TooLong
 from hashell.errors import Refused, Unreachable
 from hashelld.wire.access_tokens import UseToken
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from hashell.client.zmq import ZmqClient
 
 
-class OneShotClient:
+class OneShotClient(DaemonClient):
     """The client of one daemon, connected at the first request."""
 
     __slots__ = ("_connection", "_follower", "_socket", "_ticket")
@@ -36,34 +36,6 @@ class OneShotClient:
     def daemon(self) -> DaemonSocket:
         """The socket, the access token, and its owner."""
         return self._socket
-
-    @property
-    def name(self) -> str:
-        """The name for the prompt."""
-        return "live"
-
-    @property
-    def has_cluster(self) -> bool:
-        """Does a cluster carry out what is committed?"""
-        return True
-
-    @property
-    def software(self) -> str:
-        """What answers."""
-        return "hashelld"
-
-    @property
-    def socket(self) -> str:
-        """The path of the daemon's socket."""
-        return self._socket.path
-
-    def refusal(self, level: str, command: str) -> str:
-        """Empty: every command can work here."""
-        return ""
-
-    def daemon_pid(self) -> int | None:
-        """The id of the process that listens on the socket."""
-        return self._socket.pid()
 
     def another(self) -> ZmqClient:
         """A lasting connection to the same daemon."""

@@ -10,7 +10,7 @@ from typing import Final
 
 import zmq
 
-from hashell.client.daemon import CONNECT_MS, NO_TICKET, DaemonSocket
+from hashell.client.daemon import CONNECT_MS, NO_TICKET, DaemonClient, DaemonSocket
 from hashell.client.zmtp import MESSAGE_BYTES_MAX
 from hashell.errors import HashellError
 from hashelld.wire.access_tokens import AccessToken, UseToken
@@ -24,7 +24,7 @@ RESUBSCRIBE_S: Final = 5.0
 """Subscribe again after this time without events: the daemon may have been restarted."""
 
 
-class ZmqClient:
+class ZmqClient(DaemonClient):
     """The client of one daemon. It connects at the first request. Do not share it between threads."""
 
     __slots__ = ("_daemon", "_events", "_socket", "_ticket")
@@ -34,34 +34,6 @@ class ZmqClient:
         self._socket: zmq.Socket[bytes] | None = None
         self._ticket = 0
         self._events: deque[Changed] = deque(maxlen=EVENT_QUEUE_MAX)
-
-    @property
-    def name(self) -> str:
-        """The name for the prompt."""
-        return "live"
-
-    @property
-    def has_cluster(self) -> bool:
-        """Does a cluster carry out what is committed?"""
-        return True
-
-    @property
-    def software(self) -> str:
-        """What answers."""
-        return "hashelld"
-
-    @property
-    def socket(self) -> str:
-        """The path of the daemon's socket."""
-        return self._daemon.path
-
-    def refusal(self, level: str, command: str) -> str:
-        """Empty: every command can work here."""
-        return ""
-
-    def daemon_pid(self) -> int | None:
-        """The id of the process that listens on the socket."""
-        return self._daemon.pid()
 
     def another(self) -> ZmqClient:
         """A second connection to the same daemon, for another thread."""
