@@ -9,6 +9,7 @@ from typing import Final
 from hashell.compat.clustat import cluster_number
 from hashell.compat.members import Member, cman_members
 from hashell.compat.run import ERROR, Answer
+from hashell.planning.readiness.voters import votes_needed
 from hashell.session.retry import Clock, NotYet, wait_until
 from hashell.session.session import Session
 from hashelld.agents.shims.options import ANY, HELP, NO_LOG, NOT_READ, Command, Known, Options, OptionsRefused
@@ -86,18 +87,13 @@ def _status(session: Session) -> Iterator[str]:
     yield f"Expected votes: {1 if quorum.two_node else quorum.total}"
     yield f"Total votes: {quorum.votes}"
     yield f"Node votes: {quorum.voters.get(status.node, int(status.node not in quorum.remotes))}"
-    yield f"Quorum: {_needed(session)} {' ' if quorum.has_quorum else 'Activity blocked'}"
+    yield f"Quorum: {votes_needed(quorum)} {' ' if quorum.has_quorum else 'Activity blocked'}"
     yield "Active subsystems: 1"
     yield f"Flags:{' 2node' * quorum.two_node} "
     yield "Ports Bound: 0  "
     if own is not None:
         yield f"Node name: {own.name}"
         yield f"Node ID: {own.number}"
-
-
-def _needed(session: Session) -> int:
-    quorum = session.status().quorum
-    return 1 if quorum.two_node else quorum.needed or quorum.total // 2 + 1
 
 
 def _nodes(session: Session, options: Options) -> Iterator[str]:

@@ -10,6 +10,7 @@ from hashell.cluster.config_files import addresses_in
 from hashell.cluster.machines import machines_of
 from hashell.compat.members import full_members
 from hashell.compat.run import Answer
+from hashell.planning.readiness.voters import votes_needed
 from hashell.session.session import Session
 from hashelld.agents.shims.options import HELP, VERSION, Command, Known, Options, OptionsRefused
 
@@ -63,8 +64,7 @@ def _votes(session: Session) -> Iterator[str]:
     yield f"Expected votes:   {quorum.total}"
     yield f"Highest expected: {quorum.total}"
     yield f"Total votes:      {quorum.votes}"
-    needed = 1 if quorum.two_node else quorum.needed or quorum.total // 2 + 1
-    yield f"Quorum:           {needed}  {'' if quorum.has_quorum else 'Activity blocked'}"
+    yield f"Quorum:           {votes_needed(quorum)}  {'' if quorum.has_quorum else 'Activity blocked'}"
     yield f"Flags:            {flags}"
 
 

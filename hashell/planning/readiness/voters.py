@@ -6,7 +6,7 @@ from collections.abc import Set as AbstractSet
 
 from hashelld.model.ids import NodeId
 from hashelld.takeover.votes import Decision, Verdict, arbiter_of, holds_most, judge
-from hashelld.wire.client import StatusIs
+from hashelld.wire.client import QuorumStatus, StatusIs
 from hashelld.wire.log import DISK, Electorate
 from hashelld.wire.setup import Setup
 
@@ -50,6 +50,11 @@ class Voters:
         has_dc = self._status.dc in side and self.verdict(side).decision is Decision.QUORUM
         is_asked = not has_dc and not holds_most(self.electorate, side)
         return is_asked and len(self.pings - {silent}) < self._pings_required
+
+
+def votes_needed(quorum: QuorumStatus) -> int:
+    """The votes with which a side can go on. One of a `two_node` pair can; a file tells no number, so a majority."""
+    return 1 if quorum.two_node else quorum.needed or quorum.total // 2 + 1
 
 
 def _is_arbiter_heard(status: StatusIs, setup: Setup | None) -> bool:
