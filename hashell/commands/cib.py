@@ -268,4 +268,4 @@ def _foreseen(session: Session, name: str, saved: SavedDraft) -> Planned:
 
     live = session.live.cib
     diff = unified(*shown_pair(session, live, saved.cib), "cluster", name)
-    return foresee(replace(session.view(), cib=saved.cib), diff)
+    return foresee(replace(session.view(), cib=saved.cib), diff, session.status())

@@ -38,18 +38,26 @@ class Forecast(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def forecast(
-    before: ClusterView, intent: Intent, meant_to_stop: Collection[str] = (), planner: Planner | None = None
+    before: ClusterView,
+    intent: Intent,
+    meant_to_stop: Collection[str] = (),
+    planner: Planner | None = None,
+    status: wire.StatusIs | None = None,
 ) -> Forecast:
     """What the cluster does after a change. Resources that the user stops or demotes by name do not count as lost.
 
-    Raises `Unplannable`.
+    With the `status`, it knows which nodes cannot be fenced. Raises `Unplannable`.
     """
-    return briefly(before, lambda: _forecast(before, intent, meant_to_stop, planner or Planner()))
+    return briefly(before, lambda: _forecast(before, intent, meant_to_stop, planner or Planner(), status))
 
 
-def _forecast(before: ClusterView, intent: Intent, meant_to_stop: Collection[str], planner: Planner) -> Forecast:
+def _forecast(
+    before: ClusterView, intent: Intent, meant_to_stop: Collection[str], planner: Planner, status: wire.StatusIs | None
+) -> Forecast:
     view = changed(before, intent)
-    transition, after = until_idle(intent.events[0](view) if intent.events else view, intent.events[1:], planner)
+    transition, after = until_idle(
+        intent.events[0](view) if intent.events else view, intent.events[1:], planner, status
+    )
     was, placement = active_of(planner.observed(before)), active_of(planner.observed(after))
     nowhere, unpromoted = _lost(was, placement)
     spared = {part for name in meant_to_stop for part in (name, *members_of(before.cib, name))}
@@ -58,7 +66,7 @@ def _forecast(before: ClusterView, intent: Intent, meant_to_stop: Collection[str
     )
     unpromoted = tuple(name for name in unpromoted if name not in spared and is_promotable(after.cib, name))
     if nowhere or unpromoted:  # What the cluster gives up anyway is not lost by this change.
-        anyway = until_idle(before, (), planner)[1]
+        anyway = until_idle(before, (), planner, status)[1]
         stopping, demoting = _lost(was, active_of(planner.observed(anyway)))
         nowhere = tuple(name for name in nowhere if name not in stopping)
         unpromoted = tuple(name for name in unpromoted if name not in demoting)

@@ -22,9 +22,14 @@ def whole_plan(view: ClusterView) -> Plan:
     return bounded(lambda: Plan(view))
 
 
+def next_plan(view: ClusterView, planner: Planner | None) -> Plan:
+    """A planner that has made earlier plans finds the same transition with less work: it leaves out what rests."""
+    return whole_plan(view) if planner is None else bounded(lambda: planner.plan(view))
+
+
 def plan(view: ClusterView, planner: Planner | None = None) -> Transition:
-    """The transition of a plan. A planner that has made earlier plans finds the same one with less work."""
-    return (whole_plan(view) if planner is None else bounded(lambda: planner.plan(view))).transition
+    """The transition of a plan."""
+    return next_plan(view, planner).transition
 
 
 def briefly(view: ClusterView, work: Callable[[], Result]) -> Result:

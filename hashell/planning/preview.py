@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from hashell.outcomes import Planned, Why
 from hashell.planning.changes import Placement, changes_of, steps_of, untouched
 from hashell.planning.engine import briefly, plan
+from hashell.planning.rounds import rounds_until_idle
 from hashell.session.intent import Event
 from hashell.session.session import Session
 from hashelld.cib.maintenance import may_leave_running
@@ -21,37 +22,35 @@ from hashelld.policy.explanation import Explanation
 from hashelld.policy.graph import Transition
 from hashelld.policy.no_quorum import as_without_dc
 from hashelld.policy.plan import Planner
-from hashelld.policy.simulate import carry_out
 from hashelld.policy.state.situation import Situation
+from hashelld.takeover.coverage import Coverage
+from hashelld.wire.client import StatusIs
 
 
-ROUNDS_MAX = 10
-"""A finished plan can allow further actions. This is the maximum number of plans that are computed."""
-
-
-def foresee(view: ClusterView, diff: str) -> Planned:
+def foresee(view: ClusterView, diff: str, status: StatusIs | None = None) -> Planned:
     """Everything that the cluster would do until it is idle, with the draft's difference."""
-    return briefly(view, lambda: planned(until_idle(view)[0], active(view), diff))
+    return briefly(view, lambda: planned(until_idle(view, status=status)[0], active(view), diff))
 
 
 def until_idle(
-    view: ClusterView, events: Sequence[Event] = (), planner: Planner | None = None
+    view: ClusterView, events: Sequence[Event] = (), planner: Planner | None = None, status: StatusIs | None = None
 ) -> tuple[Transition, ClusterView]:
-    """All plans until the cluster is idle as one, and the view after them. Each event comes when it is idle."""
-    actions: list[Action] = []
+    """All plans until the cluster is idle as one, and the view after them. Each event comes when it is idle.
+
+    With the cluster's `status`, nodes that nothing can fence are not fenced. A restricted user may not see the devices.
+    """
     planner = planner or Planner()
-    first = transition = plan(view, planner)
+    unfenceable = () if status is None or status.is_restricted else Coverage(view.cib, status).unfenceable()
+    transitions: list[Transition] = []
     for event in (None, *events):
-        if event is not None:
-            view = event(view)
-            transition = plan(view, planner)
-        for _round in range(ROUNDS_MAX):
-            if not transition.actions:
-                break
+        for one in rounds_until_idle(view if event is None else event(view), unfenceable, planner=planner):
+            transitions.append(one.transition)
+            view = one.after
+    actions: list[Action] = []
+    for transition in transitions:
+        if transition.actions:
             _append(actions, transition)
-            view = carry_out(view, transition)
-            transition = plan(view, planner)
-    return Transition(tuple(actions), transition.placement, transition.blocked, first.wake_ms), view
+    return replace(transitions[-1], actions=tuple(actions), wake_ms=transitions[0].wake_ms), view
 
 
 def planned(transition: Transition, before: Placement, diff: str = "") -> Planned:

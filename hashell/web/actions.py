@@ -192,7 +192,7 @@ def _foretold(session: Session, command: str, change: wire.Request, warnings: tu
         return _of_commit(session, command, applied.version, edited(applied.cib, change.edits), warnings)
     planned = None
     if isinstance(change, wire.FenceNode):
-        planned = planning.foresee(whatif.node_failed(session.view(), change.node), "")
+        planned = planning.foresee(whatif.node_failed(session.view(), change.node), "", session.status())
     return Question(
         command=command,
         changes=planned,

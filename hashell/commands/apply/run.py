@@ -109,7 +109,7 @@ def _planned(session: Session, edits: tuple[Edit, ...]) -> Planned:
     if session.status().quorum == wire.HIDDEN_QUORUM:
         return unknown
     try:
-        return forecast(session.applied_view(), Intent(edits=edits), (), session.planner).planned
+        return forecast(session.applied_view(), Intent(edits=edits), (), session.planner, session.status()).planned
     except Unplannable:
         return unknown
 

@@ -72,7 +72,7 @@ def preview(session: Session, intent: Intent) -> Planned:
         return Planned(transition=Transition(), diff=diff, deeds=deeds, warnings=(*warnings, _NO_PLAN), has_plan=False)
     warnings += (_PART,) if status.is_restricted else ()
     try:
-        found = forecast(view, intent, session.meant_to_stop)
+        found = forecast(view, intent, session.meant_to_stop, status=status)
     except Unplannable as failure:
         warnings += (unforeseen(failure),)
         return Planned(transition=Transition(), diff=diff, deeds=deeds, warnings=warnings, has_plan=False)
@@ -89,7 +89,7 @@ def preview_draft(session: Session, before: Cib | None = None) -> Planned:
     labels = ("applied", "draft") if before is None else ("draft", "with this")
     diff = unified(*shown_pair(session, draft.original if before is None else before, draft.cib), *labels)
     try:
-        found = forecast(view, Intent(edits=difference(view.cib, draft.cib)))
+        found = forecast(view, Intent(edits=difference(view.cib, draft.cib)), status=session.status())
     except Unplannable as failure:
         warnings += (unforeseen(failure),)
         return Planned(transition=Transition(), diff=diff, errors=errors, warnings=warnings, has_plan=False)

@@ -16,7 +16,7 @@ from hashell.session.intent import Foreseen, Intent
 from hashell.session.session import Session
 from hashelld.cib.view import ClusterView
 from hashelld.model.unplannable import Unplannable
-from hashelld.wire.client import SetAttribute, SetTicket
+from hashelld.wire.client import SetAttribute, SetTicket, StatusIs
 
 
 if TYPE_CHECKING:
@@ -32,8 +32,8 @@ class Gate:
     __slots__ = ("_forecast", "_is_told", "_seen", "_unforeseen", "settings")
 
     def __init__(self) -> None:
-        self._seen: tuple[ClusterView, Intent, frozenset[str]] | None = None
-        """The first change that concerns the cluster, the view before it, and what the user stops by name."""
+        self._seen: tuple[ClusterView, StatusIs, Intent, frozenset[str]] | None = None
+        """The first change that concerns the cluster, the state before it, and what the user stops by name."""
         self._forecast: Forecast | None = None
         self._unforeseen = ""
         """Why there is no forecast. That hinders no change: it may be the one that lets the cluster plan again."""
@@ -65,7 +65,7 @@ class Gate:
 
     def _look(self, session: Session, view: ClusterView, intent: Intent) -> str:
         """Note a change, and return the question about it. If nobody is asked, the change does not wait for a plan."""
-        seen, found = (view, intent, session.meant_to_stop), None
+        seen, found = (view, session.status(), intent, session.meant_to_stop), None
         if session.status().unplanned is not None:
             self._unforeseen = WITHOUT_PLAN
         elif session.is_interactive and not (session.options.yes or session.options.is_script):
@@ -93,19 +93,19 @@ class Gate:
 
         return replace(
             outcome,
-            effect=f"{effect(session, self._seen[1], found)}\n{outcome.effect}".strip(),
+            effect=f"{effect(session, self._seen[2], found)}\n{outcome.effect}".strip(),
             data={**facts(found.planned), **outcome.data},
             warnings=(*outcome.warnings, *cautions(session, found)),
         )
 
     def _foresee(
-        self, session: Session, view: ClusterView, intent: Intent, meant_to_stop: frozenset[str]
+        self, session: Session, view: ClusterView, status: StatusIs, intent: Intent, meant_to_stop: frozenset[str]
     ) -> Forecast | None:
         """None if planning fails, or the edits do not fit the configuration any more; the cluster then says why."""
         from hashell.planning.consequences import forecast, unforeseen
 
         try:
-            return None if self._unforeseen else forecast(view, intent, meant_to_stop, session.planner)
+            return None if self._unforeseen else forecast(view, intent, meant_to_stop, session.planner, status)
         except HashellError:
             return None
         except Unplannable as failure:

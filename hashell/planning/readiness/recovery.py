@@ -1,24 +1,22 @@
-"""Plans with the policy engine, and carries the plans out in memory, until the cluster would be idle."""
+"""Where the plans lead after a loss, and how long they take."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
+from functools import partial
 from typing import Final
 
 import msgspec
 from msgspec.structs import replace
 
-from hashell.planning.engine import whole_plan
-from hashell.planning.preview import ROUNDS_MAX
 from hashell.planning.readiness.durations import Durations
-from hashell.planning.unfenced import until_fenced, without_fencing
+from hashell.planning.rounds import ROUNDS_MAX, rounds_until_idle
 from hashelld.cib.view import ClusterView
 from hashelld.model.action import ActionKind
 from hashelld.model.ids import Millis, NodeId
 from hashelld.policy.graph import Blocked, Transition
 from hashelld.policy.plan import Plan
 from hashelld.policy.simulate import carry_out
-from hashelld.policy.unfinished import Restarts
 from hashelld.takeover.coverage import Cover, Means
 
 
@@ -55,27 +53,16 @@ def recover(
     unfenceable = [cover for cover in covers.values() if cover.means is Means.NONE]
     up_ms: dict[tuple[str, NodeId], Millis] = {}
     fenced_ms = 0
-    plan, transition, restarts = None, Transition(), Restarts()
-    for _round in range(rounds):
-        plan = whole_plan(restarts.shown(view))
-        transition = without_fencing(plan.transition, unfenceable)
-        if all(action.kind is ActionKind.PSEUDO for action in transition.actions):
-            if restarts.on_idle():
-                continue
-            break
-        if rounds > 1 and not view.feature_set and any(item.allows_migration for item in plan.situation.items):
-            # Then hashelld plans again once a node is fenced, and the new plan may choose another of equal nodes.
-            transition = until_fenced(transition)
-        restarts.on_plan(plan.transition, {})
-        for action in () if view.feature_set else transition.actions:
-            restarts.on_ordered(action)
+    plan, transition = None, Transition()
+    for one in rounds_until_idle(view, unfenceable, limit=rounds, carry=partial(_carry_out_with_scores, scored=scored)):
+        plan, transition, view = one.plan, one.transition, one.after
         ends = durations.ends_ms(transition, began_ms, covers)
         for action, end_ms in zip(transition.actions, ends, strict=True):
             if action.kind is ActionKind.FENCE and action.operation != "on":
                 fenced_ms = max(fenced_ms, end_ms)
             elif action.kind is ActionKind.RESOURCE and action.operation in _UP and action.resource and action.node:
                 up_ms[action.resource, action.node] = end_ms
-        view, began_ms = _with_scores(carry_out(view, transition), transition, scored), max(ends)
+        began_ms = max(ends, default=began_ms)
     return Recovery(view=view, plan=plan, blocked=transition.blocked, up_ms=up_ms, fenced_ms=fenced_ms)
 
 
@@ -85,8 +72,9 @@ def scored_by_agents(view: ClusterView) -> frozenset[str]:
     return frozenset(name.removeprefix(_SCORE) for name in names if name.startswith(_SCORE))
 
 
-def _with_scores(view: ClusterView, transition: Transition, scored: frozenset[str]) -> ClusterView:
+def _carry_out_with_scores(view: ClusterView, transition: Transition, scored: frozenset[str]) -> ClusterView:
     """Instances that have started get the lowest promotion score: one that runs already is preferred."""
+    view = carry_out(view, transition)
     scores: dict[NodeId | None, dict[str, str]] = {}
     for action in transition.actions if scored else ():
         if action.kind is ActionKind.RESOURCE and action.operation == "start" and action.resource in scored:

@@ -1,12 +1,16 @@
-"""`verify`, `commit` and `simulate` know which nodes no device can fence."""
+"""`verify`, `commit`, `simulate` and previews know which nodes no device can fence."""
 
 from __future__ import annotations
 
-from hashell.outcomes import Simulation
+import pytest
+
+from hashell.outcomes import Message, Planned, Simulation
 from hashell.session.session import Session
 from hashell.views.as_json import to_json
+from hashelld.model.ids import NodeId
 from hashelld.model.metadata import Metadata
 from hashelld.model.resource import Agent
+from hashelld.policy import whatif
 from tests.shell.memory import WEB, Shell, TestAgents
 
 
@@ -59,3 +63,33 @@ def test_simulate_does_not_fence_a_node_that_no_device_can_fence() -> None:
     assert isinstance(other, Simulation)
     assert not other.files[0].blocked
     assert "node2" not in {node for _, node, _ in other.files[0].placement}
+
+
+def having_lost(*nodes: str) -> Shell:
+    shell = shell_of(FENCED)
+    for node in nodes:
+        shell.client.views = whatif.node_failed(shell.session.view(), NodeId(node)).nodes
+        shell.session.forget()
+    return shell
+
+
+@pytest.mark.parametrize("line", ["resource ban web node3 --dry-run", "configure preview"])
+def test_a_preview_does_not_fence_a_node_that_no_device_can_fence(line: str) -> None:
+    planned = having_lost("node3").run(line)
+    assert isinstance(planned, Planned)
+    assert not [change for change in planned.changes if change.verb == "fence" or change.resource == "web"]
+    assert ("web", "no device can fence node3: it is in no host list") in {
+        (one.resource, one.reason) for one in planned.transition.blocked
+    }
+    other = having_lost("node2").run(line)
+    assert isinstance(other, Planned)
+    assert [change.nodes for change in other.changes if change.verb == "fence"] == [("node2",)]
+
+
+@pytest.mark.parametrize(("node", "is_fenced"), [("node2", True), ("node3", False)])
+def test_a_change_tells_only_of_fencing_that_a_device_can_do(node: str, is_fenced: bool) -> None:
+    shell = having_lost(node)
+    shell.session.options.tells_effects = True
+    message = shell.run("resource ban web node1")
+    assert isinstance(message, Message)
+    assert (f"fence {node}" in message.effect) is is_fenced
