@@ -15,6 +15,7 @@ from hashelld.cib.moves import moves_of
 from hashelld.model.rule import DateTest
 from hashelld.policy.dates import parse_date
 from hashelld.wire import client as wire
+from tests.shell.cluster.frames import values_in
 from tests.shell.compat.pcs.walk import Example
 from tests.shell.memory import NOON_MS, WEB, MemoryClient, Shell
 
@@ -165,4 +166,5 @@ def test_a_node_is_started_while_no_daemon_answers():
     shell = Shell()
     shell.session.talk_to(Silent())
     shell.run("pcs cluster start node2")
-    assert "systemctl start" in shell.programs.ran[-1][-1]
+    node, script, frame = shell.programs.scripts[-1]
+    assert (node, script, values_in(frame)["verbs"]) == ("node2", "service", "start")
