@@ -71,7 +71,7 @@ NodesFor = Annotated[
 NodeFor = Annotated[str, Kind(name="node", help="a node, optionally followed by: for 30min", offer=_offer_one)]
 
 
-def read_wish(session: Session, words: tuple[str, ...]) -> LifetimeRequest:
+def read_lifetime_request(session: Session, words: tuple[str, ...]) -> LifetimeRequest:
     """Parse `NODE … [on|off] [for DURATION|reboot]`; raises `Usage`."""
     for_ms, until_reboot = None, False
     known = session.node_names()

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from hashell.cluster import config_files
 from hashell.cluster.machines import machines_of
 from hashell.cluster.node_words import name_and_addresses
-from hashell.commands.cluster.sbd import SbdDisks, SbdTimeout, SbdWatchdog, wish_for_init
+from hashell.commands.cluster.sbd import SbdDisks, SbdTimeout, SbdWatchdog, request_for_init
 from hashell.errors import Incomplete, Refused, Usage
 from hashell.files import read_file
 from hashell.grammar.kinds import Use, choice, flag, host_candidates, number, path, word
@@ -111,7 +111,7 @@ def cluster_init(
     here = own or os.uname().nodename.partition(".")[0]
     if members:
         here = _own_name(own, tuple(m.name for m in members), "--own NAME")
-    sbd = wish_for_init(sbd_device, watchdog, watchdog_timeout, reaches_all=ssh or is_asked)
+    sbd = request_for_init(sbd_device, watchdog, watchdog_timeout, reaches_all=ssh or is_asked)
     if ssh or is_asked:
         from hashell.cluster.init.run import init_cluster
         from hashell.cluster.sbd_setup import after_init

@@ -68,10 +68,10 @@ def cluster_sbd(
         return _shown(session)
     from hashell.cluster.sbd_setup import set_up_sbd
 
-    return set_up_sbd(session, wish_of(disks, watchdog, watchdog_timeout))
+    return set_up_sbd(session, request_of(disks, watchdog, watchdog_timeout))
 
 
-def wish_of(disks: Sequence[str], watchdog: str | None, timeout_ms: int | None) -> SbdRequest:
+def request_of(disks: Sequence[str], watchdog: str | None, timeout_ms: int | None) -> SbdRequest:
     """What these words ask for; `Usage` if sbd cannot take them."""
     from hashell.cluster.sbd.checks import check_path, disks_in
     from hashell.cluster.sbd.prepare import SbdRequest
@@ -84,7 +84,7 @@ def wish_of(disks: Sequence[str], watchdog: str | None, timeout_ms: int | None) 
     return SbdRequest(disks=disks_in(disks), watchdog=watchdog or "", watchdog_s=timeout_ms and timeout_ms // 1000)
 
 
-def wish_for_init(
+def request_for_init(
     disks: Sequence[str], watchdog: str | None, timeout_ms: int | None, *, reaches_all: bool
 ) -> SbdRequest | None:
     """The same for `cluster init`; None if it is to set up no SBD."""
@@ -92,7 +92,7 @@ def wish_for_init(
         raise Usage("--watchdog and --watchdog-timeout belong to --sbd-device. Without disks, see hashelld-fencing(7).")
     if disks and not reaches_all:
         raise Usage("--sbd-device checks all nodes first: add --ssh, or use cluster sbd setup when the cluster runs.")
-    return wish_of(disks, watchdog, timeout_ms) if disks else None
+    return request_of(disks, watchdog, timeout_ms) if disks else None
 
 
 def _shown(session: Session) -> Message:

@@ -6,7 +6,14 @@ from typing import Annotated
 
 from msgspec.structs import replace
 
-from hashell.configuration.lifetimes import LifetimeRequest, NodesFor, end_of, read_wish, with_timed, without_timed
+from hashell.configuration.lifetimes import (
+    LifetimeRequest,
+    NodesFor,
+    end_of,
+    read_lifetime_request,
+    with_timed,
+    without_timed,
+)
 from hashell.configuration.objects import carry_out
 from hashell.errors import Failed, Refused, Usage
 from hashell.grammar.kinds import NodeRef, Wait, flag
@@ -47,9 +54,9 @@ def node_standby(session: Session, *nodes: NodesFor, all_: AllNodes = False, wai
     itself, with `for reboot` when the node's daemon stops. With --dry-run nothing is changed, and you see what the
     cluster would do.
     """
-    wish = _wish(session, nodes, is_all=all_)
-    told = "online again" if wish.is_on is False else "in standby"
-    return _switch(session, wish, "standby", "on", told, wait=wait)
+    asked = _read_request(session, nodes, is_all=all_)
+    told = "online again" if asked.is_on is False else "in standby"
+    return _switch(session, asked, "standby", "on", told, wait=wait)
 
 
 @command(
@@ -63,23 +70,23 @@ def node_online(
     Without names, the node whose daemon answers. Resources with stickiness stay where they are, unless you add
     --failback: then those that are at home on these nodes move back, as with `failback --node`.
     """
-    wish = replace(_wish(session, nodes, is_all=all_), is_on=False)
+    asked = replace(_read_request(session, nodes, is_all=all_), is_on=False)
     if failback:
-        return _online_with_failback(session, wish)
-    staying = _staying_away(session, wish)
-    said = _switch(session, wish, "standby", "on", "online again", wait=wait)
+        return _online_with_failback(session, asked)
+    staying = _staying_away(session, asked)
+    said = _switch(session, asked, "standby", "on", "online again", wait=wait)
     return replace(said, text=f"{said.text}\n{staying}") if staying and isinstance(said, Message) else said
 
 
-def _end_of_standby(session: Session, wish: LifetimeRequest) -> Intent:
+def _end_of_standby(session: Session, asked: LifetimeRequest) -> Intent:
     cib = session.applied().cib
     return Intent(
-        edits=tuple(edit for node in wish.nodes for edit in _edits(session, cib, node, wish, "standby", "on")),
-        requests=tuple(SetAttribute(node=node, name="standby") for node in _passing(session, wish, "standby")),
+        edits=tuple(edit for node in asked.nodes for edit in _edits(session, cib, node, asked, "standby", "on")),
+        requests=tuple(SetAttribute(node=node, name="standby") for node in _passing(session, asked, "standby")),
     )
 
 
-def _staying_away(session: Session, wish: LifetimeRequest) -> str:
+def _staying_away(session: Session, asked: LifetimeRequest) -> str:
     """For a user at a terminal: what is at home on these nodes, and will not come back by itself."""
     if not session.is_interactive or session.options.is_script or not session.client.has_cluster:
         return ""
@@ -88,32 +95,32 @@ def _staying_away(session: Session, wish: LifetimeRequest) -> str:
     from hashell.planning.failback.failovers import read_past
     from hashell.status.findings.facts import some
 
-    view = forecast(session.applied_view(), _end_of_standby(session, wish), frozenset()).after
+    view = forecast(session.applied_view(), _end_of_standby(session, asked), frozenset()).after
     away = away_from_home(view, read_past(session.client, session.status(), view.cib))
-    names = dict.fromkeys(one.subject for one in away if one.is_ready and one.home in wish.nodes)
+    names = dict.fromkeys(one.subject for one in away if one.is_ready and one.home in asked.nodes)
     stay = by_count(len(names), "stays where it is; failback moves it", "stay where they are; failback moves them")
     return f"{some(names)} {stay} home." if names else ""
 
 
-def _online_with_failback(session: Session, wish: LifetimeRequest) -> Outcome:
+def _online_with_failback(session: Session, asked: LifetimeRequest) -> Outcome:
     from hashell.configuration.failback import check_cluster, fail_back, foresee_failback
     from hashell.planning.consequences import changed
 
     check_cluster(session)
-    intent = _end_of_standby(session, wish)
+    intent = _end_of_standby(session, asked)
     if session.options.dry_run:
-        return foresee_failback(session, (), wish.nodes, changed(session.applied_view(), intent))
+        return foresee_failback(session, (), asked.nodes, changed(session.applied_view(), intent))
     session.options.tells_effects = False
     waits, session.options.wait = session.options.wait, True
-    _switch(session, wish, "standby", "on", "online again", wait=True)
+    _switch(session, asked, "standby", "on", "online again", wait=True)
     session.options.wait = waits
-    ended = stated(wish.nodes, "is not in standby any more.")
+    ended = stated(asked.nodes, "is not in standby any more.")
     try:
-        said = fail_back(session, (), wish.nodes)
+        said = fail_back(session, (), asked.nodes)
     except Refused as refusal:
         raise Failed(f"{ended} But {refusal}") from refusal
     data = {**said.data, "changed": bool(intent.concerns_cluster or said.data["changed"])}
-    return replace(said, text=f"{stated(wish.nodes, 'is online again.')}\n{said.text}", data=data)
+    return replace(said, text=f"{stated(asked.nodes, 'is online again.')}\n{said.text}", data=data)
 
 
 @command(
@@ -127,9 +134,9 @@ def node_maintenance(session: Session, *nodes: NodesFor, all_: AllNodes = False,
 
     Without names, the node whose daemon answers. `node ready` (or off) ends it; with `for 30min` it ends by itself.
     """
-    wish = _wish(session, nodes, is_all=all_)
-    told = "managed again" if wish.is_on is False else "in maintenance"
-    return _switch(session, wish, "maintenance", "true", told, wait=wait)
+    asked = _read_request(session, nodes, is_all=all_)
+    told = "managed again" if asked.is_on is False else "in maintenance"
+    return _switch(session, asked, "maintenance", "true", told, wait=wait)
 
 
 @command("node", "ready", examples=("node ready node1", "node ready --all"), in_web=True)
@@ -138,33 +145,33 @@ def node_ready(session: Session, *nodes: NodeRef, all_: AllNodes = False, wait: 
 
     Without names, the node whose daemon answers.
     """
-    wish = replace(_wish(session, nodes, is_all=all_), is_on=False)
-    return _switch(session, wish, "maintenance", "true", "managed again", wait=wait)
+    asked = replace(_read_request(session, nodes, is_all=all_), is_on=False)
+    return _switch(session, asked, "maintenance", "true", "managed again", wait=wait)
 
 
-def _wish(session: Session, words: tuple[str, ...], *, is_all: bool) -> LifetimeRequest:
+def _read_request(session: Session, words: tuple[str, ...], *, is_all: bool) -> LifetimeRequest:
     """What is asked for which nodes: those named, all, or the one that answers."""
-    wish = read_wish(session, words)
-    if is_all and wish.nodes:
+    asked = read_lifetime_request(session, words)
+    if is_all and asked.nodes:
         raise Usage("Name nodes or use --all, not both.")
-    if wish.is_on is False and (wish.for_ms or wish.until_reboot):
+    if asked.is_on is False and (asked.for_ms or asked.until_reboot):
         raise Usage("`off` takes no time.")
     if is_all:
-        return replace(wish, nodes=tuple(NodeId(name) for name in session.node_names()))
+        return replace(asked, nodes=tuple(NodeId(name) for name in session.node_names()))
     here = session.status().node
-    if not wish.nodes and not here:
+    if not asked.nodes and not here:
         raise Usage("Name the nodes, or use --all.")
-    return wish if wish.nodes else replace(wish, nodes=(here,))
+    return asked if asked.nodes else replace(asked, nodes=(here,))
 
 
-def _switch(session: Session, wish: LifetimeRequest, name: str, value: str, told: str, *, wait: bool) -> Outcome:
-    text = stated(wish.nodes, f"is {told}{wish.told}.")
-    passing = _passing(session, wish, name)
-    session.touched |= set(wish.nodes)
-    if wish.until_reboot:
-        return _set_passing(session, wish.nodes, name, value, text)
+def _switch(session: Session, asked: LifetimeRequest, name: str, value: str, told: str, *, wait: bool) -> Outcome:
+    text = stated(asked.nodes, f"is {told}{asked.told}.")
+    passing = _passing(session, asked, name)
+    session.touched |= set(asked.nodes)
+    if asked.until_reboot:
+        return _set_passing(session, asked.nodes, name, value, text)
     cib = session.applied().cib
-    edits = tuple(edit for node in wish.nodes for edit in _edits(session, cib, node, wish, name, value))
+    edits = tuple(edit for node in asked.nodes for edit in _edits(session, cib, node, asked, name, value))
     if passing and not edits:
         return _set_passing(session, passing, name, None, text)
     if passing:
@@ -184,19 +191,19 @@ def _set_passing(session: Session, nodes: tuple[NodeId, ...], name: str, value: 
     return Message(text=text, data={"changed": True})
 
 
-def _passing(session: Session, wish: LifetimeRequest, name: str) -> tuple[NodeId, ...]:
+def _passing(session: Session, asked: LifetimeRequest, name: str) -> tuple[NodeId, ...]:
     """The nodes whose transient attribute must go, for it would win over what is configured."""
     views = {view.node: view.status.attributes for view in session.status().nodes}
-    return () if wish.until_reboot else tuple(node for node in wish.nodes if name in views.get(node, {}))
+    return () if asked.until_reboot else tuple(node for node in asked.nodes if name in views.get(node, {}))
 
 
-def _edits(session: Session, cib: Cib, node: NodeId, wish: LifetimeRequest, name: str, value: str) -> tuple[Edit, ...]:
+def _edits(session: Session, cib: Cib, node: NodeId, asked: LifetimeRequest, name: str, value: str) -> tuple[Edit, ...]:
     found = cib.node(node) or Node(id=node)
     sets = without_timed(found.attributes, name)
-    if wish.is_on is False:
+    if asked.is_on is False:
         sets = with_value(sets, name, None)
-    elif wish.for_ms:
-        sets = with_timed(sets, name, value, end_of(session, wish.for_ms))
+    elif asked.for_ms:
+        sets = with_timed(sets, name, value, end_of(session, asked.for_ms))
     elif value_of(sets, name) != value:
         sets = with_value(sets, name, value)
     changed = replace(found, attributes=sets)

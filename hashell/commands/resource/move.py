@@ -7,7 +7,7 @@ from typing import Annotated
 import msgspec
 from msgspec.structs import replace
 
-from hashell.configuration.lifetimes import LifetimeRequest, NodeFor, end_of, read_wish
+from hashell.configuration.lifetimes import LifetimeRequest, NodeFor, end_of, read_lifetime_request
 from hashell.configuration.objects import carry_out, check_runnable, resource_of, settle
 from hashell.errors import Failed, Refused, Usage
 from hashell.grammar.kinds import NodeRef, ResourceRef, Wait, flag
@@ -130,7 +130,7 @@ def resource_clear(
 
 def _read_destination(session: Session, words: tuple[str, ...]) -> LifetimeRequest:
     """Read the words after the resource: at most one node, and perhaps a time."""
-    destination = read_wish(session, words)
+    destination = read_lifetime_request(session, words)
     if len(destination.nodes) > 1 or destination.is_on is not None or destination.until_reboot:
         raise Usage("Name one node, optionally followed by a time: for 30min")
     return destination

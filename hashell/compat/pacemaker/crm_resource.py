@@ -57,17 +57,17 @@ def _reply(cluster: Cluster, options: Options) -> Reply:
 
 
 def _value(cluster: Cluster, options: Options) -> Reply:
-    wish = resource_value(options, os.environ.get("OCF_RESOURCE_INSTANCE", ""))
-    if isinstance(wish, FixedAnswer):
-        return Reply(err=wish.err, code=wish.code)
-    if isinstance(wish, Get):
+    request = resource_value(options, os.environ.get("OCF_RESOURCE_INSTANCE", ""))
+    if isinstance(request, FixedAnswer):
+        return Reply(err=request.err, code=request.code)
+    if isinstance(request, Get):
         view = cluster.view()
-        found = value_answer(view.cib, view.now_ms, wish.slot, lambda: observed(view))
-        values = item_list("attributes", [(wish.slot.name, value) for value in found.out.splitlines()])
+        found = value_answer(view.cib, view.now_ms, request.slot, lambda: observed(view))
+        values = item_list("attributes", [(request.slot.name, value) for value in found.out.splitlines()])
         return Reply(found.out, (values,), found.err, found.code)
     from hashell.compat.pacemaker import attributes
 
-    done = attributes.answer(cluster, "crm_resource", wish)
+    done = attributes.answer(cluster, "crm_resource", request)
     return Reply(err=done.err, code=done.code)
 
 
