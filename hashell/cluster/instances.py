@@ -7,7 +7,6 @@ Nothing here runs a program.
 from __future__ import annotations
 
 import re
-from base64 import b64decode
 from collections.abc import Iterable
 from contextlib import suppress
 from itertools import count
@@ -28,17 +27,6 @@ from hashelld.model.number import is_number
 from hashelld.model.text import TOML, TextRefused, text_of
 
 
-_SAYS: Final = "hashell-host"
-LOOK: Final = f"""\
-PATH="$PATH":/usr/sbin:/sbin
-echo "{_SAYS} name $(uname -n)"
-for file in {DEFAULT_DIR}/*.toml; do
-    [ ! -e "$file" ] || echo "{_SAYS} file ${{file##*/}} $(head -c {CONFIG_BYTES_MAX} "$file" | base64 -w0)"
-done
-for state in {STATES}/*; do [ ! -e "$state/hashelld.sqlite" ] || echo "{_SAYS} store ${{state##*/}}"; done
-ss -Hlntu 2>/dev/null | while read -r _ _ _ _ place _; do echo "{_SAYS} port ${{place##*:}}"; done
-"""
-"""The script whose output `read_host` reads."""
 HOST_SURVEY: Final = Script.beside(__file__, "instances.sh").given(
     folder=DEFAULT_DIR, states=STATES, bytes_max=CONFIG_BYTES_MAX, asks_program=False
 )
@@ -125,34 +113,6 @@ def _text_in(content: bytes) -> str:
     try:
         return text_of(content, TOML)
     except TextRefused:
-        return ""
-
-
-def read_host(output: str) -> Host:
-    """Read what `LOOK` has printed. A login may print other lines."""
-    said = [line.split(" ")[1:] for line in output.splitlines() if line.startswith(f"{_SAYS} ")]
-    files = {}
-    for name, content in (words[1:] for words in said if words[0] == "file" and len(words) == 3):
-        stem = name.removesuffix(".toml")
-        if name == config_files.CONFIG_NAME or is_instance(stem):
-            files[Service(stem) if is_instance(stem) else PLAIN] = _decoded(content)
-
-    def all_of(kind: str) -> list[str]:
-        return [words[1] for words in said if words[0] == kind and len(words) == 2]
-
-    return Host(
-        name=next(iter(all_of("name")), ""),
-        files=files,
-        stores=frozenset(all_of("store")),
-        ports=frozenset(int(port) for port in all_of("port") if is_number(port)),
-        is_older=bool(all_of("older")),
-    )
-
-
-def _decoded(content: str) -> str:
-    try:
-        return text_of(b64decode(content), TOML)
-    except (ValueError, TextRefused):
         return ""
 
 

@@ -7,7 +7,6 @@ calls systemctl or ssh for it, or decides which hashelld.toml is meant.
 from __future__ import annotations
 
 import os
-from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
@@ -16,7 +15,6 @@ from hashell.client.demo_folder import demo_of, node_of, sockets_of
 from hashell.client.port import Ended, Programs
 from hashell.cluster import config_files, instances
 from hashell.cluster.service import PLAIN, UNIT, Service, service_script
-from hashell.cluster.ssh import COMMAND_S, READ_S, ssh_to, unreachable
 from hashell.cluster.ssh.runner import Runner
 from hashell.errors import HashellError, Refused, Unreachable
 from hashell.files import read_file
@@ -173,35 +171,6 @@ class Machines:
     def _programs(self) -> Programs:
         self.require_login("This")
         return self._session.programs
-
-    def run_at(self, address: str | None, line: str, text: str = "", limit_s: float = COMMAND_S) -> Ended:
-        """Run a command line with `text` as its input: by ssh at this address or name, or here if it is None."""
-        self.require_login("This")
-        if address is not None and (refused := unreachable(address)):
-            return refused
-        words = ("sh", "-c", line) if address is None else (*ssh_to(address), line)
-        return self._session.programs.run(words, text=text, timeout_s=limit_s)
-
-    def run_on_member(self, member: config_files.Member, line: str, text: str = "", *, own: str) -> Ended:
-        """Run a command line on a node by its first address: it may have no daemon yet, or an unknown name."""
-        return self.run_at(None if member.name == own else member.addresses[0], line, text)
-
-    def reader(self, timeout_s: float = READ_S) -> Callable[[str, str], Ended]:
-        """A function that runs a script which only reads on a node, also in a dry run, and from any thread.
-
-        Where that is not possible, the result has no code, and says why.
-        """
-        own, programs = self.own_node(), self._session.probes
-        reasons = {is_own: self._why_unread(is_own=is_own) for is_own in (True, False)}
-
-        def read(node: str, script: str) -> Ended:
-            if why := reasons[node == own]:
-                return Ended(code=None, err=why)
-            if node != own and (refused := unreachable(node)):
-                return refused
-            return programs.run(("sh",) if node == own else (*ssh_to(node), "sh"), text=script, timeout_s=timeout_s)
-
-        return read
 
     def _why_unread(self, *, is_own: bool) -> str:
         """Why the machine of this node, or of the others, cannot be looked at; empty if it can."""

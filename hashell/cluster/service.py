@@ -1,9 +1,7 @@
-"""The service of a node, hashelld or hashelld@NAME: the command lines that create, start and enable it."""
+"""The service of a node, hashelld or hashelld@NAME: the script that creates, starts and enables it."""
 
 from __future__ import annotations
 
-import shlex
-import sys
 from typing import Final
 
 import msgspec
@@ -51,20 +49,3 @@ def service_script(verb: str, service: Service = PLAIN) -> Script:
     is_made = verb in ("start", "enable", "enable --now")
     file = f"{_UNITS}/{TEMPLATE if service.instance else UNIT}" if is_made else ""
     return _SERVICE.given(verbs=verb.split(), unit=service.unit, unit_file=file, is_template=bool(service.instance))
-
-
-def service_line(verb: str, service: Service = PLAIN) -> str:
-    """The command line for `systemctl VERB`; to start or enable the service, it is created first if it is missing."""
-    return f"{_made(service) if verb in ('start', 'enable', 'enable --now') else ''}systemctl {verb} {service.unit}"
-
-
-def programs_folder() -> str:
-    """The folder of the Python interpreter, quoted for sh. In a virtual environment, our programs are there, too."""
-    return shlex.quote(sys.executable.rpartition("/")[0])
-
-
-def _made(service: Service) -> str:
-    """Create the service if it is missing."""
-    file, option = (f"{_UNITS}/{TEMPLATE}", " --template") if service.instance else (f"{_UNITS}/{UNIT}", "")
-    making = f'PATH="$PATH":{programs_folder()} hashelld unit{option} >{file}.new && mv {file}.new {file}'
-    return f"systemctl cat {service.unit} >/dev/null 2>&1 || {{ {making} && systemctl daemon-reload; }} && "

@@ -8,7 +8,8 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Self
 
-from hashell.cluster.service import service_line
+from hashell.cluster.service import service_script
+from hashell.cluster.ssh.frame import standalone
 from tests.labs.hosts.netns import FLOATING, Host
 from tests.labs.hosts.server import UNITS, Keys, Server
 from tests.labs.stacks.hashelld import Hashelld
@@ -162,7 +163,7 @@ class HashelldLab(Lab, Hashelld):
         super()._found()
 
     def _start(self, host: Host) -> None:
-        self.run(host.name, "sh", "-c", service_line("start")).ok()
+        self.run(host.name, "sh", "-c", standalone(service_script("start"))).ok()
 
     def _ask_to_end(self, host: Host) -> None:
         self.run(host.name, "systemctl", "stop", "--no-block", "hashelld").ok()

@@ -10,11 +10,12 @@ from hashell.client.port import Ended
 from hashell.cluster import config_files, instances
 from hashell.cluster.config_files import Member, config_text, with_third_vote
 from hashell.cluster.instances import Host, host_of, instance_text
-from hashell.cluster.service import PLAIN, Service, service_line
+from hashell.cluster.service import PLAIN, Service, service_script
 from hashell.errors import Refused, Usage
 from hashelld.config.file import parse, to_settings
 from hashelld.config.instances import collisions
 from tests.shell.cluster.frames import answer_with, fact
+from tests.shell.cluster.ssh.logins import Login
 from tests.shell.memory import Shell
 
 
@@ -92,10 +93,14 @@ def test_an_instance_keeps_its_paths_when_the_cluster_gets_another_file() -> Non
     assert new.watchdog.mode == "supervisor"
 
 
-def test_the_template_is_created_where_it_is_missing() -> None:
-    line = service_line("start", WEB)
-    assert "hashelld unit --template >/etc/systemd/system/hashelld@.service.new" in line
-    assert line.endswith("systemctl start hashelld@web.service")
+def test_the_template_is_created_where_it_is_missing(tmp_path: Path) -> None:
+    login, script = Login(tmp_path), service_script("start", WEB)
+    login.install("hashelld", 'echo "$*"')
+    login.install("systemctl", 'echo "$*" >>"$HOME/asked"; [ "$1" != cat ]')
+    assert script.values["unit_file"] == "/etc/systemd/system/hashelld@.service"
+    assert login.runner.run("node2", script.given(unit_file=tmp_path / "template")).code == 0
+    assert (tmp_path / "template").read_text() == "unit --template\n"
+    assert (tmp_path / "asked").read_text().splitlines()[1:] == ["daemon-reload", "start hashelld@web.service"]
 
 
 @pytest.mark.parametrize(
