@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import json
 import signal
+from pathlib import Path
 
 import pytest
 from hypothesis import HealthCheck, settings
@@ -10,13 +12,14 @@ from hypothesis import HealthCheck, settings
 from hashell.start import collect_less_often
 from tests import isolation
 from tests.needs import missing
-from tests.sizes import Part, group_of, part_of, rank_of, short_run
+from tests.sizes import Part, files_of_parts, group_of, part_of, rank_of, short_run
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--rewrite", action="store_true", help="write golden files anew instead of comparing with them")
     parser.addoption("--short", action="store_true", help="run only the short selection (tests/sizes.py)")
     parser.addoption("--part", choices=[part.value for part in Part], help="run only this part of all tests")
+    parser.addoption("--list-parts", type=Path, metavar="FILE", help="write how many tests each part has in each file")
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -42,6 +45,8 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     selected = {item for item in sized if part in (None, part_of(item))}
     config.hook.pytest_deselected(items=[item for item in items if item not in selected])
     items[:] = sorted((item for item in items if item in selected), key=rank_of)
+    if listing := config.getoption("--list-parts"):
+        listing.write_text(json.dumps(files_of_parts(items)))
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:

@@ -6,7 +6,7 @@ product, and be the same on every machine.
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator
 from enum import StrEnum
 from typing import Final
@@ -56,6 +56,14 @@ def part_of(item: pytest.Item) -> Part:
         return Part.TIMED if item.get_closest_marker("timed") else Part.SLOW
     only_computes = item.nodeid.startswith(VIRTUAL) and not item.nodeid.startswith(WITH_TIME_LIMITS)
     return Part.VIRTUAL if only_computes or item.get_closest_marker("seeds") else Part.QUICK
+
+
+def files_of_parts(items: Iterable[pytest.Item]) -> dict[Part, Counter[str]]:
+    """For each part that has tests, how many it has in each file."""
+    found: defaultdict[Part, Counter[str]] = defaultdict(Counter)
+    for item in items:
+        found[part_of(item)][item.nodeid.partition("::")[0]] += 1
+    return found
 
 
 def group_of(item: pytest.Item) -> str:

@@ -39,8 +39,6 @@ STEPS = (
     Step("generated files", ("hashell.generate", "--check"), ("hashell.generate",)),
 )
 """The longest comes first."""
-LOADING = Step("loading the tests", ("pytest", "--collect-only", "-qqq"))
-"""It compiles the tests once, which each worker would otherwise do."""
 
 
 def main(argv: list[str]) -> int:
@@ -50,15 +48,16 @@ def main(argv: list[str]) -> int:
             if step.fix:
                 is_passed(f"{step.name}: fix", step.fix)
     try:
-        paths = paths_of(options)
+        reached = None if options.changed is None else reached_since(options.changed or changes.last_landing())
     except changes.Unknown as unknown:
         say(str(unknown))
         return 2
-    steps = (*(() if options.only_tests else STEPS), *((LOADING,) if options.changed is None else ()))
+    steps = (*(() if options.only_tests else STEPS), *loading(reached))
     say(", ".join(step.name for step in steps))
     with ThreadPoolExecutor(SHORT_WORKERS) as pool:
         results = pool.map(lambda step: is_passed(step.name, step.check), steps)
         failed = [step.name for step, result in zip(steps, results, strict=True) if not result]
+    paths = paths_of(options, reached)
     more = ("-m", "not slow") * options.quick
     if options.fix and not run_tests(paths, (*more, "--rewrite")):
         failed.append("tests: rewrite expected outputs")
@@ -68,23 +67,35 @@ def main(argv: list[str]) -> int:
     return 0 if run_tests(paths, more) and not failed else 1
 
 
-def paths_of(options: argparse.Namespace) -> Mapping[Part, tuple[str, ...]] | None:
-    """The files or folders that each part takes its tests from. None stands for the short selection."""
-    if options.changed is None and not options.all:
-        return None
-    wanted = [part for part in Part if not (options.quick and part.is_in_real_time)]
-    if options.all:
-        return dict.fromkeys(wanted, ("tests",))
-    base = options.changed or changes.last_landing()
-    changed = changes.files_since(base)
+def reached_since(commit: str) -> changes.Reached:
+    changed = changes.files_since(commit)
     gc.disable()  # With all syntax trees in memory, each search for garbage takes long.
     reached = changes.reached_by(changed)
-    say(f"changed since {base}: {len(changed)} files; they reach {len(reached.files)} files of tests")
-    found = {part: reached.in_real_time if part.is_in_real_time else reached.files for part in wanted}
+    say(f"changed since {commit}: {len(changed)} files; they reach {len(reached.files)} files of tests")
+    return reached
+
+
+def loading(reached: changes.Reached | None) -> tuple[Step, ...]:
+    """The step that lists the tests. It also compiles them once, which each worker would otherwise do."""
+    parts.LISTING.parent.mkdir(exist_ok=True)
+    parts.LISTING.unlink(missing_ok=True)
+    files = ("tests",) if reached is None else reached.files
+    listing = ("pytest", "--collect-only", "-qqq", f"--list-parts={parts.LISTING}", *files)
+    return (Step("loading the tests", listing),) if files else ()
+
+
+def paths_of(options: argparse.Namespace, reached: changes.Reached | None) -> Mapping[Part, parts.Files] | None:
+    """The files that each part takes its tests from. None stands for the short selection."""
+    if reached is None and not options.all:
+        return None
+    found = {part: files for part, files in parts.listed().items() if not (options.quick and part.is_in_real_time)}
+    for part, files in found.items():
+        if reached is not None and part.is_in_real_time:
+            found[part] = {file: tests for file, tests in files.items() if file in reached.in_real_time}
     return {part: files for part, files in found.items() if files}
 
 
-def run_tests(paths: Mapping[Part, tuple[str, ...]] | None, options: tuple[str, ...]) -> bool:
+def run_tests(paths: Mapping[Part, parts.Files] | None, options: tuple[str, ...]) -> bool:
     if paths is None:
         say("tests: the short selection (--all runs every test)")
         return run(("pytest", "-n", str(SHORT_WORKERS), "--short", *options), is_shown=True).returncode == 0

@@ -12,6 +12,8 @@ from pathlib import Path
 from subprocess import Popen
 from typing import Final
 
+import msgspec
+
 from tests.check.programs import ROOT, in_background, run, say
 from tests.check.report import Ended
 from tests.sizes import Part
@@ -22,11 +24,17 @@ REPORTS: Final = ROOT / "build" / "tests"
 PROCESSORS: Final = min(len(os.sched_getaffinity(0)), 4)
 WORKERS: Final = {Part.SLOW: 2 * PROCESSORS + 1, Part.TIMED: 2, Part.QUICK: 1, Part.VIRTUAL: PROCESSORS}
 """So many tests of a part run at once. A slow test uses about a third of a processor."""
-NOTHING_TO_RUN: Final = 5
-"""An exit code of pytest."""
+LISTING: Final = ROOT / "build" / "parts.json"
+Files = Mapping[str, int]
+"""The files of a part, each with the number of its tests."""
 
 
-def run_parts(paths: Mapping[Part, tuple[str, ...]], options: tuple[str, ...]) -> list[Ended]:
+def listed() -> dict[Part, Files]:
+    """What `pytest --list-parts` has found. A worker then loads only the files of its part."""
+    return msgspec.json.decode(LISTING.read_bytes(), type=dict[Part, Files]) if LISTING.exists() else {}
+
+
+def run_parts(paths: Mapping[Part, Files], options: tuple[str, ...]) -> list[Ended]:
     """The slow tests and then the timed ones, with their output. Beside them the others, whose output follows."""
     REPORTS.mkdir(parents=True, exist_ok=True)
     for old in REPORTS.iterdir():
@@ -54,20 +62,19 @@ def run_parts(paths: Mapping[Part, tuple[str, ...]], options: tuple[str, ...]) -
     return ended
 
 
-def _arguments(part: Part, paths: tuple[str, ...], options: tuple[str, ...], *, workers: int) -> tuple[str, ...]:
+def _arguments(part: Part, paths: Files, options: tuple[str, ...], *, workers: int) -> tuple[str, ...]:
     sharing = ("--dist", "loadgroup", "--no-loadscope-reorder") if part.is_in_real_time else ("--dist", "worksteal")
     return ("pytest", "-n", str(workers), *sharing, "--part", part, f"--junitxml={_report_of(part)}", *options, *paths)
 
 
-def _awaited(part: Part, process: Popen[bytes], paths: tuple[str, ...]) -> Ended:
+def _awaited(part: Part, process: Popen[bytes], paths: Files) -> Ended:
     began = time.monotonic()
     return _ended(part, process.wait(), began, paths)
 
 
-def _ended(part: Part, code: int, began: float, paths: tuple[str, ...]) -> Ended:
-    """Some files may have no test of a part, but all of them together have."""
-    is_passed = code == 0 or (code == NOTHING_TO_RUN and paths != ("tests",))
-    return Ended(part=part, is_passed=is_passed, took_s=time.monotonic() - began, report=_report_of(part))
+def _ended(part: Part, code: int, began: float, paths: Files) -> Ended:
+    took_s, tests = time.monotonic() - began, sum(paths.values())
+    return Ended(part=part, code=code, tests=tests, took_s=took_s, report=_report_of(part))
 
 
 def _report_of(part: Part) -> Path:

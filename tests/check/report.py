@@ -22,10 +22,18 @@ class Ended(msgspec.Struct, frozen=True, kw_only=True):
     """A part of the run."""
 
     part: Part
-    is_passed: bool
+    code: int
+    """The exit code of pytest."""
+    tests: int
+    """How many tests the part has."""
     took_s: float
     report: Path
     """The results of its tests, as JUnit XML. It is missing if pytest has crashed."""
+
+    @property
+    def is_passed(self) -> bool:
+        """A part that has left a test out, or has run one twice, has not passed."""
+        return self.code == 0 and len(cases_in(self.report)) == self.tests
 
 
 class Case(msgspec.Struct, frozen=True):
@@ -49,7 +57,7 @@ def lines(parts: Sequence[Ended], took_s: float) -> Iterator[str]:
         yield f"{file_s:6.0f} s  {part:8} {module.replace('.', '/')}.py"
     yield "== the parts, which run side by side"
     for ended in parts:
-        verdict = "" if ended.is_passed else ": FAILED"
+        verdict = "" if ended.is_passed else f", of {ended.tests}: FAILED"
         yield f"{ended.took_s:6.0f} s  {ended.part:8} {counted(cases[ended.part])}{verdict}"
     every = [case for found in cases.values() for case in found]
     for case in every:

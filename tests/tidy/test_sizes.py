@@ -1,7 +1,4 @@
-"""The short run touches every part, has one real fail-over, and needs nothing that may not be installed.
-
-The full run leaves no test out.
-"""
+"""The short run touches every part, has one real fail-over, and needs nothing that may not be installed."""
 
 from __future__ import annotations
 
@@ -11,7 +8,6 @@ from pathlib import PurePath
 
 import pytest
 
-from tests.sizes import Part
 from tests.tidy.sources import ROOT
 
 
@@ -32,11 +28,6 @@ def collected(*options: str) -> list[str]:
     command = [sys.executable, "-m", "pytest", "--collect-only", "-q", *options]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
     return [line for line in done.stdout.splitlines() if line.startswith("tests/")]
-
-
-@pytest.mark.seeds
-def test_the_parts_of_the_full_run_have_each_test_once() -> None:
-    assert sorted(test for part in Part for test in collected("--part", part)) == sorted(collected())
 
 
 @pytest.mark.seeds
