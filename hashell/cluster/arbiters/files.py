@@ -53,8 +53,9 @@ class Files:
             if isinstance(survey, str):
                 raise Refused(f"ssh does not reach {node}: {survey.splitlines()[-1]}")
         surveys = {status.node: self._here, **found}
-        if unfit := [node for node, one in surveys.items() if not (isinstance(one, Survey) and one.is_root)]:
-            raise Refused(stated(unfit, "does not let root log in"))
+        for node, one in surveys.items():
+            if isinstance(one, Survey) and not one.is_root:
+                raise Refused(f"only root can change the file of {node}: {one.no_root or 'the login is not root'}")
         if unfit := [node for node, one in surveys.items() if isinstance(one, Survey) and not one.is_active]:
             raise Refused(stated(unfit, f"does not run {UNIT}"))
         self.others = {node: text_in(one.config, node) for node, one in found.items() if isinstance(one, Survey)}

@@ -52,7 +52,7 @@ KEY_BYTES: Final = 256
 _FIND_PROGRAMS: Final = Script.beside(__file__, "find_programs.sh")
 _WRITE_FILE: Final = Script.beside(__file__, "write_file.sh")
 _WITHOUT_IT: Final = (
-    "\nLet root log in there. Or move without it: put the node in standby, delete its connection resource, stop"
+    "\nSet up a login there. Or move without it: put the node in standby, delete its connection resource, stop"
     " pacemaker_remote there, move, and add it again with cluster add --remote."
 )
 
