@@ -35,6 +35,7 @@ PACKAGES = {
     "fish": "fish",
     "bash": "bash",
     "sudo": "sudo",
+    "useradd": "passwd",
     "tcsh": "tcsh",
     "shellcheck": "shellcheck",
     "fence_*": "fence-agents",
