@@ -51,6 +51,25 @@ def test_scripts_are_called_once_for_each_change(tmp_path: Path):
     assert sorted(path.name for path in node.attributes.iterdir()) == ["a", "b"]
 
 
+def test_a_monitor_that_is_killed_for_a_promotion_loses_no_call(tmp_path: Path):
+    node = calling(tmp_path, "notify_master", "notify")
+    (node.attributes / "a").write_text("0")
+    node.after("start")
+    (node.attributes / "a").write_text("1")
+    os.mkfifo(tmp_path / "release")
+    with (
+        node.begin("monitor", notify_backup=f"cat {tmp_path}/release; exit 3") as monitor,
+        (tmp_path / "release").open("w"),  # This returns once the script has begun, which runs until it is closed.
+    ):
+        os.killpg(monitor.pid, signal.SIGKILL)
+        monitor.stderr.close()
+        promotion = node.begin("promote")
+    with promotion:
+        assert promotion.wait() == 0
+    told = "notify INSTANCE VI 1 {} 110".format
+    assert calls(tmp_path) == [told("FAULT"), told("BACKUP"), "notify_master", told("MASTER")]
+
+
 def test_a_master_that_stops_is_released_even_without_a_script_for_that(tmp_path: Path):
     node = calling(tmp_path, "notify_master", "notify_backup")
     for operation in ("start", "promote", "demote", "stop"):

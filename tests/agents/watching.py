@@ -33,6 +33,12 @@ class Node:
         (folder / "attrd_updater").chmod(0o755)
 
     def run(self, operation: str, **parameters: str) -> subprocess.CompletedProcess[str]:
+        with self.begin(operation, **parameters) as agent:
+            out, err = agent.communicate()
+        return subprocess.CompletedProcess(agent.args, agent.returncode, out, err)
+
+    def begin(self, operation: str, **parameters: str) -> subprocess.Popen[str]:
+        """The agent leads a process group, as it does under the daemon."""
         given = {"CRM_meta_interval": "1000" if operation == "monitor" else "0", **self._parameters, **parameters}
         environment = {
             "PATH": f"{self._folder}:{os.defpath}:/usr/sbin",
@@ -40,7 +46,8 @@ class Node:
             "OCF_RESOURCE_INSTANCE": "up:0",
             **{f"OCF_RESKEY_{name}": value for name, value in given.items()},
         }
-        return subprocess.run([self._agent, operation], env=environment, capture_output=True, text=True, check=False)
+        outputs = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
+        return subprocess.Popen([self._agent, operation], env=environment, text=True, process_group=0, **outputs)
 
     def value(self, name: str = "check-up") -> str | None:
         path = self.attributes / name
