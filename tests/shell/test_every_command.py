@@ -9,6 +9,7 @@ from typing import Final
 
 import pytest
 
+from hashell.client.port import Ended
 from hashell.errors import HashellError, Refused, Unreachable, Usage
 from hashell.grammar.helptext import is_statement
 from hashell.grammar.registry import EVERYWHERE, Command, all_commands
@@ -57,7 +58,7 @@ NOT_RUN: Final = {"demo", "web"}
 REFUSED_HERE: Final = {
     "cluster backup": "No backup was made|Only root",
     "cluster crash-test": "fencing is disabled",
-    "cluster rolling": "no command can be run on node1",
+    "cluster rolling": "no command can be run on node1: it lacks setsid",
     "cluster reconfigure": "has to run on a node",
     "configure rsctest": "--yes",
     "configure resume": "no draft to resume",
@@ -144,6 +145,8 @@ def test_every_command_is_listed() -> None:
 @pytest.mark.parametrize("command", COMMANDS.values(), ids=COMMANDS)
 def test_every_command(command: Command, furnished: MemoryShell, tmp_path: Path) -> None:
     shell = furnished
+    if command.path == "cluster rolling":
+        shell.programs.answers["check"] = Ended(code=1, err="it lacks setsid")
     check_help(command, shell)
     assert exit_code(shell.session, f"{command.path} --nosuch") == 2
     if command.path in NEEDS_TERMINAL:

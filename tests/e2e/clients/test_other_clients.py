@@ -176,4 +176,4 @@ def test_a_failure_is_counted_and_listed_until_a_cleanup(machine: Machine):
 def test_the_settings_of_the_cluster(machine: Machine):
     shown = machine.sh("pcs cluster config; pcs quorum config; pcs quorum status").ok().out
     assert shown.startswith("Cluster Name: test\nTransport: udpu\nNodes:\n  node1:\n    Link 0 address: 127.")
-    assert "  token: 600\nOptions:\nQuorum information\n" in shown
+    assert "  token: 2000\nOptions:\nQuorum information\n" in shown

@@ -16,6 +16,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final
 
+from hashell.client.port import Ended
 from hashelld.cib.diff import difference
 from hashelld.cib.document import Cib, key_of
 from hashelld.cib.lang.lower import read_cib
@@ -29,6 +30,7 @@ from tests.e2e.leaks.places import exhibits, planted
 from tests.e2e.load.commit_log import Reader
 from tests.labs.loopback import ROOT, LoopbackCluster, run_program
 from tests.labs.waiting import wait_until
+from tests.shell.cluster.frames import in_frame
 from tests.shell.compat.pcs.walk import CLUSTER
 
 
@@ -88,7 +90,7 @@ env | grep ^CRM_ | grep -v ^CRM_[a-z]*_recipient= >>{folder}/running/alerts-$SEE
 echo "{output} could not sign in at $CRM_alert_recipient" >&2
 exit 1
 """
-_ELSEWHERE: Final = ("ssh", "scp", "ssh-copy-id", "ssh-keygen", "systemctl", "journalctl")
+_ELSEWHERE: Final = ("scp", "ssh-copy-id", "ssh-keygen", "systemctl", "journalctl")
 
 
 class Scene:
@@ -134,7 +136,9 @@ class Scene:
             "secrets/vault": self.marks.secret(IN_FILE),
             "running/jam": "",
         }
-        files |= {f"elsewhere/{name}": f"#!/bin/sh\necho '{escape('the output of ssh')}'\n" for name in _ELSEWHERE}
+        printed = Ended(code=0, out=f"{escape('the output of ssh')}\n")
+        files |= {f"elsewhere/{name}": f"#!/bin/sh\nprintf %s '{printed.out}'\n" for name in _ELSEWHERE}
+        files["elsewhere/ssh"] = f"#!/bin/sh\nprintf %s '{in_frame(printed).out}'\n"
         for name, text in files.items():
             (folder / name).parent.mkdir(parents=True, exist_ok=True)
             (folder / name).write_text(text)
