@@ -117,7 +117,7 @@ class Console:
             watched = [channel.source, signals, *([_IN] if self._sends_keys or self._asked else [])]
             ready = readable(watched, None if frame is None else 0)
             with suppress(Closed):  # What the host has sent before its end is still to be read.
-                if signals in ready:
+                if readable([signals], 0):  # A signal that came before a key may be noted only after the wait.
                     self._pass_signals(os.read(signals, PIECE_BYTES))
                 if _IN in ready:
                     self._pass_input()
