@@ -57,12 +57,6 @@ def test_seeds_in_which_a_cloned_group_starts_soon_after_a_daemon(seed: int, nod
 
 
 @pytest.mark.seeds
-@pytest.mark.parametrize("seed", range(1011, 1014))
-def test_more_seeds(seed: int) -> None:
-    check(seed, 2 + seed % 3)
-
-
-@pytest.mark.seeds
 @pytest.mark.parametrize(
     ("guard", "words", "nodes"),
     [

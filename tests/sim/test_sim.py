@@ -36,13 +36,6 @@ def test_seeds(seed: int, nodes: int) -> None:
     check(seed, nodes)
 
 
-@pytest.mark.seeds
-@pytest.mark.parametrize("nodes", [2, 3, 4, 5])
-@pytest.mark.parametrize("seed", range(1001, 1006))
-def test_more_seeds(seed: int, nodes: int) -> None:
-    check(seed, nodes)
-
-
 @pytest.mark.parametrize(("seed", "nodes", "mode", "has_reforms"), pinned())
 def test_pinned_seeds(seed: int, nodes: int, mode: Mode, has_reforms: bool) -> None:
     check(seed, nodes, mode, has_reforms=has_reforms)

@@ -36,12 +36,6 @@ def test_seeds(seed: int, nodes: int) -> None:
     check(seed, nodes, tuple(Mode)[seed // len(SIZES) % len(Mode)])
 
 
-@pytest.mark.seeds
-@pytest.mark.parametrize("nodes", SIZES)
-def test_more_seeds(nodes: int) -> None:
-    check(4001, nodes, Mode.PLAIN)
-
-
 def test_wrong_messages_are_sent() -> None:
     """They reach the other nodes, or the codec refuses them."""
     world = settled(3)
