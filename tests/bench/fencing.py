@@ -106,10 +106,7 @@ class Rig(Pair):
             with (host.disk / "binds").open("a") as binds:
                 binds.write(f"\n{MOUNTED_OVER}\n")
             host.boot()
-        first = self.network["node1"]
-        first.run(sys.executable, "-m", "hashelld", "keygen", "/etc/hashell/cluster.key").ok()
-        for host in hosts.values():
-            host.write("/etc/hashell/cluster.key", first.path("/etc/hashell/cluster.key").read_text(), 0o600)
+        self.network.share_key()
         self.start(SERVICE.format(folder=self.switch.folder))
 
     def is_steady(self) -> bool:

@@ -6,7 +6,6 @@ A resource signs ten times a second in a file that all nodes share, like a share
 from __future__ import annotations
 
 import json
-import sys
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -78,10 +77,8 @@ class Cluster:
         first = self["1"]
         if story.scheme == DISK_SCHEME:
             first.shell("cluster", "qdisk", "create", str(self._disk), "--nodes", str(story.nodes), *TIMING).ok()
-        first.run(sys.executable, "-m", "hashelld", "keygen", "/etc/hashell/cluster.key").ok()
-        key = first.path("/etc/hashell/cluster.key").read_text()
+        self._network.share_key()
         for host in hosts.values():
-            host.write("/etc/hashell/cluster.key", key, 0o600)
             host.start_daemon("arbiter" if host.name == arbiter else "run")
         everybody = "".join(name.removeprefix("node") for name in hosts)
         self.await_verdicts({everybody: "quorum"})

@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import os
 import signal
-import sys
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
@@ -51,11 +50,7 @@ class Cluster(Pair):
                     host.write(mounted_over, AGENT.read_text(), 0o755)
                     binds.write(f"\n{mounted_over}")
             host.boot()
-        first = self.network["node1"]
-        first.run(sys.executable, "-m", "hashelld", "keygen", "/etc/hashell/cluster.key").ok()
-        key = first.path("/etc/hashell/cluster.key").read_text()
-        for host in hosts.values():
-            host.write("/etc/hashell/cluster.key", key, 0o600)
+        self.network.share_key()
         self.start(SERVICE.format(ports=self.ports.folder, power=self.power.folder))
 
     def is_steady(self) -> bool:

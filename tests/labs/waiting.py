@@ -9,6 +9,7 @@ from typing import TypeVar
 
 
 STEP_S = 0.02
+REST_MAX_S = 0.5
 T = TypeVar("T")
 
 
@@ -17,15 +18,21 @@ class TookTooLong(AssertionError):
 
 
 def wait_until(condition: Callable[[], T], limit_s: float, what: str, step_s: float = STEP_S) -> T:
-    """Wait for the condition and return its first true value. Raises `TookTooLong` after `limit_s` seconds."""
+    """Wait for the condition and return its first true value. Raises `TookTooLong` after `limit_s` seconds.
+
+    A slow look is followed by a rest that is as long, so that waiting keeps no processor busy. A step below `STEP_S`
+    is kept exactly.
+    """
     end = time.monotonic() + limit_s
     while True:
+        began = time.monotonic()
         value = condition()
         if value:
             return value
         if time.monotonic() > end:
             raise TookTooLong(f"not within {limit_s:g} s: {what}")
-        let_pass(step_s)
+        rest_s = min(time.monotonic() - began, REST_MAX_S) if step_s >= STEP_S else 0
+        let_pass(max(step_s, rest_s))
 
 
 def let_pass(span_s: float) -> None:

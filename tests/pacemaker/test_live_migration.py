@@ -73,14 +73,12 @@ def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[PacemakerLab]:
 
 def managers(lab: PacemakerLab) -> set[str]:
     """Which of the two cluster managers run on any host."""
-    spaces = {Path(f"/proc/{lab[name].pid}/ns/pid").stat().st_ino for name in NAMES}
     found = set()
-    for process in Path("/proc").glob("[0-9]*"):
+    for process in (process for name in NAMES for process in lab[name].processes()):
         with suppress(OSError):
-            if (process / "ns/pid").stat().st_ino in spaces:
-                words = [word.rpartition("/")[2] for word in (process / "cmdline").read_text().split("\0")]
-                found |= {"pacemakerd"} & {words[0]}
-                found |= {"hashelld"} if ("hashelld", "run") in pairwise(words) else set()
+            words = [word.rpartition("/")[2] for word in (process / "cmdline").read_text().split("\0")]
+            found |= {"pacemakerd"} & {words[0]}
+            found |= {"hashelld"} if ("hashelld", "run") in pairwise(words) else set()
     return found
 
 

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import os
 import signal
-import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
@@ -94,10 +93,7 @@ class SbdLab:
             host.write(SBD_FILE, f'SBD_DEVICE="{";".join(self.disks)}"\n')
             host.own(SBD_FILE)
             host.boot()
-        self.hosts[0].run(sys.executable, "-m", "hashelld", "keygen", "/etc/hashell/cluster.key").ok()
-        key = self.hosts[0].path("/etc/hashell/cluster.key").read_text()
-        for host in self.hosts:
-            host.write("/etc/hashell/cluster.key", key, 0o600)
+        self.network.share_key()
 
     def start(self, devices: str) -> None:
         """Start sbd and hashelld everywhere, load these devices, and wait until node1 runs the resource `svc`."""

@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import os
 import signal
-import sys
 import time
 from collections.abc import Mapping
 
@@ -41,11 +40,7 @@ class Fenced(Pair):
         for host in hosts.values():
             host.write("/etc/hashell/hashelld.toml", file_of(host, hosts, quorum, timers))
             host.boot()
-        first = self.network["node1"]
-        first.run(sys.executable, "-m", "hashelld", "keygen", "/etc/hashell/cluster.key").ok()
-        key = first.path("/etc/hashell/cluster.key").read_text()
-        for host in hosts.values():
-            host.write("/etc/hashell/cluster.key", key, 0o600)
+        self.network.share_key()
 
     def is_steady(self) -> bool:
         return (

@@ -17,6 +17,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from hashell.settings import SOCKET_DEFAULT
+from hashelld.io import keys
 from tests.labs.loopback import SHELL_LIMIT_S, TIMERS, Ran, environment, status_at
 from tests.labs.waiting import wait_until
 
@@ -25,6 +26,7 @@ HERE = Path(__file__).resolve().parent
 NET = "10.211.55"
 GATEWAY, FLOATING, CLIENT = f"{NET}.1", f"{NET}.24", f"{NET}.100"
 SWITCH_MAC = "02:00:0a:d3:37:01"
+KEY = "/etc/hashell/cluster.key"
 SHARED_FOLDERS = ("/etc/hashell", "/var/lib/hashell", "/etc/init.d")
 SHARED_FILES = ("/etc/hosts",)
 PID1_PROGRAMS = ("pid1.py", "systemd")
@@ -202,11 +204,19 @@ class Host:
     def pids_of(self, name: str) -> list[int]:
         """The real pids of this host's processes with that name."""
         found = []
-        own = Path(f"/proc/{self.pid}/ns/pid").stat().st_ino
-        for folder in Path("/proc").glob("[0-9]*"):
+        for folder in self.processes():
             with suppress(OSError):
-                if (folder / "ns/pid").stat().st_ino == own and (folder / "comm").read_text().strip() == name:
+                if (folder / "comm").read_text().strip() == name:
                     found.append(int(folder.name))
+        return found
+
+    def processes(self) -> list[Path]:
+        """The folders of this host's processes in the real /proc. Tests ask often, so the search needs no `Path`."""
+        own, found = os.readlink(f"/proc/{self.pid}/ns/pid"), []  # noqa: PTH115
+        for pid in filter(str.isdigit, os.listdir("/proc")):  # noqa: PTH208
+            with suppress(OSError):
+                if os.readlink(f"/proc/{pid}/ns/pid") == own:  # noqa: PTH115
+                    found.append(Path("/proc", pid))
         return found
 
 
@@ -227,6 +237,14 @@ class Network:
         self.power_net, self.power_bridge = NET, "br0"
         self._is_cut = False
         self._made: list[Path] = []
+
+    def share_key(self) -> None:
+        """Write a new cluster key on the disks of all hosts."""
+        first, *others = self.hosts.values()
+        first.path(KEY).parent.mkdir(parents=True, exist_ok=True)
+        keys.generate(str(first.path(KEY)))
+        for host in others:
+            host.write(KEY, first.path(KEY).read_text(), 0o600)
 
     def __enter__(self) -> Network:
         try:

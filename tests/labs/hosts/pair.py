@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import sys
 from contextlib import suppress
-from pathlib import Path
 
 from hashell.migration.heartbeat.translate import HeartbeatFiles, read
 from tests.labs.hosts.client import Probe
@@ -48,10 +46,7 @@ class Pair:
             assert imported[name].errors == ()
             host.write("/etc/hashell/hashelld.toml", imported[name].toml)
             host.boot()
-        first.run(sys.executable, "-m", "hashelld", "keygen", "/etc/hashell/cluster.key").ok()
-        key = first.path("/etc/hashell/cluster.key").read_text()
-        for host in hosts.values():
-            host.write("/etc/hashell/cluster.key", key, 0o600)
+        self.network.share_key()
         return imported[first.name].configuration.replace("interval=10s", f"interval={monitor}")
 
     def start(self, configuration: str) -> None:
@@ -95,13 +90,12 @@ class Pair:
 
     def daemon_pid(self, name: str) -> int:
         """The real pid of hashelld on a host. Its children have the same command line until they run an agent."""
-        namespace = Path(f"/proc/{self.network[name].pid}/ns/pid").stat().st_ino
         parents = {}
-        for folder in Path("/proc").glob("[0-9]*"):
+        for folder in self.network[name].processes():
             with suppress(OSError):
                 words = (folder / "cmdline").read_bytes().split(b"\0")
                 is_daemon = b"run" in words and any(word.rpartition(b"/")[2] == b"hashelld" for word in words)
-                if is_daemon and (folder / "ns/pid").stat().st_ino == namespace:
+                if is_daemon:
                     parents[int(folder.name)] = int((folder / "stat").read_text().rpartition(")")[2].split()[1])
         for pid, parent in parents.items():
             if parent not in parents:

@@ -12,7 +12,6 @@ from hashell.errors import TimedOut, Unreachable
 from hashelld.wire.client import Answer, GetStatus, Request, StatusIs
 from tests.labs.hosts.netns import Host, file_of
 from tests.labs.hosts.pair import Pair
-from tests.labs.loopback import run_program
 from tests.labs.stacks.stack import LIMIT_S, LOOK_S, Stack
 from tests.labs.waiting import wait_until
 
@@ -68,12 +67,10 @@ class Hashelld(Stack):
         return timers | {"restart_grace": f"{max(self.setup.restart_grace_s, dead_s)}s"}
 
     def _install(self) -> None:
-        key = self.folder / "cluster.key"
-        run_program("hashelld", "keygen", str(key)).ok()
+        self.network.share_key()
         quorum = "two_node = true" if len(self.names) == 2 else ""
         for host in self.network.hosts.values():
             host.write("/etc/hashell/hashelld.toml", file_of(host, self.network.hosts, quorum, self._timers()))
-            host.write("/etc/hashell/cluster.key", key.read_text(), 0o600)
         self._hide_pacemaker()
 
     def _hide_pacemaker(self) -> None:
