@@ -103,3 +103,8 @@ def is_fenced(seed: int, mode: Mode) -> bool:
 def is_reformed(seed: int) -> bool:
     """Does the electorate change all the time? In half of the seeds, with each size and mode."""
     return seed // len(SIZES) % 2 == 1
+
+
+def clusters(turn: int) -> list[tuple[int, Mode]]:
+    """Each mode with a number of nodes. In the turns 0 to 3, each mode gets each number."""
+    return [(SIZES[(at + turn) % len(SIZES)], mode) for at, mode in enumerate(Mode)]

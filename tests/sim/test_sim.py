@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.sim.modes import SIZES, Mode
+from tests.sim.modes import Mode, clusters
 from tests.sim.runs import run_seed
 
 
@@ -41,22 +41,20 @@ def test_pinned_seeds(seed: int, nodes: int, mode: Mode, has_reforms: bool) -> N
     check(seed, nodes, mode, has_reforms=has_reforms)
 
 
-@pytest.mark.parametrize(("nodes", "mode"), [(2 + at % 4, mode) for at, mode in enumerate(Mode)])
+@pytest.mark.parametrize(("nodes", "mode"), clusters(1))
 def test_reforms(nodes: int, mode: Mode) -> None:
     check(3, nodes, mode, has_reforms=True)
 
 
-@pytest.mark.parametrize(("nodes", "mode"), [(2 + at % 4, mode) for at, mode in enumerate(Mode)])
+@pytest.mark.parametrize(("nodes", "mode"), clusters(0))
 def test_modes(nodes: int, mode: Mode) -> None:
     check(1, nodes, mode)
 
 
 @pytest.mark.seeds
-@pytest.mark.parametrize(
-    ("nodes", "mode"), [(SIZES[(at + step) % len(SIZES)], mode) for at, mode in enumerate(Mode) for step in (1, 2, 3)]
-)
+@pytest.mark.parametrize(("nodes", "mode"), clusters(3))
 def test_more_modes(nodes: int, mode: Mode) -> None:
-    """With `test_modes`, each mode runs with each number of nodes."""
+    """With the two tests above and the one with hostile messages, each mode runs with each number of nodes."""
     check(2001, nodes, mode)
 
 

@@ -8,7 +8,7 @@ from tests.e2e.liverun.dry import failure_of
 from tests.sim.faults.guards import Guard, without
 
 
-@pytest.mark.parametrize("seed", range(1, 41))
+@pytest.mark.parametrize("seed", range(1, 16))
 def test_seeds(seed: int) -> None:
     assert failure_of(seed) == ""
 

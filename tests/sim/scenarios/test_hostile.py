@@ -11,7 +11,7 @@ from hashelld.core.message_checks import AHEAD_TOLERATED
 from hashelld.model.ids import NUMBER_HIGHEST, Epoch, NodeId
 from hashelld.wire.codec import ProtocolError, decode_envelope, encode_envelope
 from hashelld.wire.peer import Envelope, Handover, LeaveGranted, PreVoteAnswer, Refusal
-from tests.sim.modes import SIZES, Mode
+from tests.sim.modes import SIZES, Mode, clusters
 from tests.sim.runs import run_seed
 from tests.sim.scenarios.steps import finish, pair, settled, starts
 from tests.sim.world import SimWorld
@@ -26,7 +26,7 @@ def check(seed: int, nodes: int, mode: Mode) -> None:
     assert not verdict.failure, f"{replay}\n{verdict.trace}\n{verdict.failure}"
 
 
-@pytest.mark.parametrize(("nodes", "mode"), [(2 + at % 4, mode) for at, mode in enumerate(Mode)])
+@pytest.mark.parametrize(("nodes", "mode"), clusters(2))
 def test_modes(nodes: int, mode: Mode) -> None:
     check(1, nodes, mode)
 
