@@ -25,7 +25,7 @@ COMPILED = ROOT / ".pytest_cache" / "compiled"
 """The compiled modules of programs that tests start. Only the first program compiles, and the source stays clean."""
 TIMERS = {"keepalive": "100ms", "warntime": "300ms", "deadtime": "600ms", "initdead": "3s", "restart_grace": "3s"}
 """The product's `deadtime`. It is for daemons with real-time priority, and for tests with the marker `timed`."""
-CALM = {**TIMERS, "warntime": "1s", "deadtime": "2s", "initdead": "6s"}
+CALM = {**TIMERS, "keepalive": "250ms", "warntime": "1s", "deadtime": "2s", "initdead": "6s"}
 """Daemons on loopback have no priority, and must not lose each other on a busy machine."""
 PATIENT = {"restart_grace": "30s"}
 """For tests that restart a killed daemon: it is back in time even on a slow machine."""
