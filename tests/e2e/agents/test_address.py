@@ -10,7 +10,6 @@ import pytest
 
 from tests.labs.hosts.netns import Network, file_of, ip
 from tests.labs.hosts.pair import Pair
-from tests.labs.loopback import run_program
 from tests.labs.waiting import wait_until
 
 
@@ -34,12 +33,11 @@ location second web 100: node2
 @pytest.fixture(scope="module")
 def network(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Network]:
     folder = tmp_path_factory.mktemp("address")
-    run_program("hashelld", "keygen", str(folder / "key")).ok()
     with Network(folder, NAMES) as made:
+        made.share_key()
         ip(made.switch, "link add br1 up type bridge forward_delay 0 mcast_snooping 0")
         for number, host in enumerate(made.hosts.values(), start=1):
             host.write("/etc/hashell/hashelld.toml", file_of(host, made.hosts, "", TIMERS))
-            host.write("/etc/hashell/cluster.key", (folder / "key").read_text(), 0o600)
             host.boot()
             ip(made.switch, f"link add to-{host.name} master br1 up type veth peer eth1 netns {host.namespace}")
             ip(host.namespace, "link set eth1 up")

@@ -10,7 +10,6 @@ from typing import Self
 
 from tests.labs import pacemaker as cluster
 from tests.labs.hosts.netns import Host, file_of
-from tests.labs.loopback import run_program
 from tests.labs.stacks.hashelld import FENCING
 from tests.labs.stacks.pacemaker import PROPERTIES
 from tests.labs.stacks.servers import HashelldLab, Lab, PacemakerLab
@@ -88,12 +87,10 @@ class PairLab(HashelldLab):
     is_far_new = True
 
     def _install(self) -> None:
-        key = self.folder / "cluster.key"
-        run_program("hashelld", "keygen", str(key)).ok()
+        self.network.share_key(*PAIR)
         pair = {name: self.network.hosts[name] for name in PAIR}
         for host in pair.values():
             host.write("/etc/hashell/hashelld.toml", file_of(host, pair, "two_node = true", self._timers()))
-            host.write("/etc/hashell/cluster.key", key.read_text(), 0o600)
         self._hide_pacemaker()
 
     def _found(self) -> None:

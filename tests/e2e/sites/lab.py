@@ -17,7 +17,7 @@ from typing import Any
 
 from hashelld.cib.view import TicketState
 from tests.labs.hosts.netns import FLOATING, Host, command, file_of
-from tests.labs.loopback import ROOT, Ran, run_program
+from tests.labs.loopback import ROOT, Ran
 from tests.labs.stacks.hashelld import FENCING, Hashelld
 from tests.labs.stacks.stack import LIMIT_S, LOOK_S, Setup
 from tests.labs.waiting import wait_until
@@ -141,12 +141,11 @@ class Sites(Hashelld):
         command("gcc", "-shared", "-fPIC", "-Wall", "-o", str(library), str(Path(__file__).with_name("end_of_list.c")))
         self._journal.touch()
         for cluster in self._clusters:
-            key, hosts = self.folder / f"{cluster[0]}.key", {name: self[name] for name in cluster}
-            run_program("hashelld", "keygen", str(key)).ok()
+            hosts = {name: self[name] for name in cluster}
+            self.network.share_key(*cluster)
             for host in hosts.values():
                 quorum = "two_node = true" if len(hosts) == 2 else ""
                 host.write("/etc/hashell/hashelld.toml", file_of(host, hosts, quorum, self._timers()))
-                host.write("/etc/hashell/cluster.key", key.read_text(), 0o600)
 
     def _prepare(self, host: Host) -> None:
         members = f"site = {self.address(A)}\nsite = {self.address(B)}\narbitrator = {self.address(ARBITRATOR)}\n"

@@ -52,7 +52,7 @@ def file_of(
     host: Host, hosts: dict[str, Host], quorum: str, timers: Mapping[str, str] = TIMERS, arbiter: str = ""
 ) -> str:
     """The text of a host's hashelld.toml."""
-    lines = ["[node]", f'name = "{host.name}"', "[cluster]", 'name = "web"', 'key = "/etc/hashell/cluster.key"']
+    lines = ["[node]", f'name = "{host.name}"', "[cluster]", 'name = "web"', f'key = "{KEY}"']
     lines += [f'{timer} = "{span}"' for timer, span in timers.items()]
     for other in hosts.values():
         lines += ["[[nodes]]", f'name = "{other.name}"', f'addresses = ["{other.address}"]']
@@ -211,7 +211,7 @@ class Host:
         return found
 
     def processes(self) -> list[Path]:
-        """The folders of this host's processes in the real /proc. Tests ask often, so the search needs no `Path`."""
+        """The folders of this host's processes in the real /proc. Waits ask often, and `Path` would double the time."""
         own, found = os.readlink(f"/proc/{self.pid}/ns/pid"), []  # noqa: PTH115
         for pid in filter(str.isdigit, os.listdir("/proc")):  # noqa: PTH208
             with suppress(OSError):
@@ -238,9 +238,9 @@ class Network:
         self._is_cut = False
         self._made: list[Path] = []
 
-    def share_key(self) -> None:
-        """Write a new cluster key on the disks of all hosts."""
-        first, *others = self.hosts.values()
+    def share_key(self, *names: str) -> None:
+        """Write a new cluster key on the disks of these hosts; by default, of all."""
+        first, *others = (self.hosts[name] for name in names or self.hosts)
         first.path(KEY).parent.mkdir(parents=True, exist_ok=True)
         keys.generate(str(first.path(KEY)))
         for host in others:
