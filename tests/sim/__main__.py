@@ -1,6 +1,9 @@
-"""Run seeds, report failures: `python -m tests.sim --seed N [--seeds K] [--minutes M] [--nodes 3,5] [--mode MODE]`.
+"""Run seeds, report failures: `python -m tests.sim --seed N [--seeds K] [--minutes M]`.
 
-With `--shrink` the first seed that fails is made shorter. With `--hostile` a member sends wrong messages (hostile.py).
+Each seed has a random subset of all features (together/). With `--shrink` the first seed that fails is made shorter.
+
+With `--basic`, `--nodes` or `--mode` the clusters have five plain resources, and all faults heal (runs.py).
+With `--hostile` a member sends wrong messages (hostile.py).
 With `--replans` the resources have order constraints, and plans are replaced all the time (replans.py).
 With `--with FEATURE` the clusters use SBD, changing arbiters, remote nodes or tickets (features/).
 With `--without GUARD` a guard of the core is missing, and the run ends with the first seed that notices.
@@ -14,7 +17,7 @@ import sys
 from collections.abc import Callable, Iterator
 from concurrent.futures import ProcessPoolExecutor
 from functools import partial
-from itertools import count, islice
+from itertools import count, islice, takewhile
 from multiprocessing import parent_process
 from threading import Thread
 from time import monotonic
@@ -24,6 +27,9 @@ from tests.sim.features.plays import PLAYS
 from tests.sim.modes import SIZES, Mode, drawn
 from tests.sim.runs import Job, Verdict, run_seed
 from tests.sim.shrink import shrink, told
+from tests.sim.together import search
+from tests.sim.together.features import Wishes, draw
+from tests.sim.together.run import run_together
 
 
 PROCESSES = 2
@@ -32,6 +38,31 @@ PROCESSES = 2
 def main(argv: list[str]) -> int:
     """Exit code 1 if any seed fails; with `--without`, if none does."""
     options = _options(argv)
+    return _together(options) if _is_together(options) else _basic(options)
+
+
+def _is_together(options: argparse.Namespace) -> bool:
+    others = ("basic", "nodes", "mode", "without", "feature", "hostile", "replans", "no_reforms")
+    return not any(getattr(options, name) for name in others)
+
+
+def _together(options: argparse.Namespace) -> int:
+    wishes = search.wishes_of(options)
+    end = monotonic() + 60 * options.minutes if options.minutes is not None else None
+    seeds = islice(count(options.seed), options.seeds if end is None else None)
+    seeds_in_time = takewhile(lambda _: end is None or monotonic() < end, seeds)
+    if options.shrink:
+        found = next(filter(None, (search.shrunk(seed, wishes) for seed in seeds_in_time)), "")
+        print(found or "nothing fails")
+        return 1 if found else 0
+    is_single = end is None and options.seeds == 1
+    run = partial(run_together, wishes=wishes, verbose=options.verbose)
+    is_pooled = not is_single and not options.verbose and options.processes > 1
+    verdicts = _pooled(run, zip(seeds), end, options.processes) if is_pooled else map(run, seeds_in_time)
+    return search.report(verdicts, wishes, is_single=is_single, has_traces=options.trace)
+
+
+def _basic(options: argparse.Namespace) -> int:
     jobs: Iterator[Job] = (job for seed in count(options.seed) for job in _jobs(seed, options))
     if options.minutes is None:
         jobs = islice(jobs, options.seeds * len(_jobs(options.seed, options)))
@@ -67,8 +98,9 @@ def _options(argv: list[str]) -> argparse.Namespace:
     parser.add_argument("--seed", type=int, default=1, help="the first seed")
     parser.add_argument("--seeds", type=int, default=1, help="how many seeds, one after another")
     parser.add_argument("--minutes", type=float, help="run for this many minutes instead")
-    parser.add_argument("--nodes", help="cluster sizes to run each seed with, such as 3,5; random by default")
-    parser.add_argument("--mode", choices=[mode.value for mode in Mode], help="the quorum mode; random by default")
+    parser.add_argument("--basic", action="store_true", help="plain resources, and all faults heal")
+    parser.add_argument("--nodes", help="basic runs of each seed with these cluster sizes, such as 3,5")
+    parser.add_argument("--mode", choices=[mode.value for mode in Mode], help="basic runs in this quorum mode")
     guards = [guard.value for guard in Guard]
     parser.add_argument("--without", choices=guards, help="run without this guard of the core until a seed fails")
     parser.add_argument("--with", dest="feature", choices=PLAYS, help="run clusters that use this feature")
@@ -79,7 +111,15 @@ def _options(argv: list[str]) -> argparse.Namespace:
     parser.add_argument("--no-reforms", action="store_true", help="the electorate does not change")
     parser.add_argument("--verbose", action="store_true", help="print everything that happens")
     parser.add_argument("--trace", action="store_true", help="print the end of the trace of every failing run")
+    search.add_options(parser)
     options = parser.parse_args(argv)
+    wishes = search.wishes_of(options)
+    if wishes != Wishes() and not _is_together(options):
+        parser.error("--on, --off, --size and --skip exclude the options for other kinds of runs")
+    try:
+        draw(options.seed, wishes)
+    except ValueError as error:
+        parser.error(f"--on and --off: {error}")
     if options.feature and (options.shrink or options.hostile or options.replans or options.no_reforms):
         parser.error("--with excludes --shrink, --hostile, --replans and --no-reforms")
     return options
@@ -128,7 +168,9 @@ def _shrink(jobs: Iterator[Job], end: float | None, *, is_hostile: bool) -> int:
     return 0
 
 
-def _pooled(run: Callable[..., Verdict], jobs: Iterator[Job], end: float | None, processes: int) -> Iterator[Verdict]:
+def _pooled(
+    run: Callable[..., Verdict], jobs: Iterator[tuple[object, ...]], end: float | None, processes: int
+) -> Iterator[Verdict]:
     with ProcessPoolExecutor(processes, initializer=_end_with_parent) as pool:
         waiting = [pool.submit(run, *job) for job in islice(jobs, 2 * processes)]
         while waiting:

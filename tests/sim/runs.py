@@ -62,6 +62,8 @@ class Verdict(msgspec.Struct, frozen=True, kw_only=True):
     fencings: int = 0
     deeds: tuple[tuple[int, Millis, str], ...] = ()
     """Number, time and name of every disturbance."""
+    features: tuple[str, ...] = ()
+    """The features that really occurred (together/)."""
 
 
 def make_world(

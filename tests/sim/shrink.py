@@ -15,7 +15,7 @@ from tests.sim.faults.settings import Faults
 
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterable
 
     from tests.sim.runs import Verdict
 
@@ -39,7 +39,7 @@ class Diet(msgspec.Struct, frozen=True, kw_only=True):
     """The faults that a run leaves out."""
 
     rates: frozenset[str] = frozenset()
-    """Names of `Faults` that never happen."""
+    """Names of `Faults` that never happen, or of features that are off."""
     deeds: frozenset[int] = frozenset()
     """Numbers of the nemesis's disturbances that are skipped."""
 
@@ -56,15 +56,17 @@ class Shrunk(msgspec.Struct, frozen=True, kw_only=True):
     runs: int
 
 
-def shrink(run: Callable[[Diet], Verdict]) -> Shrunk | None:
+def shrink(
+    run: Callable[[Diet], Verdict], rates: Iterable[str] = RATES, kind: Callable[[Verdict], str] | None = None
+) -> Shrunk | None:
     """The shortest failure that was found; None if the run does not fail."""
-    search = _Search(run)
+    search = _Search(run, kind or kind_of)
     first = search.try_out(Diet())
     if first is None:
         return None
-    search.kind = kind_of(first)
+    search.kind = search.kind_of(first)
     best, diet = first, Diet()
-    for name in RATES:
+    for name in rates:
         best, diet = search.prefer(replace(diet, rates=diet.rates | {name}), best, diet)
     step = max(1, len(best.deeds) // 2)
     while search.runs < RUNS_MAX:
@@ -85,8 +87,9 @@ def kind_of(verdict: Verdict) -> str:
 
 
 class _Search:
-    def __init__(self, run: Callable[[Diet], Verdict]) -> None:
+    def __init__(self, run: Callable[[Diet], Verdict], kind: Callable[[Verdict], str]) -> None:
         self._run = run
+        self.kind_of = kind
         self.kind = ""
         self.runs = 0
 
@@ -94,7 +97,7 @@ class _Search:
         """The result of a run, if it fails in the same way."""
         self.runs += 1
         verdict = self._run(diet)
-        fails = verdict.failure and self.kind in ("", kind_of(verdict))
+        fails = verdict.failure and self.kind in ("", self.kind_of(verdict))
         return verdict if fails else None
 
     def prefer(self, diet: Diet, best: Verdict, before: Diet) -> tuple[Verdict, Diet]:

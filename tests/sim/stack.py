@@ -49,12 +49,22 @@ _KINDS: Final = ("single", "single", "guest", "group", "clone", "clone", "statef
 class Stack:
     """The configuration: the order constraints stay, the rest changes."""
 
-    def __init__(self, random: Random, nodes: tuple[NodeId, ...], agent: str = "", *, may_notify: bool = False) -> None:
+    def __init__(
+        self,
+        random: Random,
+        nodes: tuple[NodeId, ...],
+        agent: str = "",
+        *,
+        may_notify: bool = False,
+        kinds: tuple[str, ...] = (),
+        tie_chance: float = 0.5,
+    ) -> None:
+        """With `kinds`, there is one unit of each of them."""
         self._agent = agent
         """Used for all resources. It sets no promotion scores, so constraints do."""
         self._random = random
         self._nodes = nodes
-        self.units = [self._unit(place) for place in range(random.randint(3, 5))]
+        self.units = [self._unit(place, kind) for place, kind in enumerate(kinds or [""] * random.randint(3, 5))]
         if may_notify:
             self.units = [
                 msgspec.structs.replace(unit, notifies=unit.is_clone and random.random() < 0.6) for unit in self.units
@@ -62,7 +72,7 @@ class Stack:
         self.ties: list[Tie] = []
         for at, then in enumerate(self.units):
             for first in self.units[:at]:
-                if random.random() < 0.5:
+                if random.random() < tie_chance:
                     self._tie(first, then)
         self.has_sets = Random(repr(self.ties)).random() < 0.5
         """The constraints are written with resource sets. Nothing else that a seed decides depends on this."""
@@ -77,8 +87,8 @@ class Stack:
         """Every primitive."""
         return [part for unit in self.units for part in unit.parts]
 
-    def _unit(self, place: int) -> Unit:
-        kind, chance = self._random.choice(_KINDS), self._random.random()
+    def _unit(self, place: int, kind: str) -> Unit:
+        kind, chance = kind or self._random.choice(_KINDS), self._random.random()
         names = tuple(f"{letter}{place}" for letter in "abc")
         match kind:
             case "group":

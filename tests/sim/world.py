@@ -64,6 +64,7 @@ class SimWorld:
         watchdog: Watchdog | None = None,
         founders: int | None = None,
         remotes: int = 0,
+        spares: int = 0,
         file_digests: dict[str, str] | None = None,
         timers: dict[str, Millis] | None = None,
         verbose: bool = False,
@@ -74,7 +75,7 @@ class SimWorld:
         self.names = tuple(NodeId(f"n{number}") for number in range(1, nodes + 1))
         self.remotes = self.names[nodes - remotes :]
         """The last machines are remote nodes."""
-        self.founding = founding(self.names[: nodes - remotes][:founders], mode)
+        self.founding = founding(self.names[: nodes - remotes - spares][:founders], mode)
         self.arbiter = self.founding.network_arbiter
         self.pings = ping_settings(mode)
         self.gatewayless: dict[NodeId, Millis] = {}
@@ -82,7 +83,10 @@ class SimWorld:
         self.qdisk = QuorumDisk(self.timeline, self.names, "sim") if self.founding.arbiter is not None else None
         self.outsiders = set(self.names[founders:] if founders is not None else ())
         """Machines that are not in the cluster: not yet, or no longer."""
+        self.outsiders.update(self.names[nodes - remotes - spares : nodes - remotes])
         self.has_stonith = stonith
+        self.may_pair = stonith
+        """May an administrator switch `two_node` on? Without fencing that is UNSAFE."""
         self.is_unsafe = self.founding.two_node and not stonith
         self.watchdog = watchdog
         self.resets: list[tuple[Millis, NodeId]] = []
@@ -98,14 +102,7 @@ class SimWorld:
         self.hosts: dict[NodeId, Host] = {}
         self.network = Network(self.timeline, faults, self._deliver, self.links_changed)
         self.ground = Ground(self.names, self._is_connected)
-        self.checkers = Checkers(self)
-        self.promises = Promises(self)
-        self.pictures = Pictures()
-        self.sequence: SequenceWatch | None = None
-        self.on_ended: list[Callable[[NodeId, Process, int | None], None]] = []
-        """Each of these is told of every agent that ends."""
-        self.on_daemon_start: list[Callable[[Host], None]] = []
-        """Each of these is told of every new daemon, before its first step."""
+        self._add_watchers()
         self.planning = Effort(seed, faults.work_max_ms)
         """How long the plans and checks of all daemons take, and whether they fail."""
         self.hostile: Hostile | None = None
@@ -113,6 +110,18 @@ class SimWorld:
         self._ticket = self._commits = 0
         self._peers = {name: tuple(peer for peer in self.names if peer != name) for name in self.names}
         self._add_hosts(file_digests or {})
+
+    def _add_watchers(self) -> None:
+        self.checkers = Checkers(self)
+        self.promises = Promises(self)
+        self.pictures = Pictures()
+        self.sequence: SequenceWatch | None = None
+        self.on_begun: list[Callable[[NodeId, Process], None]] = []
+        """Each of these is told of every agent of a resource that begins."""
+        self.on_ended: list[Callable[[NodeId, Process, int | None], None]] = []
+        """Each of these is told of every agent that ends."""
+        self.on_daemon_start: list[Callable[[Host], None]] = []
+        """Each of these is told of every new daemon, before its first step."""
 
     def _add_hosts(self, file_digests: dict[str, str]) -> None:
         for name in self.names:
@@ -377,6 +386,8 @@ class SimWorld:
         self.promises.runs(machine, process)
         if self.sequence is not None:
             self.sequence.runs(machine, process)
+        for listener in self.on_begun:
+            listener(machine, process)
 
     def ended(self, machine: NodeId, process: Process, rc: int | None) -> None:
         """See `Surroundings`."""

@@ -28,13 +28,13 @@ class Calamities:
         self._random = world.timeline.random
         self._damaged: NodeId | None = None
         self.deeds: tuple[tuple[int, Callable[[], None]], ...] = (
-            (9, self._outage),
+            (9, self.outage),
             (24, self._lag),
             (16, self._heal_by_planes),
-            (4, self._fail_sync),
-            (4, self._fill_disk),
+            (4, self.fail_sync),
+            (4, self.fill_disk),
             (4, self._slow_disk),
-            (4, self._damage_store),
+            (4, self.damage_store),
         )
 
     def _dc(self) -> NodeId:
@@ -47,7 +47,7 @@ class Calamities:
 
     # -- machines
 
-    def _outage(self) -> None:
+    def outage(self) -> None:
         """Most or all machines lose power or their daemon at once, and come back one after another."""
         world, between = self._world, self._world.timeline.between
         names = list(world.names)
@@ -119,11 +119,11 @@ class Calamities:
 
     # -- stores
 
-    def _fail_sync(self) -> None:
+    def fail_sync(self) -> None:
         """One fsync fails with EIO: its write may or may not be on disk."""
         self._trouble(self._any_host(), Trouble.SYNC_FAILS, 20_000)
 
-    def _fill_disk(self) -> None:
+    def fill_disk(self) -> None:
         """The disk is full, or mounted read-only, for a while."""
         self._trouble(self._any_host(), Trouble.UNWRITABLE, self._world.timeline.between(500, 8_000))
 
@@ -141,7 +141,7 @@ class Calamities:
         self._world.checkers.excused.add(host.name)
         self._world.timeline.after(self._world.timeline.between(1_000, 10_000), host.disk.mend)
 
-    def _damage_store(self) -> None:
+    def damage_store(self) -> None:
         """Bytes flip: the next daemon finds a corrupt file. One machine in a run; the others have to be a quorum."""
         host = self._any_host()
         if self._damaged is not None or not self._is_spared(host.name):

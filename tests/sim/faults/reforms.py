@@ -36,7 +36,7 @@ class Reformer:
             (2, self._tie_breaker),
             (1, self._wait_for_all),
             (2, self._last_man_standing),
-            (3, self._two_node if len(world.names) - len(world.remotes) == 2 and world.has_stonith else self._votes),
+            (3, self._two_node if len(world.names) - len(world.remotes) == 2 and world.may_pair else self._votes),
             (3, self._take_out),
         )
         self._plan()

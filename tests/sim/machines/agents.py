@@ -121,6 +121,8 @@ class Agents:
         self.processes: list[Process] = []
         self.broken: set[tuple[str, str]] = set()
         """(instance, operation) that always fails; `*` stands for every instance."""
+        self.usual_ms: dict[str, tuple[Millis, Millis]] = dict(_DURATIONS_MS)
+        """The least and the most time that an operation takes."""
         self.slow_ms: dict[tuple[str, str], Millis] = {}
         """How long an (instance, operation) takes, or in fencing a (target, action)."""
         self.missing: set[str] = set()
@@ -163,7 +165,7 @@ class Agents:
         if process.operation in ("start", "promote", "migrate_from"):
             self._surroundings.begins(self._machine, process.instance, process.operation)
         hangs = self._timeline.chance(self.faults.agent_hangs)
-        least, most = _DURATIONS_MS.get(process.operation, (5, 40))
+        least, most = self.usual_ms.get(process.operation, (5, 40))
         duration = self._slowness(process.instance, process.operation, self._timeline.between(least, most))
         self._end_after(process, duration, hangs=hangs)
 

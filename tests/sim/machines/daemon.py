@@ -94,6 +94,7 @@ class Daemon:
         self._outbox = Outbox()
         self._heard: dict[NodeId, HeardBeat] = {}
         self._waiting: list[Waiting] = []
+        self._late: list[Waiting] = []
         self._last_turn: Millis = host.local_now
         self._wake_ms: Millis | None = None
         self._woken_ms: Millis = 0
@@ -109,7 +110,21 @@ class Daemon:
     # -- the loop
 
     def take(self, item: Waiting) -> None:
-        """Put an item into the loop's queue; a paused loop leaves it there."""
+        """Put an item into the loop's queue; a slow machine comes to it later."""
+        if not (self._host.slow_ms or self._late):
+            self._take_now(item)
+            return
+        if not self._late:
+            self._timeline.after(self._timeline.between(1, self._host.slow_ms), self._catch_up)
+        self._late.append(item)
+
+    def _catch_up(self) -> None:
+        late, self._late = self._late, []
+        for item in late:
+            self._take_now(item)
+
+    def _take_now(self, item: Waiting) -> None:
+        """A paused loop leaves the item in its queue."""
         if self.is_gone:
             return
         if self._host.is_paused or self._host.is_stuck:
@@ -122,7 +137,7 @@ class Daemon:
         self.report_beats()
         waiting, self._waiting = self._waiting, []
         for item in waiting:
-            self.take(item)
+            self._take_now(item)
         self.take(Woken())
 
     def _turn(self, item: Waiting) -> None:
@@ -291,8 +306,8 @@ class Daemon:
         self.take(ended)
 
     def ask(self, ticket: int, request: Request) -> None:
-        """A shell on this machine sends a request."""
-        self.take(ClientAsked(CLIENT, ticket, Author(user="sim", uid=0, node=self._host.name), request))
+        """A shell on this machine sends a request. A slow machine takes it at once, too: checks do not wait."""
+        self._take_now(ClientAsked(CLIENT, ticket, Author(user="sim", uid=0, node=self._host.name), request))
 
     def _judge_disk(self, token: int) -> None:
         if self.is_gone or self.has_store_failed:

@@ -112,6 +112,11 @@ class Network:
         if 1 - chance < self._faults.duplicate and not self.calm:
             inbox.append((moment + self._latency(), beat))
 
+    @property
+    def has_lost(self) -> bool:
+        """Was any heartbeat lost at random?"""
+        return any(self._lost_ms.values())
+
     def is_lossy(self, one: NodeId, other: NodeId, span_ms: Millis) -> bool:
         """In this time, were so many heartbeats lost in one direction that messages get more time?"""
         ways = (self._lost_ms[one, other], self._lost_ms[other, one])

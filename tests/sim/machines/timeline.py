@@ -62,7 +62,7 @@ class Timeline:
 
     def between(self, least: int, most: int) -> int:
         """A random number in the closed range."""
-        return least + int(self.random.random() * (most - least + 1))
+        return between(self.random, least, most)
 
     def record(self, who: str, what: str, detail: object = "") -> None:
         """Add to the trace; `detail` is formatted only when it is printed."""
@@ -82,6 +82,11 @@ class Timeline:
     def tail(self, lines: int) -> str:
         """The newest lines of the trace."""
         return "\n".join(format_line(line) for line in list(self.trace)[-lines:])
+
+
+def between(random: Random, least: int, most: int) -> int:
+    """A random number in the closed range; faster than `randint`."""
+    return least + int(random.random() * (most - least + 1))
 
 
 def format_line(line: tuple[Millis, str, str, object]) -> str:

@@ -41,6 +41,14 @@ class Administrator:
         """The files name the arbiter."""
         self._act()
 
+    def finish(self) -> None:
+        """Ask for nothing more, and restart the daemons whose files have changed."""
+        world, self.is_on = self._world, False
+        world.switch_extra(is_on=self.has_arbiter)
+        for host in map(world.host, world.nodes):
+            if host.daemon is not None and host.daemon.node.state.settings != host.settings:
+                host.crash_daemon(200)
+
     def _act(self) -> None:
         if self.is_on:
             self._world.timeline.after(next(self._steps), self._act)
@@ -89,7 +97,7 @@ class Administrator:
             tries += 1
             if tries == 5:
                 self._set_health(is_well=True)  # The nodes may need it to get a quorum back.
-            may_pair = len(world.nodes) == 2 and world.has_stonith and self._random.random() < 0.6
+            may_pair = len(world.founding.votes) == 2 and world.may_pair and self._random.random() < 0.6
             arbiter, disk = ("", None) if self.has_arbiter else (None, "")
             yield self._ask(ChangeQuorum(arbiter=arbiter, disk=disk, two_node=may_pair or None))
             if not self._has_one():
@@ -131,13 +139,9 @@ def act(world: SimWorld) -> None:
         others.append(Reformer(world).stop)
     administrator = Administrator(world)
     world.run(DISTURBED_MS)
-    administrator.is_on = False
     for stop in others:
         stop()
-    world.switch_extra(is_on=administrator.has_arbiter)
-    for host in map(world.host, world.nodes):
-        if host.daemon is not None and host.daemon.node.state.settings != host.settings:
-            host.crash_daemon(200)
+    administrator.finish()
     calm(world)
     world.run(2 * READY_MS)
     world.switch_extra(is_on=world.electorate.network_arbiter is not None)  # Without a vote, it joins no DC.

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Final
+from typing import Any, Final
 
 from msgspec.structs import replace
 
 from hashelld.core.effects import Persist
-from hashelld.core.settings import DiskSettings, Watchdog
+from hashelld.core.settings import DiskSettings
 from hashelld.model.ids import NO_VERSION, NodeId, Version
 from hashelld.wire.log import Electorate, ElectorateChange, Entry
 from tests.sim.checks.violation import Violation
@@ -16,7 +16,6 @@ from tests.sim.faults.settings import NO_FAULTS, Faults
 from tests.sim.machines.host import Host
 from tests.sim.machines.qdisk import INTERVAL_MS, TKO, QuorumDisk, Round
 from tests.sim.machines.timeline import Timeline
-from tests.sim.modes import Mode
 from tests.sim.world import SimWorld
 
 
@@ -45,16 +44,11 @@ class ChangingWorld(SimWorld):
         nodes: int,
         seed: int = 1,
         faults: Faults = NO_FAULTS,
-        *,
-        mode: Mode = Mode.PLAIN,
-        stonith: bool = True,
-        watchdog: Watchdog | None = None,
-        verbose: bool = False,
+        **named: Any,
     ) -> None:
-        super().__init__(
-            nodes + 1, seed, faults, mode=mode, stonith=stonith, watchdog=watchdog, founders=nodes, verbose=verbose
-        )
-        self.nodes, self.extra = self.names[:-1], self.names[-1]
+        super().__init__(nodes + 1, seed, faults, spares=1, **named)
+        (self.extra,) = self.outsiders
+        self.nodes = self.peers_of(self.extra)
         self.arbiter = self.extra
         self.qdisk = self.shared = WatchedDisk(self.timeline, self.names)
         self._plain = replace(self.founding, two_node=False, tie_order=(), tie_breaker=None)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from functools import partial
+from random import Random
 from typing import Final
 
 from hashelld.cib.edit import Edit
@@ -14,6 +15,7 @@ from tests.sim.features.play import Play
 from tests.sim.features.tickets.steps import GUARDED, TICKET, need, wall_s, written
 from tests.sim.features.tickets.watch import TicketWatch
 from tests.sim.machines.clients import Commission, Workload
+from tests.sim.machines.timeline import between
 from tests.sim.modes import Mode
 from tests.sim.runs import CONVERGE_MS, SETTLE_MS, configure, faults_of
 from tests.sim.world import SimWorld
@@ -30,14 +32,18 @@ BY_HAND: Final = SetTicket(ticket=TICKET, is_granted=True)
 class Site:
     """What booth and administrators write, and what happens to all machines at once."""
 
-    def __init__(self, world: SimWorld, watch: TicketWatch) -> None:
+    def __init__(self, world: SimWorld, watch: TicketWatch, random: Random) -> None:
         self._world, self._watch = world, watch
-        self._random = world.timeline.random
+        self._random = random
         self._is_owner: bool | None = True
         """None: boothd hangs, or does not run."""
         self.is_on = True
         self._renew()
-        world.timeline.after(world.timeline.between(4_000, 12_000), self._change)
+        world.timeline.after(between(self._random, 4_000, 12_000), self._change)
+
+    def stop(self) -> None:
+        """Write nothing more."""
+        self.is_on = False
 
     def _renew(self) -> None:
         if not self.is_on:
@@ -54,7 +60,7 @@ class Site:
         deed = self._random.choice(deeds)
         self._world.timeline.record("site", deed.__name__)
         deed()
-        self._world.timeline.after(self._world.timeline.between(3_000, 18_000), self._change)
+        self._world.timeline.after(between(self._random, 3_000, 18_000), self._change)
 
     def _win(self) -> None:
         self._is_owner = True
@@ -80,7 +86,7 @@ class Site:
         self._is_owner, world = None, self._world
         for host in (host for host in world.hosts.values() if host.name != world.arbiter):
             host.power_cut()
-            world.timeline.after(world.timeline.between(1_500, 4_000), host.boot)
+            world.timeline.after(between(self._random, 1_500, 4_000), host.boot)
 
     def _restart(self) -> None:
         for host in self._world.hosts.values():
@@ -100,13 +106,13 @@ def act(world: SimWorld) -> None:
     configure(world)
     _configure_tickets(world)
     watch = TicketWatch(world, (GUARDED, "disk", "service"))
-    site, workload, nemesis = Site(world, watch), Workload(world, every_ms=1_500), Nemesis(world)
+    site, workload, nemesis = Site(world, watch, world.timeline.random), Workload(world, every_ms=1_500), Nemesis(world)
     world.run(DISTURBED_MS)
     nemesis.stop()
     workload.stop()
     calm(world)
     world.run(QUIET_MS)
-    site.is_on = False
+    site.stop()
     world.run(5_000)
     calm(world)
     world.until(partial(_is_granted, world, watch), CONVERGE_MS, "a grant by hand")
