@@ -15,7 +15,7 @@ from hashelld.wire.access_tokens import AccessToken, TokenIs
 from hashelld.wire.attributes import KeptAttributes
 from hashelld.wire.client import Answer
 from hashelld.wire.log import Checkpoint, Entry
-from hashelld.wire.peer import BeatContent, Envelope, Lease
+from hashelld.wire.peer import BeatContent, Envelope, Lease, WatchdogPromise
 from hashelld.wire.sector import Sector
 
 
@@ -41,6 +41,7 @@ class Remembered(msgspec.Struct, frozen=True, array_like=True, omit_defaults=Tru
     stored: Version
     is_unread: bool = False
     """It last said that it reads no poison pills."""
+    watchdog_promise: WatchdogPromise | None = None
 
 
 class Persist(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):

@@ -255,6 +255,18 @@ class Log:
         at = serial - self.base_serial - 1
         return self._states[at].cib if 0 <= at < len(self._states) else None
 
+    def states_from(self, version: Version) -> list[Checkpoint]:
+        """The states from this version to the newest acknowledged one; none if the log lacks the version."""
+        first = self._state_at(version)
+        if first is None or version > self.acknowledged:
+            return []
+        return [first, *self._states[version.serial - self.base_serial : self.acknowledged.serial - self.base_serial]]
+
+    @property
+    def unapplied(self) -> list[Checkpoint]:
+        """The states after each entry that is stored, but not known to be acknowledged."""
+        return self._states[self.acknowledged.serial - self.base_serial :]
+
     def past(self) -> list[Entry]:
         """All acknowledged entries that are known, with those that are kept before the base."""
         earlier = () if self.base is None or self.base.earlier is None else self.base.earlier.entries

@@ -14,6 +14,8 @@ from hashelld.wire.peer import (
     Appended,
     EndYourself,
     Envelope,
+    ExpectMigration,
+    ExpectMigrationHeard,
     Forward,
     Forwarded,
     Handover,
@@ -49,7 +51,7 @@ if TYPE_CHECKING:
 
 _OF_DC: Final = (
     Append, Install, JoinRequest, Order, ResultHeard, ReportMissed, Picture, PictureChange, LeaveGranted, Handover,
-    EndYourself,
+    EndYourself, ExpectMigration,
 )  # fmt: skip
 """In an epoch, only its own node sends these."""
 
@@ -131,6 +133,8 @@ class Messages:
             case OrderResult(call=call, result=result):
                 self._machines.state.send(peer, ResultHeard(call))
                 dc.on_result(peer, call, result)
+            case ExpectMigrationHeard(number=number) if event.envelope.epoch == dc.nodes.replication.epoch:
+                dc.controller.migration_targets.on_answer(peer, number)
             case LeaveRequest():
                 dc.on_leave_request(now, peer)
             case Forward(ticket=ticket, author=author, request=request):
@@ -188,6 +192,8 @@ class Messages:
                     self._machines.member.leave(is_running=is_running)
             case EndYourself(reason=reason):
                 self._machines.state.end(reason)
+            case ExpectMigration():
+                self._machines.member.on_expect_migration(peer, epoch, body)
             case Handover():
                 self._machines.election.stand_by_handover(now, peer)
             case Forwarded(ticket=ticket, answer=answer):

@@ -91,9 +91,9 @@ class Node:
         self.role = machines.role
         self.requests = Requests(machines)
         self.messages = Messages(machines, self.requests)
-        self.leaving = Leave(machines)
         self.no_quorum = NoQuorum(machines)
         self.self_fencing = SelfFencing(machines, self.no_quorum)
+        self.leaving = Leave(machines, self.self_fencing)
         self._turn_ms = self._pulse_ms = self._due_ms = now
         self._features = tuple(sorted(settings.features - FLAGGED))
         self._settle_ms = now
@@ -383,6 +383,8 @@ class Node:
         self._on_lrm(now, machines.lrm.on_deadline(now, wall_ms))
         state.emit(*machines.fencer.agents.look(state.log.cib))
         machines.pills.on_time(now)
+        if state.watchdog_promises.read_beats():
+            state.await_disk()
         self._on_stonith(now, machines.fencer.on_deadline(now, self._objection))
         self.role.judge(now)
         self._listen(now)

@@ -10,6 +10,8 @@ from collections.abc import Callable
 from collections.abc import Set as AbstractSet
 from typing import Final
 
+from msgspec.structs import replace
+
 from hashelld.core.absences import Absences
 from hashelld.core.effects import Effect, Level, Note, Persist, Remembered, Reply, SelfFence, Send, Stored
 from hashelld.core.incidents import Incidents
@@ -22,6 +24,7 @@ from hashelld.core.quorum.ping_nodes import PingNodes, Reach
 from hashelld.core.quorum.upgrades import in_use
 from hashelld.core.settings import Settings
 from hashelld.core.tickets.leases import Leases
+from hashelld.core.watchdog_promises import WatchdogPromises
 from hashelld.model.ids import NO_EPOCH, NO_INCARNATION, NO_VERSION, Epoch, Incarnation, Millis, NodeId, Version
 from hashelld.takeover.votes import holds_most, is_joint_quorum, is_quorum
 from hashelld.wire.client import Answer
@@ -42,6 +45,13 @@ WORK_CPU_MS_PER_OBJECT: Final = 5
 
 class NodeState:
     """The state of one node that several parts need."""
+
+    is_armed = False
+    """The watchdog is armed: it resets this node unless it is fed."""
+    expects_migration: bool | None = None
+    """May a live migration arrive on this node? None: no DC that knows has told this daemon."""
+    ended = ""
+    """Why this node's watchdog is resetting it; empty: it is not."""
 
     def __init__(
         self, now: Millis, settings: Settings, stored: Stored, draw: Draw, planning: Planning = UNBOUNDED
@@ -67,15 +77,13 @@ class NodeState:
         self.membership = Membership(settings, tuple(n for n in settings.names if n != self.node), now)
         self.off_nodes = OffNodes(self.log, self.membership, self.incarnation_of, settings.deadtime_ms)
         self.absences = Absences(self.log, self.incarnation_of)
+        promises = {peer: known.watchdog_promise for peer, known in stored.remembered.items()}
+        self.watchdog_promises = WatchdogPromises(settings, self.log, self.membership, self.incarnation_of, promises)
         self.leases = Leases(self.log, stored.leases, self.emit)
         self.ping_nodes = PingNodes(settings.ping, now)
         self.notices: dict[str, str] = {}
         self.incidents = Incidents(stored.incidents)
         self.is_leaving = False
-        self.is_armed = False
-        """The watchdog is armed: it resets this node unless it is fed."""
-        self.ended = ""
-        """Why this node's watchdog is resetting it; empty: it is not."""
         self.stored_serial = self.log.version.serial
         """Serial of the newest entry that is on this node's disk."""
         self.is_store_broken = False
@@ -302,7 +310,7 @@ class NodeState:
 
     def _memory(self) -> dict[NodeId, Remembered] | None:
         """What is now known of the peers' stores, if it is new."""
-        is_changed = False
+        before = dict(self.remembered)
         for peer in self.membership.heard:
             content = self.membership.content(peer)
             if content is None or self.is_forgetful(peer):
@@ -313,10 +321,10 @@ class NodeState:
             now = Remembered(self.membership.incarnation(peer), content.stored, is_unread)
             if known is not None and known.incarnation == now.incarnation and known.stored >= now.stored:
                 now = Remembered(known.incarnation, known.stored, is_unread)
-            if now != known:
-                self.remembered[peer] = now
-                is_changed = True
-        return dict(self.remembered) if is_changed else None
+            self.remembered[peer] = now
+        for peer, known in self.remembered.items() if self.settings.watchdog is not None else ():
+            self.remembered[peer] = replace(known, watchdog_promise=self.watchdog_promises.of(peer))
+        return dict(self.remembered) if self.remembered != before else None
 
     # -- effects
 

@@ -25,7 +25,7 @@ from hashelld.takeover.devices import Level, configured_devices, levels_for, pat
 from hashelld.takeover.hosts import Caller, assume, named_hosts, reach_of
 from hashelld.takeover.pills import START_SBD
 from hashelld.takeover.topology import chosen_levels
-from hashelld.takeover.watchdog import fenced_after_ms, stops_without_quorum
+from hashelld.takeover.watchdog import fenced_after_ms, stops_without_quorum, way_out
 from hashelld.wire.client import StatusIs
 
 
@@ -148,7 +148,7 @@ class Coverage:
             failed = dict.fromkeys(device.id for level in callable_ for device in level if device.id in broken)
             why, advice = stated(failed, "has failed"), f"repair it, then run resource cleanup {next(iter(failed))}"
         elif (watchdog_ms := self._watchdog_ms(target)) is not None:
-            return Cover(node=target, means=Means.WATCHDOG, watchdog_ms=watchdog_ms)
+            return self._by_watchdog(target, watchdog_ms)
         elif configured:
             device = self._uncallable(configured[0], callers)
             why, advice = f"{device} may not run on any other node that is online", f"allow {device} on another node"
@@ -195,6 +195,13 @@ class Coverage:
     def _uncallable(self, level: Level, callers: list[NodeId]) -> str:
         """A device of the level that none of these nodes may call; empty if there is none."""
         return next((one.id for one in level if not any(self.may_call(node, one.id) for node in callers)), "")
+
+    def _by_watchdog(self, target: NodeId, watchdog_ms: Millis) -> Cover:
+        status = self._status
+        if status is None or target not in status.unpromised:
+            return Cover(node=target, means=Means.WATCHDOG, watchdog_ms=watchdog_ms)
+        advice = way_out(target, is_connected=any(one.node == target and one.online for one in status.nodes))
+        return Cover(node=target, means=Means.NONE, why=status.unpromised[target], advice=advice)
 
     def _watchdog_ms(self, target: NodeId) -> Millis | None:
         """After so long the node counts as fenced by its watchdog; None if it never does."""

@@ -6,7 +6,7 @@ from typing import Final
 
 from hashelld.cib.document import Cib
 from hashelld.cib.properties import properties
-from hashelld.model.ids import Millis
+from hashelld.model.ids import Millis, NodeId
 
 
 OWNED_BY_SBD: Final = 'with [watchdog] mode = "sbd" only sbd uses the watchdog'
@@ -32,3 +32,10 @@ def fenced_after_ms(cib: Cib, timeout_ms: Millis, ended_ms: Millis) -> Millis | 
 def stops_without_quorum(cib: Cib) -> bool:
     """Does a node that has lost its quorum stop everything?"""
     return properties(cib).no_quorum_policy in STOPPING and not properties(cib).is_in_maintenance
+
+
+def way_out(node: NodeId, *, is_connected: bool = False) -> str:
+    """What helps if the watchdog of a node does not count."""
+    if is_connected:
+        return f"upgrade hashelld on {node}, or add a fencing device"
+    return f"bring {node} back, or switch it off and run: node fence {node} --confirm"

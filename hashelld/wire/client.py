@@ -366,6 +366,8 @@ class StatusIs(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True, ta
     """For each feature of `OF_ALL_NODES` that the answering daemon has: why it is refused; empty if it is not."""
     pills: dict[NodeId, str] = {}
     """Why a pill does not count for a node; empty if its sbd reads it. Without nodes that are off or unknown."""
+    unpromised: dict[NodeId, str] = {}
+    """The nodes whose watchdogs would not count although the configuration relies on them, each with the reason."""
     notices: tuple[str, ...] = ()
     """Warnings: `history lost`, a hashelld.toml that disagrees with the electorate, missing privileges…"""
     watchdog: WatchdogStatus | None = None

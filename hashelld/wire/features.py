@@ -27,6 +27,8 @@ REMOTE_NODES: Final = "remote-nodes"
 """It knows members that have no vote and are never DC."""
 TICKETS: Final = "tickets"
 """It keeps tickets in the log, and plans with them."""
+WATCHDOG_PROMISE: Final = "watchdog-promise"
+"""It starts nothing before its watchdog is armed, and knows `ExpectMigration`."""
 
 OF_ALL_NODES: Final = {
     SBD: "SBD",
@@ -35,7 +37,9 @@ OF_ALL_NODES: Final = {
     TICKETS: "a ticket",
 }
 """The features that are refused until every node has them, with their names in messages."""
-FEATURES: Final = frozenset({ADDRESS_AND_PROCESS, ATTRIBUTES, CHOSEN_FENCING, DIFFERENCES, *OF_ALL_NODES})
+FEATURES: Final = frozenset(
+    {ADDRESS_AND_PROCESS, ATTRIBUTES, CHOSEN_FENCING, DIFFERENCES, WATCHDOG_PROMISE, *OF_ALL_NODES}
+)
 """Those of this release."""
 FLAGGED: Final = frozenset({ATTRIBUTES, CHOSEN_FENCING})
 """Heartbeats have a field for each of these, which older daemons read."""

@@ -30,7 +30,7 @@ class BeatContent(msgspec.Struct, frozen=True, array_like=True):
     is_voter: bool
     is_leaving: bool = False
     ends_itself: bool = False
-    """If this node loses quorum and does not stop everything in time, its watchdog resets it (core.lifeline)."""
+    """A promise as of `stored`: without quorum it stops everything in time, or is reset (core.watchdog_promises)."""
     timings: str = ""
     """Digest of the timings alone."""
     shares_attributes: bool = False
@@ -172,6 +172,19 @@ class Absence(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     left: LeftRunning | None = None
 
 
+class WatchdogPromise(msgspec.Struct, frozen=True, array_like=True):
+    """What a node has promised of its watchdog (core.watchdog_promises)."""
+
+    incarnation: Incarnation
+    """The newest one that was heard."""
+    version: Version
+    """The promise is known to hold at this entry of the log. `NO_VERSION`: there is none, or it has ended."""
+    timings: str = ""
+    """Digest of the timings of the node that has heard it."""
+    is_older: bool = False
+    """The daemon lacks the feature `watchdog-promise`."""
+
+
 class JoinRequest(msgspec.Struct, frozen=True, array_like=True, tag="join?"):
     """The DC asks a node to promise its epoch and to report its state.
 
@@ -199,6 +212,7 @@ class Join(msgspec.Struct, frozen=True, array_like=True, tag="join"):
     absences: tuple[Absence, ...] = ()
     """What earlier DCs have told this node. A DC whose daemon has just started does not know it."""
     leases: tuple[Lease, ...] = ()
+    watchdog_promises: dict[NodeId, WatchdogPromise] = {}
 
 
 class Order(msgspec.Struct, frozen=True, array_like=True, tag="order"):
@@ -297,6 +311,19 @@ class EndYourself(msgspec.Struct, frozen=True, array_like=True, tag="end"):
     reason: str
 
 
+class ExpectMigration(msgspec.Struct, frozen=True, array_like=True, tag="expect"):
+    """The DC tells a node whether a live migration may arrive on it (core.dc.migration_targets)."""
+
+    number: Number
+    is_expected: bool
+
+
+class ExpectMigrationHeard(msgspec.Struct, frozen=True, array_like=True, tag="expect-heard"):
+    """The node has taken the `ExpectMigration` with this number."""
+
+    number: Number
+
+
 class Forward(msgspec.Struct, frozen=True, array_like=True, tag="forward"):
     """A shell's request, forwarded because only the DC can answer it."""
 
@@ -345,6 +372,8 @@ Body = (
     | LeaveGranted
     | Handover
     | EndYourself
+    | ExpectMigration
+    | ExpectMigrationHeard
     | Forward
     | Forwarded
     | Pulse

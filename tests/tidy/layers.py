@@ -52,7 +52,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("clients", "fencing", "message_checks"),
         ("statuses",),
         ("state",),
-        ("off_nodes", "absences", "tickets"),
+        ("off_nodes", "absences", "tickets", "watchdog_promises"),
         ("quorum", "membership", "incidents", "log_events", "log_sentences", "properties", "outbox"),
         ("events", "effects", "settings", "log", "transition", "planning"),
         ("earlier", "load"),

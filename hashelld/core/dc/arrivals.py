@@ -12,14 +12,14 @@ source is off, when its daemon restarts, and with a cleanup. A copy that nobody 
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 
 from msgspec.structs import replace
 
 from hashelld.cib.document import Cib
+from hashelld.cib.migratable import migratable
 from hashelld.cib.view import NodeView
 from hashelld.core.dc.orders import Orders
-from hashelld.core.dc.services import migratable
 from hashelld.model.history import OCF_NOT_RUNNING, OCF_OK, ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import NodeId, ResourceId
 
@@ -70,6 +70,14 @@ class Arrivals:
             self._has_gap = False
             self._look_everywhere(online, migratable(cib))
         return [self._marked(view) for view in views]
+
+    def may_arrive(self, target: NodeId, statuses: Mapping[NodeId, NodeStatus]) -> bool:
+        """May a migration be under way to this node, or have arrived unnoticed? `statuses` are the newest ones."""
+        if self._has_gap:
+            return True
+        for node, status in statuses.items():
+            self._follow(node, status)
+        return bool(self._doubts.get(target)) or any(target in _sent(one).values() for one in statuses.values())
 
     def _doubt(self, target: NodeId, resource: ResourceId) -> None:
         self._doubts.setdefault(target, {})[resource] = None

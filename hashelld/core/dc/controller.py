@@ -22,6 +22,7 @@ import msgspec
 from hashelld.cib.maintenance import may_leave_running
 from hashelld.core.dc.attempts import Attempts
 from hashelld.core.dc.fencing import DcFencing
+from hashelld.core.dc.migration_targets import MigrationTargets
 from hashelld.core.dc.moves import Moves
 from hashelld.core.dc.nodes import CANNOT_LEAVE, ClusterNodes
 from hashelld.core.dc.notifications import Notifications
@@ -30,7 +31,7 @@ from hashelld.core.dc.pace import Pace
 from hashelld.core.dc.replanning import ReplacedPlans
 from hashelld.core.dc.summary import Phase, Summary
 from hashelld.core.dc.surprises import Reports
-from hashelld.core.dc.takeovers import takeovers_of
+from hashelld.core.dc.takeovers import takeovers_of, unpromised_of
 from hashelld.core.dc.voters import Voters
 from hashelld.core.effects import Effect
 from hashelld.core.fencing.fencer import Fencer
@@ -111,6 +112,7 @@ class Controller:
         self._wake_wall_ms: int | None = None
         """When the newest plan becomes outdated by time alone, for example by a rule or a failure-timeout."""
         self.dc_fencing = DcFencing(self, state, cluster_nodes, fencer)
+        self.migration_targets = MigrationTargets(state, cluster_nodes)
         self.may_exit = False
         """The plan has reached the SHUTDOWN action of this DC's own node, so the daemon may end.
 
@@ -163,6 +165,7 @@ class Controller:
             replanning=self._replaced.report(now, offset_ms),
             newest_order=self.orders.newest,
             unplanned=unplanned,
+            unpromised=unpromised_of(self._state, self.nodes),
         )
 
     def _blocked(self, unplanned: Unplanned | None) -> tuple[str, ...]:
@@ -200,6 +203,8 @@ class Controller:
         """When something is due because time has passed."""
         sent_ms = self.orders.oldest_sent_ms
         moments = [] if sent_ms is None else [sent_ms + self._state.settings.again_ms]
+        if (told_ms := self.migration_targets.deadline()) is not None:
+            moments.append(told_ms)
         if self._has_to_plan:
             moments.append(max(self._earliest_plan_ms, now))
         if self._disproof:
@@ -392,7 +397,10 @@ class Controller:
         self._pace.on_time(now)
         if self.is_planning_due(now):
             self._plan(now, wall_ms, is_leaving=is_leaving)
+        for index, action in self.migration_targets.take_ready():
+            self._begin(now, wall_ms, index, action)
         self._walk(now, wall_ms)
+        self.migration_targets.on_time(now)
         self._notify_late(now, wall_ms)
         self.dc_fencing.on_time(now, wall_ms)  # Again: an unfencing that has just begun may have nothing to wait for.
         self._repeat(now)
@@ -434,6 +442,7 @@ class Controller:
     def _give_up(self, reason: str) -> None:
         """Order nothing more of this transition. Actions under way stay pending until they are answered."""
         self.notifications.close()
+        self.migration_targets.drop()
         self._execution, self._is_abandoned, self._disproof = None, True, ""
         self._state.note("plan.aborted", number=self.transition_number, reason=reason)
 
@@ -475,6 +484,8 @@ class Controller:
             self._state.note("action.refused", action=action.label)  # What depends on it waits for another plan.
         elif self.attempts.overtaken_by is not None and self.attempts.overtaken_by.forbid(action):
             pass  # The next plan knows more of this resource.
+        elif self.migration_targets.holds(now, index, action):
+            pass  # It begins when its target has answered.
         elif action.kind in _LRM_KINDS:
             self.notifications.on_ordered(action)
             self._restarts.on_ordered(action)

@@ -30,9 +30,9 @@ from hashelld.core.dc.locks import with_locks
 from hashelld.core.dc.orders import Orders
 from hashelld.core.dc.rejoin import Rejoins
 from hashelld.core.fencing.agents import FenceAgents
-from hashelld.core.fencing.watchdog import counts_on_watchdogs
 from hashelld.core.log import TAKEOVER_DELAY
 from hashelld.core.membership.presence import Presence
+from hashelld.core.properties import counts_on_watchdogs, waits_for_watchdogs
 from hashelld.core.state import NodeState
 from hashelld.core.statuses.held import HeldStatus
 from hashelld.model.history import NodeStatus
@@ -182,6 +182,7 @@ class ClusterNodes:
         self._joined[node] = incarnation.token
         self.statuses[node] = HeldStatus(message.status)
         self._state.absences.merge(message.absences)
+        self._state.watchdog_promises.merge(message.watchdog_promises)
         self.fence_requests.pop(node, None)
         self.survivors.pop(node, None)
         self.fabric_paths.settled(node)
@@ -307,15 +308,24 @@ class ClusterNodes:
         return not self._disk.is_held_since(self.lost_since_ms(target))
 
     def confirm_without_fencing(self, now: Millis, wall_ms: int) -> None:
-        """Without fencing, a lost node counts as off after takeover_delay (UNSAFE)."""
+        """Without fencing, a lost node counts as off after takeover_delay, on its promise or as UNSAFE."""
         state = self._state
         if properties(state.log.cib).has_fencing or not self.replication.has_barrier:
             return
         for node in self.places:
             if not self.is_lost(now, node) or state.off_nodes.is_off(node) or node in self._confirming:
                 continue
-            if now >= self.takeover_ms(node) and self._may_take_over(now, node):
+            if now >= self.takeover_ms(node) and self._may_take_over(now, node) and not self.why_not_stopped(node):
                 self.confirm(node, state.incarnation_of(node), TAKEOVER_DELAY, wall_ms)
+
+    def why_not_stopped(self, node: NodeId) -> str:
+        """Why the watchdog of a node would not count, although the cluster relies on watchdogs; otherwise empty."""
+        state = self._state
+        if state.settings.watchdog is None:
+            return ""
+        is_waited_for = waits_for_watchdogs(state.log.cib, state.settings, two_node=state.electorate.two_node)
+        is_relied_on = is_waited_for or self.has_watchdog
+        return state.watchdog_promises.objection(node, state.epoch) if is_relied_on else ""
 
     def _recheck_ms(self, node: NodeId) -> Millis:
         return self.lost_since_ms(node) + RECHECK_FACTOR * self._state.settings.keepalive_ms

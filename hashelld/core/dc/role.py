@@ -210,6 +210,7 @@ class DcRole:
                 self.dc.on_acknowledged(now, entry)
         if entries:
             state.absences.follow_log()
+            state.watchdog_promises.follow_log(None if self.dc is None else self.dc.nodes.replication.epoch)
             state.compact()
 
     def work(self, now: Millis) -> None:

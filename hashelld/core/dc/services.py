@@ -2,8 +2,6 @@
 
 - A service is a primitive with all its instances. A promotable one works only where it is promoted.
 - The rules of the configuration are not evaluated here. For incidents, an approximate answer does no harm.
-- `migratable` decides what is probed when a migration may have been missed, so in doubt it includes a resource. One too
-  many costs a probe; one too few may be started twice.
 """
 
 from __future__ import annotations
@@ -15,13 +13,12 @@ from typing import Final
 
 import msgspec
 
-from hashelld.cib.document import RSC_DEFAULTS, Cib, Properties
+from hashelld.cib.document import Cib
 from hashelld.cib.resources import effective_agent, is_device, is_promotable, parents_of, promoted_max_of
 from hashelld.model.constraint import Colocation
 from hashelld.model.history import OCF_ERR_INSTALLED, OCF_NOT_RUNNING, OCF_RUNNING_PROMOTED, ActionResult, OpStatus
-from hashelld.model.ids import NodeId, ResourceId, without_number
-from hashelld.model.option import parse_boolean
-from hashelld.model.resource import AttributeSet, Bundle, Clone, Primitive, value_of
+from hashelld.model.ids import NodeId, without_number
+from hashelld.model.resource import Bundle, Clone, Primitive, value_of
 from hashelld.policy.attributes import Attributes
 from hashelld.policy.state.operations import implicit_operation, read_operations
 
@@ -149,33 +146,11 @@ class Ignoring:
         return (written or implicit_operation(attributes, agent, *key, {})).on_fail == "ignore"
 
 
-def migratable(cib: Cib) -> set[ResourceId]:
-    """The primitives that may be migrated live. If rules, references or precedence decide, they are included."""
-    defaults = [found.set for found in cib.objects if isinstance(found, Properties) and found.kind == RSC_DEFAULTS]
-    is_default = _may_allow_migration(defaults)
-    allowing = {found.id for found in cib.resources if is_default or _may_allow_migration(found.meta)}
-    names = set()
-    for found in cib.resources if allowing else ():
-        around = parents_of(cib, found.id)
-        if not isinstance(found, Primitive) or any(isinstance(one, Clone | Bundle) for one in around):
-            continue
-        if not allowing.isdisjoint((found.id, found.template, *(one.id for one in around))):
-            names.add(found.id)
-    return names
-
-
 def keeps_apart(cib: Cib) -> bool:
     """Does a colocation keep resources apart? Then a start may be wrong because of one that is not probed yet."""
     colocations = [found for found in cib.constraints if isinstance(found, Colocation)]
     scores = [found.score for found in colocations] + [one.score for found in colocations for one in found.sets]
     return any((score or "").strip().startswith("-") for score in scores)
-
-
-def _may_allow_migration(sets: Sequence[AttributeSet]) -> bool:
-    pairs = (pair for one in sets for pair in one.pairs)
-    return any(one.id_ref for one in sets) or any(
-        pair.id_ref or (pair.name == "allow-migrate" and parse_boolean(pair.value or "") is not False) for pair in pairs
-    )
 
 
 def change_by(result: ActionResult, *, is_promotable: bool) -> Change:

@@ -60,6 +60,8 @@ class Summary(msgspec.Struct, frozen=True):
     unplanned: Unplanned | None = None
     is_disk_answering: bool = False
     """The DC reads the quorum disk. Said only if there are remote nodes, which cannot see that themselves."""
+    unpromised: dict[NodeId, str] = {}
+    """`StatusIs.unpromised`."""
 
 
 NO_SUMMARY: Final = Summary("", NO_VERSION, (), 0, (), ())

@@ -8,7 +8,9 @@ from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.dc.survivors import Survivors
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.state import NodeState
+from hashelld.core.watchdog_promises import binds
 from hashelld.model.ids import Millis, NodeId
+from hashelld.takeover.devices import levels_for
 from hashelld.wire.work import CONFIRMATION, QUORUM_DISK, RESTART_GRACE, TAKEOVER_DELAY, Takeover
 
 
@@ -46,10 +48,28 @@ def takeovers_of(
     return tuple(found)
 
 
+def unpromised_of(state: NodeState, cluster_nodes: ClusterNodes) -> dict[NodeId, str]:
+    """`StatusIs.unpromised`. A connected node that is just about to promise is left out."""
+    applied, promises = state.log.applied, state.watchdog_promises
+    if state.settings.watchdog is None or applied is None:
+        return {}
+    nodes = (
+        node
+        for node in cluster_nodes.places
+        if node in state.members and binds(applied, node, state.settings) and not state.off_nodes.is_off(node)
+    )
+    lasting = (node for node in nodes if node not in state.membership.near or promises.is_too_old(node))
+    return {node: why for node in lasting if (why := cluster_nodes.why_not_stopped(node))}
+
+
 def _for_lost(
     now: Millis, node: NodeId, state: NodeState, cluster_nodes: ClusterNodes, fencer: Fencer, survivors: Survivors
 ) -> Waiting:
-    if properties(state.log.cib).has_fencing:
+    cib = state.log.cib
+    has_device = properties(cib).has_fencing and levels_for(cib, node, fencer.agents.caller)
+    if not has_device and cluster_nodes.why_not_stopped(node):
+        return CONFIRMATION, None
+    if properties(cib).has_fencing:
         return (CONFIRMATION, None) if survivors.has_given_up(node) else fencer.waiting(node)
     due_ms = cluster_nodes.takeover_ms(node)
     needs_disk = state.electorate.arbiter is not None and not state.has_quorum(state.reliable)

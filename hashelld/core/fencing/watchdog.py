@@ -1,10 +1,9 @@
 """Fencing without a device: a lost node counts as off once it must have stopped everything, or have been reset.
 
 Nothing confirms this. It rests on the node's own promise, which `core.shutdown.self_fence` keeps (hashelld-safety(7),
-Count on a watchdog only from the last contact).
+A watchdog counts only on a stored promise).
 
-- A request is refused if the node's last heartbeat said that it would keep running without quorum. A node that was
-  never heard is assumed to have the same watchdog as this one.
+- A request is refused, and a wait ends, if `core.watchdog_promises` knows of no promise that holds.
 - The time counts only while the node is not heard, and never from before the request. A node that is still heard has no
   reason to stop: it is told to reset itself, and is waited for.
 - It never counts with `two_node`: both nodes keep their resources while they claim, and each would take the other for
@@ -19,10 +18,9 @@ from hashelld.cib.document import Cib
 from hashelld.core.fencing.requests import FencingDone, Objection
 from hashelld.core.membership.presence import Presence
 from hashelld.core.properties import self_fence_ms
-from hashelld.core.settings import Settings
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Incarnation, Millis, NodeId
-from hashelld.wire.log import Electorate
+from hashelld.takeover.watchdog import way_out
 from hashelld.wire.peer import EndYourself
 
 
@@ -30,11 +28,6 @@ WATCHDOG: Final = "watchdog"
 """The name that is shown in place of a device."""
 NO_DEVICE: Final = "no watchdog counts as fencing"
 """An objection that says nothing about the target: this way of fencing is not configured."""
-
-
-def counts_on_watchdogs(cib: Cib, settings: Settings, electorate: Electorate) -> bool:
-    """Does this cluster count a lost node as fenced by its watchdog?"""
-    return self_fence_ms(cib, settings) is not None and not electorate.two_node
 
 
 class Wait:
@@ -79,7 +72,7 @@ class WatchdogFencing:
         """End the waits that are over or objected to: their results, each with the time of its request."""
         done = []
         for wait in list(self._waits.values()):
-            due_ms, why = self._due_ms(wait), objection(wait.target)
+            due_ms, why = self._due_ms(wait), objection(wait.target) or self._objection(wait.target)
             if due_ms is None and not why:
                 self._tell(now, wait)
             elif why or (due_ms is not None and now >= due_ms):
@@ -120,14 +113,8 @@ class WatchdogFencing:
         state = self._state
         if state.electorate.two_node:
             return "of two nodes neither may count on the other's watchdog"
-        content = state.membership.content(target)
-        is_known = target == state.node or content is None
-        if not is_known and content is not None and not content.ends_itself:
-            return (
-                f"{target} last reported that it would not reset itself without quorum (policy, "
-                "maintenance, or no watchdog)"
-            )
-        return ""
+        why = state.watchdog_promises.objection(target, state.epoch)
+        return why and f"{why}; {way_out(target)}"
 
     def _due_ms(self, wait: Wait) -> Millis | None:
         """When it must have been reset; None while it is heard."""

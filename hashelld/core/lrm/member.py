@@ -16,7 +16,8 @@ from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import ActionResult
 from hashelld.model.ids import NO_EPOCH, Epoch, Millis, NodeId, ResourceId
 from hashelld.model.incident import Incident
-from hashelld.wire.peer import Join, LeaveRequest, OrderResult, Refusal
+from hashelld.wire.features import WATCHDOG_PROMISE
+from hashelld.wire.peer import ExpectMigration, ExpectMigrationHeard, Join, LeaveRequest, OrderResult, Refusal
 
 
 NOT_JOINED = "not joined"
@@ -27,6 +28,7 @@ REFRESH = "refresh"
 """In the `meta` of such an action: all resources are meant. A daemon that knows this answers with it as operation."""
 
 _ALL = ResourceId("")
+_ACTIVATING = frozenset({"start", "promote", "migrate_from"})
 
 
 class Goodbye(Enum):
@@ -100,6 +102,8 @@ class Member:
         self._wants_join = None
         self._stop_all.end()
         self.joined, self.joined_ms = epoch, now
+        if not state.membership.shares(peer, WATCHDOG_PROMISE):  # This DC orders migrations without telling the target.
+            state.expects_migration = None
         self._report(now, peer)
 
     def _ask_to_join(self, now: Millis) -> None:
@@ -115,7 +119,8 @@ class Member:
     def _report(self, now: Millis, peer: NodeId) -> None:
         state, status = self._state, self._reports.for_join(now)
         begun = self._lrm.begun(state.epoch)
-        state.send(peer, Join(status, self._void, begun, state.absences.all(), state.leases.told(now)))
+        known = (state.absences.all(), state.leases.told(now), state.watchdog_promises.all())
+        state.send(peer, Join(status, self._void, begun, *known))
 
     def on_own_office(self, epoch: Epoch) -> None:
         """This node is DC: it joins itself."""
@@ -139,6 +144,8 @@ class Member:
             return
         if self._state.is_marked_arbiter(action.node):  # An older DC does not know what this node's file says.
             return
+        if self._is_unguarded(action):  # The DC repeats the order.
+            return
         answered = self._results.get(call)
         if answered is not None:
             self._state.send(peer, answered[0])
@@ -152,6 +159,18 @@ class Member:
             self.on_outcomes(now, self.clean_up(action, OrderKey(epoch, call)))
             return
         self.on_outcomes(now, self._lrm.on_order(now, wall_ms, OrderKey(epoch, call), action))
+
+    def _is_unguarded(self, action: Action) -> bool:
+        """Would it make a resource active before the watchdog is armed? Others may count on an earlier promise."""
+        state = self._state
+        return state.settings.watchdog is not None and not state.is_armed and action.operation in _ACTIVATING
+
+    def on_expect_migration(self, peer: NodeId, epoch: Epoch, message: ExpectMigration) -> None:
+        """The DC says whether a live migration may arrive here. None may before the watchdog is armed."""
+        state = self._state
+        if epoch == self.joined and peer == self.dc and (state.is_armed or not message.is_expected):
+            state.expects_migration = message.is_expected
+            state.send(peer, ExpectMigrationHeard(message.number))
 
     def clean_up(self, action: Action, key: OrderKey) -> list[Effect | OrderDone | StatusChanged]:
         """Forget failures and history of a resource (or of all), so that it is probed again."""

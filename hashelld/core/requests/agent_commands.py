@@ -26,7 +26,7 @@ from hashelld.cib.document import Cib
 from hashelld.cib.edit import Edit
 from hashelld.cib.moves import ban, move_edits
 from hashelld.cib.numbers import node_numbers
-from hashelld.core.fencing.watchdog import counts_on_watchdogs
+from hashelld.core.properties import counts_on_watchdogs
 from hashelld.model.ids import NodeId, without_number
 from hashelld.model.secrecy.texts import masked_words
 from hashelld.wire.client import AgentAsk, AgentTold, MakeCommit

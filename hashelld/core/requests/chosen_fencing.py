@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from hashelld.cib.properties import properties
-from hashelld.core.fencing.watchdog import counts_on_watchdogs
+from hashelld.core.properties import counts_on_watchdogs
 from hashelld.model.ids import NodeId
 from hashelld.model.wording import listed
 from hashelld.takeover.devices import levels_for, why_unread

@@ -16,10 +16,9 @@ from hashelld.core.consensus.new_arbiters import lacks_feature
 from hashelld.core.consensus.quorum_disk import NOTICE as DISK_NOTICE
 from hashelld.core.consensus.remotes import told_of_remotes
 from hashelld.core.dc.summary import NO_SUMMARY, Phase, Summary, last_summary
-from hashelld.core.fencing.watchdog import counts_on_watchdogs
 from hashelld.core.fencing.watchdog_options import remarks
 from hashelld.core.membership.presence import Presence
-from hashelld.core.properties import self_fence_ms, unsafe_reasons
+from hashelld.core.properties import counts_on_watchdogs, self_fence_ms, unsafe_reasons
 from hashelld.core.quorum.electorate import awaited, disagreements, is_pair_without_mode
 from hashelld.core.requests.chosen_fencing import older_peers
 from hashelld.core.requests.lost_stores import notices_of_stores, without_vote
@@ -34,6 +33,7 @@ from hashelld.model.resource import Primitive, value_of
 from hashelld.model.wording import listed
 from hashelld.takeover.coverage import Coverage
 from hashelld.takeover.votes import NOBODY, Verdict, judge, quorum_status
+from hashelld.takeover.watchdog import way_out
 from hashelld.wire.client import Fenced, LinkStatus, StatusIs, WatchdogStatus
 from hashelld.wire.drops import Dropped
 from hashelld.wire.features import ADDRESS_AND_PROCESS, ARBITER_CHANGES, OF_ALL_NODES
@@ -135,6 +135,7 @@ def _status(machines: Machines, now: Millis) -> StatusIs:
         without_address=_without_address(machines),
         refusals={name: _refusal(machines, name) for name in OF_ALL_NODES if name in state.settings.features},
         pills=machines.pills.known(),
+        unpromised=summary.unpromised,
         notices=_notices(machines, now, summary),
         watchdog=_watchdog(machines),
         drops=drops_of(machines),
@@ -153,6 +154,7 @@ def _notices(machines: Machines, now: Millis, summary: Summary) -> tuple[str, ..
         *notices_of_stores(machines),
         *state.ping_nodes.notices(now),
         *remarks(state.log.cib, state.settings, is_pair=state.electorate.two_node),
+        *_unpromised(machines, summary),
         *_cut_off(picture),
         *_vain(picture, summary.fenced),
         *_told_of_nodes(machines),
@@ -304,6 +306,14 @@ def _disk_here(machines: Machines) -> AbstractSet[NodeId]:
     is_needed = not state.has_quorum(frozenset({state.node, *state.membership.heard}))
     is_here = is_needed or is_disk_answering(machines)
     return frozenset({NodeId(arbiter)}) if arbiter is not None and is_here else NOBODY
+
+
+def _unpromised(machines: Machines, summary: Summary) -> Iterator[str]:
+    """Which nodes are not taken over without fencing. With fencing, they are among the nodes that cannot be fenced."""
+    state = machines.state
+    for node, why in () if properties(state.log.cib).has_fencing else summary.unpromised.items():
+        advice = way_out(node, is_connected=node == state.node or state.membership.is_heard(node))
+        yield f"nothing starts while {node} is lost, because {why}; {advice}"
 
 
 def _cut_off(nodes: tuple[NodeView, ...]) -> Iterator[str]:

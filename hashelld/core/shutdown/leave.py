@@ -10,20 +10,22 @@ from hashelld.core.dc.handover import successor
 from hashelld.core.dc.nodes import CANNOT_LEAVE
 from hashelld.core.dc.summary import last_summary
 from hashelld.core.effects import Exit
-from hashelld.core.fencing.watchdog import counts_on_watchdogs
 from hashelld.core.lrm.member import Goodbye
+from hashelld.core.properties import counts_on_watchdogs
 
 
 if TYPE_CHECKING:
     from hashelld.core.machines import Machines
+    from hashelld.core.shutdown.self_fence import SelfFencing
     from hashelld.model.ids import Millis, ResourceId
 
 
 class Leave:
     """How one node leaves the cluster (hashelld-safety(7), Leaving takes two sides)."""
 
-    def __init__(self, machines: Machines) -> None:
+    def __init__(self, machines: Machines, self_fencing: SelfFencing) -> None:
         self._machines = machines
+        self._self_fencing = self_fencing
         self._since_ms: Millis | None = None
         self._kept = ""
         """The reason that was logged last why the DC does not let this node leave."""
@@ -101,6 +103,8 @@ class Leave:
                 else:
                     machines.member.stop_alone(now)
                 self._tell_left_running()
+            elif self._self_fencing.may_receive:  # To end would disarm the watchdog, and break this node's promise.
+                state.end("told to end without a DC, and a live migration may be arriving")
             else:
                 machines.member.goodbye = Goodbye.GRANTED
                 is_running = machines.stop_all.is_needed()

@@ -9,10 +9,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from hashelld.cib.migratable import migratable
 from hashelld.cib.properties import properties
 from hashelld.core.effects import Arm
+from hashelld.core.watchdog_promises import binds
 from hashelld.model.ids import Millis
-from hashelld.takeover.watchdog import AT_ONCE, stops_without_quorum
+from hashelld.takeover.watchdog import AT_ONCE
 
 
 if TYPE_CHECKING:
@@ -37,11 +39,25 @@ class SelfFencing:
 
     @property
     def ends_itself(self) -> bool:
-        """Is this node certain to run nothing some time (`Settings.ended_ms`) after it has lost its quorum?"""
-        if not self._state.is_armed:
+        """Does this node promise to run nothing some time (`Settings.ended_ms`) after it has lost its quorum?
+
+        The promise is for the newest stored version, so it must not end when the node applies what it has stored.
+        """
+        state, applied = self._state, self._state.log.applied
+        if not state.is_armed or applied is None:
             return False  # Without a watchdog, the configuration need not be searched at every turn.
-        may_freeze = self._machines.claim.is_possible or self._no_quorum.is_beside_pair
-        return stops_without_quorum(self._state.log.cib) and not may_freeze
+        return all(binds(one, state.node, state.settings) for one in (applied, *state.log.unapplied))
+
+    @property
+    def may_receive(self) -> bool:
+        """May a live migration bring a resource here unnoticed, while others count on this node's promise?"""
+        state, applied = self._state, self._state.log.applied
+        if not state.is_armed or applied is None or state.is_arbiter(state.node):
+            return False
+        is_expected = state.expects_migration
+        if is_expected is None:  # An earlier daemon may have been told, unless it has left or was fenced.
+            is_expected = state.node in state.members - applied.off.keys() and bool(migratable(applied.cib))
+        return is_expected and binds(applied, state.node, state.settings)
 
     def on_time(self, now: Millis) -> None:
         """Keep the watchdog quiet, or let it reset this node."""
@@ -92,8 +108,9 @@ class SelfFencing:
                 return f"no quorum, and no-quorum-policy={policy}"
             if machines.stop_all.has_failed_stop:
                 return "without quorum, and a resource could not be stopped"
-        is_broken = is_late and self._is_running(now, policy)
-        return "without quorum, and not everything was stopped in time" if is_broken else ""
+        if is_late and self._is_running(now, policy):
+            return "without quorum, and not everything was stopped in time"
+        return "without quorum, and a live migration may be arriving" if is_late and self.may_receive else ""
 
     def _is_cut_off(self) -> bool:
         """Are there too few nodes for a quorum? If there are enough, one of them is about to become DC."""

@@ -6,10 +6,10 @@ import pytest
 from msgspec.structs import replace
 
 from hashelld.cib.document import Cib
+from hashelld.cib.migratable import migratable
 from hashelld.cib.view import ClusterView, NodeView
 from hashelld.core.dc.arrivals import Arrivals
 from hashelld.core.dc.orders import Ordered, Orders
-from hashelld.core.dc.services import migratable
 from hashelld.model.action import Action, ActionKind
 from hashelld.model.history import OCF_NOT_RUNNING, ActionResult, NodeStatus, OpStatus
 from hashelld.model.ids import NO_INCARNATION, NodeId, ResourceId

@@ -5,43 +5,12 @@ from __future__ import annotations
 import pytest
 
 from hashelld.cib.edit import Put
-from hashelld.core.settings import Watchdog
 from hashelld.model.ids import Millis
 from hashelld.wire.client import AgentAsk, FenceNode
 from tests.sim.configuration import primitive, properties, watched
-from tests.sim.modes import Mode
-from tests.sim.scenarios.steps import confirmations, finish, other, settled, shots, starts, status_of
+from tests.sim.scenarios.steps import confirmations, finish, other, shots, starts, status_of
+from tests.sim.scenarios.watchdog_steps import ENDED_MS, LIMIT_MS, WATCHDOG, home, made, resets
 from tests.sim.world import SimWorld
-
-
-WATCHDOG = Watchdog(timeout_ms=2_000, stop_budget_ms=5_000)
-ENDED_MS: Millis = 8_800
-"""deadtime, two keepalives, the budget, the timeout, and a second for clocks."""
-LIMIT_MS = 30_000
-
-
-def made(nodes: int = 3, *, stonith: bool = True, seed: int = 1, **values: str) -> SimWorld:
-    """A settled cluster without a fencing device; `values` are properties to add."""
-    world = settled(
-        nodes, seed=seed, stonith=stonith, watchdog=WATCHDOG, mode=Mode.TIE_BREAKER if nodes == 2 else Mode.PLAIN
-    )
-    world.has_stonith = True  # The checkers apply although there is no device.
-    if values:
-        change = watched(**values) if stonith else properties(stonith_enabled="false", **values)
-        world.committed(world.dc(), change)
-        world.run(2_000)
-    return world
-
-
-def home(world: SimWorld, resource: str = "alpha") -> str:
-    """The node on which a resource runs."""
-    found = world.active_on(resource)
-    assert len(found) == 1
-    return found[0]
-
-
-def resets(world: SimWorld) -> list[str]:
-    return [name for _, name in world.resets]
 
 
 def restarted(world: SimWorld, *elsewhere_than: str) -> Millis:

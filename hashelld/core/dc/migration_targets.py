@@ -1,0 +1,136 @@
+"""Tells the nodes of a cluster with watchdogs whether a live migration may arrive on them.
+
+A node that is cut off and has stopped all that it knows of is not reset. But a migration arrives without an order to
+the target. So the target has to know of it first (hashelld-safety(7), A watchdog counts only on a stored promise).
+
+- `migrate_to` is ordered only when the target's present daemon has answered that it expects a migration.
+- A node is told that none is coming only when all nodes are accounted for, no order or history shows an unfinished
+  migration to it, and it was probed after the last gap in that knowledge.
+"""
+
+from __future__ import annotations
+
+import msgspec
+
+from hashelld.core.dc.nodes import ClusterNodes
+from hashelld.core.state import NodeState
+from hashelld.model.action import Action
+from hashelld.model.ids import Incarnation, Millis, NodeId
+from hashelld.wire.features import WATCHDOG_PROMISE
+from hashelld.wire.peer import ExpectMigration
+
+
+class _Told(msgspec.Struct):
+    """The newest message to one incarnation of a node."""
+
+    incarnation: Incarnation
+    message: ExpectMigration
+    due_ms: Millis | None
+    """When it is sent again; None once it is answered."""
+
+
+class MigrationTargets:
+    """What this DC has told each node, and the migrations that wait for an answer."""
+
+    def __init__(self, state: NodeState, cluster_nodes: ClusterNodes) -> None:
+        self._state = state
+        self._nodes = cluster_nodes
+        self._told: dict[NodeId, _Told] = {}
+        self._number = 0
+        self._held: dict[int, Action] = {}
+        """By their indexes in the transition under way."""
+
+    def holds(self, now: Millis, index: int, action: Action) -> bool:
+        """Is it a migration whose target has to be told first? `take_ready` then returns it when that is done."""
+        target = _target_of(action)
+        if target is None or not self._is_told(target):
+            return False
+        self._tell(now, target, is_expected=True)
+        if self._is_expecting(target):
+            return False
+        self._held[index] = action
+        return True
+
+    def take_ready(self) -> list[tuple[int, Action]]:
+        """The migrations that were held back, and whose targets have answered."""
+        ready = [(index, one) for index, one in self._held.items() if self._is_expecting(_target_of(one))]
+        for index, _ in ready:
+            del self._held[index]
+        return ready
+
+    def drop(self) -> None:
+        """The transition was abandoned."""
+        self._held.clear()
+
+    def on_answer(self, peer: NodeId, number: int) -> None:
+        """A node has taken a message."""
+        told = self._current(peer)
+        if told is not None and told.message.number == number:
+            told.due_ms = None
+
+    def on_time(self, now: Millis) -> None:
+        """Tell the nodes to which no migration can be under way any more, and repeat what was not answered."""
+        if self._state.settings.watchdog is None:
+            return
+        for node in self._nodes.places:
+            told = self._current(node)
+            if told is not None and told.due_ms is not None and now >= told.due_ms:
+                self._send(now, node, told)
+            may_expect = told.message.is_expected if told is not None else self._is_told(node)
+            if may_expect and self._is_clear(node):
+                self._tell(now, node, is_expected=False)
+
+    def deadline(self) -> Millis | None:
+        """When a message is to be repeated."""
+        current = (self._current(node) for node in self._told)
+        return min((told.due_ms for told in current if told is not None and told.due_ms is not None), default=None)
+
+    def _is_told(self, node: NodeId) -> bool:
+        """The watchdog of an older daemon does not count while resources may migrate, so it need not know."""
+        state = self._state
+        is_able = node == state.node or state.membership.shares(node, WATCHDOG_PROMISE)
+        return state.settings.watchdog is not None and WATCHDOG_PROMISE in state.settings.features and is_able
+
+    def _is_clear(self, node: NodeId) -> bool:
+        state, cluster_nodes = self._state, self._nodes
+        if not self._is_there(node) or not cluster_nodes.replication.has_barrier:
+            return False
+        others = (one for one in cluster_nodes.places if one in state.members and not self._is_there(one))
+        if not all(map(state.off_nodes.is_off, others)):
+            return False
+        actions = (*self._held.values(), *(order.action for order in cluster_nodes.orders))
+        if any(action.meta.get("migrate_target") == node for action in actions):
+            return False
+        statuses = {one: cluster_nodes.status_of(one) for one in cluster_nodes.places if self._is_there(one)}
+        return not cluster_nodes.arrivals.may_arrive(node, statuses)
+
+    def _is_there(self, node: NodeId) -> bool:
+        return node == self._state.node or self._nodes.is_joined(node)
+
+    def _current(self, node: NodeId) -> _Told | None:
+        told = self._told.get(node)
+        return told if told is not None and told.incarnation == self._state.incarnation_of(node) else None
+
+    def _is_expecting(self, node: NodeId | None) -> bool:
+        told = None if node is None else self._current(node)
+        return told is not None and told.message.is_expected and told.due_ms is None
+
+    def _tell(self, now: Millis, node: NodeId, *, is_expected: bool) -> None:
+        told = self._current(node)
+        if told is None or told.message.is_expected != is_expected:
+            self._number += 1
+            message = ExpectMigration(self._number, is_expected)
+            told = self._told[node] = _Told(self._state.incarnation_of(node), message, now)
+            self._send(now, node, told)
+
+    def _send(self, now: Millis, node: NodeId, told: _Told) -> None:
+        state = self._state
+        if node == state.node:
+            state.expects_migration, told.due_ms = told.message.is_expected, None
+        else:
+            told.due_ms = now + state.settings.again_ms
+            state.send(node, told.message)
+
+
+def _target_of(action: Action) -> NodeId | None:
+    return NodeId(action.meta["migrate_target"]) if action.operation == "migrate_to" else None

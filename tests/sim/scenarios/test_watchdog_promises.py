@@ -1,0 +1,319 @@
+"""A watchdog counts only for a node that has promised to stop, and cannot have been released from that unheard."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import pytest
+
+from hashelld.cib.edit import Put
+from hashelld.core.events import Terminate
+from hashelld.takeover.coverage import Coverage
+from hashelld.wire.features import WATCHDOG_PROMISE
+from hashelld.wire.work import CONFIRMATION
+from tests.build import configuration
+from tests.sim.configuration import properties, watched, with_attribute
+from tests.sim.scenarios.steps import (
+    commit_many,
+    confirm_off,
+    finish,
+    leave,
+    other,
+    resource_of,
+    shown_by,
+    starts,
+    status_of,
+)
+from tests.sim.scenarios.watchdog_steps import ENDED_MS, LIMIT_MS, home, made, resets
+from tests.sim.world import SimWorld
+
+
+LONG_MS = 3 * ENDED_MS
+FENCING = pytest.mark.parametrize("stonith", [True, False])
+
+
+def setting(*, stonith: bool, **values: str) -> Put:
+    """The properties of a cluster that relies on watchdogs, with or without stonith-enabled."""
+    return watched(**values) if stonith else properties(stonith_enabled="false", **values)
+
+
+def member(world: SimWorld) -> tuple[str, str]:
+    """A node that is not DC, and a resource that runs there."""
+    name = world.peers_of(world.host(world.dc()).name)[0]
+    return name, resource_of(world, name)
+
+
+def switch_off(world: SimWorld, *names: str) -> None:
+    for name in names:
+        world.host(name).is_wanted = False
+        world.host(name).power_cut()
+
+
+def switch_on(world: SimWorld, *names: str) -> None:
+    for name in names:
+        world.host(name).is_wanted = True
+        world.boot(name)
+
+
+def taken_over(world: SimWorld, resource: str, lost: str) -> None:
+    world.until(lambda: world.active_on(resource) not in ([], [lost]), 2 * LIMIT_MS, f"{resource} is taken over")
+    assert len(world.active_on(resource)) == 1
+
+
+def waits_for_the_administrator(world: SimWorld, resource: str, lost: str) -> None:
+    """Nothing is taken over, each connected node says why and what helps, and that does help."""
+    began = world.timeline.now
+    world.run(LONG_MS)
+    assert starts(world, resource, began) == []
+    for name in world.peers_of(world.host(lost).name):
+        status, cib = status_of(world, name), shown_by(world, name).cib
+        assert [(one.node, one.waits_for) for one in status.takeovers] == [(lost, CONFIRMATION)]
+        assert any(f"node fence {lost} --confirm" in text for text in status.notices), status.notices
+        assert list(status.unpromised) == [lost]
+        assert all(cover.node == lost and "--confirm" in cover.advice for cover in Coverage(cib, status).unfenceable())
+    switch_off(world, lost)
+    confirm_off(world, other(world, lost), lost)
+    taken_over(world, resource, lost)
+
+
+@FENCING
+def test_a_daemon_that_does_not_start_after_a_maintenance_is_not_taken_for_reset(stonith: bool) -> None:
+    world = made(stonith=stonith)
+    gone = home(world)
+    world.committed(world.dc(), setting(stonith=stonith, maintenance_mode="true"))
+    world.run(2_000)
+    for name in world.names:
+        leave(world, name)
+    for name in world.peers_of(world.host(gone).name):
+        world.host(name).start_daemon()
+    world.run(15_000)
+    world.committed(world.dc(), setting(stonith=stonith))
+    waits_for_the_administrator(world, "alpha", gone)
+
+
+def test_a_restart_of_the_dc_does_not_make_a_frozen_node_count_as_reset() -> None:
+    world = made(no_quorum_policy="freeze")
+    cut = home(world)
+    world.isolate(cut)
+    world.run(20_000)
+    world.host(world.dc()).crash_daemon(200)
+    world.run(LONG_MS)
+    assert world.active_on("alpha") == [cut]
+    world.committed(world.dc(), watched())
+    waits_for_the_administrator(world, "alpha", cut)
+
+
+@FENCING
+def test_a_node_that_hears_of_a_maintenance_but_cannot_answer_is_released(stonith: bool) -> None:
+    world = made(stonith=stonith)
+    dc, (mute, resource) = world.dc(), member(world)
+    for name in world.peers_of(world.host(mute).name):
+        world.cut_way(mute, name)
+    world.committed(dc, setting(stonith=stonith, maintenance_mode="true"))
+    world.run(5_000)
+    world.committed(dc, setting(stonith=stonith))
+    waits_for_the_administrator(world, resource, mute)
+
+
+@FENCING
+def test_a_node_that_is_cut_off_in_maintenance_is_not_taken_over(stonith: bool) -> None:
+    world = made(stonith=stonith, maintenance_mode="true")
+    cut = home(world)
+    world.isolate(cut)
+    world.run(20_000)
+    world.committed(other(world, cut), setting(stonith=stonith))
+    waits_for_the_administrator(world, "alpha", cut)
+
+
+def test_without_fencing_a_daemon_that_has_ended_in_its_own_maintenance_is_not_taken_over() -> None:
+    world = made(stonith=False)
+    gone, resource = member(world)
+    world.committed(world.dc(), with_attribute(world.known_cib, world.host(gone).name, "maintenance", "on"))
+    leave(world, gone)
+    world.committed(world.dc(), with_attribute(world.known_cib, world.host(gone).name, "maintenance", None))
+    waits_for_the_administrator(world, resource, gone)
+
+
+@FENCING
+@pytest.mark.parametrize("entries", [0, 450])
+def test_a_node_that_lost_its_power_is_taken_over_after_a_cold_start_of_the_others(stonith: bool, entries: int) -> None:
+    """The promise also outlasts the entries with which it was made."""
+    world = made(stonith=stonith)
+    commit_many(world, world.dc(), entries)
+    dead = home(world)
+    switch_off(world, *world.names)
+    switch_on(world, *world.peers_of(world.host(dead).name))
+    taken_over(world, "alpha", dead)
+
+
+@FENCING
+def test_a_maintenance_that_begins_after_the_loss_costs_no_takeover(stonith: bool) -> None:
+    world = made(stonith=stonith)
+    dead, resource = member(world)
+    switch_off(world, dead)
+    world.run(2_000)
+    world.committed(world.dc(), setting(stonith=stonith, maintenance_mode="true"))
+    world.run(1_000)
+    world.committed(world.dc(), setting(stonith=stonith))
+    taken_over(world, resource, dead)
+
+
+@FENCING
+def test_a_node_promises_again_after_a_maintenance(stonith: bool) -> None:
+    world = made(stonith=stonith, maintenance_mode="true")
+    world.committed(world.dc(), setting(stonith=stonith))
+    world.run(500)
+    dead = home(world)
+    switch_off(world, dead)
+    taken_over(world, "alpha", dead)
+
+
+def test_a_new_dc_learns_of_a_promise_from_the_nodes_that_join() -> None:
+    world = made(5, maintenance_mode="true")
+    dc, (dead, resource) = world.dc(), member(world)
+    deaf = other(world, dc, dead)
+    world.partition([deaf], [dead])
+    world.committed(dc, watched())
+    world.run(1_000)
+    switch_off(world, dead)
+    world.run(2_000)
+    world.daemon(dc).take(Terminate())
+    taken_over(world, resource, dead)
+    assert world.dc() == deaf
+
+
+def test_a_node_that_is_reset_and_boots_behind_a_one_way_cut_is_taken_over() -> None:
+    """Its new daemon is heard, but hears no DC, and so never arms its watchdog."""
+    world = made()
+    deaf, resource = member(world)
+    world.host(deaf).agents.broken.add((resource, "stop"))
+    for name in world.peers_of(world.host(deaf).name):
+        world.cut_way(name, deaf)
+    taken_over(world, resource, deaf)
+    assert resets(world) == [deaf]
+
+
+def test_without_fencing_policy_demote_is_unsafe() -> None:
+    world = made(stonith=False, no_quorum_policy="demote")
+    assert any("demote" in text for text in status_of(world, world.dc()).quorum.unsafe)
+
+
+# -- live migration
+
+
+def vm_on(node: str) -> Iterator[Put]:
+    text = f"primitive vm ocf:heartbeat:Dummy meta allow-migrate=true\nlocation at vm 100: {node}"
+    return map(Put, configuration(text).objects)
+
+
+def with_vm(world: SimWorld) -> tuple[str, str]:
+    """Start a resource that may migrate. Returns its node and another one; neither is DC."""
+    source, target = world.peers_of(world.host(world.dc()).name)[:2]
+    world.committed(world.dc(), *vm_on(source))
+    world.run(3_000)
+    return source, target
+
+
+def migrating(world: SimWorld) -> tuple[str, str]:
+    source, target = with_vm(world)
+    world.host(source).agents.slow_ms["vm", "migrate_to"] = 3_000
+    world.committed(world.dc(), *vm_on(target))
+    world.run(1_000)
+    return source, target
+
+
+@FENCING
+def test_a_target_that_is_cut_off_during_a_migration_resets_itself(stonith: bool) -> None:
+    world = made(stonith=stonith)
+    _, target = migrating(world)
+    world.isolate(target)
+    world.run(LONG_MS)
+    assert resets(world) == [target]
+    assert home(world, "vm") != target
+    finish(world)
+
+
+def test_so_does_a_target_whose_daemon_has_restarted_meanwhile() -> None:
+    world = made()
+    _, target = migrating(world)
+    world.host(target).crash_daemon(100)
+    world.run(1_200)
+    world.isolate(target)
+    world.run(LONG_MS)
+    assert resets(world) == [target]
+    assert home(world, "vm") != target
+
+
+def test_so_does_a_target_whose_daemon_is_told_to_end() -> None:
+    world = made()
+    _, target = migrating(world)
+    world.isolate(target)
+    world.daemon(target).take(Terminate())
+    world.run(LONG_MS)
+    assert resets(world) == [target]
+    assert home(world, "vm") != target
+
+
+def test_no_migration_begins_before_its_target_has_answered() -> None:
+    world = made()
+    dc, (_, target) = world.dc(), with_vm(world)
+    world.isolate(target)
+    world.committed(dc, *vm_on(target))
+    world.run(LONG_MS)
+    assert home(world, "vm") != target
+    assert resets(world) == []
+
+
+@pytest.mark.parametrize("is_restarted", [False, True])
+def test_a_node_is_not_reset_for_a_migration_that_is_over(is_restarted: bool) -> None:
+    world = made()
+    _, target = migrating(world)
+    world.run(4_000)
+    assert world.active_on("vm") == [target]
+    if is_restarted:
+        world.host(target).crash_daemon(100)
+        world.run(3_000)
+    world.isolate(target)
+    taken_over(world, "vm", target)
+    assert resets(world) == []
+
+
+@pytest.mark.parametrize("first", range(3))
+def test_no_node_is_reset_when_one_after_the_other_leaves(first: int) -> None:
+    world = made()
+    with_vm(world)
+    for name in (*world.names[first:], *world.names[:first]):
+        leave(world, name)
+    assert world.active_on("vm") == []
+    assert resets(world) == []
+
+
+# -- older daemons
+
+
+def with_older(world: SimWorld) -> tuple[str, str]:
+    old, resource = member(world)
+    world.downgrade(old, without=WATCHDOG_PROMISE)
+    world.host(old).crash_daemon(100)
+    world.run(3_000)
+    return old, resource
+
+
+def test_the_promise_of_an_older_daemon_counts() -> None:
+    world = made()
+    old, resource = with_older(world)
+    assert status_of(world, world.dc()).unpromised == {}
+    switch_off(world, old)
+    taken_over(world, resource, old)
+
+
+def test_but_not_while_a_resource_may_migrate() -> None:
+    world = made()
+    old, _ = with_older(world)
+    with_vm(world)
+    dc = world.dc()
+    (cover,) = Coverage(shown_by(world, dc).cib, status_of(world, dc)).unfenceable()
+    assert (cover.node, cover.advice) == (old, f"upgrade hashelld on {old}, or add a fencing device")
+    resource = resource_of(world, old)
+    world.isolate(old)
+    waits_for_the_administrator(world, resource, old)
