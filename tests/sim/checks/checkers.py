@@ -13,6 +13,7 @@ from hashelld.wire.client import CibIs
 from hashelld.wire.log import ElectorateChange, Entry, Founding
 from hashelld.wire.peer import Append, Appended, BeatContent, Envelope, Install, Join, JoinRequest, Order, VoteAnswer
 from tests.sim.checks.copies import Copies
+from tests.sim.checks.protection import DEADTIMES_OF_GRACE
 from tests.sim.checks.violation import Violation
 from tests.sim.checks.whereabouts import check_copies, check_promoted
 from tests.sim.machines.ground import is_quorum
@@ -23,8 +24,6 @@ if TYPE_CHECKING:
     from tests.sim.machines.host import Host
     from tests.sim.world import SimWorld
 
-DEADTIMES_OF_GRACE: Final = 3
-"""Orders of a DC that has just been lost are still carried out for this many deadtimes."""
 HEALTHY_FOR_MS: Final = 5_000
 """A node that was connected for this long no longer needs fencing for an earlier loss."""
 SILENT_FOR_MS: Final = 2_500
@@ -191,11 +190,13 @@ class Checkers:
         if machine == world.arbiter:
             raise Violation(5, f"{machine} is the arbiter, and {operation}s {instance}")
         self.starts.append((world.timeline.now, machine, instance, operation))
-        if world.has_stonith and ":" not in instance and instance not in world.cloned:
+        promises = world.promises
+        is_promised = promises.protection.is_promised and promises.protection.covers(machine)
+        if is_promised and not promises.is_cloned(instance):
             check_copies(machine, operation, instance, self._active_elsewhere(machine, instance))
-        if world.has_stonith and operation == "promote":
-            promoted = [h.name for h in world.hosts.values() if h.name != machine and h.agents.is_promoted(instance)]
-            check_promoted(machine, instance, promoted, world.promoted_max.get(instance, 1))
+        if is_promised and operation == "promote":
+            promoted = [host.name for host in promises.others(machine) if host.agents.is_promoted(instance)]
+            check_promoted(machine, instance, promoted, promises.promoted_max(instance))
         if machine in world.cut and instance in world.protected:
             raise Violation(4, f"{machine} {operation}s {instance}, and has no access")
         if not self.has_quorum(machine):
@@ -204,7 +205,7 @@ class Checkers:
     def _active_elsewhere(self, machine: NodeId, instance: str) -> list[NodeId]:
         """The other machines on which an instance is active; without access, an instance that needs it does nothing."""
         cut = self._world.cut if instance in self._world.protected else set()
-        hosts = (host for host in self._world.hosts.values() if host.name != machine and host.name not in cut)
+        hosts = (host for host in self._world.promises.others(machine) if host.name not in cut)
         return [host.name for host in hosts if host.agents.is_active(instance)]
 
     def has_access_again(self, machine: NodeId) -> None:

@@ -37,20 +37,24 @@ from hashelld.cib.document import Cib
 from hashelld.cib.edit import apply
 from hashelld.cib.maintenance import is_in_maintenance
 from hashelld.cib.properties import properties
+from hashelld.cib.resources import clone_of, promoted_max_of
 from hashelld.core.effects import Persist
 from hashelld.core.fencing.watchdog import WATCHDOG
+from hashelld.core.log import TAKEOVER_DELAY
 from hashelld.model.history import OCF_ERR_INSTALLED, OCF_NOT_RUNNING, OCF_OK, NodeStatus
 from hashelld.model.ids import NO_VERSION, Incarnation, Millis, NodeId, Version
-from hashelld.model.resource import Clone, Group, Primitive, value_of
+from hashelld.model.resource import Group, Primitive, value_of
 from hashelld.wire.client import CibIs
 from hashelld.wire.log import Commit, Confirmation, Founding, PathChange, PathState
 from hashelld.wire.peer import Append, Appended, Envelope, Join, JoinRequest, OrderResult, Report, Status, VoteAnswer
+from tests.sim.checks.protection import Protection
 from tests.sim.checks.violation import Violation
 from tests.sim.machines.agents import FABRIC
 
 
 if TYPE_CHECKING:
     from tests.sim.machines.agents import Process
+    from tests.sim.machines.daemon import Daemon
     from tests.sim.machines.host import Host
     from tests.sim.world import SimWorld
 
@@ -74,6 +78,11 @@ class Promises:
         """The newest acknowledged document that any disk holds."""
         self.version: Version = NO_VERSION
         """Its version."""
+        self.protection = Protection(world)
+        self._replaced: list[tuple[Millis, Cib]] = []
+        """The documents that commits have replaced in the last moments, and when."""
+        self._clones: dict[str, int] = {}
+        """Every primitive that has been in a clone, with the highest promoted-max that it has had."""
         self._managed_ms: dict[str, Millis] = {}
         """Since when a resource has not been managed; "" stands for maintenance-mode."""
         self._digests: dict[Version, str] = {}
@@ -98,6 +107,18 @@ class Promises:
         self.fenced_with_ticket: set[str] = set()
         """The resources with loss-policy=fence. Each start may cost its node one more fencing, also without a fault."""
         world.timeline.after(WATCH_EVERY_MS, self._watch)
+
+    def is_cloned(self, instance: str) -> bool:
+        """May it be active on several nodes? A clone that was deleted or renamed still has instances."""
+        return instance != _base(instance) or instance in self._world.cloned or instance in self._clones
+
+    def promoted_max(self, instance: str) -> int:
+        """On how many nodes it may be promoted."""
+        return self._world.promoted_max.get(instance) or self._clones.get(instance) or 1
+
+    def others(self, machine: NodeId) -> list[Host]:
+        """The other machines, except those that were taken for off while the configuration was UNSAFE."""
+        return [host for name, host in self._world.hosts.items() if name != machine and self.protection.covers(name)]
 
     # -- what shells are told
 
@@ -153,32 +174,50 @@ class Promises:
         if len(calls) != len(set(calls)):
             raise Violation("S12", f"{host.name} reports a call twice: {status.operations}")
 
+    def on_write(self, host: Host, write: Persist) -> None:
+        """A daemon hands a write to its disk."""
+        for entry in write.entries:
+            if entry.version.epoch.node == host.name and entry.version > self.version:
+                self.protection.on_ordered(host, entry.change)
+
     def on_stored(self, host: Host, write: Persist) -> None:
-        """S5: a node that is off according to a log is off. Also follows the acknowledged document."""
+        """S5: a node that is off according to a log is off. Also follows the acknowledged document.
+
+        A node that catches up stores what was true earlier.
+        """
         for entry in write.entries:
             if isinstance(entry.change, Confirmation):
                 self._confirmed_ms[entry.change.node] = self._world.timeline.now
-                self._is_true(host, entry.change)
+                if entry.version > self.version:
+                    self._is_true(host, entry.change)
         if write.acknowledged is None or write.acknowledged <= self.version or self._world.is_unsafe:
             return
+        before = self.cib
         for entry in host.disk.content.entries:
             if self.version < entry.version <= write.acknowledged:
                 change = entry.change
+                self.protection.on_acknowledged(change)
                 if isinstance(change, Commit):
                     self.cib = apply(self.cib, change.edits)
                 elif isinstance(change, Founding):
                     self.cib = change.cib
         self.version = write.acknowledged
-        self._follow_management()
+        if self.cib is not before:
+            self._follow_shape(before)
+            self._follow_management()
 
     def _is_true(self, host: Host, said: Confirmation) -> None:
         world, victim = self._world, self._world.hosts.get(said.node)
-        if not world.has_stonith or victim is None or said.node in world.checkers.excused or self._has_fabric():
+        if not self.protection.is_promised or victim is None or not self.protection.covers(said.node):
             return
-        if said.by == WATCHDOG:  # Its daemon may be alive, but it must not run resources.
-            running = [name for name in victim.agents.running if victim.agents.is_active(name)]
+        if said.by in (WATCHDOG, TAKEOVER_DELAY):  # Its daemon may be alive, but it must not run resources.
+            running = victim.agents.active()
+            if said.by == TAKEOVER_DELAY:  # no-quorum-policy=demote keeps instances that are not promoted.
+                running = [name for name in running if not self.is_cloned(name) or victim.agents.is_promoted(name)]
             if running:
                 raise Violation("S5", f"{host.name} stores that {said.node} ended itself, and it runs {running}")
+            return
+        if said.node in world.checkers.excused or self._has_fabric():
             return
         if victim.daemon is not None and victim.daemon.incarnation == said.incarnation:
             raise Violation("S5", f"{host.name} stores that {said.node} is off by {said.by}, and it runs")
@@ -187,13 +226,22 @@ class Promises:
         found = (r for r in self.cib.objects if isinstance(r, Primitive) and r.agent is not None)
         return any(r.agent is not None and r.agent.type in FABRIC for r in found)
 
+    def _follow_shape(self, before: Cib) -> None:
+        now = self._world.timeline.now
+        self._replaced = [*(one for one in self._replaced if now - one[0] <= SETTLED_MS), (now, before)]
+        for found in self.cib.resources:
+            if isinstance(found, Primitive) and (clone := clone_of(self.cib, found.id)) is not None:
+                self._clones[found.id] = max(self._clones.get(found.id, 0), promoted_max_of(self.cib, clone.id))
+
+    def _in_force(self, machine: NodeId) -> list[Cib]:
+        """The documents by which a machine may be acting: the newest, those just replaced, and its own."""
+        now, daemon = self._world.timeline.now, self._world.hosts[machine].daemon
+        recent = (cib for moment, cib in self._replaced if now - moment <= SETTLED_MS and cib.resources)
+        return [self.cib, *recent, *(() if daemon is None or not _is_alone(daemon) else (daemon.node.state.log.cib,))]
+
     def _follow_management(self) -> None:
         now = self._world.timeline.now
-        alone = {""} if properties(self.cib).is_in_maintenance else set()
-        for found in self.cib.objects:
-            if isinstance(found, Primitive) and _is_unmanaged(found):
-                alone.add(found.id)
-        self._managed_ms = {name: self._managed_ms.get(name, now) for name in alone}
+        self._managed_ms = {name: self._managed_ms.get(name, now) for name in _unmanaged(self.cib)}
 
     # -- machines
 
@@ -245,13 +293,14 @@ class Promises:
             self._starts_in_order(machine, instance)
         if operation != "promote" and _base(instance) not in self._found.get(machine, set()):
             raise Violation("S17", f"{machine} {operation}s {instance}, which its daemon has not looked for")
-        if not self._world.has_stonith or instance != _base(instance) or instance in self._world.cloned:
+        if not self.protection.is_promised or self.is_cloned(instance):
             return
         dark = self._dark.get(instance)
         is_cut = dark is not None and instance in self._world.protected and self._is_known_cut(*dark[:2])
-        if dark is not None and dark[0] != machine and not (is_cut or self._is_known_off(*dark)):
+        is_away = dark is not None and dark[0] != machine and self.protection.covers(dark[0])
+        if dark is not None and is_away and not (is_cut or self._is_known_off(*dark)):
             raise Violation("S5", f"{machine} {operation}s {instance}, which ran on {dark[0]}, and nobody knows it off")
-        failed = [node for node, name in self._failed_stops if name == instance and node != machine]
+        failed = [host.name for host in self.others(machine) if (host.name, instance) in self._failed_stops]
         if failed and not self._world.checkers.excused.intersection(failed):
             raise Violation("S11", f"{machine} {operation}s {instance}, whose stop failed on {failed}")
 
@@ -280,18 +329,25 @@ class Promises:
         return False
 
     def _is_within_clone(self, machine: NodeId, instance: str) -> None:
-        clones = [c for c in self.cib.objects if isinstance(c, Clone) and c.child == _base(instance)]
-        for clone in clones:
-            most = value_of(clone.meta, "clone-max")
-            names = [h.name for h in self._world.hosts.values() if h.name == machine or h.agents.is_active(instance)]
-            if most is not None and most.isdecimal() and len(names) > int(most):
-                raise Violation("S1", f"{machine} starts {instance}, of which {most} may be active: {names}")
+        if not self.is_cloned(instance):
+            return
+        most = max(_clone_max(cib, _base(instance)) or len(self._world.names) for cib in self._in_force(machine))
+        names = [machine, *(host.name for host in self.others(machine) if host.agents.is_active(instance))]
+        if len(names) > most:
+            raise Violation("S1", f"{machine} starts {instance}, of which {most} may be active: {names}")
 
     def _is_managed(self, machine: NodeId, instance: str, operation: str) -> None:
         now = self._world.timeline.now
         for name in {"", _base(instance)}.intersection(self._managed_ms):
-            if now - self._managed_ms[name] > SETTLED_MS:
+            if now - self._managed_ms[name] > SETTLED_MS and not self._may_give_up(machine, name, operation):
                 self._suspect(name, f"{machine} {operation}s {instance}")
+
+    def _may_give_up(self, machine: NodeId, name: str, operation: str) -> bool:
+        """A node without a DC stops its resources if it has not heard of the maintenance, or others count on that."""
+        host = self._world.hosts[machine]
+        if operation not in ("stop", "demote") or host.daemon is None or not _is_alone(host.daemon):
+            return False
+        return host.settings.watchdog is not None or name not in _unmanaged(host.daemon.node.state.log.cib)
 
     def _suspect(self, name: str, deed: str) -> None:
         """Look again later: maintenance may have been ended by a commit whose acknowledgement is not on disk yet."""
@@ -303,23 +359,19 @@ class Promises:
 
         self._world.timeline.after(WATCH_EVERY_MS, judge)
 
-    def _group_of(self, instance: str) -> tuple[str | None, str | None]:
-        """The members before and after an instance in its group."""
-        for group in self.cib.objects:
-            if isinstance(group, Group) and instance in group.members:
-                at = group.members.index(instance)
-                around = (None, *group.members, None)
-                return around[at], around[at + 2]
-        return None, None
+    def _group_of(self, machine: NodeId, instance: str) -> tuple[str | None, str | None]:
+        """The members before and after an instance in its group, unless a commit is just changing them."""
+        before, behind = zip(*(_neighbours(cib, instance) for cib in self._in_force(machine)), strict=True)
+        return before[0] if len(set(before)) == 1 else None, behind[0] if len(set(behind)) == 1 else None
 
     def _starts_in_order(self, machine: NodeId, instance: str) -> None:
-        before, _ = self._group_of(instance)
+        before, _ = self._group_of(machine, instance)
         agents = self._world.hosts[machine].agents
         if before is not None and (machine, before) not in self._begun and not agents.is_active(before):
             raise Violation("S10", f"{machine} starts {instance} before {before}")
 
     def _stops_in_order(self, machine: NodeId, instance: str) -> None:
-        _, behind = self._group_of(instance)
+        _, behind = self._group_of(machine, instance)
         agents = self._world.hosts[machine].agents
         if behind is not None and (machine, behind) in self._begun and agents.is_active(behind):
             raise Violation("S10", f"{machine} stops {instance} before {behind}")
@@ -342,8 +394,9 @@ class Promises:
         if host.name in self._world.remotes:  # It waits with a claim only while it hears one.
             world, full = self._world, set(self._world.names).difference(self._world.remotes)
             is_pair = is_pair and any(world.ground.throughout(world.timeline.now, host.name, one, 0) for one in full)
-        is_stopping = properties(self.cib).no_quorum_policy == "stop" and not self._managed_ms
-        is_stopping = is_stopping and not is_in_maintenance(self._world.daemon(host.name).node.state.log.cib, host.name)
+        cib = self._world.daemon(host.name).node.state.log.cib  # It cannot know of later commits.
+        is_stopping = properties(cib).no_quorum_policy == "stop" and not _unmanaged(cib)
+        is_stopping = is_stopping and not is_in_maintenance(cib, host.name)
         return is_stopping and not is_pair and not host.agents.has_failed_stop and self._is_able(host)
 
     @staticmethod
@@ -375,6 +428,30 @@ class Promises:
 
 def _base(instance: str) -> str:
     return instance.partition(":")[0]
+
+
+def _is_alone(daemon: Daemon) -> bool:
+    return daemon.node.machines.role.heard is None or daemon.node.no_quorum.is_applied
+
+
+def _clone_max(cib: Cib, primitive: str) -> int | None:
+    clone = clone_of(cib, primitive)
+    most = None if clone is None else value_of(clone.meta, "clone-max")
+    return int(most) if most is not None and most.isdecimal() else None
+
+
+def _neighbours(cib: Cib, instance: str) -> tuple[str | None, str | None]:
+    group = cib.parent_of(instance)
+    if not isinstance(group, Group):
+        return None, None
+    at, around = group.members.index(instance), (None, *group.members, None)
+    return around[at], around[at + 2]
+
+
+def _unmanaged(cib: Cib) -> set[str]:
+    """The primitives that are not managed; "" stands for maintenance-mode."""
+    names: set[str] = {found.id for found in cib.objects if isinstance(found, Primitive) and _is_unmanaged(found)}
+    return names | {""} if properties(cib).is_in_maintenance else names
 
 
 def _is_unmanaged(found: Primitive) -> bool:

@@ -185,6 +185,8 @@ class Daemon:
         for effect in effects:
             if isinstance(effect, Persist) and effect.acknowledged is not None:
                 self._world.checkers.copies.on_counted(self._host, effect.acknowledged)
+            if isinstance(effect, Persist):
+                self._world.promises.on_write(self._host, effect)
         self._perform(self._outbox.feed(effects))
         if not self.is_gone:
             self._arm()

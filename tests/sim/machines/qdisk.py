@@ -147,6 +147,11 @@ class QuorumDisk:
         found = (self.sector(name) for name in self.names)
         return max((sector.vouched for sector in found if sector is not None), default=NO_VERSION)
 
+    def is_usable(self, name: NodeId) -> bool:
+        """Can this node read and write in time, and is every sector readable?"""
+        is_quick = self._paths[name] is Path.WELL and not self.slow_ms[name]
+        return is_quick and all(self.sector(one) is not None for one in self.names)
+
     def was_held(self, name: NodeId, window_ms: Millis) -> bool:
         """Did this node have the highest promise on the disk at any time in the last window?"""
         return self._holder() == name or self._timeline.now - self._held.get(name, -1_000_000) <= window_ms
