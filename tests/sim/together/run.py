@@ -27,13 +27,16 @@ from tests.sim.together.cluster import first_edits, make_stack, make_world
 from tests.sim.together.faults import Mishaps
 from tests.sim.together.features import Feature, Setup, Wishes, draw, names
 from tests.sim.together.occurred import Occurrences
-from tests.sim.together.schedule import TAKEOVER_MS, Schedule
+from tests.sim.together.rest import come_to_rest
+from tests.sim.together.schedule import Schedule
+from tests.sim.together.truth import StatusTruth
 
 
 STARTED_MS: Final = 3_000
 """The time that resources have to start before anything happens."""
 LAST_WORK_MS: Final = 4_000
 """After the last disturbance, administrators have so long to undo what they have switched on."""
+REST_MS: Final = 90_000
 MIGRATION_MS: Final = (300, 4_000)
 NO_WISHES: Final = Wishes()
 
@@ -65,6 +68,7 @@ class _Run:
         world, setup = self.world, self.setup
         FailCounts(world)
         self._configure()
+        StatusTruth(world)
         schedule = Schedule(world, setup, self._skipped)
         self.deeds = schedule.done
         administrators = Administrators(world, setup, schedule, self.occurred)
@@ -79,7 +83,7 @@ class _Run:
         world.run(schedule.factor * LAST_WORK_MS)
         administrators.stop()
         world.timeline.record("sim", "nobody does anything from now on")
-        world.run(schedule.factor * TAKEOVER_MS)
+        come_to_rest(world, schedule.factor * REST_MS)
 
     def _configure(self) -> None:
         world, setup = self.world, self.setup
