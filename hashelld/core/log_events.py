@@ -17,6 +17,10 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     "node.kept": (Level.WARNING, "this node was told to leave and cannot: a resource still runs on it"),
     "node.left": (Level.INFO, "the daemon left the cluster cleanly"),
     "node.store-failed": (Level.ERROR, "the disk failed: this node leaves the cluster"),
+    "node.slow": (
+        Level.WARNING,
+        "writes take more than a third of deadtime: use a faster disk, less load or longer timers",
+    ),
     "peer.alive": (Level.INFO, "this node hears a peer"),
     "peer.suspect": (Level.WARNING, "nothing was heard of a peer for warntime"),
     "peer.silent": (Level.WARNING, "a peer's daemon does not run, but its host answers"),
@@ -31,6 +35,10 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     "peer.differs": (Level.ERROR, "a peer's hashelld.toml has other timings: it cannot join"),
     "election.standing": (Level.INFO, "this node asks for votes to become DC"),
     "election.voted": (Level.INFO, "this node voted for a DC"),
+    "election.late": (
+        Level.WARNING,
+        "no DC is elected yet, because votes are slow or lost: check disks, load and network, or use longer timers",
+    ),
     "dc.elected": (Level.INFO, "this node became DC"),
     "dc.ended": (Level.WARNING, "this node is no longer DC"),
     "arbiter.handed-over": (Level.INFO, "another node has the whole log now: the arbiter hands the DC role over to it"),

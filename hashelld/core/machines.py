@@ -27,6 +27,7 @@ from hashelld.core.lrm.stop_all import StopAll
 from hashelld.core.message_checks import MessageChecks
 from hashelld.core.planning import Planning
 from hashelld.core.settings import Settings
+from hashelld.core.slowness import Slowness
 from hashelld.core.state import Draw, NodeState
 from hashelld.model.ids import Millis, NodeId
 from hashelld.takeover.priority_delay import claim_delay_ms
@@ -46,6 +47,7 @@ class Machines:
         self.tokens = AccessTokens(state, stored.tokens)
         self.arbiter = Arbiter(state)
         self.election = Election(state, disk)
+        self.slowness = Slowness(state, self.election)
         self.force = ForcedStart(state, self.election, self.clients)
         self.member_replication = MemberReplication(state)
         self.lrm = Lrm(settings, lambda: next(runs), read, stored.devices)

@@ -127,6 +127,8 @@ class Node:
         self._take(now, event)
         if not (self._go_on_quietly(now) if is_routine else self._go_on_with_plan(now, event)):
             self._conclude(now, is_calm=isinstance(event, Woken) and self._is_at_rest())
+        if self.state.is_writing:
+            self.state.write_times.on_writing(now)
         return self.state.take()
 
     def deadline(self) -> Millis | None:
@@ -243,7 +245,8 @@ class Node:
                     self._on_joined(now)
             case Persisted(token=token):
                 state.on_persisted(token)
-                machines.election.on_stored()
+                state.write_times.on_written(now)
+                machines.election.on_stored(now)
             case StoreFailed(reason=reason):
                 self.leaving.on_store_failed(now, reason)
             case DiskRead() | DiskFailed():
@@ -404,6 +407,7 @@ class Node:
         if not machines.pills.is_awaited:
             machines.disk.go_on(now)
         machines.attributes.keep(is_serving=machines.stop_all.is_serving)
+        machines.slowness.on_time(now)
         self._alert(now)
         self._say(now)
 
@@ -428,7 +432,9 @@ class Node:
         state.membership.expect_messages(now, expected)
         if now - self._pulse_ms >= PULSE_FACTOR * state.settings.deadtime_ms:
             self._pulse_ms = now
-            waiting = expected if state.is_writing else frozenset()
+            # Every node that hears a DC expects its messages, even before it has joined.
+            expecting = expected if role.dc is None else state.membership.heard
+            waiting = expecting if state.is_writing else frozenset()
             for peer in sorted(waiting | state.membership.still):
                 self.machines.message_checks.ask(now, peer)
         election = self.machines.election
@@ -508,6 +514,7 @@ class Node:
             unread=self.machines.pills.unread,
             is_arbiter=state.is_marked_arbiter(state.node),
             disk_trial=self.machines.disk.trial,
+            slow_write_ms=self.machines.slowness.write_ms,
         )
         if content != self._beat and not self.machines.pills.is_awaited:
             self._beat = content

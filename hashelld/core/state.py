@@ -25,6 +25,7 @@ from hashelld.core.quorum.upgrades import in_use
 from hashelld.core.settings import Settings
 from hashelld.core.tickets.leases import Leases
 from hashelld.core.watchdog_promises import WatchdogPromises
+from hashelld.core.write_times import WriteTimes
 from hashelld.model.ids import NO_EPOCH, NO_INCARNATION, NO_VERSION, Epoch, Incarnation, Millis, NodeId, Version
 from hashelld.takeover.votes import holds_most, is_joint_quorum, is_quorum
 from hashelld.wire.client import Answer
@@ -87,6 +88,7 @@ class NodeState:
         self.stored_serial = self.log.version.serial
         """Serial of the newest entry that is on this node's disk."""
         self.is_store_broken = False
+        self.write_times = WriteTimes(settings.deadtime_ms)
         self._effects: list[Effect] = []
         self._token = self._promise_token = self._sequence = 0
         self.is_promise_stored = True

@@ -49,6 +49,8 @@ class BeatContent(msgspec.Struct, frozen=True, array_like=True):
     """Its hashelld.toml says `arbiter = true` of this node, so it runs nothing, with or without a vote."""
     disk_trial: tuple[int, ...] = ()
     """Interval and tko, while the node writes and reads a quorum disk that has no vote."""
+    slow_write_ms: Number = 0
+    """How long its writes take, if that is too long for the timers."""
 
     def is_foreign_to(self, cluster: str) -> bool:
         """Does the sender certainly belong to another cluster than this one? An empty id is no cluster."""

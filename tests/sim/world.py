@@ -368,7 +368,7 @@ class SimWorld:
 
     def committed(self, name: str, *edits: Edit, commit: str = "", within_ms: Millis = 10_000) -> Version:
         """Commit on the newest document, and wait for the acknowledgement."""
-        self.answer(name, GetCib())
+        self.answer(name, GetCib(), max(within_ms, 10_000))
         asked = self.commit(name, *edits, commit=commit)
         self.until(lambda: asked.answer is not None, within_ms, f"answer of {name} to a commit of {edits}")
         assert isinstance(asked.answer, Committed), asked.answer

@@ -47,7 +47,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("machines",),
         ("alerts", "attributes"),
         ("dc",),
-        ("lrm",),
+        ("lrm", "slowness"),
         ("consensus",),
         ("clients", "fencing", "message_checks"),
         ("statuses",),
@@ -55,7 +55,7 @@ ORDER: dict[str, tuple[tuple[str, ...], ...]] = {
         ("off_nodes", "absences", "tickets", "watchdog_promises"),
         ("quorum", "membership", "incidents", "log_events", "log_sentences", "properties", "outbox"),
         ("events", "effects", "settings", "log", "transition", "planning"),
-        ("earlier", "load"),
+        ("earlier", "load", "write_times"),
     ),
 }
 """The files and folders of a package from top to bottom: each uses only what stands in a lower group.

@@ -11,6 +11,8 @@ This is Raft's election with pre-votes; an election number is Raft's term.
 - The vote of a node that has lost stored data does not count: it may have lost a vote or an entry.
 - A node votes only if it misses the DC, or if the DC hands over. A pre-candidate first asks whether it would win, which
   changes no promise. A node with a bad link therefore does not depose a healthy DC each time it returns.
+- No fixed time ends an election (hashelld-safety(7), No fixed time decides). A vote counts however late it comes, and
+  a voter holds off rivals for a time that follows its own writes. The fixed times here only repeat lost messages.
 
 Three kinds of candidate win without a quorum of the newest electorate: the survivor of a pair (`stand_alone`), a node
 that the administrator forces (`stand_forced`), and a former DC that withdraws its own change of the electorate
@@ -23,6 +25,7 @@ from enum import Enum
 from typing import Final
 
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
+from hashelld.core.consensus.tallies import PreVotes, Votes
 from hashelld.core.events import DiskFailed, DiskRead
 from hashelld.core.state import NodeState
 from hashelld.model.ids import NO_VERSION, Millis, NodeId
@@ -31,8 +34,11 @@ from hashelld.wire.peer import Handover, PreVote, PreVoteAnswer, Vote, VoteAnswe
 
 
 FIRST_DELAY_MS: Final = 40
+"""The longest random wait before the first pre-vote. On slow machines it is too short, and rivals yield by name."""
 RETRY_MIN_MS: Final = 50
+"""The shortest time after which pre-votes are asked for again. Answers to an earlier request still count."""
 RETRY_MAX_MS: Final = 150
+"""The longest such time, and the random part of other waits, which keeps candidates apart on quick machines."""
 BEHIND_DELAY_MS: Final = 60
 """A node that knows of a newer log waits so much longer: the node that has it is the better candidate."""
 FEW_VOTERS: Final = 5
@@ -45,13 +51,16 @@ to every voter: if all nodes of a large cluster asked at once, they would split 
 
 
 FOUNDING_WAIT_MS: Final = 1_000
-"""When a cluster is created, a pre-candidate waits so long for the pre-votes of all connected nodes.
+"""When a cluster is created, a pre-candidate waits so long for connected nodes that refuse their pre-votes, and for
+`deadtime`, if that is longer, for those that have not answered.
 
 A node that has not voted in that election cannot be told from one that lost its store: it has to be removed from the
 electorate and added again.
 """
 HEIR_FACTOR: Final = 4
 """The successor of a DC repeats its candidacy for the time of so many unanswered messages."""
+ROUNDS_COUNTED: Final = 8
+"""The waits that follow the machines' speed grow with each election that fails, up to so many."""
 
 
 class Stage(Enum):
@@ -82,10 +91,20 @@ class Election:
         """wait_for_all: all voters were seen since the start, or a DC asked this node to join. It is never reset: after
         an outage, a quorum would otherwise wait for a node that may be broken.
         """
-        self._number = 0
-        """The number of this candidacy. Only answers that name it count: others belong to an earlier attempt."""
         self._asked_ms: Millis = 0
         """When this candidacy began."""
+        self._prevotes = PreVotes(0, 0)
+        self._votes = Votes(0, is_open=False)
+        self._rival_ms: Millis | None = None
+        """When this node last granted a pre-vote to a node that goes before it."""
+        self._backed: NodeId | None = None
+        """The candidate, perhaps this node, for which it has just voted."""
+        self._backed_until_ms: Millis | None = None
+        """Until then, it gives no rival a pre-vote. None while the vote is being written."""
+        self._lag_ms: Millis = 0
+        """How long the voters took to answer, since a DC was last heard."""
+        self.rounds = 0
+        """How often this node has voted, for itself or another one, since it last heard a DC."""
         self._is_handover = False
         """This node asks for votes as the successor of a DC, so voters need not wait until they miss that DC."""
         self._given_ms: Millis = 0
@@ -98,10 +117,6 @@ class Election:
         """Until then, this node leaves the election to the successor of a DC. Rivals could depose the successor, and
         keep the cluster without a DC until no-quorum-policy stops its resources.
         """
-        self._voters: set[NodeId] = set()
-        """The nodes that granted `_number`: pre-votes of a pre-candidate, votes of a candidate. It is emptied between
-        the two, because a pre-vote binds nobody. This node's own vote is added only when it is stored.
-        """
         self._told_acknowledged = NO_VERSION
         """The newest version that a voter reported as acknowledged. No change up to it may be withdrawn, even if this
         node's own disk has lost the fact that it was acknowledged.
@@ -113,25 +128,26 @@ class Election:
     def deadline(self, now: Millis) -> Millis | None:
         """When this node tries again, or when it may vote at last."""
         state = self._state
-        moments = [self._retry_ms, self._heir_until_ms]
+        moments = [self._retry_ms, self._heir_until_ms, self._backed_until_ms]
         if now < state.started_ms + state.settings.deadtime_ms:  # By then, the wait is over in any case.
             moments.append(state.started_ms + self.start_wait_ms())
         return min((moment for moment in moments if moment is not None and moment > now), default=None)
 
     def is_waiting(self, now: Millis) -> bool:
         """Is it too early to try again?"""
-        return self._retry_ms is not None and now < self._retry_ms
+        return self._state.is_writing or (self._retry_ms is not None and now < self._retry_ms)
 
     def end(self) -> None:
         """This node becomes DC. Call this before its first entry is ordered, which replaces a withdrawn change."""
         if self._is_withdrawing:
             self._state.withdraw()
         self.rest()
+        self.rounds = self._lag_ms = 0
 
     def rest(self) -> None:
         """Become a follower again. The promise stays: it is in `NodeState`, and is never taken back."""
         self.stage, self.is_elected, self.is_alone, self._retry_ms = Stage.FOLLOWER, False, False, None
-        self._is_handover = self._is_withdrawing = False
+        self._is_handover = self._is_withdrawing = self._votes.is_open = False
         self._handed_by = None
         self._forced = None
 
@@ -142,6 +158,7 @@ class Election:
         """
         if dc != self._handed_by:
             self.rest()
+            self.rounds = self._lag_ms = 0
 
     @property
     def is_forced(self) -> bool:
@@ -151,7 +168,8 @@ class Election:
     def on_time(self, now: Millis) -> None:
         """No DC is heard: become a candidate when it is time and this node may."""
         if not self.may_stand(now):
-            if self.stage is not Stage.FOLLOWER:
+            is_awaited = self._votes.is_open and self._is_handover and self.could_win()  # Its voters may be slow.
+            if self.stage is not Stage.FOLLOWER and not is_awaited:
                 self.rest()
             self._retry_ms = None
             return
@@ -162,11 +180,17 @@ class Election:
             self._retry_ms = now + delay_ms + (self._state.settings.deadtime_ms if is_last else 0)
             if self._heir_until_ms is not None:
                 self._retry_ms = max(self._retry_ms, self._heir_until_ms)
-        if now >= self._retry_ms:
-            if self._is_heir(now):
-                self._stand(now)  # The others would not agree yet: they still hear the DC.
-            else:
-                self._ask(now)
+        if self.is_waiting(now) or (self._votes.is_open and self._disk.is_deciding(self._votes.number)):
+            return
+        if self._is_heir(now):
+            self._stand_again(now)  # The others would not agree to a pre-vote yet: they still hear the DC.
+        elif not self._backs_another(now, self._state.node):
+            self._ask(now)
+
+    @property
+    def _slow_ms(self) -> Millis:
+        """How long a step of an election takes here, as measured: a write and an answer. Near 0 on quick machines."""
+        return self._state.write_times.last_ms + self._lag_ms
 
     def _crowd_ms(self) -> Millis:
         """A random wait that keeps the candidates of a large cluster apart; none in a small one."""
@@ -176,10 +200,12 @@ class Election:
 
     def may_stand(self, now: Millis) -> bool:
         """Could this node win an election now, and may it try?"""
+        return (self._is_heir(now) or self._has_missed_dc(now)) and self.could_win()
+
+    def could_win(self) -> bool:
+        """Are enough voters connected to elect this node?"""
         state = self._state
-        if state.is_leaving or not (self._is_heir(now) or self._has_missed_dc(now)):
-            return False
-        if state.node not in state.electorate.votes:
+        if state.is_leaving or state.node not in state.electorate.votes:
             return False
         if waits_for_all(state.electorate) and not self.seen_all:
             return False
@@ -240,7 +266,7 @@ class Election:
 
     def _yield_to_heir(self, now: Millis) -> None:
         """The successor of a DC has some time to be elected without rivals."""
-        self._heir_until_ms = now + self._state.settings.again_ms
+        self._heir_until_ms = now + self._state.settings.again_ms + 2 * self._slow_ms
 
     def stand_alone(self, now: Millis) -> None:
         """Become a candidate whose own vote is enough. The caller has made sure that the peer is off."""
@@ -249,7 +275,10 @@ class Election:
 
     def stand_forced(self, now: Millis, voters: frozenset[NodeId], step: int) -> None:
         """Become a candidate that needs the votes of all `voters`, with a number `step` above every known one."""
-        self._stand(now, step)
+        if self._forced == voters:
+            self._stand_again(now)
+        else:
+            self._stand(now, step)
         self._forced = voters
 
     def _ask(self, now: Millis) -> None:
@@ -257,52 +286,112 @@ class Election:
         state = self._state
         if self.stage is Stage.FOLLOWER:
             self._asked_ms = now
+        if self.stage is not Stage.PRE_CANDIDATE or self._prevotes.number != state.highest + 1:
+            self._prevotes = PreVotes(state.highest + 1, now)
+        self._prevotes.forget_before(now - self._slow_ms)
         self.stage = Stage.PRE_CANDIDATE
-        self._number = state.highest + 1
-        self._voters = {state.node}
         self._retry_ms = now + state.draw(RETRY_MIN_MS, RETRY_MAX_MS) + self._crowd_ms()
         for peer in self._heard_voters():
-            state.send(peer, PreVote(self._number, state.log.version))
+            state.send(peer, PreVote(self._prevotes.number, state.log.version))
         self._stand_if_wanted(now)
 
     def _stand_if_wanted(self, now: Millis) -> None:
-        awaits_founders = self._state.log.is_empty and not self._voters.issuperset(self._heard_voters())
-        if awaits_founders and now < self._asked_ms + FOUNDING_WAIT_MS:
+        if self.is_elected or self._awaits_founders(now):
             return
-        if self._is_enough(self._disk.likely | self._voters):
+        if self._is_enough(self._disk.likely | self._prevotes.granted | {self._state.node}) and not self._yields(now):
             self._stand(now)
+
+    def _awaits_founders(self, now: Millis) -> bool:
+        state, prevotes, heard = self._state, self._prevotes, self._heard_voters()
+        if not state.log.is_empty or prevotes.granted.issuperset(heard):
+            return False
+        silent_ms = 0 if prevotes.answered.issuperset(heard) else state.settings.deadtime_ms
+        return now < self._asked_ms + max(FOUNDING_WAIT_MS, silent_ms)
+
+    def _yields(self, now: Millis) -> bool:
+        """Is a node that goes before this one asking, too? Then wait once, for twice the time of the answers.
+
+        On slow machines all nodes ask before any has an answer. If all became candidates, none would get a vote.
+        """
+        prevotes, span_ms = self._prevotes, 2 * self._lag_ms
+        if prevotes.yields_until_ms is None:
+            if self._rival_ms is None or self._rival_ms < now - span_ms:
+                return False
+            prevotes.yields_until_ms = now + span_ms
+        return now < prevotes.yields_until_ms
 
     def _stand(self, now: Millis, step: int = 1) -> None:
         """Become a candidate: vote for this node with a new number, and ask for votes."""
         state = self._state
         self.stage = Stage.CANDIDATE
         self.is_alone, self._forced = False, None
-        self._number = state.highest + step
-        self._voters = set()
+        self._votes = Votes(state.highest + step)
+        state.note("election.standing", number=self._votes.number, version=str(state.log.version))
+        # The request promises nothing, so it does not wait for the disk: meanwhile, the voters would become rivals.
+        self._ask_for_votes(now)
+        self._vote(self._votes.number, state.node)
+
+    def _stand_again(self, now: Millis) -> None:
+        """Go on without pre-votes. A new number would void the votes that are being written, so it takes a refusal."""
+        state = self._state
+        is_beaten = self._votes.is_refused or state.epoch.node or state.highest > self._votes.number
+        if self._is_counting and not is_beaten:
+            self._ask_for_votes(now)
+        else:
+            self._stand(now)
+
+    def _ask_for_votes(self, now: Millis) -> None:
+        state = self._state
         self._retry_ms = now + state.settings.again_ms + state.draw(0, RETRY_MAX_MS)
         self._retry_ms += 0 if self._is_handover else self._crowd_ms()  # A successor has no rivals for a short time.
-        # The promise comes first: messages that follow a write wait until it is on disk.
-        state.promise(self._number, state.node)
-        state.note("election.standing", number=self._number, version=str(state.log.version))
         for peer in self._heard_voters():
-            state.send(peer, Vote(self._number, state.log.version, self._is_handover))
+            if peer not in self._votes.granted:
+                state.send(peer, Vote(self._votes.number, state.log.version, self._is_handover))
 
-    def on_stored(self) -> None:
+    def _vote(self, number: int, candidate: NodeId) -> None:
+        state = self._state
+        if (number, candidate) != (state.promised, state.voted):
+            state.promise(number, candidate)
+            self._backed, self._backed_until_ms = candidate, None
+            self.rounds += 1
+
+    @property
+    def _is_counting(self) -> bool:
+        """Is this node's newest promise its own candidacy, and is that still open?"""
+        return self._votes.is_open and self._state.promised == self._votes.number
+
+    def _on_vote_stored(self, now: Millis) -> None:
+        """Give the candidate time to win, and to store its barrier: only then do its beats say that it is DC.
+
+        A candidate needs no such time for itself. If a rival has won, a quorum refuses its pre-votes.
+        """
+        state, failed = self._state, min(max(0, self.rounds - 1), ROUNDS_COUNTED)
+        self._backed_until_ms = now if self._backed == state.node else now + (2 + failed) * self._slow_ms
+        if self._retry_ms is not None and self._retry_ms < now:  # Rivals may end their writes at this moment, too.
+            self._retry_ms = now + state.draw(0, RETRY_MAX_MS + failed * self._slow_ms)
+
+    def _backs_another(self, now: Millis, peer: NodeId) -> bool:
+        """Has this node just voted for another candidate, which may be about to win?"""
+        return self._backed not in (None, peer) and (self._backed_until_ms is None or now < self._backed_until_ms)
+
+    def on_stored(self, now: Millis) -> None:
         """Something was stored: if it was the promise, this node's own vote counts now."""
         state = self._state
-        if self.stage is Stage.CANDIDATE and state.promised == self._number and state.is_promise_stored:
-            self._voters.add(state.node)
+        if self._backed is not None and self._backed_until_ms is None and state.is_promise_stored:
+            self._on_vote_stored(now)
+        if self._is_counting and state.is_promise_stored:
+            self._votes.granted.add(state.node)
             self._count()
 
     def on_disk(self, now: Millis, answer: DiskRead | DiskFailed) -> None:
         """The quorum disk was read: it may have given its vote."""
         self._disk.on_answer(now, answer)
-        if self.stage is Stage.CANDIDATE and self._state.promised == self._number:
+        if self._is_counting:
             self._count()
 
     def _count(self) -> None:
         state = self._state
-        if state.node not in self._voters:  # Its own vote is not on disk yet.
+        if state.node not in self._votes.granted:  # Its own vote is not on disk yet.
             return
         # This node has accepted the winner of this number. If the winner makes the electorate smaller, the votes
         # collected here could become a quorum, and elect a second DC with the same number.
@@ -310,15 +399,15 @@ class Election:
             return
         disk = self._disk
         if self._forced is not None:
-            self.is_elected = state.in_sync = self._forced <= self._voters
-        elif self.is_alone or self._is_enough(disk.granted(self._number) | self._voters):
+            self.is_elected = state.in_sync = self._forced <= self._votes.granted
+        elif self.is_alone or self._is_enough(disk.granted(self._votes.number) | self._votes.granted):
             if not self.is_alone:
                 state.in_sync = True
-                self._is_withdrawing = not state.has_quorum(disk.granted(self._number) | self._voters)
+                self._is_withdrawing = not state.has_quorum(disk.granted(self._votes.number) | self._votes.granted)
             self.is_elected = True
-        elif self._is_enough(disk.name | self._voters) and not state.log.is_empty:
+        elif self._is_enough(disk.name | self._votes.granted) and not state.log.is_empty:
             # A bid deposes a DC with a lower number, so it is made only if the disk's vote is all that is missing.
-            disk.bid(self._number)
+            disk.bid(self._votes.number)
 
     def _heard_voters(self) -> list[NodeId]:
         """The connected peers whose votes count, those of the previous electorate too while a change is under way."""
@@ -341,20 +430,24 @@ class Election:
         """With a quorum of pre-votes, this node becomes a candidate."""
         state = self._state
         self._learn(answer)
-        if self.stage is not Stage.PRE_CANDIDATE or answer.number != self._number or not answer.granted:
+        if self.stage is not Stage.PRE_CANDIDATE or answer.number != self._prevotes.number:
             return
-        if state.log.is_empty or not state.is_forgetful(peer):
-            self._voters.add(peer)
-        self._stand_if_wanted(now)
+        is_granted = answer.granted and (state.log.is_empty or not state.is_forgetful(peer))
+        self._prevotes.on_answer(now, peer, is_granted=is_granted)
+        self._lag_ms = min(self._prevotes.lag_ms, state.settings.deadtime_ms)
+        if is_granted:
+            self._stand_if_wanted(now)
 
     def on_vote_answer(self, peer: NodeId, answer: VoteAnswer) -> None:
         """With a quorum of votes, its own stored vote included, this node is elected."""
         state = self._state
         self._learn(answer)
-        if self.stage is not Stage.CANDIDATE or answer.number != self._number or not answer.granted:
+        if not self._is_counting or answer.number != self._votes.number:
             return
-        if state.promised == self._number and (state.log.is_empty or not state.is_forgetful(peer)):
-            self._voters.add(peer)
+        if not answer.granted:
+            self._votes.is_refused = True
+        elif state.log.is_empty or not state.is_forgetful(peer):
+            self._votes.granted.add(peer)
             self._count()
 
     def _learn(self, answer: PreVoteAnswer | VoteAnswer) -> None:
@@ -367,7 +460,9 @@ class Election:
     def on_prevote(self, now: Millis, peer: NodeId, ballot: PreVote, *, is_dc: bool) -> None:
         """Would this node vote for the candidate? Nothing is stored."""
         state = self._state
-        granted = self._would_vote(now, peer, ballot, is_dc=is_dc)
+        granted = self._would_vote(now, peer, ballot, is_dc=is_dc) and not self._backs_another(now, peer)
+        if granted and (ballot.version > state.log.version or peer < state.node):
+            self._rival_ms = now
         if granted and self._retry_ms is not None and (crowd_ms := self._crowd_ms()):
             self._retry_ms = max(self._retry_ms, now + RETRY_MAX_MS + crowd_ms)  # Let that candidate finish.
         state.send(peer, PreVoteAnswer(ballot.number, granted, state.promised, state.log.acknowledged))
@@ -379,7 +474,7 @@ class Election:
         if granted:
             if self.stage is not Stage.FOLLOWER:
                 self.rest()
-            state.promise(ballot.number, peer)
+            self._vote(ballot.number, peer)
             state.note("election.voted", number=ballot.number, candidate=peer)
             self._retry_ms = now + state.settings.again_ms + self._crowd_ms()
             if ballot.is_handover:

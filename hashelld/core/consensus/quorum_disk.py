@@ -166,6 +166,10 @@ class QuorumDiskVote:
         self._is_urgent = self._is_urgent or not is_held
         return is_held
 
+    def is_deciding(self, number: int) -> bool:
+        """Has this node asked for the disk's vote with this number, and is the answer still to come?"""
+        return self._bid == number and not self._problem
+
     def bid(self, number: int) -> None:
         """Ask for the disk's vote, once for each number. This node's own vote for it must be stored already."""
         is_asked = self._bid == number or (self._said is not None and number <= self._said.promised.number)

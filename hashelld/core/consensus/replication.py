@@ -40,6 +40,10 @@ from hashelld.wire.log import Barrier, Change, Checkpoint, Commit, ElectorateCha
 from hashelld.wire.peer import Append, Appended, Install
 
 
+_BARRIER_WRITES: Final = 4
+"""The barrier takes up to so many writes in a row: two on the DC, then a promise and the entry on a follower. A disk
+counts as broken only if one of them takes `initdead`.
+"""
 _OBJECTS_AT_ONCE: Final = 10_000
 _AT_ONCE_MIN: Final = 4
 _ROOM_BYTES: Final = ENVELOPE_BYTES_MAX - (128 << 10)
@@ -90,7 +94,7 @@ class DcReplication:
 
         That is its barrier, or a change of the electorate that it could withdraw and that the connected nodes cannot
         acknowledge. Peers that have lost stored data are heard but do not count, so without this limit a DC could keep
-        its role for ever and acknowledge nothing.
+        its role for ever and acknowledge nothing. While the others are a quorum, their disks may only be slow.
         """
         state = self._state
         if self.has_barrier and state.log.is_settled:
@@ -98,7 +102,9 @@ class DcReplication:
         if now < self._heeded_ms + state.settings.initdead_ms:
             return False
         sound = state.reliable | self._disk.held
-        return not self.has_barrier or (state.can_withdraw(sound) and not state.has_quorum(sound))
+        if state.has_quorum(sound):
+            return not self.has_barrier and now >= self._heeded_ms + _BARRIER_WRITES * state.settings.initdead_ms
+        return not self.has_barrier or state.can_withdraw(sound)
 
     def order(self, change: Change, wall_ms: int) -> Version:
         """Append an entry of this epoch. It is sent and stored; `acknowledge` tells when a quorum has it."""

@@ -152,6 +152,7 @@ def _notices(machines: Machines, now: Millis, summary: Summary) -> tuple[str, ..
         *state.notices.values(),
         *machines.pills.notices(),
         *notices_of_stores(machines),
+        *machines.slowness.notices(now),
         *state.ping_nodes.notices(now),
         *remarks(state.log.cib, state.settings, is_pair=state.electorate.two_node),
         *_unpromised(machines, summary),

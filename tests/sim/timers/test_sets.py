@@ -5,9 +5,7 @@ from __future__ import annotations
 import msgspec
 import pytest
 
-from hashelld.config.file import parse, to_settings
 from hashelld.core.events import Terminate
-from hashelld.core.settings import Settings
 from hashelld.model.incident import LOST
 from tests.sim.checks.convergence import converge
 from tests.sim.configuration import configuration, properties
@@ -15,6 +13,7 @@ from tests.sim.machines.agents import Process
 from tests.sim.modes import Mode
 from tests.sim.scenarios.role_steps import add_database, promote, promoted_on
 from tests.sim.scenarios.steps import START_MS, other, say, shots, status_of
+from tests.sim.timers.steps import settings_of, timers_of
 from tests.sim.world import SimWorld
 
 
@@ -26,16 +25,6 @@ FENCED = [
     for fencing in ("device", "watchdog", "none")
     if (*one, fencing) != (2, Mode.PLAIN, "watchdog")  # Neither of a pair counts on the other's watchdog.
 ]
-TIMERS = ("keepalive_ms", "warntime_ms", "deadtime_ms", "initdead_ms", "restart_grace_ms")
-
-
-def settings_of(name: str) -> Settings:
-    text = f'[cluster]\ntimers = "{name}"\n[[nodes]]\nname = "n1"\naddresses = ["10.0.0.1"]\n[watchdog]\n'
-    return to_settings(parse(text, "/etc/hashell/hashelld.toml", "n1"))
-
-
-def timers_of(name: str) -> dict[str, int]:
-    return {timer: getattr(settings_of(name), timer) for timer in TIMERS}
 
 
 def cluster(name: str, nodes: int, mode: Mode, fencing: str = "device") -> SimWorld:
