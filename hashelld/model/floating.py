@@ -18,14 +18,15 @@ from hashelld.model.resource import Agent
 ADDRESS: Final = Agent("ocf", "hashell", "Address")
 IPADDR2: Final = Agent("ocf", "heartbeat", "IPaddr2")
 ONLY_IPADDR2: Final = frozenset(
-    {"arp_sender", "clusterip_hash", "lvs_ipv6_addrlabel", "lvs_ipv6_addrlabel_value", "lvs_support", "mac"}
-    | {"network_namespace", "send_arp_opts", "unique_clone_address"}
+    {"arp_sender", "clusterip_hash", "lvs_support", "mac", "network_namespace", "send_arp_opts", "unique_clone_address"}
 )
 """The parameters of IPaddr2 that Address does not have."""
 WATCH_LINK: Final = "watch_link"
 """The only parameter of Address that IPaddr2 does not have."""
 FOR_EVER_S: Final = 0xFFFFFFFF
 """The kernel's lifetime without an end."""
+_SOURCE_LABEL: Final = 99
+"""IPaddr2's default. No entry of the kernel's own table has it."""
 _NAME_BYTES: Final = 15
 """The kernel's room for the name of an interface, or for a label."""
 _PARAMETER_OF: Final = {"IPaddr": "ip", "IPaddr2": "ip", "IPv6addr": "ipv6addr"}
@@ -58,6 +59,8 @@ class Floating(msgspec.Struct, frozen=True, kw_only=True):
     broadcast: str
     """An address, `+` or `-`; empty for that of the node's own address in the same network."""
     preferred_s: int
+    source_label: int | None
+    """See `source_label_of`."""
     has_dad: bool
     """Ask the network first whether another host has the address."""
     has_prefix_route: bool
@@ -106,6 +109,7 @@ def floating_of(values: Mapping[str, str]) -> Floating:
         label=_label(values, identity.nic) if is_v4 else "",
         broadcast=_broadcast(values.get("broadcast", "")) if is_v4 else "",
         preferred_s=FOR_EVER_S if is_v4 else _lifetime(values),
+        source_label=None if is_v4 else source_label_of(values),
         has_dad=is_set(values, "run_arping") if is_v4 else not is_set(values, "nodad"),
         has_prefix_route=not is_set(values, "noprefixroute"),
         announcements=_number(values, "arp_count", 5, lowest=1),
@@ -114,6 +118,17 @@ def floating_of(values: Mapping[str, str]) -> Floating:
         is_background=is_set(values, "arp_bg", default=True),
         watches_link=is_set(values, WATCH_LINK, default=True),
     )
+
+
+def source_label_of(values: Mapping[str, str]) -> int | None:
+    """The label of an IPv6 address in `ip addrlabel`; None if it gets none. Raises `BadParameter`.
+
+    The kernel prefers a source with the label of the destination (RFC 6724, rule 6). Without a label of its own, a
+    floating address becomes the source of the node's connections, which then break when it moves.
+    """
+    if not is_set(values, "lvs_ipv6_addrlabel", default=True):
+        return None
+    return _number(values, "lvs_ipv6_addrlabel_value", _SOURCE_LABEL, lowest=0)
 
 
 def is_set(values: Mapping[str, str], name: str, *, default: bool = False) -> bool:

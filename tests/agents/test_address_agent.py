@@ -63,6 +63,15 @@ class Cable:
         links = json.loads(ip(self.host, "-json address show"))
         return [one | {"on": link["ifname"]} for link in links for one in link["addr_info"] if one["local"] == address]
 
+    def labels(self) -> dict[str, int]:
+        """The labels of single addresses of the network."""
+        found = json.loads(ip(self.host, "-json addrlabel list"))
+        return {one["address"]: one["label"] for one in found if one["address"].startswith("fd09:")}
+
+    def source(self) -> str:
+        """The source of a new IPv6 connection to the neighbour."""
+        return json.loads(ip(self.host, "-json route get fd09::2"))[0]["prefsrc"]
+
     def setting(self, name: str, value: str = "") -> str:
         """Read a file below /proc/sys/net, after writing the value, if there is one."""
         script = f"{f'echo {value} >$0;' if value else ''} cat $0"
@@ -106,6 +115,37 @@ def test_it_sets_what_ipaddr2_sets_and_each_can_take_over_from_the_other(cable: 
         assert not cable.shown(address)
     assert len(seen[0]) == 1
     assert seen[1] == seen[0]
+
+
+@pytest.mark.parametrize(
+    ("given", "labels", "source"),
+    [
+        ("", {"fd09::3": 99}, "fd09::1"),
+        ("lvs_ipv6_addrlabel=true lvs_ipv6_addrlabel_value=77", {"fd09::3": 77}, "fd09::1"),
+        ("lvs_ipv6_addrlabel=false", {}, "fd09::3"),
+    ],
+)
+def test_an_ipv6_address_does_not_become_a_source(cable: Cable, given: str, labels: dict[str, int], source: str):
+    assert cable.call("start", f"ip=fd09::3 nodad=true {given}")[0] == 0
+    assert (cable.labels(), cable.source()) == (labels, source)
+    assert cable.call("stop", f"ip=fd09::3 {given}")[0] == 0
+    assert (cable.labels(), cable.source()) == ({}, "fd09::1")
+
+
+def test_a_stop_removes_the_label_of_a_lost_address_but_not_the_administrators(cable: Cable):
+    ip(cable.host, "addrlabel add prefix fd09::4 label 44")
+    for address in ("fd09::3", "fd09::4"):
+        assert cable.call("start", f"ip={address} nodad=true")[0] == 0
+        ip(cable.host, f"address delete {address}/64 dev eth0")
+        assert cable.call("stop", f"ip={address}") == (0, "")
+    assert cable.labels() == {"fd09::4": 44}
+
+
+def test_an_address_that_was_started_without_a_label_runs_and_stops(cable: Cable):
+    ip(cable.host, "address add fd09::3/64 dev eth0 nodad")
+    assert cable.call("monitor", "ip=fd09::3") == (0, "")
+    code, said = cable.call("stop", "ip=fd09::3")
+    assert (code, "WARNING" in said, cable.shown("fd09::3")) == (0, False, [])
 
 
 def test_operations_can_be_repeated(cable: Cable):

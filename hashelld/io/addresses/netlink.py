@@ -10,6 +10,7 @@ import os
 import socket
 import struct
 from collections.abc import Iterator
+from contextlib import suppress
 from ipaddress import IPv4Address, IPv6Address, ip_address
 from typing import Final
 
@@ -28,14 +29,17 @@ _UP, _LOOPBACK, _CARRIER, _DORMANT = 0x01, 0x08, 0x10000, 0x20000
 _ERROR, _DONE = 2, 3
 _NEW_LINK, _DELETE_LINK, _GET_LINK = 16, 17, 18
 _NEW_ADDRESS, _DELETE_ADDRESS, _GET_ADDRESS, _GET_ROUTE = 20, 21, 22, 26
+_NEW_LABEL, _DELETE_LABEL, _GET_LABEL = 72, 73, 74
 _REQUEST, _ACKNOWLEDGE, _INTERRUPTED, _DUMP, _CREATE_NEW = 0x01, 0x04, 0x10, 0x300, 0x600
 _IFA_ADDRESS, _IFA_LOCAL, _IFA_LABEL, _IFA_BROADCAST, _IFA_CACHEINFO, _IFA_FLAGS = 1, 2, 3, 4, 6, 8
+_IFAL_ADDRESS, _IFAL_LABEL = 1, 2
 _IFLA_ADDRESS, _IFLA_NAME = 1, 3
 _RTA_DESTINATION, _RTA_INTERFACE, _RTA_GATEWAY, _RTA_PRIORITY = 1, 4, 5, 6
-_MAIN_TABLE, _UNICAST, _SCOPE_LINK, _SCOPE_HOST = 254, 1, 253, 254
+_MAIN_TABLE, _UNICAST, _LOCAL, _SCOPE_LINK, _SCOPE_HOST = 254, 1, 2, 253, 254
 _LINKS_AND_ADDRESSES: Final = 0x01 | 0x10 | 0x100
 _HEADER: Final = struct.Struct("=LHHLL")
 _ADDRESS: Final = struct.Struct("=BBBBI")
+_LABEL: Final = struct.Struct("=BxBxII")
 _LINK: Final = struct.Struct("=BxHiII")
 _ROUTE: Final = struct.Struct("=BBBBBBBBI")
 _BUFFER_BYTES: Final = 1 << 16
@@ -138,6 +142,13 @@ def direct_routes(ip: Ip) -> list[tuple[int, int]]:
     return [(-shortness, index) for shortness, _, index in sorted(found)]
 
 
+def is_local(ip: Ip) -> bool:
+    """Do packets to this address stay on this machine? This request waits for no lock."""
+    head = _ROUTE.pack(_family(ip.version), ip.max_prefixlen, 0, 0, 0, 0, 0, 0, 0)
+    answers = list(_ask(_GET_ROUTE, _ACKNOWLEDGE, head + _attribute(_RTA_DESTINATION, ip.packed)))
+    return any(_ROUTE.unpack_from(body)[7] == _LOCAL for _, body in answers)
+
+
 def is_in_network(ip: Ip, other: Ip, prefix: int) -> bool:
     """Do two addresses of one version begin with the same `prefix` bits?"""
     return (int(ip) ^ int(other)) >> (ip.max_prefixlen - prefix) == 0
@@ -162,6 +173,26 @@ def delete(address: Assigned) -> None:
     except OSError as failure:
         if failure.errno not in (errno.EADDRNOTAVAIL, errno.ENODEV):
             raise
+
+
+def add_source_label(ip: Ip, label: int) -> None:
+    """Give an IPv6 address a label for the choice of sources, unless it has one of its own."""
+    with suppress(FileExistsError):
+        list(_ask(_NEW_LABEL, _ACKNOWLEDGE | _CREATE_NEW, _labelled(ip, label)))
+
+
+def delete_source_label(ip: Ip, label: int) -> None:
+    """Remove the label of an IPv6 address, if it is this one. The kernel itself would remove any."""
+    for body in _dump(_GET_LABEL, _LABEL.pack(socket.AF_INET6, 0, 0, 0)):
+        _, prefix, index, _ = _LABEL.unpack_from(body)
+        parts = _attributes(body, _LABEL.size)
+        if (parts[_IFAL_ADDRESS], prefix, index, _number(parts[_IFAL_LABEL])) == (
+            ip.packed,
+            ip.max_prefixlen,
+            0,
+            label,
+        ):
+            list(_ask(_DELETE_LABEL, _ACKNOWLEDGE, _labelled(ip, label)))
 
 
 def switch_on(index: int) -> None:
@@ -251,6 +282,11 @@ def _named(address: Assigned) -> bytes:
     ip = address.ip
     head = _ADDRESS.pack(_family(ip.version), address.prefix, 0, _SCOPE_HOST if ip.is_loopback else 0, address.index)
     return head + _attribute(_IFA_LOCAL, ip.packed) + _attribute(_IFA_ADDRESS, ip.packed)
+
+
+def _labelled(ip: Ip, label: int) -> bytes:
+    head = _LABEL.pack(socket.AF_INET6, ip.max_prefixlen, 0, 0)
+    return head + _attribute(_IFAL_ADDRESS, ip.packed) + _attribute(_IFAL_LABEL, struct.pack("=I", label))
 
 
 def _assigned(body: bytes) -> Assigned | None:

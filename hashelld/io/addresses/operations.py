@@ -22,7 +22,16 @@ from hashelld.config.reading import text_in
 from hashelld.io.addresses import netlink
 from hashelld.io.addresses.announce import ETHERTYPE_ARP, announce_on, probe
 from hashelld.io.addresses.netlink import Assigned, Link
-from hashelld.model.floating import IPADDR2, BadParameter, Floating, Identity, floating_of, identity_of, label_on
+from hashelld.model.floating import (
+    IPADDR2,
+    BadParameter,
+    Floating,
+    Identity,
+    floating_of,
+    identity_of,
+    label_on,
+    source_label_of,
+)
 from hashelld.model.history import (
     OCF_ERR_CONFIGURED,
     OCF_ERR_GENERIC,
@@ -131,6 +140,7 @@ class Operation:
             raise
         if not link.is_up:
             netlink.switch_on(link.index)
+        self._label(wanted)  # First, or a connection could still get the address as its source.
         if not _is_there(address):
             if address.ip.version == 4 and wanted.has_dad and link.is_ethernet:
                 yield from _ask_neighbours(link, address.ip)
@@ -147,9 +157,31 @@ class Operation:
                     _keep_secondaries(link, undo)
                 netlink.delete(address)
             self._say(f"INFO: removed {address.ip}/{address.prefix} from {link.name}")
+        self._unlabel()
         if parse_boolean(self._values.get("flush_routes", "")):
             with suppress(OSError):
                 Path("/proc/sys/net/ipv4/route/flush").write_text("1")
+
+    def _label(self, wanted: Floating) -> None:
+        """The service works without the label, so the start does not fail for it."""
+        if wanted.source_label is None:
+            return
+        try:
+            netlink.add_source_label(wanted.identity.ip, wanted.source_label)
+        except OSError as failure:
+            risk = "so it may become the source of this node's connections"
+            self._say(f"WARNING: cannot give {wanted.identity.ip} a label, {risk}: {failure.strerror}")
+
+    def _unlabel(self) -> None:
+        """Also if the address has already gone. A label that stays does no harm, so the stop does not fail for it."""
+        try:
+            ip, label = identity_of(self._values).ip, source_label_of(self._values)
+            if ip.version == 6 and label is not None:
+                netlink.delete_source_label(ip, label)
+        except BadParameter:
+            return
+        except OSError as failure:
+            self._say(f"WARNING: cannot remove the label of {self._values['ip']}: {failure.strerror}")
 
     def _monitor(self) -> Steps:
         places = self._places()

@@ -24,6 +24,8 @@ def refusals(text: str) -> list[str]:
     [
         f"{VIP} params ip=10.0.0.9 cidr_netmask=255.255.255.0 nic=eth0:web broadcast=+ lvs_support=false",
         f"{VIP} params ip=fe80::9 nic=eth0 cidr_netmask=64 preferred_lft=0 nodad=yes",
+        f"{VIP} params ip=fd00::9 lvs_ipv6_addrlabel=true lvs_ipv6_addrlabel_value=7",
+        f"{VIP} params ip=10.0.0.9 lvs_ipv6_addrlabel=true",
         f"{VIP} {ON_A} ip=10.0.0.9 params rule #uname eq b ip=10.0.1.9",
         f"{VIP} params ip=secret://address",
         f"{VIP}\ngroup web vip params ip=10.0.0.9",
@@ -50,6 +52,7 @@ def test_what_can_start_is_accepted(text: str):
         (f"{VIP} params ip=10.0.0.9 broadcast=all", "expects an IPv4 address"),
         (f"{VIP} params ip=10.0.0.9 arp_count=0", "whole number from 1"),
         (f"{VIP} params ip=fd00::9 preferred_lft=never", "whole number from 0"),
+        (f"{VIP} params ip=fd00::9 lvs_ipv6_addrlabel_value=-1", "whole number from 0"),
         (f"{VIP} params ip=10.0.0.9 watch_link=maybe", "true or false"),
         (f"{VIP} params ip=10.0.0.9 lvs_support=true", "use ocf:heartbeat:IPaddr2"),
         (f"{VIP} params ip=10.0.0.9 {ON_A} network_namespace=blue", "use ocf:heartbeat:IPaddr2"),
