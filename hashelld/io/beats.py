@@ -5,9 +5,9 @@ from __future__ import annotations
 import errno
 import os
 import select
-import socket
 import threading
 from collections.abc import Callable
+from contextlib import suppress
 from typing import Final
 
 from hashelld.config.limits import (
@@ -21,8 +21,9 @@ from hashelld.config.values import DaemonConfig, NodeEntry
 from hashelld.core.events import BeatsHeard, Event, HeardBeat, PortRefused
 from hashelld.core.membership.heartbeats import Heartbeats
 from hashelld.io.clock import Clock
-from hashelld.io.datagrams import FORMAT, arrived, dropped, hear_marks, receiver, send
+from hashelld.io.datagrams import FORMAT, arrived, dropped, hear_marks, receiver, send, sender, try_connect
 from hashelld.io.keys import ClusterKey
+from hashelld.io.own_addresses import OwnAddresses, Sources
 from hashelld.io.privileges import raise_priority
 from hashelld.model.ids import Incarnation, Millis, NodeId
 from hashelld.wire.codec import ProtocolError, decode_beat, encode_beat
@@ -72,6 +73,39 @@ def unpack(datagram: bytes, receiver: NodeId, keys: tuple[ClusterKey, ...]) -> t
     return None
 
 
+class _Sender:
+    """Sends to one address of a peer."""
+
+    __slots__ = ("_address", "_port", "_source", "socket")
+
+    def __init__(self, source: str, address: str, port: int) -> None:
+        self._source = source
+        self._address = address
+        self._port = port
+        self.socket = sender(source, address, port)
+
+    def send(self, source: str, datagram: bytes) -> bool:
+        """Send from this address. Returns True if the peer's host has refused the previous datagram."""
+        if source != self._source:
+            self._reopen(source)
+        error = send(self.socket, datagram)
+        if error and error != errno.ECONNREFUSED:
+            # No route, no source or no buffer. A source that the kernel has chosen changes only with a new socket.
+            if source:
+                try_connect(self.socket, self._address, self._port)
+            else:
+                self._reopen(source)
+        if error in (errno.ECONNREFUSED, errno.EDESTADDRREQ):
+            send(self.socket, datagram)  # The error tells of the past, and the kernel has not sent this datagram.
+        return error == errno.ECONNREFUSED
+
+    def _reopen(self, source: str) -> None:
+        with suppress(OSError):  # No handle is free: the next beat tries again.
+            old, self.socket = self.socket, sender(source, self._address, self._port)
+            self._source = source
+            old.close()
+
+
 class _Peer:
     """What the thread knows about one peer."""
 
@@ -87,9 +121,12 @@ class _Peer:
         "unreported",
     )
 
-    def __init__(self, entry: NodeEntry) -> None:
+    def __init__(self, entry: NodeEntry, sources: Sources) -> None:
         self.entry = entry
-        self.senders = [_sender(address, entry.port) for address in entry.addresses]
+        self.senders = [
+            _Sender(sources.of_links[entry.name, link], address, entry.port)
+            for link, address in enumerate(entry.addresses)
+        ]
         self.heard_ms: Millis | None = None
         self.link_heard_ms: list[Millis] = [-1] * len(entry.addresses)
         self.is_heard = False
@@ -110,6 +147,7 @@ class BeatThread:
         incarnation: Incarnation,
         clock: Clock,
         report: Callable[[Event], None],
+        sources: Sources | None = None,
     ) -> None:
         self._config = config
         self._keys = keys
@@ -130,7 +168,8 @@ class BeatThread:
         self._is_busy = False
         marks = tuple(key.mark for key in keys)
         self._receivers = [receiver(address, config.own.port, marks) for address in config.own.addresses]
-        self._peers = {entry.name: _Peer(entry) for entry in config.peers}
+        self._sources = sources or OwnAddresses(config).sources
+        self._peers = {entry.name: _Peer(entry, self._sources) for entry in config.peers}
         self._wake = os.eventfd(0, os.EFD_CLOEXEC | os.EFD_NONBLOCK)
         self._thread = threading.Thread(target=self._run, name="beats", daemon=True)
 
@@ -164,6 +203,10 @@ class BeatThread:
                 known = self._keys[peer.key]
                 peer.key = keys.index(known) if known in keys else 0
             self._keys = keys
+
+    def speak_from(self, sources: Sources) -> None:
+        """Send the next beats from these addresses."""
+        self._sources = sources
 
     def progress(self, now: Millis) -> None:
         """The loop is running. If it does not call this for `deadtime`, the thread stops sending beats."""
@@ -215,7 +258,8 @@ class BeatThread:
                 for name, moments in heard.items()
                 if max(moments) >= since_ms and moments[link] < max(moments) - self._config.deadtime_ms
             )
-            found.append(Link(address=address, peers=tuple(heard), silent=tuple(silent)))
+            is_missing = address in self._sources.missing
+            found.append(Link(address=address, peers=tuple(heard), silent=tuple(silent), is_missing=is_missing))
         return tuple(found)
 
     @property
@@ -239,7 +283,7 @@ class BeatThread:
         os.eventfd_write(self._wake, 1)
         if self._thread.ident is not None:
             self._thread.join()
-        senders = [sender for peer in self._peers.values() for sender in peer.senders]
+        senders = [one.socket for peer in self._peers.values() for one in peer.senders]
         for opened in (*self._receivers, *senders):
             opened.close()
         os.close(self._wake)
@@ -283,16 +327,12 @@ class BeatThread:
 
     def _send_to(self, now: Millis, peer: _Peer, beat: Beat) -> None:
         datagram = pack(beat, peer.entry.name, self._keys[0])
-        is_refused = False
-        for sender, address in zip(peer.senders, peer.entry.addresses, strict=True):
-            error = send(sender, datagram)
-            if error == errno.ECONNREFUSED:
-                # The error belongs to the previous beat. The kernel has not sent the current one.
-                is_refused = True
-                send(sender, datagram)
-            elif error:
-                # No route or no buffer: the peer will miss a beat. Connect again, in case there is a route now.
-                _try_connect(sender, address, peer.entry.port)
+        is_refused, sources = False, self._sources
+        for link, one in enumerate(peer.senders):
+            source = sources.of_links[peer.entry.name, link]
+            # IPv6 would send from a missing address. The peer would then choose this link for its messages.
+            if source not in sources.missing:
+                is_refused |= one.send(source, datagram)
         if is_refused:
             self._report(PortRefused(peer.entry.name, now))
 
@@ -352,18 +392,3 @@ class BeatThread:
         since_ms = now - self._config.deadtime_ms // 2
         waiting = [peer.unreported for peer in self._peers.values()]
         return any(beat and (beat.missed or (beat.echoed_ms or 0) < since_ms) for beat in waiting)
-
-
-def _sender(address: str, port: int) -> socket.socket:
-    """A connected socket for one address. The kernel reports a refused port only on connected sockets."""
-    family = socket.AF_INET6 if ":" in address else socket.AF_INET
-    opened = socket.socket(family, socket.SOCK_DGRAM | socket.SOCK_NONBLOCK | socket.SOCK_CLOEXEC)
-    _try_connect(opened, address, port)
-    return opened
-
-
-def _try_connect(opened: socket.socket, address: str, port: int) -> None:
-    try:
-        opened.connect((address, port))
-    except OSError:
-        return  # No route yet; sending fails until there is one.

@@ -14,6 +14,7 @@ import errno
 import socket
 import struct
 from collections.abc import Collection
+from contextlib import suppress
 from typing import Final
 
 from hashelld.config.limits import BEAT_MARK_BYTES, DATAGRAM_ROOM_BYTES, DATAGRAMS_BUFFER_BYTES
@@ -22,6 +23,8 @@ from hashelld.config.limits import BEAT_MARK_BYTES, DATAGRAM_ROOM_BYTES, DATAGRA
 FORMAT: Final = b"\x02"
 """The first byte of a datagram; mark, tag and payload follow."""
 _UDP_HEADER_BYTES: Final = 8
+_IP_FREEBIND: Final = 15
+"""Lets a socket of either family bind to an address that the machine does not have yet."""
 _SO_ATTACH_FILTER: Final = 26
 _SO_RCVBUFFORCE: Final = 33
 _SO_MEMINFO: Final = 55
@@ -59,8 +62,7 @@ def arrived(opened: socket.socket, most: int) -> list[bytes]:
 
 def receiver(address: str, port: int, marks: Collection[bytes]) -> socket.socket:
     """A socket that receives beats with one of these marks. `OSError` if the address cannot be used."""
-    family = socket.AF_INET6 if ":" in address else socket.AF_INET
-    opened = socket.socket(family, socket.SOCK_DGRAM | socket.SOCK_NONBLOCK | socket.SOCK_CLOEXEC)
+    opened = _new(address)
     try:
         _widen(opened)
         hear_marks(opened, marks)
@@ -68,6 +70,35 @@ def receiver(address: str, port: int, marks: Collection[bytes]) -> socket.socket
     except OSError:
         opened.close()
         raise
+    return opened
+
+
+def sender(source: str, address: str, port: int) -> socket.socket:
+    """A socket for beats to one address. It is connected, because only then the kernel reports a refused port.
+
+    Without a `source`, the kernel chooses one, and the socket keeps it even if the machine loses that address.
+    """
+    opened = _new(address)
+    try:
+        if source:
+            opened.bind((source, 0))
+    except OSError:
+        opened.close()
+        raise
+    try_connect(opened, address, port)
+    return opened
+
+
+def try_connect(opened: socket.socket, address: str, port: int) -> None:
+    """Connect the socket. Without a route or its source, that fails, and so does sending."""
+    with suppress(OSError):
+        opened.connect((address, port))
+
+
+def _new(address: str) -> socket.socket:
+    family = socket.AF_INET6 if ":" in address else socket.AF_INET
+    opened = socket.socket(family, socket.SOCK_DGRAM | socket.SOCK_NONBLOCK | socket.SOCK_CLOEXEC)
+    opened.setsockopt(socket.IPPROTO_IP, _IP_FREEBIND, 1)
     return opened
 
 

@@ -248,6 +248,7 @@ class Loop:
         assert world.beats.is_running, "the beat thread has ended"
         world.watchdog.pet(self._clock.now())
         world.tell_unwritten()
+        world.follow_addresses(now)
         silent_ms = world.store.silent_ms(now)
         if silent_ms > world.config.initdead_ms and not self._is_store_lost:
             self._on_event(StoreFailed(f"the disk has not answered for {silent_ms} ms"))

@@ -17,6 +17,7 @@ from typing import Final, Protocol
 from hashelld.agents.kinds import SYSTEM_PATH
 from hashelld.core.events import PingAnswered
 from hashelld.io.agents.watching import watch
+from hashelld.io.own_addresses import source_to
 from hashelld.model.ids import Millis
 
 
@@ -182,6 +183,7 @@ class Pinger:
         self._epoll = select.epoll()
         self._echoes: dict[str, Echo] = {}
         self._watched: dict[int, str] = {}
+        self._sources: dict[str, str] = {}
 
     def fileno(self) -> int:
         """For the loop's poller: readable when there may be an answer."""
@@ -190,6 +192,7 @@ class Pinger:
     def ask(self, now: Millis, addresses: tuple[str, ...]) -> None:
         """Ping each of these addresses."""
         for address in addresses:
+            self._follow_source(address)
             if address not in self._echoes:
                 self._echoes[address] = open_echo(address)
             echo = self._echoes[address]
@@ -197,6 +200,17 @@ class Pinger:
             if echo.fileno() not in (-1, *self._watched):
                 self._watched[echo.fileno()] = address
                 self._epoll.register(echo.fileno(), select.EPOLLIN)
+
+    def _follow_source(self, address: str) -> None:
+        """Close the socket if the kernel would now choose another source: it keeps its first, even a removed one."""
+        source, echo = source_to(address), self._echoes.get(address)
+        if not source or source == self._sources.get(address):
+            return
+        self._sources[address] = source
+        if isinstance(echo, SocketEcho):
+            self._epoll.unregister(echo.fileno())
+            del self._watched[echo.fileno()], self._echoes[address]
+            echo.close()
 
     def on_ready(self) -> list[PingAnswered]:
         """The answers that have arrived."""

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import errno
 import select
 import socket
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from typing import Final
 
@@ -28,6 +29,7 @@ from hashelld.config.values import DaemonConfig, NodeEntry
 from hashelld.core.settings import pace_factor
 from hashelld.io.handshakes import HUNG_UP, MONITORED, Handshakes
 from hashelld.io.keys import ClusterKey
+from hashelld.io.own_addresses import OwnAddresses, Sources, is_same, source_to
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.codec import FRAME_BYTES, FRAMES, ProtocolError, decode_envelope, encode_envelope
 from hashelld.wire.peer import Envelope
@@ -103,16 +105,36 @@ def persist(handle: int) -> None:
         opened.setsockopt(socket.IPPROTO_TCP, _TCP_RTO_MAX_MS, _REPEATED_AFTER_MS)
 
 
-_LINK_EVENTS: Final = zmq.EVENT_CONNECTED | zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL
+def _source_of(handle: int) -> str:
+    """The local address of a connection; empty if it is already closed."""
+    with suppress(OSError), borrowed(handle) as opened:
+        if opened.family in (socket.AF_INET, socket.AF_INET6):
+            return str(opened.getsockname()[0])
+    return ""
+
+
+_LINK_EVENTS: Final = (
+    zmq.EVENT_CONNECTED | zmq.EVENT_DISCONNECTED | zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL
+)
 _REJECTIONS: Final = 3
 """One can happen to a peer that is just ending."""
 
 
 class _Link:
-    """The connection to one address of one peer, made with the key that the peer's ROUTER uses now."""
+    """The connection to one address of one peer, made with the key that the peer's ROUTER uses now.
+
+    libzmq is told the source only if the kernel would choose another one. With a source, each try to connect reads all
+    addresses of the machine. That can wait for a lock in the kernel, and libzmq aborts if it gets no handle for it.
+    """
 
     def __init__(
-        self, context: Context, config: DaemonConfig, peer: NodeEntry, link: int, keys: tuple[ClusterKey, ...]
+        self,
+        context: Context,
+        config: DaemonConfig,
+        peer: NodeEntry,
+        link: int,
+        keys: tuple[ClusterKey, ...],
+        source: str,
     ) -> None:
         self._context = context
         self._config = config
@@ -120,6 +142,12 @@ class _Link:
         self._link = link
         self._keys = keys
         self._key = 0
+        self._destination = peer.addresses[link]
+        self.source = source
+        """The address from which it should connect; empty for any."""
+        self._used = ""
+        """The address from which it is connected; empty while it is not."""
+        self._bound = source if self._needs_bind() else ""
         self._socket, self._monitor = self._connect()
         self.rejected = 0
         """How many times in a row the peer has closed the connection during the handshake."""
@@ -141,14 +169,32 @@ class _Link:
 
     def _reconnect(self, key: int) -> None:
         self.close(0)
-        self._key = key
+        self._key, self._used = key, ""
         self._socket, self._monitor = self._connect()
 
     def close(self, linger_ms: int) -> None:
         """Close the connection. Queued messages may still be sent for this long."""
         _close(self._socket, self._monitor, linger_ms)
 
-    def watch(self) -> None:
+    def watch(self, lacks_handles: Callable[[], bool]) -> None:
+        """Read what has happened to the connection, and make a new one if its source is wrong."""
+        self._read_events()
+        if self._used and is_same(self._used, self.source):
+            return
+        bound = self.source if self._bound == self.source or self._needs_bind() else ""
+        if bound and lacks_handles():
+            bound = ""
+        if bound != self._bound:
+            self._bound = bound
+            self._reconnect(self._key)
+
+    def _needs_bind(self) -> bool:
+        """Does the kernel choose another source, although the right one would work?"""
+        if not self.source or is_same(self._used or source_to(self._destination), self.source):
+            return False
+        return bool(source_to(self._destination, self.source))
+
+    def _read_events(self) -> None:
         """Set the TCP options of new connections, and count those that the peer does not accept."""
         while True:
             try:
@@ -159,6 +205,9 @@ class _Link:
             match event["event"]:
                 case zmq.EVENT_CONNECTED:
                     persist(value)
+                    self._used = _source_of(value)
+                case zmq.EVENT_DISCONNECTED:
+                    self._used = ""
                 case zmq.EVENT_HANDSHAKE_SUCCEEDED:
                     self.rejected = 0
                 case _:
@@ -185,14 +234,21 @@ class _Link:
         opened.curve_publickey = self._keys[0].curve_public
         opened.curve_serverkey = self._keys[self._key].curve_public
         monitor = opened.get_monitor_socket(_LINK_EVENTS)
-        opened.connect(_endpoint(self._peer.addresses[self._link], self._peer.port))
+        opened.connect(_endpoint(self._destination, self._peer.port, self._bound))
         return opened, monitor
 
 
 class PeerSockets:
     """Messages to and from the other nodes. One that cannot be sent now is dropped, so that no peer gets stale ones."""
 
-    def __init__(self, context: Context, config: DaemonConfig, keys: tuple[ClusterKey, ...]) -> None:
+    def __init__(
+        self,
+        context: Context,
+        config: DaemonConfig,
+        keys: tuple[ClusterKey, ...],
+        sources: Sources | None = None,
+        lacks_handles: Callable[[], bool] = lambda: False,
+    ) -> None:
         self.dropped = 0
         """The number of messages that were malformed or had a false sender."""
         self.unsent = 0
@@ -200,10 +256,16 @@ class PeerSockets:
         self._config = config
         self._links: dict[NodeId, list[_Link]] = {}
         self._broken = 0
+        self._lacks_handles = lacks_handles
+        self._sources = sources or OwnAddresses(config).sources
+        self._unbound: set[str] = set()
+        """The addresses on which the ROUTER does not listen yet, because they were missing."""
         self._listen(keys, tries=1)
         for peer in config.peers:
-            links = range(len(peer.addresses))
-            self._links[peer.name] = [_Link(context, config, peer, link, keys) for link in links]
+            self._links[peer.name] = [
+                _Link(context, config, peer, link, keys, self._sources.of_links[peer.name, link])
+                for link in range(len(peer.addresses))
+            ]
 
     def _listen(self, keys: tuple[ClusterKey, ...], *, tries: int) -> None:
         router = self._context.socket(zmq.ROUTER)
@@ -218,8 +280,8 @@ class PeerSockets:
         router.curve_secretkey = keys[0].curve_secret
         monitor = router.get_monitor_socket(MONITORED)  # Before the first peer can connect.
         try:
-            for endpoint in self._endpoints():
-                _bind(router, endpoint, tries)
+            own = self._config.own
+            self._unbound = {one for one in own.addresses if not _bind(router, _endpoint(one, own.port), tries)}
         except zmq.ZMQError:
             _close(router, monitor)
             raise
@@ -227,16 +289,26 @@ class PeerSockets:
         self._monitor = monitor
         self._handshakes = Handshakes(monitor, span_ms=_paced(HANDSHAKE_MS, self._config))
 
-    def _endpoints(self) -> list[str]:
-        return [_endpoint(address, self._config.own.port) for address in self._config.own.addresses]
+    def speak_from(self, sources: Sources) -> None:
+        """Connect from these addresses, and listen on those that have appeared. Call this now and then."""
+        for address in self._unbound - sources.missing:
+            with suppress(zmq.ZMQError):  # The next call tries again.
+                self._router.bind(_endpoint(address, self._config.own.port))
+                self._unbound.remove(address)
+        if sources != self._sources:
+            self._sources = sources
+            for (peer, number), source in sources.of_links.items():
+                link = self._links[peer][number]
+                link.source = source
+                link.watch(self._lacks_handles)
 
     def use(self, keys: tuple[ClusterKey, ...]) -> None:
         """Switch to these keys. All connections close; peers with one of these keys reconnect at once.
 
         `socket` and `monitor` are new objects afterwards. `zmq.ZMQError` if the addresses cannot be bound again.
         """
-        for endpoint in self._endpoints():
-            self._router.unbind(endpoint)
+        for address in set(self._config.own.addresses) - self._unbound:
+            self._router.unbind(_endpoint(address, self._config.own.port))
         self._broken += self._handshakes.broken
         _close(self._router, self._monitor)
         self._listen(keys, tries=REBIND_TRIES)
@@ -280,7 +352,7 @@ class PeerSockets:
                 persist(handle)
         for links in self._links.values():
             for link in links:
-                link.watch()
+                link.watch(self._lacks_handles)
 
     def is_known(self, peer: NodeId) -> bool:
         """Is this node in hashelld.toml?"""
@@ -294,7 +366,8 @@ class PeerSockets:
             self.unsent += 1
             return
         ways = self._links[envelope.receiver]
-        if not any(ways[link].send(frames, key) for link in links):
+        missing = self._sources.missing
+        if not any(ways[link].source not in missing and ways[link].send(frames, key) for link in links):
             self.unsent += 1
 
     def receive(self) -> Iterator[Envelope]:
@@ -318,17 +391,23 @@ class PeerSockets:
                 link.close(FLUSH_MS)
 
 
-def _bind(opened: Opened, endpoint: str, tries: int) -> None:
-    """Bind, with several tries: libzmq closes a listener in the background, so its address is not free at once."""
+def _bind(opened: Opened, endpoint: str, tries: int) -> bool:
+    """Bind, with several tries: libzmq closes a listener in the background, so its address is not free at once.
+
+    Returns False if the machine does not have the address.
+    """
     for left in range(tries - 1, -1, -1):
         try:
             opened.bind(endpoint)
-        except zmq.ZMQError:
+        except zmq.ZMQError as failure:
+            if failure.errno == errno.EADDRNOTAVAIL:
+                return False
             if not left:
                 raise
             select.poll().poll(REBIND_WAIT_MS)
         else:
-            return
+            break
+    return True
 
 
 def _close(opened: Opened, monitor: Opened, linger_ms: int = 0) -> None:
@@ -369,5 +448,6 @@ def _harden(opened: Opened, config: DaemonConfig) -> None:
     opened.set(zmq.IPV6, any(":" in address for entry in config.nodes for address in entry.addresses))
 
 
-def _endpoint(address: str, port: int) -> str:
-    return f"tcp://[{address}]:{port}" if ":" in address else f"tcp://{address}:{port}"
+def _endpoint(address: str, port: int, source: str = "") -> str:
+    ends = ((source, 0), (address, port)) if source else ((address, port),)
+    return "tcp://" + ";".join(f"[{host}]:{at}" if ":" in host else f"{host}:{at}" for host, at in ends)

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import errno
+import os
 from collections.abc import Callable
-from contextlib import ExitStack, closing
+from contextlib import ExitStack, closing, suppress
 from functools import partial
 from pathlib import Path
 from typing import Final
@@ -65,6 +67,7 @@ from hashelld.io.clock import Clock
 from hashelld.io.inbox import Inbox
 from hashelld.io.journal import Journal
 from hashelld.io.logs import MESSAGES, Log
+from hashelld.io.own_addresses import OwnAddresses
 from hashelld.io.pinging import Pinger
 from hashelld.io.privileges import lock_memory, raise_threads, share_interpreter
 from hashelld.io.process import Processes
@@ -169,9 +172,12 @@ class World:
         opened.callback(context.destroy, linger=0)
         self.gatekeeper = Gatekeeper(context, accepted)
         try:
-            self.peers = PeerSockets(context, config, accepted)
+            self._await_own_address()
+            self.peers = PeerSockets(context, config, accepted, self._own.sources, self._files.is_short)
             opened.callback(self.peers.close)
-            self.beats = BeatThread(config, accepted, self.stored.incarnation, self.clock, self.inbox.put)
+            self.beats = BeatThread(
+                config, accepted, self.stored.incarnation, self.clock, self.inbox.put, self._own.sources
+            )
             opened.callback(self.beats.close)
         except (OSError, zmq.ZMQError) as failure:
             address = f"{', '.join(config.own.addresses)} port {config.own.port}"
@@ -184,6 +190,30 @@ class World:
             self._cannot_start(str(failure), failure.__cause__)
             self.clients = ClientSocket(context, "", config.node)
         opened.callback(self.clients.close, FLUSH_MS)
+
+    def _await_own_address(self) -> None:
+        """A machine with none of the node's addresses must not act: it may be another one, with a copy of its files."""
+        self._own = OwnAddresses(self.config)
+        self._missing: frozenset[str] = frozenset()
+        self._tell_missing()
+        with suppress(KeyboardInterrupt):
+            self._own.await_any(self.clock)
+        if not self._own.has_any:
+            advice = f"add the address to this machine, or correct the entry of {self.config.node} in hashelld.toml"
+            raise OSError(errno.EADDRNOTAVAIL, f"{os.strerror(errno.EADDRNOTAVAIL)}: {advice}")
+
+    def follow_addresses(self, now: Millis) -> None:
+        """Notice it when one of the node's addresses comes or goes, or the route to a peer changes."""
+        if self._own.look_if_due(now):
+            self.peers.speak_from(self._own.sources)
+            self.beats.speak_from(self._own.sources)
+            self._tell_missing()
+
+    def _tell_missing(self) -> None:
+        missing = self._own.sources.missing
+        for address in sorted(missing ^ self._missing):
+            self.note("io.address-missing" if address in missing else "io.address-present", address=address)
+        self._missing = missing
 
     def start(self) -> None:
         """Start the threads.

@@ -35,6 +35,8 @@ class Link(msgspec.Struct, frozen=True, kw_only=True):
     """The peers that have an address in it."""
     silent: tuple[NodeId, ...] = ()
     """Those of them that are heard over another link, but not over this one."""
+    is_missing: bool = False
+    """The answering node's machine does not have `address` at the moment."""
 
 
 class Setup(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):

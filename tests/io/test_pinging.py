@@ -2,11 +2,8 @@
 
 from __future__ import annotations
 
-import ctypes
 import socket
-import subprocess
-from collections.abc import Callable, Iterator
-from concurrent.futures import ThreadPoolExecutor
+from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -16,10 +13,9 @@ from hashelld.core.events import PingAnswered
 from hashelld.io.pinging import KINDS, Echo, Pinger, ProgramEcho, SocketEcho, number_of, packet
 from hashelld.model.ids import Millis
 from tests.io.build import until
-from tests.labs.loopback import environment
+from tests.io.network import in_own_network, ip
 
 
-CLONE_NEWNET = 0x40000000
 TOKEN = b"12345678"
 
 
@@ -42,20 +38,6 @@ def test_a_request_has_a_checksum_and_an_answer_has_its_number() -> None:
     assert number_of(b"\0" + made[1:9], 0, TOKEN) is None
 
 
-def in_own_network(check: Callable[[], None]) -> None:
-    """Run a check in a thread with its own network, in which every user may send pings. Needs root."""
-
-    def run() -> None:
-        if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET):
-            raise OSError(ctypes.get_errno(), "unshare")
-        subprocess.run(["ip", "link", "set", "lo", "up"], check=True, env=environment())
-        Path("/proc/sys/net/ipv4/ping_group_range").write_text("0 2147483647")
-        check()
-
-    with ThreadPoolExecutor(1) as threads:
-        threads.submit(run).result()
-
-
 def both_answer(address: str, kind: socket.SocketKind) -> None:
     answered: list[Millis] = []
     with closing(SocketEcho(address, kind)) as echo:
@@ -72,6 +54,22 @@ def test_loopback_answers(address: str, kind: socket.SocketKind) -> None:
     if ":" in address and not _has_ipv6():
         pytest.skip("no IPv6 here")
     in_own_network(lambda: both_answer(address, kind))
+
+
+@pytest.mark.needs("root", "ip")
+def test_pings_go_on_after_the_node_has_changed_its_address() -> None:
+    def check() -> None:
+        ip("address add 10.9.0.2/32 dev lo")
+        pinger = Pinger()
+        for now, source in enumerate(("10.9.0.1", "10.9.0.11")):
+            ip(f"address add {source}/32 dev lo")
+            ip(f"route replace local 10.9.0.2 dev lo src {source} table local")
+            pinger.ask(now, ("10.9.0.2",))
+            until(lambda now=now: PingAnswered("10.9.0.2", now) in pinger.on_ready())
+            ip(f"address delete {source}/32 dev lo")
+        pinger.close()
+
+    in_own_network(check)
 
 
 def _has_ipv6() -> bool:

@@ -95,7 +95,9 @@ def _missing(cluster: Cluster) -> Iterator[str]:
     if cluster.broken:
         yield stated(sorted(cluster.broken), "has failed")
     for link in status.setup.links if status.setup is not None else ():
-        if link.silent:
+        if link.is_missing:
+            yield f"{status.node} does not have its address {link.address}"
+        elif link.silent:
             yield stated(link.silent, f"is not heard over link {link.address}")
 
 

@@ -127,10 +127,14 @@ def rolling(facts: Facts) -> Iterator[Finding]:
 
 
 def links(facts: Facts) -> Iterator[Finding]:
-    """Links over which a node is not heard, although it is over another one."""
+    """Links whose address the answering node lacks, or over which a node is not heard that is heard over another."""
     status = facts.status
     for link in () if status.setup is None else status.setup.links:
-        if link.silent:
+        if link.is_missing:
+            text = f"{status.node} does not have its address {link.address}, so it cannot use that link"
+            advice = "add the address to the machine again, or change it with cluster reconfigure"
+            yield Finding(WARNING, "link", "LINK", text, command="cluster readiness", advice=advice)
+        elif link.silent:
             text = stated(link.silent, f"is not heard over link {link.address} of {status.node}")
             advice = "check cables, switches and firewalls of that network"
             yield Finding(WARNING, "link", "LINK", text, command="cluster readiness", advice=advice)

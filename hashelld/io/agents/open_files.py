@@ -26,6 +26,7 @@ _OF_DAEMON: Final = 64
 """The store, the threads and the listening sockets."""
 _OF_LINK: Final = 4
 """A connection in each direction, and what libzmq needs for the socket."""
+_SPARE: Final = 64
 
 
 class OpenFiles:
@@ -50,6 +51,15 @@ class OpenFiles:
         """How many agents can run at once, with so many links to peers. A quarter of all handles is left for shells."""
         free = self.limit * 3 // 4 - _OF_DAEMON - links * _OF_LINK
         return max(1, min(AGENTS_MAX, free // _OF_AGENT))
+
+    def is_short(self) -> bool:
+        """Could a thread soon find no free handle, at least in the moment in which an agent is started?"""
+        try:
+            lowest = os.eventfd(0, os.EFD_CLOEXEC)
+        except OSError:
+            return True
+        os.close(lowest)
+        return lowest + _SPARE >= self._of_agents
 
     def spawn(self, argv: Sequence[str], environment: Mapping[str, str], streams: Sequence[int]) -> int:
         """Start a program with the agents' limit; see `spawning.spawn`."""

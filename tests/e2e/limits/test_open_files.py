@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import fcntl
 import resource
+import socket
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 import pytest
 
+from hashelld.config.file import parse
 from hashelld.wire.client import GetStatus
 from tests.e2e.limits.daemons import LIMIT_S, SLOW_TIMERS, ask
 from tests.labs.loopback import Daemon, LoopbackCluster, places_of, status_of
@@ -74,6 +76,23 @@ def test_the_daemon_raises_its_own_limit_and_not_that_of_agents(tmp_path: Path):
         wait_until(lambda: len(names_in(held)) == RESOURCES, LIMIT_S, "all monitors run at once", 0.1)
         assert {one.read_text() for one in (*held.iterdir(), tmp_path / "limit")} == {f"{SOFT}\n"}
         daemon.shell("status").ok()
+
+
+def test_the_daemon_outlives_a_lack_of_handles_while_it_connects_to_an_absent_peer(tmp_path: Path):
+    """On loopback, libzmq has to be told the source. It then aborts if a try to connect finds no handle."""
+    with LoopbackCluster(tmp_path, ("node1", "node2"), timers=SLOW_TIMERS) as cluster, ExitStack() as idle:
+        daemon = cluster["node2"]
+        own = parse(daemon.config.read_text(), str(daemon.config), daemon.name).own
+        daemon.prefix = ("prlimit", f"--nofile={SOFT}:{SOFT}")
+        daemon.start()
+        wait_until(daemon.status, LIMIT_S, "the daemon answers")
+        for _ in range(SOFT // 16):
+            for _ in range(16):
+                idle.enter_context(socket.create_connection((own.addresses[0], own.port), LIMIT_S))
+            stays(daemon.is_running, 0.05, "the daemon runs")
+        stays(daemon.is_running, 0.5, "the daemon runs without a free handle")
+        idle.close()
+        wait_until(daemon.status, LIMIT_S, "the daemon answers again")
 
 
 def test_under_a_low_hard_limit_monitors_wait_and_stops_and_shells_do_not(tmp_path: Path):

@@ -125,6 +125,13 @@ def test_the_only_link_does_not_count_but_the_last_of_two_does() -> None:
     assert {one.kind for one in checked(shell).findings} == {"link", "unprotected"}
 
 
+def test_a_missing_address_is_named_and_not_the_peers_that_it_hides() -> None:
+    shell = shell_of("", ONE, replace(TWO, silent=(N2, N3), is_missing=True))
+    assert "node1 does not have its address 10.0.1.1" in readiness(shell).notes
+    (found,) = (one for one in checked(shell).findings if one.kind == "link")
+    assert found.text == "node1 does not have its address 10.0.1.1, so it cannot use that link"
+
+
 def test_what_depends_on_a_device_stops_with_it() -> None:
     (loss,) = readiness(shell_of("order first Mandatory: pw web"), "pw").losses
     assert [(fate.service, fate.kind.value) for fate in loss.services] == [("web", "down")]
