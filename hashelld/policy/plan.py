@@ -94,7 +94,6 @@ class Plan:
         apply_criteria(situation)  # …failures, locks, stickiness.
         colocations = Colocations(situation)
         place(situation, colocations)  # Choose a node and a role for each resource.
-        situation.wake_at(situation.attributes.wake_ms)  # By now, all rules have been evaluated.
         graph = Graph()
         add_actions(situation, graph)
         add_fencing(situation, graph)

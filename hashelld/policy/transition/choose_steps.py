@@ -55,6 +55,7 @@ def emit(situation: Situation, graph: Graph, reasons: Reasons | None = None) -> 
     )
     blocked = reasons.obstacles.notices()
     blocked += [reasons.obstacles.notice(step, ON_HOLD) for step in held if not _goes_on(graph, step, kept)]
+    situation.wake_at(situation.attributes.wake_ms)  # Only now: writing an action evaluates the rules of parameters.
     return Transition(actions, _placement(situation), tuple(blocked), situation.wake_ms)
 
 
