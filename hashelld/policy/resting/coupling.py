@@ -6,6 +6,7 @@ it here, too. The load of the nodes is not among them, because `Turn` records it
 
 from __future__ import annotations
 
+from hashelld.model.device import FENCING_DEVICE
 from hashelld.model.resource import Bundle
 from hashelld.policy.placing.tickets import cannot_wait
 from hashelld.policy.state.build_items import ITEMS_MAX
@@ -40,6 +41,7 @@ def _needs_others(item: Item) -> bool:
         isinstance(item.source, Bundle)
         or item.needs is Needs.UNFENCING
         or item.is_remote_connection
+        or FENCING_DEVICE in item.meta  # Also if it names no device yet: a commit may add that one.
         or "container" in item.meta
         or "remote-node" in item.meta
     )

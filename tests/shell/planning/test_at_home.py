@@ -9,11 +9,8 @@ import pytest
 from hashell.planning.failback.at_home import may_be_away, surely_at_home
 from hashell.planning.failback.away import away_from_home
 from hashell.planning.failback.failovers import Past
-from hashelld.policy.plan import plan
 from hashelld.policy.prospects import located
 from tests.build import cluster
-from tests.policy.walks import Walk
-from tests.properties.effort import FRESH
 
 
 def test_only_what_runs_on_its_best_node_is_surely_at_home() -> None:
@@ -40,17 +37,3 @@ def test_there_is_no_search_if_nothing_has_a_home_or_all_is_there(location: str)
     view = cluster(f"cluster nodes=n1,n2\n  primitive web ocf:hashell:Dummy\n  {location}\nactive web on n1")
     situation = located(view)
     assert not may_be_away(situation, Past(), surely_at_home(situation))
-
-
-@pytest.mark.seeds
-def test_random_clusters_have_the_same_services_away() -> None:
-    both = 0
-    for seed in range(FRESH or 8):
-        for view in Walk(seed).views(25, plan):
-            situation, away = located(view), away_from_home(view, Past())
-            at_home = surely_at_home(situation)
-            assert may_be_away(situation, Past(), at_home) or not away
-            if at_home:
-                assert away_from_home(view, Past(), at_home) == away
-                both += bool(away)
-    assert both

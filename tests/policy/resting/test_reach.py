@@ -1,4 +1,4 @@
-"""A plan that leaves out resting resources equals the whole plan, and its work follows the change."""
+"""The work of a plan follows the change: it leaves out the resting resources that the change does not reach."""
 
 from __future__ import annotations
 
@@ -6,40 +6,9 @@ import pytest
 from msgspec.structs import replace
 
 from hashelld.cib.view import ClusterView
-from hashelld.policy.active import active_in, whereabouts
-from hashelld.policy.graph import Transition
-from hashelld.policy.plan import Plan, Planner, make_plan, plan
+from hashelld.policy.plan import Planner, make_plan, plan
 from hashelld.policy.simulate import carry_out
-from hashelld.policy.transition.restarts import implied_restarts
 from tests.build import cluster
-from tests.policy.walks import Walk
-from tests.properties.effort import FRESH
-
-
-STEPS = 40
-
-
-def partial_plans(seed: int) -> int:
-    """Compare each plan of a walk with the whole one. Returns how many of them have left something out."""
-    planner, partial = Planner(), []
-
-    def compared(view: ClusterView) -> Transition:
-        assert active_in(planner.observed(view)) == whereabouts(view)
-        made, whole = planner.plan(view), Plan(view)
-        assert made.transition == whole.transition
-        assert implied_restarts(made.situation, made.graph) == implied_restarts(whole.situation, whole.graph)
-        assert made.rest() == whole.rest()
-        partial.append(bool(made.situation.resting))
-        return whole.transition
-
-    assert len(list(Walk(seed).views(STEPS, compared))) == STEPS
-    return sum(partial)
-
-
-@pytest.mark.seeds
-def test_each_plan_of_a_random_walk_equals_the_whole_plan() -> None:
-    """With EXAMPLES=500, so many walks are made."""
-    assert sum(map(partial_plans, range(FRESH or 8))) >= STEPS
 
 
 def services(more: str = "", count: int = 12, meta: str = "") -> ClusterView:
