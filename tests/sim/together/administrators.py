@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from hashelld.cib.change import rename
 from hashelld.cib.document import Cib, Properties
 from hashelld.cib.edit import Edit, Put
-from hashelld.cib.moves import preference
+from hashelld.cib.moves import moves_of, preference
 from hashelld.core.events import Terminate
 from hashelld.model.ids import Millis, NodeId
 from hashelld.model.resource import AttributeSet, Clone, Group, NvPair, Primitive, value_of
@@ -22,7 +22,7 @@ from hashelld.wire.features import FEATURES
 from tests.sim.configuration import mark, properties, with_attribute
 from tests.sim.features.tickets.steps import GUARDED
 from tests.sim.machines.host import Host
-from tests.sim.together.cluster import KEEPING, places, policy_value
+from tests.sim.together.cluster import places, policy_value
 from tests.sim.together.features import POLICIES, Feature, Setup, weighted
 from tests.sim.together.schedule import FOR_EVER_MS, Deeds, Schedule
 from tests.sim.world import SimWorld
@@ -34,6 +34,7 @@ PATIENCE_MS: Final = 5_000
 """Without an answer for so long, an administrator asks another node, or stops waiting for a daemon to end."""
 Work = Generator[Millis, None, None]
 """Each step says how long it is until the next one."""
+Service = Primitive | Group | Clone
 Change = Callable[[Cib], Iterable[Edit]]
 
 
@@ -52,17 +53,18 @@ class Administrators:
     def deeds(self) -> dict[Feature, Deeds]:
         """The work of each feature."""
         commits = (self._mark, self._mark, self._mark, self._change_parameter, self._stop_resource, self._clean_up)
-        work: dict[Feature, tuple[int, tuple[Callable[[Random], Work], ...]]] = {
-            Feature.COMMITS: (20, commits),
-            Feature.RENAMES: (3, (self._rename,)),
-            Feature.MOVES: (8, (self._move,)),
-            Feature.STANDBY: (3, (self._stand_by,)),
-            Feature.MAINTENANCE: (3, (self._maintain,)),
-            Feature.NODE_MAINTENANCE: (2, (self._maintain_node,)),
-            Feature.POLICY_CHANGES: (3, (self._change_policy,)),
-            Feature.RESTARTS: (2, (self._restart_daemons,)),
+        work: dict[Feature, tuple[float, tuple[Callable[[Random], Work], ...]]] = {
+            Feature.COMMITS: (3, commits),
+            Feature.RENAMES: (0.6, (self._rename,)),
+            Feature.MOVES: (1, (self._move,)),
+            Feature.MIGRATION: (1.5, (self._migrate,)),
+            Feature.STANDBY: (0.5, (self._stand_by,)),
+            Feature.MAINTENANCE: (0.8, (self._maintain,)),
+            Feature.NODE_MAINTENANCE: (0.5, (self._maintain_node,)),
+            Feature.POLICY_CHANGES: (0.8, (self._change_policy,)),
+            Feature.RESTARTS: (0.3, (self._restart_daemons,)),
         }
-        return {feature: Deeds(tuple(map(self._deed, some)), most) for feature, (most, some) in work.items()}
+        return {one: Deeds(tuple(map(self._deed, some)), rate, is_work=True) for one, (rate, some) in work.items()}
 
     def _deed(self, work: Callable[[Random], Work]) -> Callable[[], None]:
         @wraps(work)
@@ -98,7 +100,9 @@ class Administrators:
                     continue
                 if not (edits := tuple(change(read.answer.cib))):
                     return
-                request = MakeCommit(id=name or f"edit{next(self._numbers)}", base=read.answer.version, edits=edits)
+                request = MakeCommit(
+                    id=name or f"edit{next(self._numbers)}", base=read.answer.version, edits=edits, force=True
+                )
             world.timeline.record(node, f"administrator: {feature.value}", request.edits)
             asked = world.ask(node, request)
             yield from self._until(lambda: asked.answer is not None)  # noqa: B023
@@ -142,8 +146,7 @@ class Administrators:
         world = self._world
 
         def change(cib: Cib) -> Iterable[Edit]:
-            containers = (one for one in cib.resources if isinstance(one, Group | Clone))
-            old = random.choice([one.id for one in (*_primitives(cib), *containers) if one.id != GUARDED])
+            old = random.choice([one.id for one in (*_primitives(cib), *_containers(cib)) if one.id != GUARDED])
             new = f"{old.partition('_')[0]}_{next(self._numbers)}"
             if old in world.cloned:
                 world.cloned.add(new)
@@ -154,23 +157,26 @@ class Administrators:
         return self._commit(random, Feature.RENAMES, change)
 
     def _move(self, random: Random) -> Work:
-        """What can migrate is moved most often, because that interrupts nothing."""
+        """A clone is not moved, but its promoted role is."""
+        return self._prefer(random, lambda one: not isinstance(one, Clone) or bool(value_of(one.meta, "promotable")))
+
+    def _migrate(self, random: Random) -> Work:
+        return self._prefer(random, lambda one: bool(value_of(one.meta, "allow-migrate")))
+
+    def _prefer(self, random: Random, is_meant: Callable[[Service], bool]) -> Work:
+        """Send a resource to another node. After a rename, its earlier constraint has the former id."""
 
         def change(cib: Cib) -> list[Edit]:
-            movable = [one for one in _services(cib) if not isinstance(one, Clone) or value_of(one.meta, "promotable")]
-            found = random.choices(movable, [6 if value_of(one.meta, "allow-migrate") else 1 for one in movable])[0]
+            found = random.choice(list(filter(is_meant, _services(cib))))
             others = [name for name in places(self._world) if name not in self._world.active_on(found.id)]
             node = random.choice(others or places(self._world))
             wish = preference(found.id, node, "Promoted" if isinstance(found, Clone) else None)
-            earlier = (one.id for one in cib.objects if getattr(one, "resource", "") == found.id and "cli-" in one.id)
-            return [Put(replace(wish, id=next(earlier, wish.id)))]
+            return [Put(replace(wish, id=next((one.id for one in moves_of(cib, found.id)), wish.id)))]
 
         return self._commit(random, Feature.MOVES, change)
 
     def _change_policy(self, random: Random) -> Work:
         policy = weighted(random, POLICIES)
-        if policy in KEEPING and not self._setup.has_fencing:
-            self._world.has_stonith = False
         change = partial(_with_property, "no-quorum-policy", policy_value(policy))
         return self._commit(random, Feature.POLICY_CHANGES, change)
 
@@ -192,7 +198,7 @@ class Administrators:
         self, random: Random, feature: Feature, switch: Callable[[str, Cib], list[Edit]], nodes: list[NodeId]
     ) -> Work:
         """Switch something on for a while. Often that is done to restart the daemons of these nodes."""
-        span_ms, restarts = self._schedule.span_ms(), random.random() < 0.6
+        span_ms, restarts = self._schedule.span_ms(0.15), random.random() < 0.6
         yield from self._commit(random, feature, partial(switch, "true"))
         if restarts and Feature.RESTARTS in self._setup:
             yield from self._restart(random, nodes)
@@ -203,8 +209,9 @@ class Administrators:
     # -- daemons
 
     def _node(self, random: Random) -> NodeId:
-        usual = random.choice(places(self._world))
-        return self._schedule.aim or usual
+        """Often the DC."""
+        dcs = [name for name in self._world.dcs() if name != self._world.arbiter]
+        return random.choice(dcs if dcs and random.random() < 0.3 else places(self._world))
 
     def _some_nodes(self, random: Random) -> list[NodeId]:
         names = list(self._world.names)
@@ -224,9 +231,9 @@ class Administrators:
             if not is_at_once:
                 yield from self._until(lambda: host.daemon is None)  # noqa: B023
         yield from self._until(lambda: all(host.daemon is None for host in hosts))
-        late = random.choice(hosts) if hosts and random.random() < 0.5 else None
+        late = random.choice(hosts) if hosts and random.random() < 0.6 else None
         for host in hosts:
-            delay_ms = self._schedule.fault_ms() if host is late else random.randint(1, 1_500)
+            delay_ms = self._schedule.fault_ms(0.8) if host is late else random.randint(1, 1_500)
             if delay_ms != FOR_EVER_MS:
                 self._world.timeline.after(delay_ms, partial(self._start, host, is_upgraded=random.random() < 0.5))
             elif host.daemon is None:
@@ -248,10 +255,13 @@ def _primitives(cib: Cib) -> list[Primitive]:
     return [one for one in found if one.agent is not None and one.agent.standard != "stonith"]
 
 
-def _services(cib: Cib) -> list[Primitive | Group | Clone]:
+def _services(cib: Cib) -> list[Service]:
     """The resources that are in no other one, without fencing devices."""
-    found = (one for one in cib.resources if isinstance(one, Group | Clone) or one in _primitives(cib))
-    return [one for one in found if isinstance(one, Primitive | Group | Clone) and cib.parent_of(one.id) is None]
+    return [one for one in (*_primitives(cib), *_containers(cib)) if cib.parent_of(one.id) is None]
+
+
+def _containers(cib: Cib) -> list[Group | Clone]:
+    return [one for one in cib.resources if isinstance(one, Group | Clone)]
 
 
 def _with_value(sets: Iterable[AttributeSet], name: str, value: str) -> AttributeSet:

@@ -22,6 +22,8 @@ from tests.sim.together.features import POLICIES, Feature, Setup
 from tests.sim.world import SimWorld
 
 
+TIMERS: Final[dict[str, Millis]] = {"initdead_ms": 6_000}
+"""The defaults, but a node that is never heard is lost sooner."""
 VM_TIMERS: Final[dict[str, Millis]] = {
     "keepalive_ms": 250,
     "warntime_ms": 2_000,
@@ -29,13 +31,11 @@ VM_TIMERS: Final[dict[str, Millis]] = {
     "initdead_ms": 30_000,
     "restart_grace_ms": 6_000,
 }
-WATCHDOG: Final = Watchdog(timeout_ms=2_000, stop_budget_ms=4_000)
+WATCHDOG: Final = Watchdog(timeout_ms=2_000, stop_budget_ms=3_000)
 """Short, so that many faults outlast a takeover."""
-VM_WATCHDOG: Final = Watchdog(timeout_ms=12_000, stop_budget_ms=4_000)
+VM_WATCHDOG: Final = Watchdog(timeout_ms=12_000, stop_budget_ms=3_000)
 DRIFT_MAX_PPM: Final = 10_000
 """Two clocks differ by half a second in the longest takeover. hashelld-arbitration(7) allows a second."""
-KEEPING: Final = frozenset({Feature.FREEZE, Feature.IGNORE})
-"""Without fencing, these policies are UNSAFE, also with watchdogs."""
 _KINDS: Final = {
     Feature.ROLES: "stateful",
     Feature.CLONES: "clone",
@@ -71,11 +71,9 @@ def make_world(setup: Setup, *, verbose: bool = False) -> SimWorld:
         stonith=setup.has_fencing,
         watchdog=(VM_WATCHDOG if is_slow else WATCHDOG) if has_watchdog else None,
         remotes=remotes,
-        timers=VM_TIMERS if is_slow else None,
+        timers=VM_TIMERS if is_slow else TIMERS,
         verbose=verbose,
     )
-    if Feature.WATCHDOG_DELAY in setup:  # The checks for two copies apply unless `status` says UNSAFE.
-        world.has_stonith = setup.features.isdisjoint(KEEPING)
     _vary_machines(world, setup)
     return world
 

@@ -92,8 +92,8 @@ POLICIES: Final = {
 _FENCINGS: Final[dict[Features, int]] = {
     frozenset({Feature.DEVICES}): 4,
     frozenset({Feature.NO_FENCING}): 2,
-    frozenset({Feature.WATCHDOGS}): 7,
-    frozenset({Feature.WATCHDOG_DELAY}): 3,
+    frozenset({Feature.WATCHDOGS}): 8,
+    frozenset({Feature.WATCHDOG_DELAY}): 5,
     frozenset({Feature.SBD}): 2,
     frozenset({Feature.WATCHDOGS, Feature.DEVICES}): 2,
     frozenset({Feature.SBD, Feature.DEVICES}): 1,
@@ -106,7 +106,7 @@ _ARBITERS: Final[dict[Features, int]] = {
 }
 _ALTERNATIVES: Final = ({frozenset({policy}): weight for policy, weight in POLICIES.items()}, _FENCINGS, _ARBITERS)
 """A run has one row of each."""
-_DENSITIES: Final = (0.2, 0.35, 0.5)
+_DENSITIES: Final = (0.15, 0.3, 0.45)
 """A run has one of these as the chance of each feature that is not in the next table."""
 _CHANCES: Final = {
     Feature.GROUPS: 0.4,
@@ -119,13 +119,16 @@ _CHANCES: Final = {
     Feature.OLDER_DAEMONS: 0.2,
     Feature.LONG_TIMERS: 0.2,
     Feature.VOTE_CHANGES: 0.12,
-    Feature.MOVES: 0.5,
-    Feature.MAINTENANCE: 0.5,
-    Feature.CUTS: 0.5,
+    Feature.MAINTENANCE: 0.6,
+    Feature.RESTARTS: 0.5,
+    Feature.CUTS: 0.55,
+    Feature.ONE_WAY_CUTS: 0.45,
+    Feature.PARTIAL_CUTS: 0.35,
+    Feature.SLOW_DISKS: 0.35,
     Feature.FAILING_DISKS: 0.15,
     Feature.LASTING_FAULTS: 0.8,
 }
-_SIZES: Final = {2: 3, 3: 7, 4: 5, 5: 2}
+_SIZES: Final = {2: 3, 3: 7, 4: 6, 5: 2}
 _MODES: Final = {
     Feature.ARBITER: (Mode.ARBITER, Mode.ARBITER, Mode.SHRINKING_ARBITER),
     Feature.QUORUM_DISK: (Mode.DISK, Mode.DISK, Mode.SHRINKING_DISK),
@@ -159,6 +162,8 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
 
     seed: int
     features: Features
+    drawn: Features
+    """These too, and those that were switched off against the seed."""
     size: int
     """The machines that found it, with the arbiter and without remote nodes."""
     mode: Mode
@@ -193,7 +198,8 @@ def draw(seed: int, wishes: Wishes) -> Setup:
     size = wishes.size or weighted(Random(f"{seed} size"), _SIZES)
     modes = next((modes for feature, modes in _MODES.items() if feature in features), _OTHER_MODES)
     mode = Random(f"{seed} mode").choice(modes)
-    setup = Setup(seed=seed, features=features, size=max(size, 3) if Feature.ARBITER in features else size, mode=mode)
+    size = max(size, 3) if Feature.ARBITER in features else size
+    setup = Setup(seed=seed, features=features, drawn=features | chosen, size=size, mode=mode)
     is_unsafe = setup.size == 2 and mode in (Mode.PLAIN, Mode.PING) and not setup.has_fencing
     return msgspec.structs.replace(setup, mode=Mode.TIE_BREAKER) if is_unsafe else setup
 

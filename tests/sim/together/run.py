@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import traceback
 from collections.abc import Callable
+from functools import partial
 from typing import Final
 
 from msgspec.structs import replace
 
 from hashelld.cib.edit import Edit
-from hashelld.model.ids import Millis
-from hashelld.wire.client import Committed
+from hashelld.model.ids import NO_VERSION, Millis
+from hashelld.wire.client import Committed, MakeCommit
 from tests.sim.checks.fail_counts import FailCounts
 from tests.sim.checks.violation import Violation
 from tests.sim.faults.reforms import Reformer
@@ -20,14 +21,14 @@ from tests.sim.features.arbiters.world import ChangingWorld
 from tests.sim.features.tickets.play import Site
 from tests.sim.features.tickets.steps import GUARDED, need
 from tests.sim.features.tickets.watch import TicketWatch
-from tests.sim.machines.clients import Commission
+from tests.sim.machines.clients import RETRY_MS, TRIES_MAX
 from tests.sim.runs import SETTLE_MS, Verdict, judged
 from tests.sim.together.administrators import Administrators
 from tests.sim.together.cluster import first_edits, make_stack, make_world
 from tests.sim.together.faults import Mishaps
 from tests.sim.together.features import Feature, Setup, Wishes, draw, names
 from tests.sim.together.occurred import Occurrences
-from tests.sim.together.rest import come_to_rest
+from tests.sim.together.rest import EPOCHS_MAX, come_to_rest
 from tests.sim.together.schedule import Schedule
 from tests.sim.together.truth import StatusTruth
 
@@ -36,8 +37,9 @@ STARTED_MS: Final = 3_000
 """The time that resources have to start before anything happens."""
 LAST_WORK_MS: Final = 4_000
 """After the last disturbance, administrators have so long to undo what they have switched on."""
+ELECTIONS_MS: Final = 5_000
 REST_MS: Final = 90_000
-MIGRATION_MS: Final = (300, 4_000)
+MIGRATION_MS: Final = (1_000, 5_000)
 NO_WISHES: Final = Wishes()
 
 
@@ -72,9 +74,8 @@ class _Run:
         schedule = Schedule(world, setup, self._skipped)
         self.deeds = schedule.done
         administrators = Administrators(world, setup, schedule, self.occurred)
-        for feature, deeds in (Mishaps(world, schedule, self.occurred).deeds() | administrators.deeds()).items():
-            if feature in setup:
-                schedule.add(feature, deeds)
+        schedule.plan(Mishaps(world, schedule, self.occurred).deeds() | administrators.deeds())
+        self._count_elections(0)
         stops = self._start_others()
         world.run(schedule.end_ms - world.timeline.now)
         for stop in stops:
@@ -102,11 +103,23 @@ class _Run:
             occurrences.await_ticket()
 
     def _commit(self, name: str, *edits: Edit) -> None:
+        """With force: a policy that needs fencing is to meet clusters without it, too."""
         world = self.world
-        commission = Commission(world, name, edits, base=max(world.checkers.commits.values(), default=None))
-        world.until(lambda: commission.outcome is not None, SETTLE_MS, f"an answer to the commit of the {name}")
-        if not isinstance(commission.outcome, Committed):
-            raise Violation(7, f"the commit of the {name} was answered {commission.outcome}")
+        for _ in range(TRIES_MAX):
+            base = max(world.checkers.commits.values(), default=NO_VERSION)
+            asked = world.ask((world.dcs() or world.names)[0], MakeCommit(id=name, base=base, edits=edits, force=True))
+            world.run(RETRY_MS + world.faults.work_max_ms)
+            if isinstance(asked.answer, Committed):
+                return
+        raise Violation(7, f"the commit of the {name} was answered {asked.answer}")
+
+    def _count_elections(self, before: int) -> None:
+        """No fault changes so fast that it would excuse many elections in a row."""
+        world = self.world
+        newest = max(host.disk.content.promised for host in world.hosts.values())
+        if before and newest - before > EPOCHS_MAX:
+            raise Violation("L4", f"the DC role goes round: {newest - before} elections in {ELECTIONS_MS} ms")
+        world.timeline.after(ELECTIONS_MS, partial(self._count_elections, newest))
 
     def _start_others(self) -> list[Callable[[], None]]:
         """Start those who keep their own times; returns the functions that stop them."""

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
+from hashelld.cib.maintenance import is_in_maintenance
+from hashelld.cib.properties import properties
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.client import Done, Refused, SetTicket
 from tests.sim.checks.violation import Violation
@@ -103,7 +105,7 @@ class TicketWatch:
             raise Violation(INVARIANT, f"{node} runs {running[0]} on without the ticket: {lost[1]}")
 
     def _undisturbed(self, now: Millis, node: NodeId) -> object | None:
-        """The daemons of a node and its DC, if they are connected, and no disk or agent holds them up.
+        """The daemons of a node and its DC, if they are connected, and no disk, agent or maintenance holds them up.
 
         A node that is the only one with power has to do without a DC, once it has had the time to probe.
         """
@@ -112,9 +114,12 @@ class TicketWatch:
         dcs = [node] if is_alone and daemon is not None and now - daemon.began_ms > PROBED_MS else world.dcs()
         if len(dcs) != 1 or not world.hosts[node].is_running or not world.ground.throughout(now, node, dcs[0], LOOK_MS):
             return None
+        cib = world.daemon(dcs[0]).node.state.log.cib
+        if properties(cib).is_in_maintenance or is_in_maintenance(cib, node):
+            return None
         for host in world.hosts.values():
             is_slow = any(now - process.began_ms > 1_000 for process in host.agents.processes)
-            is_writing = host.daemon is not None and host.disk.is_stalled
+            is_writing = host.daemon is not None and (host.disk.is_stalled or host.disk.slow_ms > 0)
             if is_slow or is_writing or (host.name == node and host.agents.has_failed_stop):
                 return None
         return world.hosts[node].daemon, world.hosts[dcs[0]].daemon
