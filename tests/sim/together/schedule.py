@@ -1,8 +1,8 @@
 """When the disturbances of a run happen, and how long they last.
 
-Times that are spread evenly would seldom put a commit within a heartbeat of a cut, and short faults never see a takeover.
-So a run is a row of episodes. Each has one main fault, which mostly outlasts a takeover. Administrators begin their work
-just before it, before the cluster has noticed it, or while it lasts. Other faults come at any time.
+Times that are spread evenly would seldom put a commit within a heartbeat of a cut, and short faults never see a
+takeover. So a run is a row of episodes. Each has one main fault, which mostly outlasts a takeover. Administrators begin
+their work just before it, before the cluster has noticed it, or while it lasts. Other faults come at any time.
 """
 
 from __future__ import annotations
@@ -67,7 +67,7 @@ class Schedule:
         world.on_begun.append(self._on_begun)
 
     def plan(self, deeds: dict[Feature, Deeds]) -> None:
-        """Plan the disturbances of the features that are on. The main fault of one that was switched off is left out."""
+        """Plan the disturbances of the features that are on. One that was switched off leaves its episodes calm."""
         setup = self._setup
         weights = {one: some.main_weight for one, some in deeds.items() if some.main_weight and one in setup.drawn}
         for episode in range(EPISODES):
