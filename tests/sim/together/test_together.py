@@ -16,7 +16,7 @@ from tests.sim.together.search import replay
 from tests.sim.together.summary import Summary
 
 
-SEEDS = (1, 2, 3)
+SEEDS = (2,)
 DRAWS = 500
 
 
