@@ -59,6 +59,7 @@ PACKAGES = {
     "boothd": "booth",
     "pacemaker:booth-site": "booth-pacemaker",
     "gcc": "gcc",
+    "spin": "spin",
     "keepalived": "keepalived",
     "killall": "psmisc",
     "ha_cluster_exporter": "prometheus-hacluster-exporter",
