@@ -67,6 +67,7 @@ LINE_BYTES_MAX: Final = 4_000
 PEER_SEND_QUEUE_MAX: Final = 256
 PEER_RECEIVE_QUEUE_MAX: Final = 256
 HANDSHAKE_MS: Final = 2_000
+"""The least time for a handshake; see `handshake_ms`."""
 HEARTBEAT_TTL_MS_HIGHEST: Final = 6_553_599
 """ZMTP sends it as 16 bits, in tenths of a second."""
 RECONNECT_MS: Final = 50
@@ -74,7 +75,9 @@ REBIND_TRIES: Final = 100
 REBIND_WAIT_MS: Final = 2
 """Between two tries. The loop is blocked meanwhile: all tries together must be shorter than any sensible deadtime."""
 CONNECT_MS: Final = 300
-"""Give up a connection attempt after this time. If the network was down, TCP would wait seconds before its next SYN."""
+"""Give up a connection attempt after this time; see `connect_ms`. If the network was down, TCP would wait seconds
+before its next SYN.
+"""
 
 # Shells.
 CLIENTS_MAX: Final = 256
@@ -116,6 +119,16 @@ assert LINE_BYTES_MAX < select.PIPE_BUF
 assert CONNECT_MS > RECONNECT_MS
 assert HANDSHAKE_MS > CONNECT_MS
 assert KILL_AFTER_MS < ORPHANS_GONE_MS
+
+
+def handshake_ms(deadtime_ms: Millis) -> Millis:
+    """The time for a handshake. It needs a turn of the loop, and that may take as long as `deadtime` allows."""
+    return min(max(HANDSHAKE_MS, deadtime_ms), POLL_MS_HIGHEST)
+
+
+def connect_ms(warntime_ms: Millis) -> Millis:
+    """The time for a connection attempt. Long timers allow for a long way, or a machine that answers late."""
+    return min(max(CONNECT_MS, warntime_ms // 2), POLL_MS_HIGHEST)
 
 
 def path_problem(path: str) -> str:

@@ -164,9 +164,14 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     def again_ms(self) -> Millis:
         """After this time, a message without an answer is sent again.
 
-        With long timers, a large cluster waits longer: the answers to repeats could come faster than a DC reads them.
+        A repeat voids nothing, so this need not follow long timers. With those, a large cluster waits longer: the
+        answers to repeats could come faster than a DC reads them.
         """
         return min(self.deadtime_ms, AGAIN_MAX_MS * pace_factor(len(self.names)))
+
+    def patience_ms(self, least_ms: Millis) -> Millis:
+        """A wait that is right for quick machines, or `deadtime` if that is longer: long timers allow for slow ones."""
+        return max(least_ms, self.deadtime_ms)
 
     @property
     def takeover_ms(self) -> Millis:

@@ -116,7 +116,8 @@ class NodeState:
     def work_cpu_ms(self, objects: int) -> Millis:
         """The processor time after which work on a configuration with so many objects counts as endless."""
         watchdog = self.settings.watchdog
-        least_ms = WORK_CPU_MS if watchdog is None else min(WORK_CPU_MS, watchdog.timeout_ms // 4)
+        least_ms = max(WORK_CPU_MS, self.settings.deadtime_ms // 2)
+        least_ms = least_ms if watchdog is None else min(least_ms, watchdog.timeout_ms // 4)
         return least_ms + objects * WORK_CPU_MS_PER_OBJECT
 
     # -- who votes

@@ -108,7 +108,7 @@ class _Client:
 class ClientSocket:
     """Receives the requests of shells and sends the answers."""
 
-    def __init__(self, context: Context, path: str, node: NodeId) -> None:
+    def __init__(self, context: Context, path: str, node: NodeId, handshake_ms: Millis = HANDSHAKE_MS) -> None:
         """Without a path, no shell can connect."""
         self.dropped = 0
         self.unread = 0
@@ -124,12 +124,12 @@ class ClientSocket:
         self._router = context.socket(zmq.ROUTER)
         self._router.set(zmq.LINGER, 0)
         self._router.set(zmq.MAXMSGSIZE, ASK_BYTES_MAX)
-        self._router.set(zmq.HANDSHAKE_IVL, HANDSHAKE_MS)
+        self._router.set(zmq.HANDSHAKE_IVL, handshake_ms)
         self._router.set(zmq.SNDHWM, CLIENT_QUEUE_MAX)
         self._router.set(zmq.RCVHWM, CLIENT_RECEIVE_QUEUE_MAX)
         self._router.set(zmq.ROUTER_MANDATORY, 1)
         self._monitor = self._router.get_monitor_socket(MONITORED)
-        self._handshakes = Handshakes(self._monitor, ignores_hung_up=True)
+        self._handshakes = Handshakes(self._monitor, ignores_hung_up=True, span_ms=handshake_ms)
         self._now: Millis = 0
         if path:
             self._bind(path)

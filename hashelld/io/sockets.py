@@ -14,7 +14,6 @@ from zmq.utils import z85
 from zmq.utils.monitor import recv_monitor_message
 
 from hashelld.config.limits import (
-    CONNECT_MS,
     FLUSH_MS,
     HANDSHAKE_MS,
     HEARTBEAT_TTL_MS_HIGHEST,
@@ -24,6 +23,8 @@ from hashelld.config.limits import (
     REBIND_TRIES,
     REBIND_WAIT_MS,
     RECONNECT_MS,
+    connect_ms,
+    handshake_ms,
 )
 from hashelld.config.values import DaemonConfig, NodeEntry
 from hashelld.core.settings import pace_factor
@@ -222,7 +223,7 @@ class _Link:
         opened.set(zmq.RCVHWM, 1)
         opened.set(zmq.IMMEDIATE, 1)
         opened.set(zmq.RECONNECT_IVL, _paced(RECONNECT_MS, self._config))
-        opened.set(zmq.CONNECT_TIMEOUT, CONNECT_MS)
+        opened.set(zmq.CONNECT_TIMEOUT, connect_ms(self._config.warntime_ms))
         # Drop a connection early if a partition broke it: TCP itself would wait for seconds before it tries again.
         # Do not drop a connection that only loses some frames, because setting up a new one would lose more. The
         # peer drops the connection if it gets no ping for HEARTBEAT_TTL.
@@ -287,7 +288,7 @@ class PeerSockets:
             raise
         self._router = router
         self._monitor = monitor
-        self._handshakes = Handshakes(monitor, span_ms=_paced(HANDSHAKE_MS, self._config))
+        self._handshakes = Handshakes(monitor, span_ms=_handshake_ms(self._config))
 
     def speak_from(self, sources: Sources) -> None:
         """Connect from these addresses, and listen on those that have appeared. Call this now and then."""
@@ -441,10 +442,14 @@ def _paced(span_ms: Millis, config: DaemonConfig) -> Millis:
     return span_ms * pace_factor(len(config.nodes))
 
 
+def _handshake_ms(config: DaemonConfig) -> Millis:
+    return max(_paced(HANDSHAKE_MS, config), handshake_ms(config.deadtime_ms))
+
+
 def _harden(opened: Opened, config: DaemonConfig) -> None:
     opened.set(zmq.LINGER, 0)
     opened.set(zmq.MAXMSGSIZE, FRAME_BYTES + _CURVE_ROOM_BYTES)
-    opened.set(zmq.HANDSHAKE_IVL, _paced(HANDSHAKE_MS, config))
+    opened.set(zmq.HANDSHAKE_IVL, _handshake_ms(config))
     opened.set(zmq.IPV6, any(":" in address for entry in config.nodes for address in entry.addresses))
 
 

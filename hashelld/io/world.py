@@ -14,7 +14,7 @@ import msgspec
 import zmq
 
 from hashelld.config.file import to_settings
-from hashelld.config.limits import AGENTS_MAX, FLUSH_MS, TURN_SHARE_MS
+from hashelld.config.limits import AGENTS_MAX, FLUSH_MS, TURN_SHARE_MS, handshake_ms
 from hashelld.config.values import DaemonConfig
 from hashelld.core.effects import (
     Announce,
@@ -183,7 +183,7 @@ class World:
             address = f"{', '.join(config.own.addresses)} port {config.own.port}"
             raise StartFailed(f"cannot listen on {address}: {failure.strerror}") from failure
         try:
-            self.clients = ClientSocket(context, config.socket, config.node)
+            self.clients = ClientSocket(context, config.socket, config.node, handshake_ms(config.deadtime_ms))
         except SocketTaken as failure:
             if not is_disk_error(failure.__cause__):
                 raise

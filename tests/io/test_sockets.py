@@ -12,12 +12,13 @@ from pathlib import Path
 import pytest
 import zmq
 
+from hashelld.config.limits import HANDSHAKE_MS
 from hashelld.config.values import DaemonConfig
 from hashelld.io.keys import ClusterKey
 from hashelld.io.sockets import Context, Gatekeeper, PeerSockets, borrowed, persist
 from hashelld.wire.codec import FRAME_BYTES, FRAMES, encode_envelope
 from hashelld.wire.peer import Envelope, Picture
-from tests.io.build import KEY, KEYS, OTHER_KEY, configs, envelope, until
+from tests.io.build import CLOCK, KEY, KEYS, OTHER_KEY, configs, envelope, until
 
 
 class Node:
@@ -80,6 +81,16 @@ def test_messages_arrive(pair: tuple[Node, Node, DaemonConfig]) -> None:
     assert (one.gatekeeper.refused, one.sockets.dropped) == (0, 0)
     assert one.sockets.is_known(envelope("b", "b").receiver)
     assert not one.sockets.is_known(envelope("b", "c").receiver)
+
+
+def test_a_handshake_waits_for_a_loop_that_is_as_late_as_the_timers_allow(tmp_path: Path) -> None:
+    one_config, two_config = configs(tmp_path, ("a", "b"), 'timers = "cloud"\n')
+    with closing(Node(one_config)) as one, closing(Node(two_config)) as two:
+        late_ms = CLOCK.now() + HANDSHAKE_MS * 5 // 4
+        until(lambda: CLOCK.now() >= late_ms)  # Meanwhile nobody decides whether the keys are accepted.
+        exchange(one, two, envelope("a", "b"))
+        two.sockets.watch(CLOCK.now())
+        assert two.sockets.broken_handshakes == 0
 
 
 def test_long_messages_are_split_and_joined(pair: tuple[Node, Node, DaemonConfig]) -> None:

@@ -14,6 +14,7 @@ from hashell.cluster.config_files import CONFIG_NAME, DEFAULT_DIR, Member, socke
 from hashell.cluster.init.arbiter import with_arbiter_placed
 from hashell.cluster.init.checks import Defect
 from hashell.cluster.init.facts import Facts
+from hashell.cluster.init.incomplete import why_incomplete
 from hashell.cluster.init.questions import Ask, ask_members, ask_name, first_address, is_agreed
 from hashell.cluster.init.steps import InitPlan, Steps
 from hashell.cluster.machines import machines_of
@@ -188,16 +189,14 @@ def _await_cluster(session: Session, plan: InitPlan, limit_s: float) -> StatusIs
         session.talk_to(connect(BackEnd(HASHELLD, socket_of(plan.folder))))
 
     def judge(status: StatusIs) -> StatusIs | NotYet:
-        away = wanted - {str(view.node) for view in status.nodes if view.online}
-        if not away and status.dc is not None and status.quorum.has_quorum:
-            return status
-        return NotYet(f"{', '.join(sorted(away)) or 'a DC'} is missing")
+        reason = why_incomplete(status, wanted, plan.port)
+        return NotYet(reason) if reason else status
 
     complete = await_status(session, "waiting until all nodes are online and there is a DC", judge, limit_s, Clock())
     if isinstance(complete, NotYet):
+        sentence = complete.reason if complete.reason.endswith((".", "?")) else f"{complete.reason}."
         raise TimedOut(
-            f"The cluster is not complete after {limit_s:g} s: {complete.reason}. "
-            f"Does a firewall block port {plan.port}, TCP and UDP? "
+            f"The cluster is not complete after {limit_s:g} s: {sentence} "
             "See: hashell cluster health. You can run this command again."
         )
     return complete

@@ -16,7 +16,10 @@ from hashelld.wire.features import ATTRIBUTES
 
 
 PATIENCE_MS: Final = 4_000
-"""A peer that has not answered for so long counts as away. An agent's command waits for two such times, and more."""
+"""A peer that has not answered for so long, or for `deadtime` if that is longer, counts as away.
+
+An agent's command waits for two such times and more, if the timeout of its operation allows that.
+"""
 AT_ONCE_MAX: Final = 1_000
 
 Then: TypeAlias = Callable[[Millis, dict[NodeId, AttributeAnswer]], None]
@@ -57,7 +60,8 @@ class Questions:
             then(now, {})
             return
         message = msgspec.structs.replace(message, ticket=next(self._tickets))
-        self._open[message.ticket] = question = _Question(message, waiting, then, now, now + PATIENCE_MS)
+        until_ms = now + self._state.settings.patience_ms(PATIENCE_MS)
+        self._open[message.ticket] = question = _Question(message, waiting, then, now, until_ms)
         self._send(now, question)
 
     def on_answer(self, now: Millis, peer: NodeId, answer: AttributeAnswer) -> None:

@@ -148,9 +148,9 @@ class Orders:
         return [(call, order.action) for call, order in due]
 
     @property
-    def newest_cleanup_ms(self) -> Millis | None:
-        """When the newest open cleanup was ordered."""
-        return next(reversed(self._cleanups.values())).ordered_ms if self._cleanups else None
+    def newest_cleanup(self) -> Ordered | None:
+        """The cleanup that was ordered last, of those that are open."""
+        return next(reversed(self._cleanups.values()), None)
 
     def about(self, node: NodeId, resource: ResourceId | None) -> list[Action]:
         """What is ordered for a resource on a node; None: for the node itself."""

@@ -16,7 +16,7 @@ from hashelld.policy.settings import settings_of
 
 
 CLEANUP_WAIT_MS: Final = 1_000
-"""How long plans wait for a node to answer a cleanup.
+"""How long plans wait for a node to answer a cleanup; `deadtime` if that is longer, while the node is heard.
 
 Until all have, a resource seems to be banned from some nodes only, and a plan would move its group to the others.
 """
@@ -51,8 +51,12 @@ class Pace:
         """No plan is made before this time. A commit that shortens the delay has its effect at once."""
         delay_ms = properties(self._state.log.cib).transition_delay_ms
         delayed_ms = self._changed_ms + delay_ms if delay_ms and self._changed_ms is not None else 0
-        cleanup_ms = self._nodes.orders.newest_cleanup_ms
-        return delayed_ms if cleanup_ms is None else max(delayed_ms, cleanup_ms + CLEANUP_WAIT_MS)
+        cleanup, state = self._nodes.orders.newest_cleanup, self._state
+        if cleanup is None:
+            return delayed_ms
+        is_heard = cleanup.action.node in state.membership.heard
+        wait_ms = state.settings.patience_ms(CLEANUP_WAIT_MS) if is_heard else CLEANUP_WAIT_MS
+        return max(delayed_ms, cleanup.ordered_ms + wait_ms)
 
     def limits(self, view: ClusterView) -> Limits:
         """The limits for the plan that is made from this view."""

@@ -25,6 +25,7 @@ from hashelld.takeover.hosts import Caller, assume
 
 
 READ_TIMEOUT_MS: Final = 5_000
+"""The time in which an agent has to print its metadata, or `deadtime` if that is longer."""
 
 
 class FenceAgents:
@@ -75,8 +76,9 @@ class FenceAgents:
         return [run for name in wanted if name not in {*self._known, *self._runs.values()} for run in self._read(name)]
 
     def _read(self, name: str) -> Iterable[RunAgent]:
+        timeout_ms = self._settings.patience_ms(READ_TIMEOUT_MS)
         try:
-            called = describing(Agent("stonith", "", name), self._settings.node, self._settings, READ_TIMEOUT_MS)
+            called = describing(Agent("stonith", "", name), self._settings.node, self._settings, timeout_ms)
         except AgentRefused:  # This is told when the device is started or called.
             return
         run = self._next_run()

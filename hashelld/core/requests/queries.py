@@ -39,7 +39,9 @@ if TYPE_CHECKING:
 
 
 REPORT_WAIT_MS: Final = 5_000
-"""So long after an order, queries stop waiting for the report. The DC repeats a lost one well within this time."""
+"""So long after an order, or `deadtime` if that is longer, queries stop waiting for the report. The DC repeats a lost
+one well within this time.
+"""
 QUEUE_MAX: Final = 256
 """More queries than these are answered at once."""
 CPU_MS: Final = 100
@@ -86,7 +88,7 @@ class Queries:
             order, ordered_ms = machines.member.newest_order
         else:
             order, ordered_ms = OrderKey(machines.state.epoch, machines.role.dc.controller.newest_call), now
-        waiting = _Waiting(event, order, ordered_ms + REPORT_WAIT_MS)
+        waiting = _Waiting(event, order, ordered_ms + machines.state.settings.patience_ms(REPORT_WAIT_MS))
         if not self._must_wait(now, waiting) or not self._needs_report(ask):
             return False
         self._waiting.append(waiting)

@@ -23,7 +23,10 @@ DOCUMENT_ROOM_BYTES = 900_000
 _PIPED_BYTES = 64 << 20
 """The shell refuses a file that is longer, so it needs no more of it."""
 LIMIT_S = 10.0
+"""A refused request is tried again for so long. An answer may take longer: half of the operation's timeout."""
 AGAIN_S = 0.1
+"""The pause between two tries. It only sets their pace."""
+_TIMEOUT_DIGITS_MAX = 12
 PASSING: tuple[str, ...] = ("lost", "no-dc", "busy")
 """Refusals after which a command is sent again. Setting a value twice does no harm."""
 PROTOCOL, TICKET = 1, 1
@@ -220,11 +223,13 @@ def _nameless_file() -> int:
 
 def answer_to(path: str, request: dict[str, object], *, is_queried: bool) -> dict[str, object] | None:
     """The daemon's answer; None if the shell has to answer. A daemon of an earlier release refuses `QUERIED`."""
-    until = time.monotonic() + LIMIT_S
+    until, timeout = time.monotonic() + LIMIT_S, variable("OCF_RESKEY_CRM_meta_timeout")
+    half_s = int(timeout) / 2_000 if timeout.isdecimal() and len(timeout) < _TIMEOUT_DIGITS_MAX else 0
+    answered_by = until + max(0, half_s - LIMIT_S)
     passing = PASSING
     while True:
         try:
-            answer = asked(path, request, max(AGAIN_S, until - time.monotonic()))
+            answer = asked(path, request, max(AGAIN_S, answered_by - time.monotonic()))
         except (OSError, Gone) as failure:
             if is_queried and not isinstance(failure, TimeoutError):
                 return None
