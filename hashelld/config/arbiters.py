@@ -14,6 +14,7 @@ from hashelld.model.ids import Millis
 
 TABLE: Final = "quorum.ping"
 INTERVAL_MS_MIN: Final = 100
+"""The least that the file may ask for: more requests would only load the ping nodes."""
 TARGETS_MAX: Final = 32
 
 Report = Callable[[str, int, str, str], None]

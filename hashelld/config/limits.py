@@ -33,6 +33,7 @@ DURATION_MS_MAX: Final = 10_000 * 86_400_000
 FILE_NAME_BYTES_HIGHEST: Final = 255
 DEFAULT_PORT: Final = 5409
 KEEPALIVE_MS_MIN: Final = 10
+"""The least that the file may ask for: the thread of the beats cannot keep a quicker pace."""
 
 # Beats.
 BEAT_TAG_BYTES: Final = 16
@@ -51,12 +52,17 @@ TURN_SHARE_MS: Final = 10
 POLL_MS_HIGHEST: Final = 2**31 - 1
 """The longest wait that `poll` takes."""
 WALL_JUMP_MS: Final = 1_000
+"""The core is told of a step of the wall clock that is larger than this. No timer uses that clock."""
 DROPS_REPORTED_EVERY_MS: Final = 1_000
+"""How often the counts of dropped messages are renewed. They are only shown."""
 MEMORY_RETURNED_EVERY_MS: Final = 5_000
-"""Only while messages are being dropped."""
+"""How often free memory goes back to the system while messages are being dropped. It only sets a pace."""
 DROPS_NOTED_EVERY_MS: Final = 60_000
+"""Dropped messages are logged this often at most, so that a flood does not fill the log."""
 FLUSH_MS: Final = 300
-"""How long libzmq may go on sending queued messages after the loop has ended."""
+"""How long libzmq may go on sending queued messages after the loop has ended. One that is not sent by then is like any
+lost message.
+"""
 
 LINES_KEPT: Final = 1_000
 """Log lines kept in memory for `hashell report`."""
@@ -71,6 +77,7 @@ HANDSHAKE_MS: Final = 2_000
 HEARTBEAT_TTL_MS_HIGHEST: Final = 6_553_599
 """ZMTP sends it as 16 bits, in tenths of a second."""
 RECONNECT_MS: Final = 50
+"""The pause after a failed connection attempt. The attempts never end, so it only sets their pace."""
 REBIND_TRIES: Final = 100
 REBIND_WAIT_MS: Final = 2
 """Between two tries. The loop is blocked meanwhile: all tries together must be shorter than any sensible deadtime."""
@@ -97,9 +104,11 @@ OUTPUT_BYTES_MAX: Final = 64 * 1024
 STDIN_BYTES_MAX: Final = DEVICE_BYTES_MAX + 1024
 """The size of a pipe's buffer: the whole input is written before the agent starts."""
 KILL_AFTER_MS: Final = 2_000
-"""The time between SIGTERM and SIGKILL."""
+"""The time between SIGTERM and SIGKILL. The agent has had its own timeout, or has lost its daemon."""
 ORPHANS_GONE_MS: Final = 5_000
-"""How long processes of an earlier daemon may take to end after SIGKILL. The daemon does not start before that."""
+"""How long processes of an earlier daemon may take to end after SIGKILL. If they take longer, the daemon exits, and its
+next start waits again.
+"""
 AGENTS_MAX: Final = 1_000
 """At the same time; further ones wait."""
 
@@ -107,6 +116,7 @@ AGENTS_MAX: Final = 1_000
 ASIDE_ROWS_MAX: Final = 1_000
 STORE_QUEUE_MAX: Final = 10_000
 STORE_BUSY_MS: Final = 1_000
+"""How long SQLite waits for the lock of another program, such as a backup. It does not limit a sync."""
 
 assert DATAGRAM_ROOM_BYTES <= 65_507 - 28, "a beat must fit into one UDP datagram"
 assert NODES_MAX * (NODE_NAME_LENGTH_MAX + 2) < BEAT_ROOM_BYTES // 2 + 512, (

@@ -18,6 +18,7 @@ from hashelld.wire.sector import INTERVAL_MS, PLACES_MAX, TKO
 
 
 INTERVAL_MS_MIN: Final[Millis] = 100
+"""The least that the file may ask for: a shared disk needs time for a write and a read."""
 TKO_MIN, TKO_HIGHEST = 4, 100
 KEYS: Final = ("path", "interval", "tko")
 TABLE: Final = "quorum.disk"

@@ -28,6 +28,7 @@ AGE_MAX_MS: Final = 90 * 24 * 3_600_000
 ones, and a few with a wrong date do not displace all others."""
 _TENTH: Final = -10
 RECENT_MS: Final = 24 * 3_600_000
+"""The status shows incidents that ended within this time. It is a time for people."""
 RECENT_SHOWN_MAX: Final = 100
 DIFFERS_MS: Final[Millis] = 3_000
 """After this time, a difference from the DC's copy is not just a message under way."""

@@ -26,6 +26,8 @@ SENTENCES: Final = {
     "peer.foreign-key": "{peer} ({address}) uses another cluster key, and cannot join.",
     "election.standing": "This node asks for votes to become DC.",
     "election.voted": "This node voted for {candidate} as DC.",
+    "election.late": "No DC is elected yet: check disks, load and network, or choose longer timers.",
+    "node.slow": "A write took {write_ms} ms, over a third of deadtime: use a faster disk, or longer timers.",
     "dc.elected": "This node is the DC now.",
     "dc.ended": "This node is no longer the DC: {reason}.",
     "dc.heard": "{dc} is the DC.",

@@ -6,7 +6,7 @@ from typing import Final
 
 from hashelld.core.events import MessageHeard
 from hashelld.core.state import NodeState
-from hashelld.model.ids import Incarnation, Millis, NodeId
+from hashelld.model.ids import LONG_AGO_MS, Incarnation, Millis, NodeId
 from hashelld.wire.attributes import AttributeAnswer, ReadAttribute, WriteAttribute
 from hashelld.wire.drops import Dropped
 from hashelld.wire.peer import Envelope, PreVote, PreVoteAnswer, Pulse, Refusal, Vote, VoteAnswer
@@ -38,7 +38,7 @@ class MessageChecks:
 
     def answer(self, now: Millis, peer: NodeId) -> None:
         """Show a peer that its messages arrive. The answer is a question, too: send one a deadtime at most."""
-        if now - self._pulsed_ms.get(peer, -1_000_000) >= self._state.settings.deadtime_ms:
+        if now - self._pulsed_ms.get(peer, LONG_AGO_MS) >= self._state.settings.deadtime_ms:
             self.ask(now, peer)
 
     def refusal(self, now: Millis, event: MessageHeard) -> str | None:

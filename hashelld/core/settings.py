@@ -18,6 +18,7 @@ from hashelld.wire.sector import INTERVAL_MS, TKO
 DEVICE, SUPERVISOR, SBD_MODE, OFF = MODES = ("device", "supervisor", "sbd", "off")
 """A watchdog of the kernel; a parent process that kills the daemon and its resources; one that sbd owns; none."""
 NOWAYOUT_S: Final = 120
+"""The timeout that such a watchdog is given when the daemon ends: time enough for a restart."""
 NOWAYOUT: Final = (
     f"the watchdog cannot be stopped (nowayout): it resets the machine within {NOWAYOUT_S} s after the daemon has"
     " stopped, unless the daemon has joined again"

@@ -41,7 +41,9 @@ Draw = Callable[[int, int], int]
 BEAT_UNREAD_MS: Final = 120
 """Beats are read in batches, so a peer's clock may seem behind by this much although it agrees with this node's."""
 WORK_CPU_MS: Final = 2_000
+"""The least processor time for work on a configuration; half of `deadtime` if that is longer."""
 WORK_CPU_MS_PER_OBJECT: Final = 5
+"""Work gets so much more processor time for each object. Waiting for a processor does not count."""
 
 
 class NodeState:

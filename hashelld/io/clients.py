@@ -40,6 +40,8 @@ DAEMON_USER: Final = "hacluster"
 _NO_MEMBER: Final = f"user {{}} may not talk to hashelld; only root and members of the group {GROUP} may"
 _NAMELESS: Final = "uid "
 """Before the number of a user who has no name."""
+_PROBE_S: Final = 1.0
+"""How long a connection to an old socket may take. The kernel accepts or refuses it, not the daemon."""
 
 
 class SocketTaken(Exception):
@@ -356,7 +358,7 @@ def _remove_stale(path: str) -> None:
     if not stat.S_ISSOCK(os.lstat(path).st_mode):
         raise SocketTaken(f"{path}: exists but is not a socket (remove it, or choose another path with [node] socket)")
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as probe:
-        probe.settimeout(1.0)
+        probe.settimeout(_PROBE_S)
         try:
             probe.connect(path)
         except (ConnectionRefusedError, FileNotFoundError):

@@ -27,6 +27,7 @@ NODE_VARIABLE: Final = "HASHELL_STATE"
 _BOOT_ID: Final = Path("/proc/sys/kernel/random/boot_id")
 _PROC: Final = Path("/proc")
 _POLL_MS: Final = 20
+"""How often the agents of an earlier daemon are looked for. It only sets a pace."""
 _FLAGS: Final = os.O_RDWR | os.O_CREAT | os.O_APPEND | os.O_CLOEXEC | os.O_NOFOLLOW
 _WORDS_SIGNED: Final = 2
 """How many words at the end of an agent's command line its token names. An interpreter adds words at the front."""

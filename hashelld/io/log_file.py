@@ -12,7 +12,7 @@ from hashelld.config.limits import LINES_KEPT
 
 MODE: Final = 0o640
 CLOSE_S: Final = 2.0
-"""How long an ending daemon waits for its last lines to be written."""
+"""How long an ending daemon waits for its last lines to be written. A disk that hangs must not keep it."""
 _FLAGS: Final = os.O_WRONLY | os.O_APPEND | os.O_CREAT | os.O_CLOEXEC | os.O_NONBLOCK | os.O_NOCTTY
 
 

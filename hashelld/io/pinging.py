@@ -26,6 +26,7 @@ KINDS: Final = (socket.SOCK_DGRAM, socket.SOCK_RAW)
 REMEMBERED_MAX: Final = 64
 """How many of the latest requests can still be answered."""
 _PROGRAM_WAITS_S: Final = 2
+"""How long the program `ping` waits for one answer. The ping node's kernel answers, however busy it is."""
 _TOKEN_BYTES: Final = 8
 _PACKET_BUFFER_BYTES: Final = 2_048
 _SOL_RAW, _ICMP_FILTER, _ICMPV6_FILTER = 255, 1, 1

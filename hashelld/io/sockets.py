@@ -45,6 +45,7 @@ _TCP_THIN_LINEAR_TIMEOUTS: Final = 16
 _TCP_RTO_MAX_MS: Final = 44
 """Another one, since Linux 6.15: the longest time between later retransmissions."""
 _REPEATED_AFTER_MS: Final = 1_000
+"""The least value that Linux takes for that option. A retransmission voids nothing."""
 _LINK_MARK: Final = b"/"
 """Separates node name and link number in a routing id. Node names cannot contain it."""
 

@@ -27,6 +27,8 @@ __all__ = ["FILE_NAME", "MARK_NAME", "Store", "StoreUnusable"]
 
 FILE_NAME: Final = "hashelld.sqlite"
 MARK_NAME: Final = f"{FILE_NAME}-mark"
+_CLOSE_MS: Final = 5_000
+"""How long an ending daemon waits for its writes. Nobody was told of one that is not done by then."""
 
 
 class Store:
@@ -85,7 +87,7 @@ class Store:
         oldest = next(iter(self._waiting.copy().values()), None)
         return 0 if oldest is None else now - oldest
 
-    def close(self, wait_ms: Millis = 5_000) -> None:
+    def close(self, wait_ms: Millis = _CLOSE_MS) -> None:
         """Finish the queued writes, but wait no longer than this."""
         if self._thread.ident is None:
             self._opening.close()

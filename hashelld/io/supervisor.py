@@ -28,6 +28,7 @@ ENDED: Final = 1
 _PET, _END, _DISARM = b"p", b"e", b"V"
 _FORWARDED: Final = (signal.SIGTERM, signal.SIGINT, signal.SIGHUP, signal.SIGUSR1)
 _POLL_MS: Final = 10
+"""How often the supervisor looks for processes that it has killed. It only sets a pace."""
 _READ_BYTES: Final = 4_096
 
 

@@ -20,6 +20,7 @@ PETS_IN_TIMEOUT: Final = 8
 _WDIOC_SETTIMEOUT: Final = 0xC0045706
 _MAGIC_CLOSE: Final = b"V"
 _SHORTEST_S: Final = 1
+"""The shortest timeout that a device takes, for a node that is to be reset now."""
 _FIRST_DEVICE: Final = "10:130"
 """The numbers of /dev/watchdog, which is another name for watchdog0."""
 

@@ -85,7 +85,9 @@ from hashelld.wire.drops import Dropped
 Draw = Callable[[int, int], int]
 """Returns a random integer between two others, both included."""
 _FOR_EVER_MS: Final[Millis] = 1 << 62
+"""A moment that the clock never reaches."""
 _FAST_BELOW_MS: Final[Millis] = 500
+"""With a shorter `deadtime`, the start of an agent lets the beats go on meanwhile, which costs time."""
 
 
 class StartFailed(Exception):

@@ -53,6 +53,7 @@ class Action(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
     operation: str = ""
     interval_ms: int = 0
     timeout_ms: int = 20_000
+    """Pacemaker's default; a plan gives each operation its own."""
     start_delay_ms: int = 0
     agent: Agent | None = None
     parameters: dict[str, str] = {}

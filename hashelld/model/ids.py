@@ -13,6 +13,8 @@ ConstraintId = NewType("ConstraintId", str)
 
 Millis = int
 """Milliseconds of CLOCK_BOOTTIME. The variable's name tells whether it is a point in time or a duration."""
+LONG_AGO_MS: Final[Millis] = -(1 << 62)
+"""The time of what has never happened: every wait since then is over."""
 
 NUMBER_HIGHEST: Final = 1 << 62
 """Upper limit for epochs, serials and incarnations: it fits into a store, and there is always a next number."""

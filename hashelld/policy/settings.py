@@ -16,6 +16,7 @@ from hashelld.policy.attributes import Attributes
 
 
 DEFAULT_TIMEOUT_MS: Final = 20_000
+"""Pacemaker's default for an operation; `timeout` and `op_defaults` change it."""
 
 
 def read_settings(attributes: Attributes, *, has_watchdog: bool | None = None) -> ClusterProperties:

@@ -16,7 +16,7 @@ from hashelld.wire.log import DISK, HIGHEST, LOWEST, Electorate
 
 VOTES_MAX: Final = 100
 WINDOW_MS: Final = 10_000
-"""last_man_standing_window if none was given."""
+"""Corosync's default for last_man_standing_window; the user can give another."""
 NO_ARBITER: Final = "is a node of the cluster and may run resources, so it cannot be the arbiter"
 
 

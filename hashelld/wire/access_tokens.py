@@ -7,8 +7,11 @@ import msgspec
 
 HOUR_MS: Final = 3_600_000
 SESSION_MS: Final = 8 * HOUR_MS
+"""A token is valid for a working day, unless the user asks for another time."""
 VALID_MS_MIN: Final = 60_000
+"""A user could hardly use a token that ends sooner."""
 VALID_MS_MAX: Final = 366 * 24 * HOUR_MS
+"""Every token ends, so that a forgotten one does not stay valid."""
 
 
 class AccessToken(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):

@@ -24,7 +24,9 @@ ASK_BYTES_MAX: Final = 7 << 20
 """Limit for a request: a commit can bring the largest configuration. Other requests have at most 1 MiB."""
 OLDER_REQUEST_BYTES: Final = (1 << 20) - 4096
 ISOLATION_MIN_MS: Final = 1_000
+"""The shortest cut that a crash test may ask for; the shell chooses the time."""
 ISOLATION_MAX_MS: Final = 60_000
+"""The longest such cut: it ends by itself, even if the shell is gone."""
 
 
 class GetCib(msgspec.Struct, frozen=True, omit_defaults=True, tag="get-cib"):

@@ -28,6 +28,7 @@ PLACES_MAX: Final = 32
 """For how many nodes a disk can have places."""
 PLACES: Final = 16
 INTERVAL_MS: Final[Millis] = 1_000
+"""The default of the quorum disk's `interval`; hashelld.toml changes it."""
 TKO: Final = 8
 _FRAME: Final = struct.Struct(">4sHHHHI")
 """Magic, format, place, copy, length of the value; CRC of the whole block with this field zero."""

@@ -92,6 +92,11 @@ def test_the_answer_is_printed(desk, answer, came):
     assert desk.call("crm_node", answers=(answer,)) == came
 
 
+@pytest.mark.parametrize("timeout", ["240000", "", "-1", "2min", "9" * 30])
+def test_any_timeout_of_the_operation_leaves_time_for_the_answer(desk, timeout):
+    assert desk.call("crm_node", answers=(Done(),), OCF_RESKEY_CRM_meta_timeout=timeout) == (0, "", "")
+
+
 def test_it_tries_again_after_a_conflict(desk):
     assert desk.call("crm_attribute", answers=(CONFLICT, CONFLICT, Committed(NO_VERSION))) == (0, "", "")
     assert len(desk.asked) == 3

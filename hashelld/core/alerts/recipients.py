@@ -17,6 +17,7 @@ from hashelld.policy.rules import Facts
 
 
 TIMEOUT_MS: Final = 30_000
+"""Pacemaker's default for an alert agent; the meta attribute `timeout` changes it."""
 TIME_FORMAT: Final = "%H:%M:%S.%06N"
 _BY_DEFAULT: Final = (NODES, FENCING, RESOURCES)
 

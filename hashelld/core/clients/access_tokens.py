@@ -31,10 +31,11 @@ from hashelld.wire.log import Author
 TOKENS_MAX: Final = 1_000
 OF_USER_MAX: Final = 50
 LINK_MS: Final = 10 * 60_000
-"""A link can be opened for so long."""
+"""A link can be opened for so long. It is a time for people, not for machines."""
 PURPOSE_LENGTH_MAX: Final = 100
 LOGIN_NAME_LENGTH: Final = 256
 REFUSED_NOTED_EVERY_MS: Final = 60_000
+"""Refused tokens are logged this often at most, so that guessing does not fill the log."""
 ID_LENGTH: Final = 8
 _DRAW_BITS: Final = 64
 _DRAWS: Final = 4

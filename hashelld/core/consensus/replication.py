@@ -33,7 +33,7 @@ from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.effects import Persist
 from hashelld.core.log import Log, advance
 from hashelld.core.state import NodeState
-from hashelld.model.ids import NO_VERSION, Epoch, Millis, NodeId, Version
+from hashelld.model.ids import LONG_AGO_MS, NO_VERSION, Epoch, Millis, NodeId, Version
 from hashelld.takeover.votes import is_quorum
 from hashelld.wire.codec import ENVELOPE_BYTES_MAX, fitting
 from hashelld.wire.log import Barrier, Change, Checkpoint, Commit, ElectorateChange, Entry, Founding
@@ -66,7 +66,7 @@ class _Progress:
         """The node's log differs, and it is not known where: it is sent all entries after the base."""
         self.needs_install = False
         """The entries that the node needs are compacted away: it is sent the checkpoint."""
-        self.sent_ms: Millis = -1_000_000
+        self.sent_ms: Millis = LONG_AGO_MS
 
 
 class DcReplication:

@@ -38,6 +38,7 @@ from hashelld.wire import work
 
 
 RETRY_MS: Final = 5_000
+"""The pause after a failed fencing. The claim never gives up, so it only spares the device."""
 _SILENT: Final = "claim-ping"
 
 

@@ -48,6 +48,7 @@ QUEUE_MAX: Final = 1000
 _CHECK_FACTOR: Final = 3
 """The check of a commit gets more time than a node's own plan: if it is ended, the commit is refused."""
 _NEXT_MS: Final = 2
+"""The pause between two commits, in which the loop handles other events."""
 
 
 class _Asked(NamedTuple):

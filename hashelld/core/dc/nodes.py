@@ -36,7 +36,7 @@ from hashelld.core.properties import counts_on_watchdogs, waits_for_watchdogs
 from hashelld.core.state import NodeState
 from hashelld.core.statuses.held import HeldStatus
 from hashelld.model.history import NodeStatus
-from hashelld.model.ids import Incarnation, Millis, NodeId, Version
+from hashelld.model.ids import LONG_AGO_MS, Incarnation, Millis, NodeId, Version
 from hashelld.takeover.votes import is_quorum
 from hashelld.wire.log import (
     Admission,
@@ -217,7 +217,7 @@ class ClusterNodes:
                 continue
             if not self._has_our_timings(node) or state.off_nodes.is_off(node) or self.is_deleted(node):
                 continue
-            if now - self._asked_ms.get(node, -1_000_000) >= state.settings.again_ms // 2:
+            if now - self._asked_ms.get(node, LONG_AGO_MS) >= state.settings.again_ms // 2:
                 self._asked_ms[node] = now
                 state.note("join.asked", peer=node)
                 state.send(node, JoinRequest(void, self.survivors.get(node, ""), state.off_nodes.outlived(node)))

@@ -32,9 +32,12 @@ from hashelld.wire.log import Author, Electorate, ElectorateChange, Entry
 
 
 READY_MS: Final = 10_000
-"""A request waits so long for a new arbiter, and for a disk `_ROUNDS` of its intervals longer."""
+"""A request waits so long for a new arbiter, or `warntime` if that is longer, and for a disk `_ROUNDS` of its intervals
+more. Then it is refused and can be repeated: the arbiter goes on storing the log.
+"""
 _ROUNDS: Final = 4
 _LOOK_MS: Final = 100
+"""How often a waiting request is looked at. It only sets a pace."""
 _BUSY: Final = Refused(
     "busy",
     "another change of votes or modes is not complete yet; nothing was changed",

@@ -20,7 +20,9 @@ TIMES_MIN: Final = 5
 SPAN_MIN_MS: Final[Millis] = 10_000
 """A row is reported once it has so many plans, and has lasted so long."""
 QUIET_MS: Final[Millis] = 60_000
+"""A row ends after so long without a plan. Only the report depends on it."""
 RESTED_MS: Final[Millis] = 3_000
+"""A row also ends when the DC has been idle for so long. Only the report depends on it."""
 REASONS_SHOWN: Final = 3
 TOLD_MAX: Final = 50
 

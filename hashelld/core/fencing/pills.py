@@ -27,6 +27,7 @@ from hashelld.wire.features import SBD
 
 
 LOOK_MS: Final = 1_000
+"""How often the daemon looks at sbd. The looks never end, so it only sets their pace."""
 CONFIRM_MS: Final = 200
 """A second look comes so soon when sbd seems gone. The reset of a machine may end sbd just before it ends this daemon,
 and a last beat that said so would void the pill that has worked.

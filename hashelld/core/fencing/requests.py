@@ -34,6 +34,7 @@ Objection: TypeAlias = Callable[[NodeId], str]
 Key = tuple[NodeId, ResourceId | None]
 """A target, and the only device that is meant, if there is one."""
 LIST_AGE_MAX_MS: Final = 60_000
+"""A device's list of nodes is used again for so long, as in Pacemaker. Then the device is asked."""
 VERIFY_TIMEOUT_MS: Final = 5_000
 """If a device does not answer by then, its report is believed: to wait longer would prolong the outage."""
 

@@ -37,6 +37,7 @@ from hashelld.policy.no_quorum import (
 
 
 RETRY_MS: Final = 5_000
+"""The pause before a node plans its own stops again. It never gives up, so this only sets a pace."""
 _LOCAL: Final = NodeId("~")
 """Not the name of a node: orders of this epoch come from this node only."""
 

@@ -22,8 +22,9 @@ MISSED_TOLERATED: Final = 1
 HURRY_FACTOR: Final = 4
 """So many beats instead of one: with 30 % loss, six in a row are lost every few minutes, and twenty-four never."""
 HURRY_MS: Final = 5_000
-"""It sends more beats for so long after the last report that some are missing."""
+"""It sends more beats for so long after the last report that some are missing. Each report renews that."""
 PACE_MS_MIN: Final = 5
+"""Beats are never closer than this: more of them would only load the machines."""
 _ALL: Final = (1 << RECENT) - 1
 
 

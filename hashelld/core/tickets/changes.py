@@ -28,7 +28,7 @@ _RENEWED: Final = frozenset({EXPIRES, "term", LAST_GRANTED})
 _RESERVED: Final = ("id", "granted", "standby")
 """Pacemaker's XML has these beside the attributes."""
 _END_OF_TIME_S: Final = 253_402_300_800
-"""The year 10000."""
+"""The year 10000, from which on a date cannot be printed."""
 
 
 def flaw_of(request: SetTicket) -> str:

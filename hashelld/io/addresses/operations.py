@@ -49,7 +49,9 @@ Steps = Generator[Millis, None, None]
 _OCF_ERR_PERM: Final = 4
 _PARAMETER: Final = "OCF_RESKEY_"
 _DAD_LOOK_MS: Final = 20
+"""How often the result of the search for a duplicate address is read. It only sets a pace."""
 _PROBES, _PROBE_MS = 2, 500
+"""How long another host gets to answer each probe for an address. Its kernel answers, however busy it is."""
 _ARP_BYTES: Final = 42
 _TRACES: Final = "/var/lib/heartbeat/trace_ra"
 

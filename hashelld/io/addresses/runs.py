@@ -24,6 +24,7 @@ from hashelld.model.ids import Millis
 
 _OPERATIONS: Final = frozenset({"start", "stop", "monitor"})
 _JOIN_S: Final = 2.0
+"""How long an ending daemon waits for the thread. The next daemon probes what was left undone."""
 
 
 class _Run(msgspec.Struct, frozen=True):

@@ -30,6 +30,7 @@ from hashelld.model.ids import Millis, ResourceId
 _SETTLE_MS: Final[Millis] = 200
 """After an interface has come up, its addresses and routes get so long to follow."""
 _WAIT_MAX_MS: Final[Millis] = 60_000
+"""A longer wait is made in several steps, so that `poll` can take it."""
 
 
 class Task:

@@ -32,6 +32,7 @@ _IDLE: Final = "ZXTt"
 _BLOCK_BYTES: Final = 4096
 _NAME_BYTES: Final = 64
 _SLOT_WAIT_S: Final = 0.02
+"""How long the loop waits for the name of a slot. A later look finds one that took longer."""
 
 
 class SbdWatch:

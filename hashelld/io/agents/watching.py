@@ -22,6 +22,7 @@ from hashelld.model.ids import Millis
 _SYS_PIDFD_OPEN: Final = 434
 """The same on all architectures but Alpha and MIPS, where it fails."""
 _POLL_MS: Final = 20
+"""How often a process is looked at where the kernel cannot report its end. It only sets a pace."""
 _LIBC: Final = ctypes.CDLL(None, use_errno=True)
 
 

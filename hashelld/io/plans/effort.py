@@ -27,6 +27,7 @@ _FRAMES: Final = 3_000
 """The policy engine follows chains of colocations by recursion. Many more frames could overflow the stack."""
 _STATM_BYTES: Final = 200
 _LOOK_EVERY_S: Final = 0.01
+"""How often work is checked against its bounds. It only sets a pace."""
 
 Result = TypeVar("Result")
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Final
+
 from msgspec.structs import replace
 
 from hashelld.model.history import (
@@ -25,6 +27,8 @@ from hashelld.policy.state.situation import Situation
 
 _COUNTED = frozenset({"start", "promote", "monitor"})
 _PLAIN_PROBES = frozenset({OCF_OK, OCF_NOT_RUNNING, OCF_RUNNING_PROMOTED, 190, 191})
+PAST_MS: Final = 1_000
+"""A plan is made so long after something expires, as in Pacemaker, which counts whole seconds."""
 
 
 def count_failures(notes: Observation, item: Item, at: int) -> Tally | None:
@@ -48,7 +52,7 @@ def count_failures(notes: Observation, item: Item, at: int) -> Tally | None:
     span_ms = item.failure_timeout_ms
     is_expired = bool(span_ms and total > 0 and last_ms) and notes.situation.now_ms > last_ms + span_ms
     if total > 0 and span_ms and last_ms and not is_expired:
-        notes.situation.wake_at(last_ms + span_ms + 1000)
+        notes.situation.wake_at(last_ms + span_ms + PAST_MS)
     item.tallies[at] = tally = Tally(total, last_ms, is_expired, ignored=ignored)
     return tally
 

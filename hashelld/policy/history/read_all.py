@@ -6,7 +6,7 @@ from hashelld.model.history import OCF_NOT_RUNNING, ActionResult, OpStatus
 from hashelld.model.ids import without_number
 from hashelld.policy.history.blocked import forgotten, is_void
 from hashelld.policy.history.consequences import conclude, note_known, stay_stopped
-from hashelld.policy.history.fail_counts import add_fillers, count_failures
+from hashelld.policy.history.fail_counts import PAST_MS, add_fillers, count_failures
 from hashelld.policy.history.match_items import item_of
 from hashelld.policy.history.observation import Observation
 from hashelld.policy.history.operations import Reading
@@ -129,7 +129,7 @@ def _lock(notes: Observation, item: Item, node: Node, since_ms: int) -> None:
         return
     item.lock_node, item.lock_ms = node.index, since_ms
     if settings.lock_limit_ms:
-        notes.situation.wake_at(since_ms + settings.lock_limit_ms + 1000)
+        notes.situation.wake_at(since_ms + settings.lock_limit_ms + PAST_MS)
 
 
 def _adopt_fillers(notes: Observation, node: Node) -> None:

@@ -22,6 +22,7 @@ from hashelld.policy.state.stages import Kind
 
 _PORT: Final = "3121"
 _MONITOR_MS: Final = 60_000
+"""The interval of the monitor that Pacemaker gives to the parts of a bundle."""
 _HOST_HIGHEST: Final = 254
 """The last host number in a network; 255 is the broadcast address."""
 _ADDRESS: Final = pattern(r"(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})\Z", re.ASCII)

@@ -14,6 +14,7 @@ from hashelld.policy.state.stages import Kind
 
 _TIMEOUT = "30s"
 _INTERVAL_MS = 30_000
+"""The interval of the monitor that Pacemaker gives to the connection of a guest node."""
 
 
 def add_connection(

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from hashelld.policy.settings import DEFAULT_TIMEOUT_MS
+
 
 class Op:
     """One configured operation, with its options parsed."""
@@ -14,7 +16,7 @@ class Op:
         name: str,
         interval_ms: int,
         *,
-        timeout_ms: int = 20_000,
+        timeout_ms: int = DEFAULT_TIMEOUT_MS,
         start_delay_ms: int = 0,
         role: str = "",
         on_fail: str = "",
