@@ -428,8 +428,8 @@ class Node:
             self.no_quorum.end()
         expected = frozenset({role.heard}) if role.heard is not None else frozenset()
         if role.dc is not None:
-            expected = frozenset(peer for peer in state.membership.heard if role.dc.nodes.is_joined(peer))
-        state.membership.expect_messages(now, expected)
+            expected = role.dc.nodes.answering
+        state.membership.expect_messages(now, expected, is_dc=role.dc is not None)
         if now - self._pulse_ms >= PULSE_FACTOR * state.settings.deadtime_ms:
             self._pulse_ms = now
             # Every node that hears a DC expects its messages, even before it has joined.
@@ -469,7 +469,7 @@ class Node:
         machines.stop_all.end()
         state.accept(Epoch(state.promised, state.node))
         machines.disk.on_office(state.epoch)
-        dc = Dc(state, machines.disk, machines.lrm, machines.fencer, machines.moves, now)
+        dc = Dc(state, machines.disk, machines.lrm, machines.fencer, machines.moves, self.role.offers, now)
         dc.controller.rest_until(machines.arbiter.plans_after_ms(now))
         machines.fencer.history.adopt(last_summary(self.role.summary).fenced)
         machines.member.on_own_office(dc.nodes.replication.epoch)

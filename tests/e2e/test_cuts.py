@@ -18,18 +18,20 @@ import pytest
 from hashelld.wire.sector import BLOCK_BYTES
 from tests.e2e.load.observers import Interval, intervals, overlaps
 from tests.labs.hosts.netns import GATEWAY, Host, Network, file_of, ip
+from tests.labs.loopback import CALM, TIMERS
 from tests.labs.waiting import wait_until
 from tests.takeover.matrix import DISK_SCHEME, FENCED, PING, TIE_BREAKER, rows
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("root", "ip")]
 
-MAJORITY, ARBITER = "majority", "network arbiter"
+MAJORITY, ARBITER, PATIENT = "majority", "network arbiter", "majority with long timers"
 DISK = '[quorum.disk]\npath = "{disk}"\ninterval = "500ms"\ntko = 6'
 TIMING = ("--interval", "500ms", "--tko", "6")
 QUORUM = {
     MAJORITY: "",
     ARBITER: "",
+    PATIENT: 'takeover_delay = "10s"',
     TIE_BREAKER: "auto_tie_breaker = true",
     FENCED: "two_node = true",
     PING: f'two_node = true\ntakeover_delay = "6s"\n[quorum.ping]\naddresses = ["{GATEWAY}"]',
@@ -72,7 +74,8 @@ class Cluster:
         arbiter = list(hosts)[-1] if story.scheme == ARBITER else ""
         for host in hosts.values():
             quorum = QUORUM[story.scheme].format(disk=self._disk)
-            host.write("/etc/hashell/hashelld.toml", file_of(host, hosts, quorum, arbiter=arbiter))
+            timers = CALM if story.scheme == PATIENT else TIMERS
+            host.write("/etc/hashell/hashelld.toml", file_of(host, hosts, quorum, timers, arbiter))
             host.boot()
         first = self["1"]
         if story.scheme == DISK_SCHEME:
@@ -96,6 +99,17 @@ class Cluster:
         for part in parts:
             for digit in part:
                 ip(switch, f"link set {self[digit].port} master part{part}")
+
+    def cut_link(self, one: str, other: str) -> None:
+        """Let two nodes send their packets for each other to a card that does not exist."""
+        for sender, receiver in ((one, other), (other, one)):
+            entry = f"{self[receiver].address} lladdr 02:00:00:00:00:ff nud permanent dev eth0"
+            ip(self[sender].namespace, f"neighbour replace {entry}")
+
+    def elections(self) -> int:
+        """How often a DC was elected, by the logs of all nodes."""
+        logs = (host.path("/var/lib/hashell/log").read_text() for host in self._network.hosts.values())
+        return sum(log.count("dc.elected") for log in logs)
 
     def rejoin(self, digits: str) -> None:
         """Move the ports of these nodes back to the gateway's switch."""
@@ -205,6 +219,20 @@ def test_cuts(tmp_path, story):
             cluster.cut(parts)
             cluster.await_verdicts({part: "quorum" if part == survivors else "none" for part in parts})
             cluster.await_signer(survivors)
+        cluster.check()
+
+
+def test_with_two_bad_links_among_four_nodes_the_dc_stays_and_takes_over(tmp_path):
+    """Each node misses one that the others hear, so none would be a better DC."""
+    with running(tmp_path, Story(PATIENT, 4, "node1", ())) as cluster:
+        dc, elections = cluster.dc("1"), cluster.elections()
+        lost, *others = "1234".replace(dc, "")
+        cluster[dc].shell("--yes", "configure", "location", "prefer-lost", "tick", "200:", f"node{lost}").ok()
+        cluster.await_signer(lost)
+        cluster.cut_link(*others)
+        cluster.cut_link(dc, lost)
+        cluster.await_signer(dc + "".join(others))
+        assert cluster.elections() == elections
         cluster.check()
 
 

@@ -16,6 +16,7 @@ from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.consensus.two_node import Confirmed
 from hashelld.core.dc.commits import Commits
 from hashelld.core.dc.controller import Controller
+from hashelld.core.dc.handover import Offers
 from hashelld.core.dc.moves import Moves
 from hashelld.core.dc.nodes import ClusterNodes
 from hashelld.core.dc.pictures.sender import PictureSender
@@ -45,12 +46,19 @@ class Dc:
     """The parts of the DC's work. It is made at every election, and dropped when the node stops being DC."""
 
     def __init__(
-        self, state: NodeState, disk: QuorumDiskVote, lrm: Lrm, fencer: Fencer, moves: Moves, now: Millis
+        self,
+        state: NodeState,
+        disk: QuorumDiskVote,
+        lrm: Lrm,
+        fencer: Fencer,
+        moves: Moves,
+        offers: Offers,
+        now: Millis,
     ) -> None:
         self._state = state
         self._lrm = lrm
         self._quorum_disk = disk
-        self.nodes = ClusterNodes(state, disk, fencer.agents, now)
+        self.nodes = ClusterNodes(state, disk, fencer.agents, offers, now)
         self.voters = Voters(state, disk, self.nodes)
         self.quorum_changes = QuorumChanges(state, disk, self.nodes, self.voters)
         self.tickets = TicketOffice(state, self.nodes)

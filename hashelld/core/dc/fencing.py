@@ -2,7 +2,7 @@
 
 Fencing:
 
-- No device is called against a lost node while that node and those that hear it are a quorum: the DC hands over instead
+- No device is called against a lost node while that node and those that hear it are a quorum, and there is a better DC
   (hashelld-safety(7), Do not fence what others hear).
 - A success counts only if `Survivors` believes it, and only for the newest known incarnation of the node
   (hashelld-safety(7), A confirmation holds for one incarnation).
@@ -26,9 +26,7 @@ from msgspec.structs import replace
 
 from hashelld.agents.fence import PLUG
 from hashelld.cib.properties import properties
-from hashelld.core.dc.handover import successor as next_dc
-from hashelld.core.dc.handover import successors
-from hashelld.core.dc.nodes import Wait
+from hashelld.core.dc.handover import Wait
 from hashelld.core.dc.survivors import Survivors
 from hashelld.core.fencing.requests import FencingDone
 from hashelld.model.action import Action, ActionKind
@@ -193,11 +191,7 @@ class DcFencing:
         It may not if the node is lost, and peers that hear it may be a quorum with it. A DC that is to be fenced itself
         hands over if any voter can succeed it: only another node can see that it is off.
         """
-        if node == self._state.node:
-            heirs = successors(self._state, self._nodes)
-            successor: NodeId | Wait | None = next_dc(self._state, self._nodes) or (Wait.WAIT if heirs else None)
-        else:
-            successor = self._successor(now, node)
+        successor = self._nodes.successors.best() if node == self._state.node else self._successor(now, node)
         if successor is None:
             return True
         if not isinstance(successor, Wait):

@@ -6,14 +6,14 @@
   as unclean, so that the plan fences it. Otherwise it is pending, and the view forbids all starts (hashelld-safety(7),
   Account for every node before starting anything).
 - Without fencing, a lost node counts as off after `takeover_delay`, measured by this DC alone.
-- If a lost node and those that still hear it are a quorum, the DC hands over instead of acting against it
-  (hashelld-safety(7), Do not fence what others hear).
+- If a lost node and those that still hear it are a quorum, the DC hands over to a better one instead of acting against
+  it (`handover`).
+- A node that was off and fails to join again is left out (`latecomers`).
 - Whatever changes the input of plans calls `replan`.
 """
 
 from __future__ import annotations
 
-from enum import Enum
 from itertools import filterfalse
 
 from msgspec.structs import replace
@@ -21,11 +21,12 @@ from msgspec.structs import replace
 from hashelld.cib.maintenance import is_in_maintenance, may_leave_running, why_kept
 from hashelld.cib.properties import properties
 from hashelld.cib.view import ClusterView, NodeView
-from hashelld.core.consensus.arbiter import rank
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.consensus.replication import DcReplication
 from hashelld.core.dc.arrivals import Arrivals
 from hashelld.core.dc.fabric import FabricPaths
+from hashelld.core.dc.handover import RECHECK_FACTOR, Offers, Successors, Wait
+from hashelld.core.dc.latecomers import Latecomers
 from hashelld.core.dc.locks import with_locks
 from hashelld.core.dc.orders import Orders
 from hashelld.core.dc.rejoin import Rejoins
@@ -37,7 +38,6 @@ from hashelld.core.state import NodeState
 from hashelld.core.statuses.held import HeldStatus
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import LONG_AGO_MS, Incarnation, Millis, NodeId, Version
-from hashelld.takeover.votes import is_quorum
 from hashelld.wire.log import (
     Admission,
     Change,
@@ -54,27 +54,17 @@ from hashelld.wire.log import (
 from hashelld.wire.peer import Join, JoinRequest, LeaveGranted, LeftRunning
 
 
-RECHECK_FACTOR = 3
-"""This many keepalives after the DC has lost a node, the beats of healthy peers tell whether they have lost it, too."""
 CANNOT_LEAVE = "cannot leave"
-
-
-class Wait(Enum):
-    """An answer that is not known yet: ask again later."""
-
-    WAIT = "wait"
-
-
-WAIT = Wait.WAIT
 
 
 class ClusterNodes:
     """What a DC knows of its cluster; made anew at every election."""
 
-    def __init__(self, state: NodeState, disk: QuorumDiskVote, agents: FenceAgents, now: Millis) -> None:
+    def __init__(
+        self, state: NodeState, disk: QuorumDiskVote, agents: FenceAgents, offers: Offers, now: Millis
+    ) -> None:
         self._state = state
         self._agents = agents
-        self._disk = disk
         self.took_ms = now
         """When this node became DC."""
         self._awaits_ms = state.met_ms(now)
@@ -84,6 +74,7 @@ class ClusterNodes:
         self.orders = Orders()
         self.arrivals = Arrivals(self.orders)
         self.rejoins = Rejoins(state, self.replication, self.is_joined)
+        self.latecomers = Latecomers(state, self.is_joined)
         self.statuses: dict[NodeId, HeldStatus] = {}
         """What each node has last reported to this DC, with the results of orders that came since.
 
@@ -99,6 +90,7 @@ class ClusterNodes:
 
         The request ends with that incarnation. Otherwise a daemon that was started again would be sent away.
         """
+        self.successors = Successors(state, disk, self.replication, offers, self.leaving, now)
         self.kept: dict[NodeId, str] = {}
         """The nodes that cannot leave, with the reason."""
         self._granted: set[NodeId] = set()
@@ -210,6 +202,8 @@ class ClusterNodes:
     def ask_joins(self, now: Millis, void: int) -> None:
         """Ask connected nodes that have not joined, and repeat this. They must not begin orders up to `void`."""
         state = self._state
+        for node in sorted(self.latecomers.on_time(now, self.configured)):
+            self.replan(f"{node} did not join in time")
         for node in self.configured:
             if node == state.node or self.is_joined(node) or not state.membership.is_heard(node):
                 continue
@@ -221,6 +215,19 @@ class ClusterNodes:
                 self._asked_ms[node] = now
                 state.note("join.asked", peer=node)
                 state.send(node, JoinRequest(void, self.survivors.get(node, ""), state.off_nodes.outlived(node)))
+
+    @property
+    def answering(self) -> frozenset[NodeId]:
+        """The connected peers whose messages have to arrive: those that have joined, or were asked long ago."""
+        state = self._state
+        asked = (node for node in self.latecomers.late if node in self._asked_ms and not state.needs_upgrade(node))
+        return state.membership.heard & {*filter(self.is_joined, state.membership.heard), *asked}
+
+    def is_left_out(self, now: Millis, node: NodeId) -> bool:
+        """Was the node off, and does the cluster go on without it because it has failed to join again?"""
+        if node in self.statuses or not self.latecomers.has_run_nothing(node):
+            return False
+        return node in self.latecomers.late or self.is_lost(now, node)
 
     def _has_our_timings(self, node: NodeId) -> bool:
         """Does the node's hashelld.toml have the same timings as this one's? If not, a notice says so."""
@@ -258,6 +265,10 @@ class ClusterNodes:
             return now - self._awaits_ms >= state.settings.initdead_ms
         return presence is Presence.LOST
 
+    def is_unaccounted(self, now: Millis, node: NodeId) -> bool:
+        """Is it lost, and may it still run resources?"""
+        return self.is_lost(now, node) and not self._state.off_nodes.is_off(node) and not self.is_left_out(now, node)
+
     def look_for_missing(self, now: Millis) -> None:
         """Plan again when a node that was never heard becomes lost: only time passes, and no event tells of it."""
         never = (node for node in self.places if self._state.membership.presence(node) is Presence.NEVER)
@@ -267,45 +278,8 @@ class ClusterNodes:
         self._missing = missing
 
     def successor_for(self, now: Millis, target: NodeId) -> NodeId | Wait | None:
-        """The peer to which this DC has to hand over instead of acting against a lost node.
-
-        If the lost node and the peers that hear it are a quorum, the fault is probably this DC's own. `WAIT`: the
-        peers' beats, or the vote of the quorum disk, may be older than the loss. None: the DC may act.
-        """
-        state = self._state
-        if self._waits_for_disk(target):
-            return WAIT
-        hearing = set()
-        for peer in state.membership.heard:
-            content = state.membership.content(peer)
-            if peer != target and content is not None and target in content.hears and not state.is_remote(peer):
-                hearing.add(peer)
-        if not hearing:
-            return None
-        settings = state.settings
-        if now - state.membership.since_ms(target) < RECHECK_FACTOR * settings.keepalive_ms:
-            # Even if they are no quorum: after a cut, the nodes on the other side are lost one by one.
-            return WAIT
-        side, tail = frozenset({target, *hearing}), state.log.tail
-        was_quorum = tail is not None and not state.log.is_settled and is_quorum(tail.previous_electorate, side)
-        has_quorum = was_quorum or is_quorum(state.electorate, side)
-        return min(hearing, key=lambda peer: (not self.could_be_dc(peer), rank(state, peer))) if has_quorum else None
-
-    def could_be_dc(self, peer: NodeId) -> bool:
-        """Would this peer stand if the DC handed over to it? It has a vote, has lost no stored data, and stays."""
-        state = self._state
-        is_leaving = state.off_nodes.has_left(peer) or peer in self.leaving or peer in state.membership.leaving
-        return peer in state.electorate.votes and not state.is_forgetful(peer) and not is_leaving
-
-    def _waits_for_disk(self, target: NodeId) -> bool:
-        """Does this DC need the quorum disk's vote, and has the disk not confirmed it since the loss?
-
-        The other side of a cut may have won that vote meanwhile, and then it is this DC that has no quorum.
-        """
-        state = self._state
-        if state.has_quorum(frozenset({state.node, *state.membership.heard})):
-            return False
-        return not self._disk.is_held_since(self.lost_since_ms(target))
+        """The peer to which this DC has to hand over instead of acting against a lost node; None: it may act."""
+        return self.successors.instead_of_fencing(now, target, self.lost_since_ms(target))
 
     def confirm_without_fencing(self, now: Millis, wall_ms: int) -> None:
         """Without fencing, a lost node counts as off after takeover_delay, on its promise or as UNSAFE."""
@@ -313,7 +287,7 @@ class ClusterNodes:
         if properties(state.log.cib).has_fencing or not self.replication.has_barrier:
             return
         for node in self.places:
-            if not self.is_lost(now, node) or state.off_nodes.is_off(node) or node in self._confirming:
+            if not self.is_unaccounted(now, node) or node in self._confirming:
                 continue
             if now >= self.takeover_ms(node) and self._may_take_over(now, node) and not self.why_not_stopped(node):
                 self.confirm(node, state.incarnation_of(node), TAKEOVER_DELAY, wall_ms)
@@ -374,7 +348,7 @@ class ClusterNodes:
                     moments.append(self._asked_ms.get(node, now) + state.settings.again_ms // 2)
             elif state.membership.presence(node) is Presence.NEVER and not self.is_lost(now, node):
                 moments.append(self._awaits_ms + state.settings.initdead_ms)
-            elif self.is_lost(now, node) and node not in self._confirming and not state.off_nodes.is_off(node):
+            elif self.is_unaccounted(now, node) and node not in self._confirming:
                 moments += [self.takeover_ms(node), self._recheck_ms(node)]
         return min((m for m in moments if m > now), default=None)
 
@@ -508,6 +482,8 @@ class ClusterNodes:
         if self.is_joined(node) and not self.rejoins.is_due(node):
             leaving = node in self.leaving
             return NodeView(node=node, online=True, is_leaving=leaving, fence_requested=wanted_off, status=status)
+        if self.is_left_out(now, node):
+            return NodeView(node=node, fence_requested=wanted_off, status=status)
         left = state.absences.left_running(node)
         if left is not None and not state.membership.is_heard(node):
             return NodeView(node=node, fence_requested=wanted_off, status=left.status)

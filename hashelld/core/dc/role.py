@@ -21,7 +21,7 @@ from hashelld.core.consensus.arbiter import Arbiter
 from hashelld.core.consensus.election import Election
 from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.dc.dc import Dc
-from hashelld.core.dc.handover import heir
+from hashelld.core.dc.handover import Offers, Wait
 from hashelld.core.dc.pictures.told import Told
 from hashelld.core.message_checks import AHEAD_TOLERATED
 from hashelld.core.state import NodeState
@@ -56,6 +56,7 @@ class DcRole:
         Plans, orders and the DC's entries all come from it, so dropping it ends them at once. It must never be kept for
         another epoch.
         """
+        self.offers = Offers(state)
         self.told = Told()
         """What the last DC, perhaps this node, has reported."""
         self.missed_ms: Millis | None = now
@@ -155,9 +156,10 @@ class DcRole:
             self._clients.answer(origin, answer)
         self._clients.on_dc(None)
 
-    def hand_over(self, now: Millis, successor: NodeId | None) -> None:
-        """Hand the DC role over to a successor, if there is one."""
-        if successor is not None:
+    def hand_over(self, now: Millis, successor: NodeId | Wait | None) -> None:
+        """Hand the DC role over to a successor, if one is ready."""
+        if successor is not None and not isinstance(successor, Wait):
+            self.offers.add(successor)
             if self.dc is not None:
                 self.dc.tell(now, is_last=True)
             self.end(now, f"handed over to {successor}")
@@ -213,14 +215,23 @@ class DcRole:
             state.watchdog_promises.follow_log(None if self.dc is None else self.dc.nodes.replication.epoch)
             state.compact()
 
+    def _is_at_rest(self, now: Millis) -> bool:
+        """Is there a DC that has no reason to hand over, as far as this node knows?"""
+        if self.dc is None:
+            return self._heard is not None
+        nodes = self.dc.nodes
+        return not self._arbiter.is_here and not any(nodes.is_unaccounted(now, node) for node in nodes.places)
+
     def work(self, now: Millis) -> None:
         """The work of the DC, repeated until nothing more follows at once."""
         dc = self.dc
+        self.offers.on_time(now, is_at_rest=self._is_at_rest(now))
         if dc is None:
             return
         for _ in range(WORK_ROUNDS_MAX):
-            successor = heir(now, self._arbiter, self._state, dc.nodes)
+            successor = dc.nodes.successors.of_arbiter(dc.nodes.is_joined) if self._arbiter.may_offer(now) else None
             if successor is not None:
+                self._arbiter.offered(now)
                 self._state.note("arbiter.handed-over", to=successor)
                 self.hand_over(now, successor)
                 return

@@ -43,7 +43,7 @@ def takeovers_of(
             continue
         if state.membership.is_restarting(node):
             found.append(takeover(state, node, (RESTART_GRACE, state.membership.grace_ends_ms(node))))
-        elif cluster_nodes.is_lost(now, node):
+        elif cluster_nodes.is_unaccounted(now, node):
             found.append(takeover(state, node, _for_lost(now, node, state, cluster_nodes, fencer, survivors)))
     return tuple(found)
 

@@ -66,6 +66,7 @@ class _Peer:
         "presence",
         "refused_ms",
         "since_ms",
+        "unlisted_ms",
         "wall_offset_ms",
         "wall_offsets_ms",
     )
@@ -84,6 +85,8 @@ class _Peer:
         """Its beats arrive, but its messages do not: it counts as not heard until one arrives."""
         self.deaf_ms: Millis | None = None
         """Since when it has missed this node's messages, as its beats say."""
+        self.unlisted_ms: Millis | None = None
+        """Since when it has answered this node's beats as a DC that does not count this node as heard."""
         self.lossy_ms: Millis | None = None
         """When many of its newest beats were last lost on the way here."""
         self.expected_ms: Millis | None = None
@@ -94,6 +97,13 @@ class _Peer:
         """Its clock minus this node's CLOCK_BOOTTIME, by the fastest of its newest beats."""
         self.wall_offsets_ms: tuple[int, ...] = ()
         """The same by each of these beats."""
+
+    def read_listing(self, beat: HeardBeat, own: NodeId) -> None:
+        """Note whether the peer is a DC that does not name this node among those that it hears."""
+        if not beat.content.is_quorate_dc or own in beat.content.hears:
+            self.unlisted_ms = None
+        elif self.unlisted_ms is None or self.presence not in _HEARD:
+            self.unlisted_ms = beat.at_ms
 
     def read_clock(self, offset_ms: int) -> None:
         """A beat that was delayed makes the clock seem behind, so one such beat must not count."""
@@ -121,6 +131,7 @@ class Membership:
         self.links: tuple[Link, ...] = ()
         """Only for the status: presence does not depend on the link over which a peer is heard."""
         self._quorate_dc_ms: Millis | None = None
+        self._is_dc = False
         self.has_news = False
         """A beat has said something new since this was last set to False."""
 
@@ -228,13 +239,21 @@ class Membership:
     def quorate_dc(self) -> NodeId | None:
         """The connected peer that says that it is DC and has a quorum; if there are several, the one with the highest
         epoch.
+
+        A DC that has lost this node does not count, even if its beats arrive: it takes over what runs here.
         """
         found = [
             (peer.content.promised, name)
             for name, peer in self._peers.items()
             if name in self.heard and peer.content is not None and peer.content.is_quorate_dc
+            if not self._has_lost_us(peer)
         ]
         return max(found)[1] if found else None
+
+    def _has_lost_us(self, peer: _Peer) -> bool:
+        if peer.unlisted_ms is None or peer.heard_ms is None:
+            return False
+        return peer.heard_ms - peer.unlisted_ms >= self._settings.deadtime_ms
 
     def on_beat(self, now: Millis, beat: HeardBeat, cluster: str = "") -> list[PresenceChanged]:
         """A beat arrived. If it does not echo a recent beat of ours, the peer lives, but may not hear us.
@@ -269,6 +288,7 @@ class Membership:
         peer.read_clock(beat.wall_ms - beat.at_ms)
         if beat.content.is_quorate_dc:
             self._quorate_dc_ms = beat.at_ms
+        peer.read_listing(beat, self._settings.node)
         return self._judge(now, beat.sender, peer, is_new=is_new)
 
     def _on_foreign_beat(self, now: Millis, name: NodeId, peer: _Peer, *, is_new: bool) -> list[PresenceChanged]:
@@ -287,6 +307,8 @@ class Membership:
         if lacked := frozenset(name for name in OF_ALL_NODES if not beat.content.has(name)):
             self.older[beat.sender] = lacked
         hears = self._settings.node in beat.content.hears
+        if hears and peer.deaf_ms is not None and self._is_dc and peer.message_ms > peer.since_ms:
+            peer.is_still = False
         if hears or is_new:
             peer.deaf_ms = None
         return had_heard and not hears and not beat.content.is_quorate_dc
@@ -305,17 +327,23 @@ class Membership:
         found = self._peers.get(peer)
         if found is None:
             return
+        found.message_ms = now
         if found.is_still and found.deaf_ms is not None:
+            if self._is_dc:
+                return  # Its beats will say when it hears the DC again. Otherwise each pulse would end the loss.
             found.deaf_ms = now  # The link may work again: it has to hear this node before it can say so.
-        found.message_ms, found.is_still = now, False
+        found.is_still = False
 
-    def expect_messages(self, now: Millis, peers: frozenset[NodeId]) -> None:
+    def expect_messages(self, now: Millis, peers: frozenset[NodeId], *, is_dc: bool = False) -> None:
         """From now on, these peers are expected to send messages regularly, and no others."""
+        self._is_dc = is_dc
         for name, peer in self._peers.items():
             if name not in peers:
                 peer.expected_ms = None
             elif peer.expected_ms is None:
                 peer.expected_ms = now
+                if is_dc and peer.content is not None and self._settings.node not in peer.content.hears:
+                    peer.deaf_ms = now  # It may have begun to miss this node's messages under another DC.
 
     def on_gap(self, now: Millis) -> list[PresenceChanged]:
         """This node was not running for a while: no peer counts as heard until a fresh beat proves it, and none as lost

@@ -6,7 +6,6 @@ from typing import TYPE_CHECKING
 
 from hashelld.cib.maintenance import may_leave_running
 from hashelld.cib.properties import properties
-from hashelld.core.dc.handover import successor
 from hashelld.core.dc.nodes import CANNOT_LEAVE
 from hashelld.core.dc.summary import last_summary
 from hashelld.core.effects import Exit
@@ -42,7 +41,7 @@ class Leave:
         self._since_ms = now
         if role.dc is not None:
             role.dc.nodes.replan(f"{state.node} wants to leave")
-            role.hand_over(now, successor(state, role.dc.nodes))
+            role.hand_over(now, role.dc.nodes.successors.best())
 
     def react(self, now: Millis) -> None:
         """A device said that this node is off, which it is not: reset it, or leave (`fence-reaction`)."""

@@ -274,8 +274,14 @@ class Checkers:
             and ground.throughout(now, node, target, HEALTHY_FOR_MS)
             and ground.throughout(now, node, machine, HEALTHY_FOR_MS)
         ]
-        if is_quorum(seen, electorate):
+        if is_quorum(seen, electorate) and min(map(self._bad_links, seen)) < self._bad_links(machine):
             raise Violation(6, f"{machine} fences {target}, which {seen} see well")
+
+    def _bad_links(self, node: NodeId) -> int:
+        """To how many nodes, apart from the arbiter? If no node has fewer, any DC would have to fence as many."""
+        world = self._world
+        others = (one for one in world.names if one != world.arbiter)
+        return sum(not world.ground.throughout(world.timeline.now, node, one, HEALTHY_FOR_MS) for one in others)
 
     def _is_cut_off(self, machine: NodeId, target: NodeId) -> bool:
         """Does a node of a pair claim although the ping node has not answered it for long?"""

@@ -1,0 +1,1 @@
+"""Links that fail, and stay bad."""
