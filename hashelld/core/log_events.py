@@ -42,6 +42,7 @@ MESSAGES: Final[dict[str, tuple[Level, str]]] = {
     "dc.elected": (Level.INFO, "this node became DC"),
     "dc.ended": (Level.WARNING, "this node is no longer DC"),
     "arbiter.handed-over": (Level.INFO, "another node has the whole log now: the arbiter hands the DC role over to it"),
+    "dc.waits": (Level.WARNING, "the DC has been waiting for something for too long; for what, and the way out"),
     "dc.heard": (Level.INFO, "this node hears a DC with a quorum"),
     "dc.missed": (Level.WARNING, "this node no longer hears a DC with a quorum"),
     "quorum.lost": (Level.ERROR, "no quorum: no-quorum-policy is applied"),

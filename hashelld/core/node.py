@@ -302,6 +302,8 @@ class Node:
                 state.note(name, peer=change.peer, **({"is_off": True} if is_off else {}))
             if change.is_new_incarnation:
                 state.on_new_incarnation(change.peer)
+                if state.has_other_timings(change.peer):
+                    state.note("peer.differs", peer=change.peer)
                 if change.before is not Presence.NEVER:
                     state.note("peer.restarted", peer=change.peer)
             if self.role.dc is not None:

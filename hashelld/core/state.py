@@ -297,6 +297,11 @@ class NodeState:
         lacked = self.membership.older.get(peer)
         return lacked & in_use(self.log.applied) if lacked else frozenset()
 
+    def has_other_timings(self, peer: NodeId) -> bool:
+        """Has its daemon read other timers, or other times of the watchdog, than this one? Then it cannot join."""
+        content = self.membership.content(peer)
+        return content is not None and content.timings != self.settings.timings_digest
+
     def on_new_incarnation(self, peer: NodeId) -> None:
         """Compare the store of a peer whose daemon was restarted with what this node remembers of the peer."""
         content, known = self.membership.content(peer), self.remembered.get(peer)

@@ -122,13 +122,11 @@ CLUSTER_PROPERTIES: Final[tuple[Option, ...]] = (
         "How a node reacts when it learns that it was fenced. With panic, it resets itself if hashelld.toml has a "
         "[watchdog] section, and otherwise leaves the cluster.",
     ),
-    _ignored(
-        _duration(
-            "node-pending-timeout",
-            "0",
-            "Fence a node that is online but has not joined within this time; 0 means never.",
-        ),
-        "it fences a node that does not answer, by deadtime in hashelld.toml, and waits for one that does",
+    _duration(
+        "node-pending-timeout",
+        "0",
+        "Fence a node that is online but has not joined within this time; 0 means never. hashelld waits at least"
+        " initdead, and fences only if the other nodes can go on without it.",
     ),
     _boolean("start-failure-is-fatal", "true", "Ban a resource from a node as soon as it fails to start there once."),
     _ignored(

@@ -137,6 +137,11 @@ class Controller:
         """Is a transition under way, and is there no reason for another one?"""
         return self._execution is not None and not self.nodes.needs_plan
 
+    def begun_actions(self) -> list[Action] | None:
+        """The actions of the transition that have begun and not ended; None between two transitions."""
+        execution = self._execution
+        return None if execution is None else [self._transition.actions[at] for at in sorted(execution.in_flight)]
+
     def _is_there(self, node: NodeId) -> bool:
         return node == self._state.node or self.nodes.is_joined(node)
 

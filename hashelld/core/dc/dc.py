@@ -25,6 +25,7 @@ from hashelld.core.dc.recorder import Recorder
 from hashelld.core.dc.summary import Phase
 from hashelld.core.dc.tickets.office import TicketOffice
 from hashelld.core.dc.voters import Voters
+from hashelld.core.dc.waits import Waits
 from hashelld.core.fencing.fencer import Fencer
 from hashelld.core.log import LEFT, LOST_STORES, MAINTENANCE
 from hashelld.core.lrm.lrm import Lrm
@@ -67,6 +68,7 @@ class Dc:
         self.recorder = Recorder(state, fencer.history, self.controller.orders, self.controller.dc_fencing)
         self.controller.reports.listeners.append(self.recorder.on_status)
         self.pictures = PictureSender(state, self.recorder, self._table_of, now)
+        self._waits = Waits(state, self.controller)
         self._has_all = False
         """Whether all connected nodes had joined in the last round of work."""
         self._answers: list[tuple[Origin, Answer]] = []
@@ -176,6 +178,7 @@ class Dc:
         self.controller.on_time(now, is_leaving=is_leaving)
         self._answers += self.commits.on_time(now)
         self._replicate(now)  # After the steps above, so that the entries that they ordered are sent in this round.
+        self._waits.on_time(now)
         self._has_all = self.nodes.has_all(now)
         self.recorder.work(now, has_all=self._has_all, is_idle=self.controller.phase(now) is Phase.IDLE)
         return ()
@@ -225,7 +228,7 @@ class Dc:
             return
         state = self._state
         view = self.nodes.view(now, now + state.wall_offset_ms, self._lrm.status(), is_leaving=state.is_leaving)
-        told = self.controller.summary(now)
+        told = msgspec.structs.replace(self.controller.summary(now), waits=self._waits.told)
         if state.remotes and self._quorum_disk.is_answering:
             told = msgspec.structs.replace(told, is_disk_answering=True)
         summary = msgspec.msgpack.encode(told)

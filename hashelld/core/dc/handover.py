@@ -127,9 +127,10 @@ class Successors:
         """Wait, but no longer than `initdead`, while a better DC lacks entries, or another peer comes or goes."""
         state, better = self._state, self._better()
         ready = next(filter(self._has_log, better), None)
-        if ready is not None or now - max(lost_ms, self._took_ms) >= state.settings.initdead_ms:
+        if now - max(lost_ms, self._took_ms) >= state.settings.initdead_ms:
             return ready
-        return WAIT if better or any(self._is_in_doubt(now, peer) for peer in state.membership.peers) else None
+        is_in_doubt = any(self._is_in_doubt(now, peer) for peer in state.membership.peers)
+        return WAIT if is_in_doubt or (better and ready is None) else ready
 
     def _better(self) -> list[NodeId]:
         """The peers that would be a better DC than this node, and could be elected; the best first."""

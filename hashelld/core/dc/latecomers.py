@@ -1,16 +1,19 @@
-"""Nodes that are heard, but do not join (hashelld-safety(7), A node that does not join is not waited for in silence).
+"""Nodes that are heard, but do not join (hashelld-safety(7), A node has a limited time to join).
 
 - A node is late if it has not joined within `initdead`. From then on the DC expects its messages, so it is lost if they
   do not arrive.
 - A node that the log has as off was given no order since (hashelld-safety(7), Log that a node is back). If it is late,
   or lost before it has joined, the cluster goes on without it. Another fencing would change nothing: it would come back
   in the same state, again and again.
+- Any other late node may run resources. It is fenced after `node-pending-timeout`, if that is set.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 
+from hashelld.cib.properties import properties
+from hashelld.core.consensus.quorum_disk import QuorumDiskVote
 from hashelld.core.log import TAKEOVER_DELAY
 from hashelld.core.state import NodeState
 from hashelld.model.ids import Incarnation, Millis, NodeId
@@ -19,15 +22,18 @@ from hashelld.model.ids import Incarnation, Millis, NodeId
 class Latecomers:
     """Since when one DC waits for the join of each connected node."""
 
-    def __init__(self, state: NodeState, is_joined: Callable[[NodeId], bool]) -> None:
+    def __init__(self, state: NodeState, disk: QuorumDiskVote, is_joined: Callable[[NodeId], bool]) -> None:
         self._state = state
+        self._disk = disk
         self._is_joined = is_joined
         self._awaited: dict[NodeId, tuple[Incarnation, Millis]] = {}
         """Only a join or a new daemon ends the wait: a link that comes and goes must not renew it."""
         self.late: frozenset[NodeId] = frozenset()
+        self.overdue: frozenset[NodeId] = frozenset()
+        """The late nodes that are to be fenced."""
 
     def on_time(self, now: Millis, nodes: Iterable[NodeId]) -> frozenset[NodeId]:
-        """Look at these nodes again; returns those that have just become late."""
+        """Look at these nodes again; returns those that have just become late or overdue."""
         state, membership = self._state, self._state.membership
         awaited = {}
         for node in nodes:
@@ -38,13 +44,23 @@ class Latecomers:
                 awaited[node] = known
             elif membership.is_heard(node):
                 awaited[node] = (membership.incarnation(node), now)
-        self._awaited, before = awaited, self.late
-        self.late = frozenset(node for node in awaited if now - self.since_ms(node) >= state.settings.initdead_ms)
-        return self.late - before
+        self._awaited = awaited
+        late = frozenset(
+            node for node, (_, since_ms) in awaited.items() if now - since_ms >= state.settings.initdead_ms
+        )
+        overdue = frozenset(node for node in late if self._is_overdue(now, node))
+        news = (late - self.late) | (overdue - self.overdue)
+        self.late, self.overdue = late, overdue
+        return news
 
-    def since_ms(self, node: NodeId) -> Millis:
-        """Since when the join of a late node is awaited."""
-        return self._awaited[node][1]
+    def _is_overdue(self, now: Millis, node: NodeId) -> bool:
+        """Not unless the nodes that have joined could go on without it: it may be this DC whose file is wrong."""
+        state, limit_ms = self._state, properties(self._state.log.cib).pending_timeout_ms
+        if not limit_ms or now - self._awaited[node][1] < limit_ms or not state.membership.is_heard(node):
+            return False
+        joined = frozenset({state.node, *filter(self._is_joined, state.membership.heard)})
+        can_go_on = state.electorate.two_node or state.has_quorum(joined | self._disk.held)
+        return can_go_on and not state.off_nodes.is_in_maintenance(node)
 
     def has_run_nothing(self, node: NodeId) -> bool:
         """Does the log have the node as off, although its daemon has been heard since?

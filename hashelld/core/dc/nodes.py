@@ -74,7 +74,7 @@ class ClusterNodes:
         self.orders = Orders()
         self.arrivals = Arrivals(self.orders)
         self.rejoins = Rejoins(state, self.replication, self.is_joined)
-        self.latecomers = Latecomers(state, self.is_joined)
+        self.latecomers = Latecomers(state, disk, self.is_joined)
         self.statuses: dict[NodeId, HeldStatus] = {}
         """What each node has last reported to this DC, with the results of orders that came since.
 
@@ -209,7 +209,7 @@ class ClusterNodes:
                 continue
             if state.needs_upgrade(node) or state.is_spare_arbiter(node):
                 continue
-            if not self._has_our_timings(node) or state.off_nodes.is_off(node) or self.is_deleted(node):
+            if state.has_other_timings(node) or state.off_nodes.is_off(node) or self.is_deleted(node):
                 continue
             if now - self._asked_ms.get(node, LONG_AGO_MS) >= state.settings.again_ms // 2:
                 self._asked_ms[node] = now
@@ -228,20 +228,6 @@ class ClusterNodes:
         if node in self.statuses or not self.latecomers.has_run_nothing(node):
             return False
         return node in self.latecomers.late or self.is_lost(now, node)
-
-    def _has_our_timings(self, node: NodeId) -> bool:
-        """Does the node's hashelld.toml have the same timings as this one's? If not, a notice says so."""
-        state = self._state
-        content = state.membership.content(node)
-        is_equal = content is None or content.timings == state.settings.timings_digest
-        if is_equal:
-            state.notices.pop(f"differs-{node}", None)
-        else:
-            state.notices[f"differs-{node}"] = (
-                f"{node} cannot join: its hashelld.toml has other timings; to give all nodes one file, run on"
-                f" {state.node}: cluster reconfigure FILE"
-            )
-        return is_equal
 
     def is_deleted(self, node: NodeId) -> bool:
         """Is the node being deleted? A node that neither votes nor is configured does not join any more."""
@@ -487,7 +473,7 @@ class ClusterNodes:
         left = state.absences.left_running(node)
         if left is not None and not state.membership.is_heard(node):
             return NodeView(node=node, fence_requested=wanted_off, status=left.status)
-        if self.is_lost(now, node) and properties(state.log.cib).has_fencing:
+        if (self.is_lost(now, node) or node in self.latecomers.overdue) and properties(state.log.cib).has_fencing:
             return NodeView(node=node, unclean=True, fence_requested=wanted_off, status=status)
         # Not joined yet, back but still off by the log, or lost without fencing: nothing starts meanwhile.
         return NodeView(node=node, pending=True, fence_requested=wanted_off, status=status)

@@ -62,6 +62,8 @@ class Summary(msgspec.Struct, frozen=True):
     """The DC reads the quorum disk. Said only if there are remote nodes, which cannot see that themselves."""
     unpromised: dict[NodeId, str] = {}
     """`StatusIs.unpromised`."""
+    waits: tuple[str, ...] = ()
+    """What the DC has been waiting for too long, each with the way out."""
 
 
 NO_SUMMARY: Final = Summary("", NO_VERSION, (), 0, (), ())

@@ -23,7 +23,7 @@ from hashelld.core.quorum.electorate import awaited, disagreements, is_pair_with
 from hashelld.core.requests.chosen_fencing import older_peers
 from hashelld.core.requests.lost_stores import notices_of_stores, without_vote
 from hashelld.core.requests.setup import is_disk_answering, setup_of
-from hashelld.core.requests.unknown import nodes_of, unknown_of
+from hashelld.core.requests.unknown import is_told, nodes_of, unknown_of
 from hashelld.core.requests.work import blocked_of, replanning_of, under_way_of, unplanned_of, waiting_takeovers
 from hashelld.core.settings import SBD_MODE
 from hashelld.model.duration import format_duration
@@ -160,6 +160,7 @@ def _notices(machines: Machines, now: Millis, summary: Summary) -> tuple[str, ..
         *_vain(picture, summary.fenced),
         *_told_of_nodes(machines),
         *_waits_for(machines),
+        *(summary.waits if is_told(machines) else ()),
         *_unled(machines),
         *_foreign(machines),
     )
@@ -277,13 +278,15 @@ def _unled(machines: Machines) -> Iterator[str]:
 
 
 def _foreign(machines: Machines) -> Iterator[str]:
-    """Which nodes cannot join because of their stores, versions or keys."""
+    """Which nodes cannot join because of their stores, timings, versions or keys."""
     state = machines.state
     for peer in sorted(state.membership.foreign):
         yield (
             f"{peer} belongs to another cluster than {state.node}, so nothing starts: on the node with the old store,"
             " stop hashelld, move hashelld.sqlite* out of its state directory, and start it again"
         )
+    differing = filter(state.has_other_timings, sorted(state.membership.heard))
+    yield from dict.fromkeys(_told_of_timings(machines, peer) for peer in differing)
     for peer in sorted(state.membership.heard):
         if lacked := state.needs_upgrade(peer):
             uses = listed([OF_ALL_NODES[name] for name in sorted(lacked)])
@@ -293,6 +296,16 @@ def _foreign(machines: Machines) -> Iterator[str]:
             f"{peer} ({address}) uses another cluster key than this node, so they cannot talk to each other: copy the"
             " key file of a node that is in the cluster to the other one, and restart hashelld there"
         )
+
+
+def _told_of_timings(machines: Machines, peer: NodeId) -> str:
+    own, dc = machines.state.node, machines.role.heard
+    is_outside = dc is not None and machines.state.has_other_timings(dc)
+    return (
+        f"{own if is_outside else peer} cannot join: its hashelld.toml has other timings than those that the daemon on"
+        f" {dc or own} has read, in [cluster] or [watchdog]; to give all nodes one file, run on {dc or own}:"
+        " cluster reconfigure FILE"
+    )
 
 
 def _disk_here(machines: Machines) -> AbstractSet[NodeId]:

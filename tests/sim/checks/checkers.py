@@ -264,6 +264,8 @@ class Checkers:
         daemon, electorate = victim.daemon, fencer.disk.content.electorate
         if daemon is None or electorate is None or now - daemon.began_ms < HEALTHY_FOR_MS:
             return
+        if victim.settings.timings_digest != fencer.settings.timings_digest and daemon.node.machines.member.dc is None:
+            return  # It cannot join, which is its own fault.
         ground = world.ground
         if ground.throughout(now, machine, target, HEALTHY_FOR_MS):
             raise Violation(6, f"{machine} fences {target}, with which it was connected all the time")

@@ -6,6 +6,7 @@ import pytest
 
 from hashelld.wire.client import FenceNode
 from tests.sim.options.trial import DATABASE, FENCED_MS, WATCHDOG, Trial, outcomes, web
+from tests.sim.waits.steps import restart_with_other_timings
 
 
 def lose(trial: Trial, *nodes: str, rest_ms: int = FENCED_MS) -> None:
@@ -149,3 +150,14 @@ def test_unfencing(setting: str, expected: str, provides: str) -> None:
         FENCED_MS,
     )
     assert trial.places("web") == (expected if provides else "n2")
+
+
+@outcomes("property", {"node-pending-timeout=0": "n2", "node-pending-timeout=15s": "n3"})
+def test_node_pending_timeout_fences_a_node_that_cannot_join(setting: str, expected: str) -> None:
+    trial = Trial(web())
+    trial.configure(f"property {setting}")
+    restart_with_other_timings(trial.world, "n2")
+    trial.world.run(14_000)
+    assert trial.places("web") == "n2"
+    trial.world.run(FENCED_MS)
+    assert trial.places("web") == expected

@@ -1,0 +1,1 @@
+"""What the DC waits for, and how each wait ends or is shown."""
