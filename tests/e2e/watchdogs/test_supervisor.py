@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.e2e.watchdogs.supervisor import FIRED, daemon_below
 from tests.labs.loopback import ROOT, TIMERS, Daemon, LoopbackCluster
 from tests.labs.waiting import wait_until
 
@@ -62,14 +63,6 @@ def ticks(cluster: LoopbackCluster) -> Path:
     return cluster.folder / "ticks"
 
 
-def daemon_below(parent: Daemon) -> int:
-    """The pid of the daemon itself, a child of the watchdog process."""
-    words = Path(f"/proc/{parent.pid}/task/{parent.pid}/children").read_text().split()
-    found = [int(word) for word in words if b"hashelld" in Path(f"/proc/{word}/cmdline").read_bytes().split(b"\0")]
-    assert len(found) == 1
-    return found[0]
-
-
 def processes_of(daemon: Daemon) -> list[int]:
     """The processes that agents of this node left running."""
     mark = os.fsencode(f"HASHELL_STATE={daemon.folder / 'state'}")
@@ -105,7 +98,7 @@ def await_end(daemon: Daemon) -> None:
     wait_until(lambda: not daemon.is_running(), LIMIT_S, f"the watchdog of {daemon.name} fires", 0.1)
     assert processes_of(daemon) == []
     assert daemon.end(signal.SIGKILL) == 1
-    assert "all its processes were killed" in daemon.tail(400)
+    assert FIRED in daemon.tail(400)
 
 
 def test_a_hanging_daemon_and_its_resources_are_killed_before_they_start_elsewhere(cluster):
