@@ -10,6 +10,7 @@ from hashell.outcomes import Planned, Why
 from hashell.planning.changes import Placement, changes_of, steps_of, untouched
 from hashell.planning.engine import briefly, plan
 from hashell.planning.rounds import rounds_until_idle
+from hashell.planning.unpromised import awaiting_confirmation, with_starts_held
 from hashell.session.intent import Event
 from hashell.session.session import Session
 from hashelld.cib.maintenance import may_leave_running
@@ -43,7 +44,9 @@ def until_idle(
     unfenceable = () if status is None or status.is_restricted else Coverage(view.cib, status).unfenceable()
     transitions: list[Transition] = []
     for event in (None, *events):
-        for one in rounds_until_idle(view if event is None else event(view), unfenceable, planner=planner):
+        view = view if event is None else event(view)
+        view = view if status is None else with_starts_held(view, status)
+        for one in rounds_until_idle(view, unfenceable, planner=planner):
             transitions.append(one.transition)
             view = one.after
     actions: list[Action] = []
@@ -98,8 +101,22 @@ def left_running(view: ClusterView, node: str) -> str:
 def explain_placement(session: Session, resource: ResourceId, node: NodeId | None) -> Why:
     """Explain why a resource runs where it does; with `node`, only what concerns that node."""
     view = as_without_dc(session.view())
+    has_lost = any(one.unclean or one.pending for one in view.nodes)
+    view = with_starts_held(view, session.status()) if has_lost else view
     found = briefly(view, lambda: explain(view, resource))
+    if has_lost:
+        found = _as_held(found, awaiting_confirmation(view.cib, session.status()))
     return Why(found if node is None else _at(found, node))
+
+
+def _as_held(found: Explanation, held: dict[NodeId, str]) -> Explanation:
+    """A resource that may run on a node whose watchdog does not count is not moved, whatever the plan says."""
+    for node, why in held.items():
+        if node in found.running_on:
+            return replace(found, summary=f"may still run on {node}, and is not taken over, because {why}")
+        if not found.running_on and found.planned_on:
+            return replace(found, summary=f"does not start while {node} is lost, because {why}")
+    return found
 
 
 def _at(explanation: Explanation, node: NodeId) -> Explanation:

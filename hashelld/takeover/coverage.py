@@ -198,13 +198,21 @@ class Coverage:
 
     def _by_watchdog(self, target: NodeId, watchdog_ms: Millis) -> Cover:
         status = self._status
-        if status is None or target not in status.unpromised:
+        is_known, values = status is not None and status.watchdog is not None, properties(self._cib)
+        if status is not None and target in status.unpromised:
+            is_connected = any(one.node == target and one.online for one in status.nodes)
+            why, advice = status.unpromised[target], way_out(target, is_connected=is_connected)
+        elif not is_known or stops_without_quorum(self._cib):
             return Cover(node=target, means=Means.WATCHDOG, watchdog_ms=watchdog_ms)
-        advice = way_out(target, is_connected=any(one.node == target and one.online for one in status.nodes))
-        return Cover(node=target, means=Means.NONE, why=status.unpromised[target], advice=advice)
+        elif values.is_in_maintenance:
+            why, advice = "its watchdog does not count in maintenance", "run maintenance off when the work is done"
+        else:
+            why = f"its watchdog does not count with no-quorum-policy={values.no_quorum_policy}"
+            advice = "set no-quorum-policy=stop, or add a fencing device"
+        return Cover(node=target, means=Means.NONE, why=why, advice=advice)
 
     def _watchdog_ms(self, target: NodeId) -> Millis | None:
-        """After so long the node counts as fenced by its watchdog; None if it never does."""
+        """After so long the node counts as fenced by its watchdog, if that counts at all; None if it never does."""
         cib, status = self._cib, self._status
         if status is None or status.watchdog is None:
             return abs(properties(cib).watchdog_timeout_ms) or None
@@ -212,7 +220,7 @@ class Coverage:
         if not watchdog.timeout_ms or self._is_pair or chosen_levels(cib, target) is not None:
             return None
         ended_ms = watchdog.fenced_after_ms if status.setup is None else status.setup.timers.ended_ms
-        return fenced_after_ms(cib, watchdog.timeout_ms, ended_ms or 0) if stops_without_quorum(cib) else None
+        return fenced_after_ms(cib, watchdog.timeout_ms, ended_ms or 0)
 
     def _why_none(self, target: NodeId, caller: NodeId) -> tuple[str, str]:
         """Why no level is left for a node, and what to do."""

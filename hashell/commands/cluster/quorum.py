@@ -60,6 +60,7 @@ def quorum_rows(status: StatusIs) -> tuple[tuple[str, str], ...]:
         ("changing", "the newest votes or modes are not known acknowledged" if quorum.changing else ""),
         *(("UNSAFE", text) for text in quorum.unsafe),
         ("watchdog", _watchdog_text(status.watchdog)),
+        *(("except", why) for _, why in sorted(status.unpromised.items())),
     ]
     return tuple((name, text) for name, text in rows if text)
 

@@ -10,9 +10,11 @@ from hashell.outcomes import Change, Planned
 from hashell.planning.changes import Placement
 from hashell.planning.consequences import Forecast
 from hashell.planning.preview import active_of
+from hashell.planning.unpromised import held_takeover
 from hashell.session.intent import Intent
 from hashell.session.session import Session
 from hashelld.cib.edit import Put
+from hashelld.cib.properties import properties
 from hashelld.model.administration import AclRole, AclTarget, Alert, Topology
 from hashelld.model.duration import format_duration
 from hashelld.model.history import read_fail_count_name
@@ -47,6 +49,13 @@ def effect(session: Session, intent: Intent, found: Forecast) -> str:
 
     That it does nothing is told only at a terminal, and only after a change that might have moved something.
     """
+    told = _effect(session, intent, found)
+    if properties(found.before.cib).is_in_maintenance and (held := held_takeover(found.after.cib, session.status())):
+        return f"{told} {held[:1].upper()}{held[1:]}".lstrip()
+    return told
+
+
+def _effect(session: Session, intent: Intent, found: Forecast) -> str:
     changes = _told(found.planned)
     if not changes:
         is_news = session.is_interactive and not session.options.is_script and _concerns_placement(intent)

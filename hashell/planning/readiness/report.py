@@ -10,6 +10,7 @@ from hashell.outcomes import Readiness
 from hashell.outcomes.readiness import Loss, LossKind, Survival
 from hashell.planning.readiness.losses import Part, parts_of
 from hashell.planning.readiness.takeover import Cluster
+from hashell.planning.unpromised import held_takeover
 from hashell.views.readiness import NAMES_MAX, some
 from hashelld.cib.view import ClusterView
 from hashelld.model.wording import by_count, listed, stated
@@ -36,6 +37,8 @@ def examine(
         raise Refused("Access rights hide the state of the cluster from you, so its readiness cannot be told.")
     if not status.quorum.has_quorum:
         return Readiness(is_ready=False, summary=f"the cluster has no quorum now ({status.quorum.reason})")
+    if held := held_takeover(view.cib, status):
+        return Readiness(is_ready=False, summary=held)
     cluster = Cluster(view, status, is_quick=is_quick)
     known = list(parts_of(cluster))
     _demand(names, [part.name for part in known])

@@ -26,6 +26,7 @@ from hashelld.takeover.coverage import Cover, Coverage, Means
 from hashelld.takeover.devices import configured_devices
 from hashelld.takeover.priority_delay import claim_delay_ms
 from hashelld.takeover.votes import Decision
+from hashelld.takeover.watchdog import way_out
 from hashelld.wire.client import StatusIs
 from hashelld.wire.setup import Timers
 
@@ -100,7 +101,8 @@ class Cluster:
         unfenced = next((cover for cover in covers.values() if cover.means is Means.NONE), None)
         obstacle = None if unfenced is None else Obstacle("fencing", unfenced.text, unfenced.advice)
         is_claim = bool(lost) and self.voters.verdict(side).decision is Decision.CLAIM and not self.is_pacemaker
-        if is_claim and obstacle is not None:
+        obstacle = obstacle if self.has_fencing else self._unpromised(lost)
+        if obstacle is not None and (is_claim or not self.has_fencing):
             return self._outcome(Recovery(view=self.view), lost, obstacle)
         waits = self._waits(side, lost)
         if is_claim and covers:
@@ -111,6 +113,13 @@ class Cluster:
         found = self.recovered(view, lost, covers, began_ms, obstacle)
         asked = (cover.levels[0] for cover in covers.values() if cover.means is Means.ASKED)
         return replace(found, waits=(*waits, *found.waits), asked=tuple(one.id for level in asked for one in level))
+
+    def _unpromised(self, lost: tuple[NodeId, ...]) -> Obstacle | None:
+        """Without fencing, `takeover_delay` does not end for a node whose watchdog would not count."""
+        node = next((node for node in lost if node in self.status.unpromised), None)
+        if node is None:
+            return None
+        return Obstacle("fencing", self.status.unpromised[node], way_out(node, is_connected=True))
 
     def fallen_apart(self) -> Takeover:
         """All nodes run on, but no side has a quorum."""

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator
 
 from hashell.outcomes.readiness import Fate
 from hashell.planning.readiness.takeover import Cluster
+from hashell.planning.unpromised import awaiting_confirmation
 from hashell.views.readiness import NAMES_MAX, some
 from hashelld.cib.references import names_in
 from hashelld.cib.resources import members_of
@@ -20,9 +21,12 @@ def worse(before: ClusterView, idle: Situation, status: StatusIs, has_time: Call
     """Sentences about services that would not survive the loss of a node after a change, and were safe or new before.
 
     Nodes are examined while there is time, first those with resources that have changed. What is not managed is left
-    out, and so are nodes without a fencing device: `verify` tells of these.
+    out, and so are nodes without a fencing device: `verify` tells of these. Nothing is told while a takeover waits for
+    a confirmation: these plans would take it for done.
     """
     after = idle.view
+    if awaiting_confirmation(after.cib, status):
+        return ()
     new = Cluster(after, status, is_quick=True, idle=idle)
     if not new.running.services or not new.voters.has_quorum(new.voters.present):
         return ()

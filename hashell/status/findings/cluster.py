@@ -76,6 +76,7 @@ def settings(facts: Facts) -> Iterator[Finding]:
     # Some notices repeat what has a finding of its own here; they are meant for shells of earlier releases.
     unclean = [name for name, state in facts.states.items() if state == "UNCLEAN"]
     told = tuple(text for name in unclean for text in (f"fencing of {name} failed (", f"{name} is lost and may still "))
+    told += tuple(f"nothing starts while {one.node} is lost, " for one in facts.status.takeovers)
     for text in facts.status.notices:
         if not text.startswith(told):
             yield Finding(WARNING, "notice", "NOTICE", text, advice="see the log of the cluster's daemon")

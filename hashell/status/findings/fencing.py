@@ -19,6 +19,15 @@ def attempts(facts: Facts) -> Iterator[Finding]:
     for text in facts.status.fencing:
         yield Finding(WARNING, "fencing", "FENCING", f"fencing is under way: {text}", advice="see: help node fence")
     for name, done in failed_fencings(facts.status).items():
+        from hashelld.takeover.watchdog import way_out
+
+        is_refused = done.reason.endswith(way_out(done.target))
+        if is_refused and facts.states.get(name) != "UNCLEAN":
+            continue  # The DC would not count on its watchdog. No device has failed, so nothing is left to repair.
+        if is_refused and (why := facts.status.unpromised.get(done.target)):
+            text = f"the watchdog of {name} does not count, so its resources are not started elsewhere: {why}"
+            yield Finding(CRITICAL, "fencing", "FENCING", text, node=name, advice=way_out(done.target))
+            continue
         text = f"fencing of {name} failed: {done.reason or done.device}"
         if facts.states.get(name) == "UNCLEAN":
             text += "; its resources are not started elsewhere"
@@ -52,6 +61,7 @@ def devices(facts: Facts) -> Iterator[Finding]:
                 text = "no fencing device is visible with your access rights: a lost node may not be fenced"
             advice = "configure a device (ra list stonith), or property stonith-enabled=false"
             yield Finding(WARNING, "device", "NO FENCE", text, resources=facts.within(facts.services), advice=advice)
+        yield from _too_old(facts)
         return
     for name in fencing_devices(cib):
         if effective_agent(cib, cib.find(name)) == Agent("stonith", "", NULL):
@@ -70,6 +80,18 @@ def devices(facts: Facts) -> Iterator[Finding]:
     for one in coverage.strangers():
         command = f"configure edit {one.device}"
         yield Finding(WARNING, "device", "NO FENCE", f"{one.text}; {one.advice}", one.device, command=command)
+
+
+def _too_old(facts: Facts) -> Iterator[Finding]:
+    """Connected nodes whose watchdogs would not count. Without fencing, the daemon has a notice for them."""
+    for one in facts.status.nodes if properties(facts.cib).has_fencing else ():
+        if one.online and (why := facts.status.unpromised.get(one.node)):
+            from hashelld.takeover.watchdog import way_out
+
+            advice = way_out(one.node, is_connected=True)
+            text = f"if {one.node} is lost, its resources do not start elsewhere: {why}; {advice}"
+            there = tuple(found.resource for found in facts.instances if one.node in found.nodes)
+            yield Finding(WARNING, "device", "NO FENCE", text, node=one.node, resources=there, advice=advice)
 
 
 def counts_on_watchdogs(status: StatusIs) -> bool:

@@ -29,6 +29,12 @@ def absent(facts: Facts) -> Iterator[Finding]:
         takeover = takeovers.get(node.node)
         if node.state == "UNCLEAN":
             yield _unclean(facts, node, takeover)
+        elif takeover is not None and node.node in facts.status.unpromised and takeover.waits_for == CONFIRMATION:
+            from hashelld.takeover.watchdog import way_out
+
+            why = facts.status.unpromised[takeover.node]
+            text = f"{node.node} {_lost(node)}. Nothing starts, because {why}; {way_out(takeover.node)}"
+            yield Finding(CRITICAL, "node", "LOST", text, node=node.node, advice="see: help node fence")
         elif takeover is not None:
             state = "has no running daemon" if takeover.waits_for == RESTART_GRACE else _lost(node)
             text = f"{node.node} {state}. {_wait(takeover, facts.status.wall_ms)}"

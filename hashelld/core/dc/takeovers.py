@@ -49,17 +49,21 @@ def takeovers_of(
 
 
 def unpromised_of(state: NodeState, cluster_nodes: ClusterNodes) -> dict[NodeId, str]:
-    """`StatusIs.unpromised`. A connected node that is just about to promise is left out."""
+    """`StatusIs.unpromised`. A connected node that is just about to promise is left out.
+
+    A lost node is named in maintenance, too, so that the shell can tell what the end of the maintenance leads to.
+    """
     applied, promises = state.log.applied, state.watchdog_promises
     if state.settings.watchdog is None or applied is None:
         return {}
-    nodes = (
-        node
-        for node in cluster_nodes.places
-        if node in state.members and binds(applied, node, state.settings) and not state.off_nodes.is_off(node)
-    )
-    lasting = (node for node in nodes if node not in state.membership.near or promises.is_too_old(node))
-    return {node: why for node in lasting if (why := cluster_nodes.why_not_stopped(node))}
+
+    def is_lasting(node: NodeId) -> bool:
+        if node == state.node or node in state.membership.near:
+            return binds(applied, node, state.settings) and promises.is_too_old(node)
+        return state.absences.left_running(node) is None
+
+    nodes = (node for node in cluster_nodes.places if node in state.members and not state.off_nodes.is_off(node))
+    return {node: why for node in filter(is_lasting, nodes) if (why := cluster_nodes.why_not_stopped(node))}
 
 
 def _for_lost(

@@ -325,7 +325,8 @@ def _disk_here(machines: Machines) -> AbstractSet[NodeId]:
 def _unpromised(machines: Machines, summary: Summary) -> Iterator[str]:
     """Which nodes are not taken over without fencing. With fencing, they are among the nodes that cannot be fenced."""
     state = machines.state
-    for node, why in () if properties(state.log.cib).has_fencing else summary.unpromised.items():
+    values = properties(state.log.cib)
+    for node, why in () if values.has_fencing or values.is_in_maintenance else summary.unpromised.items():
         advice = way_out(node, is_connected=node == state.node or state.membership.is_heard(node))
         yield f"nothing starts while {node} is lost, because {why}; {advice}"
 

@@ -31,8 +31,16 @@ DUMMY = "ocf:heartbeat:Dummy"
 class Scene:
     """A simulated cluster with alpha, beta, gamma and the group stack, and a shell on one of its nodes."""
 
-    def __init__(self, nodes: int = 3, *, stonith: bool = True, mode: Mode = Mode.PLAIN, **timers: int) -> None:
-        self.world: SimWorld = settled(nodes, stonith=stonith, mode=mode, timers=timers)
+    def __init__(
+        self,
+        nodes: int = 3,
+        *,
+        stonith: bool = True,
+        mode: Mode = Mode.PLAIN,
+        world: SimWorld | None = None,
+        **timers: int,
+    ) -> None:
+        self.world: SimWorld = world or settled(nodes, stonith=stonith, mode=mode, timers=timers)
         self.viewer = self.world.dc()
 
     @property
