@@ -12,6 +12,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from hashelld.cib.migratable import migratable
 from hashelld.core.absences import Absences
 from hashelld.core.effects import Effect, Level, Note, Persist, Remembered, Reply, SelfFence, Send, Stored
 from hashelld.core.incidents import Incidents
@@ -52,7 +53,7 @@ class NodeState:
     is_armed = False
     """The watchdog is armed: it resets this node unless it is fed."""
     expects_migration: bool | None = None
-    """May a live migration arrive on this node? None: no DC that knows has told this daemon."""
+    """May a live migration arrive on this node? None: this daemon has no DC that would tell it."""
     ended = ""
     """Why this node's watchdog is resetting it; empty: it is not."""
 
@@ -121,6 +122,21 @@ class NodeState:
         least_ms = max(WORK_CPU_MS, self.settings.deadtime_ms // 2)
         least_ms = least_ms if watchdog is None else min(least_ms, watchdog.timeout_ms // 4)
         return least_ms + objects * WORK_CPU_MS_PER_OBJECT
+
+    @property
+    def is_unguarded(self) -> bool:
+        """Has this node a watchdog that is not armed yet?"""
+        return self.settings.watchdog is not None and not self.is_armed
+
+    @property
+    def may_get_migration(self) -> bool:
+        """May a live migration arrive here? An earlier daemon may have expected one, unless it left or was fenced."""
+        if self.expects_migration is not None:
+            return self.expects_migration
+        tail = self.log.tail
+        if tail is None or self.node in tail.off or self.node not in self.members or self.is_arbiter(self.node):
+            return False
+        return bool(migratable(tail.cib))
 
     # -- who votes
 

@@ -84,6 +84,7 @@ class WatchdogPromises:
             known, followed = self._promises.get(node), self._followed(node, promise)
             if known is None or (followed.incarnation, followed.version) > (known.incarnation, known.version):
                 self._promises[node] = followed
+                self._read.pop(node, None)  # The daemon that this node hears may be another one.
 
     def read_beats(self) -> bool:
         """Take what heartbeats have promised. Returns whether there is something new that has to be stored."""
@@ -142,7 +143,8 @@ class WatchdogPromises:
         if node == self._settings.node:
             return ""
         promise = self._promises.get(node)
-        if promise is None or promise.incarnation < self._incarnation_of(node):
+        is_unheard = self._membership.content(node) is None
+        if promise is None or (is_unheard and promise.incarnation.counter < self._incarnation_of(node).counter):
             return f"no connected node has heard {node} promise to stop its resources when it is cut off"
         if self._followed(node, promise).version == NO_VERSION and not self._is_unaware(node, epoch):
             return (

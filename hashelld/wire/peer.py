@@ -215,6 +215,7 @@ class Join(msgspec.Struct, frozen=True, array_like=True, tag="join"):
     """What earlier DCs have told this node. A DC whose daemon has just started does not know it."""
     leases: tuple[Lease, ...] = ()
     watchdog_promises: dict[NodeId, WatchdogPromise] = {}
+    expects_migration: bool = False
 
 
 class Order(msgspec.Struct, frozen=True, array_like=True, tag="order"):

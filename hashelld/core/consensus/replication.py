@@ -292,6 +292,11 @@ class MemberReplication:
         self._first_acknowledged: Version | None = None
         """What the first DC that sent entries to this incarnation had acknowledged."""
 
+    @property
+    def has_caught_up(self) -> bool:
+        """Has this node applied all that was acknowledged when this incarnation first heard from a DC?"""
+        return self._first_acknowledged is not None and self._state.log.acknowledged >= self._first_acknowledged
+
     def on_append(self, peer: NodeId, epoch: Epoch, message: Append) -> tuple[Entry, ...]:
         """Store the entries, and answer when they are on disk. Returns the entries that are newly acknowledged."""
         state = self._state

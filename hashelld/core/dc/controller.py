@@ -22,7 +22,7 @@ import msgspec
 from hashelld.cib.maintenance import may_leave_running
 from hashelld.core.dc.attempts import Attempts
 from hashelld.core.dc.fencing import DcFencing
-from hashelld.core.dc.migration_targets import MigrationTargets
+from hashelld.core.dc.migration_targets import MAY_ARRIVE, MigrationTargets
 from hashelld.core.dc.moves import Moves
 from hashelld.core.dc.nodes import CANNOT_LEAVE, ClusterNodes
 from hashelld.core.dc.notifications import Notifications
@@ -353,6 +353,7 @@ class Controller:
         if any(call > message.void for call in self.orders.calls_on(node)):
             return False  # It answers an earlier request. A node that has not joined is asked again.
         self.notifications.on_interrupted()
+        self.migration_targets.on_join(node, is_expecting=message.expects_migration)
         for order in self.orders.drop(node, begun=message.begun):
             self.finished(order.transition, order.index, is_ok=False)
         return True
@@ -540,6 +541,9 @@ class Controller:
         assert action.node is not None
         running = action.meta.get(LEFT_RUNNING, "")
         may_end = not running or may_leave_running(state.log.cib, action.node, has_watchdog=self.nodes.has_watchdog)
+        if not running and self.migration_targets.keeps(action.node):
+            self.nodes.kept[action.node] = f"{CANNOT_LEAVE}: {MAY_ARRIVE}"
+            return  # `MigrationTargets` asks for a new plan when that is over.
         if action.node == state.node and may_end:
             self.may_exit, self.may_leave_running = True, bool(running)
             self.finished(self.transition_number, index, is_ok=True)

@@ -1,14 +1,17 @@
-"""Tells the nodes of a cluster with watchdogs whether a live migration may arrive on them.
+"""Tells nodes whether a live migration may arrive on them.
 
-A node that is cut off and has stopped all that it knows of is not reset. But a migration arrives without an order to
-the target. So the target has to know of it first (hashelld-safety(7), A watchdog counts only on a stored promise).
+A migration arrives without an order to its target. A target that has stopped all that it knows of could count as off,
+by its watchdog or by leaving, and then get the resource (hashelld-safety(7), The target knows of a migration).
 
 - `migrate_to` is ordered only when the target's present daemon has answered that it expects a migration.
 - A node is told that none is coming only when all nodes are accounted for, no order or history shows an unfinished
   migration to it, and it was probed after the last gap in that knowledge.
+- Until then, it may not leave.
 """
 
 from __future__ import annotations
+
+from typing import Final
 
 import msgspec
 
@@ -18,6 +21,9 @@ from hashelld.model.action import Action
 from hashelld.model.ids import Incarnation, Millis, NodeId
 from hashelld.wire.features import WATCHDOG_PROMISE
 from hashelld.wire.peer import ExpectMigration
+
+
+MAY_ARRIVE: Final = "a live migration may still arrive from a node that is lost or has not joined; wait for that node"
 
 
 class _Told(msgspec.Struct):
@@ -36,9 +42,21 @@ class MigrationTargets:
         self._state = state
         self._nodes = cluster_nodes
         self._told: dict[NodeId, _Told] = {}
+        state.expects_migration = state.may_get_migration
+        self._expecting: set[NodeId] = {state.node} if state.expects_migration else set()
+        """The nodes that expect a migration by their joins, or were told to, and are not told otherwise yet."""
         self._number = 0
         self._held: dict[int, Action] = {}
         """By their indexes in the transition under way."""
+
+    def on_join(self, node: NodeId, *, is_expecting: bool) -> None:
+        """A node has joined. What it was told may not have arrived, so that stays as it is."""
+        if is_expecting and self._current(node) is None:
+            self._expecting.add(node)
+
+    def keeps(self, node: NodeId) -> bool:
+        """Must the node stay, because a migration may still arrive?"""
+        return node in self._expecting and not self._is_clear(node)
 
     def holds(self, now: Millis, index: int, action: Action) -> bool:
         """Is it a migration whose target has to be told first? `take_ready` then returns it when that is done."""
@@ -70,15 +88,14 @@ class MigrationTargets:
 
     def on_time(self, now: Millis) -> None:
         """Tell the nodes to which no migration can be under way any more, and repeat what was not answered."""
-        if self._state.settings.watchdog is None:
-            return
-        for node in self._nodes.places:
+        for node in sorted(filter(self._is_clear, self._expecting)):
+            self._tell(now, node, is_expected=False)
+            if self._nodes.kept.pop(node, None) is not None:
+                self._nodes.replan(f"no migration can arrive on {node} any more", is_routine=True)
+        for node in self._told:
             told = self._current(node)
             if told is not None and told.due_ms is not None and now >= told.due_ms:
                 self._send(now, node, told)
-            may_expect = told.message.is_expected if told is not None else self._is_told(node)
-            if may_expect and self._is_clear(node):
-                self._tell(now, node, is_expected=False)
 
     def deadline(self) -> Millis | None:
         """When a message is to be repeated."""
@@ -89,14 +106,14 @@ class MigrationTargets:
         """The watchdog of an older daemon does not count while resources may migrate, so it need not know."""
         state = self._state
         is_able = node == state.node or state.membership.shares(node, WATCHDOG_PROMISE)
-        return state.settings.watchdog is not None and WATCHDOG_PROMISE in state.settings.features and is_able
+        return WATCHDOG_PROMISE in state.settings.features and is_able
 
     def _is_clear(self, node: NodeId) -> bool:
         state, cluster_nodes = self._state, self._nodes
         if not self._is_there(node) or not cluster_nodes.replication.has_barrier:
             return False
         others = (one for one in cluster_nodes.places if one in state.members and not self._is_there(one))
-        if not all(map(state.off_nodes.is_off, others)):
+        if not all(state.off_nodes.is_off(one) or state.absences.left_running(one) for one in others):
             return False
         actions = (*self._held.values(), *(order.action for order in cluster_nodes.orders))
         if any(action.meta.get("migrate_target") == node for action in actions):
@@ -116,6 +133,7 @@ class MigrationTargets:
         return told is not None and told.message.is_expected and told.due_ms is None
 
     def _tell(self, now: Millis, node: NodeId, *, is_expected: bool) -> None:
+        self._expecting = self._expecting | {node} if is_expected else self._expecting - {node}
         told = self._current(node)
         if told is None or told.message.is_expected != is_expected:
             self._number += 1

@@ -102,8 +102,8 @@ class Member:
         self._wants_join = None
         self._stop_all.end()
         self.joined, self.joined_ms = epoch, now
-        if not state.membership.shares(peer, WATCHDOG_PROMISE):  # This DC orders migrations without telling the target.
-            state.expects_migration = None
+        is_told = state.membership.shares(peer, WATCHDOG_PROMISE)  # An older DC does not tell of migrations.
+        state.expects_migration = state.may_get_migration if is_told else None
         self._report(now, peer)
 
     def _ask_to_join(self, now: Millis) -> None:
@@ -120,7 +120,7 @@ class Member:
         state, status = self._state, self._reports.for_join(now)
         begun = self._lrm.begun(state.epoch)
         known = (state.absences.all(), state.leases.told(now), state.watchdog_promises.all())
-        state.send(peer, Join(status, self._void, begun, *known))
+        state.send(peer, Join(status, self._void, begun, *known, state.may_get_migration))
 
     def on_own_office(self, epoch: Epoch) -> None:
         """This node is DC: it joins itself."""
@@ -162,13 +162,12 @@ class Member:
 
     def _is_unguarded(self, action: Action) -> bool:
         """Would it make a resource active before the watchdog is armed? Others may count on an earlier promise."""
-        state = self._state
-        return state.settings.watchdog is not None and not state.is_armed and action.operation in _ACTIVATING
+        return self._state.is_unguarded and action.operation in _ACTIVATING
 
     def on_expect_migration(self, peer: NodeId, epoch: Epoch, message: ExpectMigration) -> None:
         """The DC says whether a live migration may arrive here. None may before the watchdog is armed."""
         state = self._state
-        if epoch == self.joined and peer == self.dc and (state.is_armed or not message.is_expected):
+        if epoch == self.joined and peer == self.dc and not (message.is_expected and state.is_unguarded):
             state.expects_migration = message.is_expected
             state.send(peer, ExpectMigrationHeard(message.number))
 

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from hashelld.cib.migratable import migratable
 from hashelld.cib.properties import properties
 from hashelld.core.effects import Arm
 from hashelld.core.watchdog_promises import binds
@@ -29,6 +28,7 @@ class SelfFencing:
     """The part of one node. It is armed when a DC first includes this incarnation: before, nothing was ordered here.
 
     Until then, the watchdog that an earlier incarnation left armed is responsible for what that one left running.
+    This one may not know all of that before it has the DC's log.
     """
 
     def __init__(self, machines: Machines, no_quorum: NoQuorum) -> None:
@@ -52,12 +52,8 @@ class SelfFencing:
     def may_receive(self) -> bool:
         """May a live migration bring a resource here unnoticed, while others count on this node's promise?"""
         state, applied = self._state, self._state.log.applied
-        if not state.is_armed or applied is None or state.is_arbiter(state.node):
-            return False
-        is_expected = state.expects_migration
-        if is_expected is None:  # An earlier daemon may have been told, unless it has left or was fenced.
-            is_expected = state.node in state.members - applied.off.keys() and bool(migratable(applied.cib))
-        return is_expected and binds(applied, state.node, state.settings)
+        is_bound = state.is_armed and applied is not None and binds(applied, state.node, state.settings)
+        return is_bound and state.may_get_migration
 
     def on_time(self, now: Millis) -> None:
         """Keep the watchdog quiet, or let it reset this node."""
@@ -66,7 +62,7 @@ class SelfFencing:
             return
         if self._is_counted_in():
             self._quorate_ms = now
-            if not state.is_armed:
+            if not state.is_armed and (self._machines.role.dc or self._machines.member_replication.has_caught_up):
                 state.is_armed = True
                 state.note("lifeline.armed")
                 state.emit(Arm())

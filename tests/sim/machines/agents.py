@@ -130,6 +130,8 @@ class Agents:
         self.words: dict[tuple[str, str], str] = {}
         """What an (instance, operation) writes to its standard error."""
         self.has_failed_stop = False
+        self.cut_ms: Millis = -1
+        """When the machine last lost its power."""
         self.notified: list[dict[str, str]] = []
         """The environment of every notification."""
 
@@ -191,6 +193,7 @@ class Agents:
 
     def power_off(self) -> None:
         """The machine lost power: nothing runs any more."""
+        self.cut_ms = self._timeline.now
         for process in self.processes:
             process.is_over = True
         self.processes.clear()
@@ -261,9 +264,10 @@ class Agents:
         return OCF_OK
 
     def _is_sent(self, process: Process, now: Running) -> bool:
-        """Did the resource arrive on the other machine? Only a machine without power cannot take it."""
+        """Did the resource arrive on the other machine? Only if that has had power all the time."""
         target = NodeId(process.effect.environment["OCF_RESKEY_CRM_meta_migrate_target"])
-        is_sent = self._surroundings.is_powered(target) and now is not Running.NO
+        is_up = self._surroundings.is_powered(target) and self._on_machine(target).cut_ms < process.began_ms
+        is_sent = is_up and now is not Running.NO
         if is_sent:
             self._on_machine(target).running[process.instance] = now
         return is_sent

@@ -13,6 +13,7 @@ from hashelld.wire.features import WATCHDOG_PROMISE
 from hashelld.wire.work import CONFIRMATION
 from tests.build import configuration
 from tests.sim.configuration import properties, watched, with_attribute
+from tests.sim.machines.network import MESSAGES
 from tests.sim.scenarios.steps import (
     commit_many,
     confirm_off,
@@ -20,6 +21,7 @@ from tests.sim.scenarios.steps import (
     leave,
     other,
     resource_of,
+    settled,
     shown_by,
     starts,
     status_of,
@@ -252,6 +254,54 @@ def test_so_does_a_target_whose_daemon_is_told_to_end() -> None:
     world.run(LONG_MS)
     assert resets(world) == [target]
     assert home(world, "vm") != target
+
+
+def test_a_migration_ends_with_the_reset_of_its_target() -> None:
+    world = made()
+    source, target = with_vm(world)
+    world.host(source).agents.slow_ms["vm", "migrate_to"] = 18_000
+    world.committed(world.dc(), *vm_on(target))
+    world.run(200)
+    world.isolate(target)
+    world.run(2 * LONG_MS)
+    assert home(world, "vm") != target
+
+
+@pytest.mark.parametrize("fencing", ["device", "watchdog", "delay"])
+@pytest.mark.parametrize("is_from_dc", [False, True])
+def test_a_target_does_not_leave_while_a_lost_node_may_be_sending(fencing: str, is_from_dc: bool) -> None:
+    world = settled(5) if fencing == "device" else made(5, stonith=fencing == "watchdog")
+    dc = world.dc()
+    source, target = world.peers_of(world.host(dc).name)[:2]
+    source = dc if is_from_dc else source
+    world.committed(dc, *vm_on(source))
+    world.run(3_000)
+    for host in world.hosts.values():
+        host.agents.slow_ms.update({("vm", "migrate_to"): 5_000, (source, "reboot"): 7_000})
+    world.committed(dc, *vm_on(target))
+    world.run(200)
+    world.isolate(source)
+    world.host(target).is_wanted = False
+    world.daemon(target).take(Terminate())
+    world.run(3_000)
+    assert any("a live migration may still arrive" in text for text in status_of(world, target).blocked)
+    world.run(LONG_MS)
+    assert home(world, "vm") != target
+    assert world.host(target).daemon is None
+    assert target not in resets(world)
+
+
+def test_a_daemon_that_has_lost_its_store_does_not_feed_the_watchdog_before_it_has_the_log() -> None:
+    """It knows no resource, and so would stop none."""
+    world = made()
+    dc, (blank, resource) = world.dc(), member(world)
+    world.cut_way(dc, blank, (MESSAGES,))
+    world.host(blank).crash_daemon(100)
+    world.host(blank).disk.wipe(set_aside=False)
+    world.run(1_000)
+    world.isolate(blank)
+    taken_over(world, resource, blank)
+    assert resets(world) == [blank]
 
 
 def test_no_migration_begins_before_its_target_has_answered() -> None:
