@@ -18,7 +18,7 @@ from tests.sim.faults.reforms import Reformer
 from tests.sim.faults.settings import NO_FAULTS
 from tests.sim.features.arbiters.play import Administrator
 from tests.sim.features.arbiters.world import ChangingWorld
-from tests.sim.features.tickets.play import Site
+from tests.sim.features.tickets.play import EXPIRE_S, Site
 from tests.sim.features.tickets.steps import GUARDED, need
 from tests.sim.features.tickets.watch import TicketWatch
 from tests.sim.machines.clients import RETRY_MS, TRIES_MAX
@@ -84,6 +84,8 @@ class _Run:
         world.run(schedule.factor * LAST_WORK_MS)
         administrators.stop()
         world.timeline.record("sim", "nobody does anything from now on")
+        if Feature.TICKETS in setup:  # The end of the last grant is a reason to act.
+            world.run(1_000 * EXPIRE_S)
         come_to_rest(world, schedule.factor * REST_MS)
 
     def _configure(self) -> None:
@@ -126,7 +128,7 @@ class _Run:
         world, setup = self.world, self.setup
         stops: list[Callable[[], None]] = []
         if Feature.TICKETS in setup:
-            stops.append(Site(world, TicketWatch(world, (GUARDED,)), setup.random("site")).stop)
+            stops.append(Site(world, TicketWatch(world, (GUARDED,)), setup.random("site")).finish)
         if Feature.VOTE_CHANGES in setup:
             world.timeline.random.seed(f"{setup.seed} votes")
             stops.append(Reformer(world).stop)

@@ -45,6 +45,12 @@ class Site:
         """Write nothing more."""
         self.is_on = False
 
+    def finish(self) -> None:
+        """Stop. A site that has the ticket keeps it, by a grant that does not expire."""
+        self.stop()
+        if self._is_owner and (node := self._world.some_running()) is not None:
+            self._watch.write(node, BY_HAND)
+
     def _renew(self) -> None:
         if not self.is_on:
             return
