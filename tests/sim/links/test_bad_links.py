@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import pytest
 
+from hashelld.core.dc.handover import OFFERS_TOLERATED
 from hashelld.model.ids import NodeId
-from tests.sim.links.walk import Case, both_ways, drawn, graphs, play
+from hashelld.wire.peer import PreVote, Vote
+from tests.sim.links.walk import Case, await_rest, both_ways, drawn, graphs, play
 from tests.sim.machines.network import BEATS, MESSAGES, PLANES
-from tests.sim.scenarios.steps import finish, shots
+from tests.sim.scenarios.steps import finish, other, pair, settled, shots
 
 
 def test_with_two_bad_links_among_four_nodes_the_dc_stays_and_fences_one_node_once() -> None:
@@ -42,10 +44,17 @@ def test_without_fencing_a_node_stops_its_resources_if_only_its_messages_do_not_
 
 
 def test_a_successor_that_is_never_elected_is_given_up() -> None:
-    """Its heartbeats do not tell that its messages do not reach the nodes whose votes it needs."""
-    cuts = (*both_ways((0, 1)), *both_ways((2, 1), (2, 3), (2, 4), planes=(MESSAGES,)), *both_ways((3, 4)))
-    fenced = [target for _, target in shots(play(Case(5, cuts)))]
-    assert len(fenced) == len(set(fenced))
+    """It hears both others, which miss each other. But its requests for votes get lost."""
+    world = settled(3)
+    dc, lost = pair(world)
+    successor = NodeId(other(world, dc, lost))
+    world.checkers.excused.update(world.peers_of(successor))
+    world.network.tongues[successor] = lambda sent: [] if isinstance(sent.body, PreVote | Vote) else [sent]
+    offers = world.timeline.watch("note fence.handed-over")
+    world.partition([dc], [lost])
+    await_rest(world)
+    assert OFFERS_TOLERATED <= len(offers) <= 2 * OFFERS_TOLERATED
+    assert len(shots(world)) == 1
 
 
 @pytest.mark.seeds
