@@ -343,11 +343,11 @@ class Promises:
                 self._suspect(name, f"{machine} {operation}s {instance}")
 
     def _may_give_up(self, machine: NodeId, name: str, operation: str) -> bool:
-        """A node without a DC stops its resources if it has not heard of the maintenance, or others count on that."""
+        """A node without a DC stops its resources if it has not heard of the maintenance."""
         host = self._world.hosts[machine]
         if operation not in ("stop", "demote") or host.daemon is None or not _is_alone(host.daemon):
             return False
-        return host.settings.watchdog is not None or name not in _unmanaged(host.daemon.node.state.log.cib)
+        return name not in _unmanaged(host.daemon.node.state.log.cib)
 
     def _suspect(self, name: str, deed: str) -> None:
         """Look again later: maintenance may have been ended by a commit whose acknowledgement is not on disk yet."""

@@ -52,6 +52,10 @@ class Protection:
         back_ms, world = self._given_up[node], self._world
         return back_ms is not None and world.timeline.now - back_ms > DEADTIMES_OF_GRACE * world.deadtime_ms
 
+    def was_covered(self, node: NodeId) -> bool:
+        """Has it always done so?"""
+        return node not in self._given_up
+
     def on_ordered(self, dc: Host, change: Change) -> None:
         """A DC appends an entry to its log. What counts is the configuration that it has at this moment."""
         if isinstance(change, Confirmation) and change.by == TAKEOVER_DELAY and dc.daemon is not None:

@@ -108,7 +108,7 @@ class _Inspection:
     # -- resources
 
     def _possible(self, transition: Transition) -> Iterator[str]:
-        """The actions that wait for nothing that is known to be stuck."""
+        """The actions that wait for nothing that is known to be stuck. A notification alone is no work."""
         stuck: set[int] = set()
         for at, action in enumerate(transition.actions):
             node = action.node or self._dc
@@ -116,7 +116,7 @@ class _Inspection:
             is_kept = action.kind is ActionKind.SHUTDOWN and self._is_told_of(node)
             if is_refused or is_kept or not stuck.isdisjoint(action.after):
                 stuck.add(at)
-            elif action.kind is not ActionKind.PSEUDO:
+            elif action.kind is not ActionKind.PSEUDO and action.operation != "notify":
                 yield action.label
 
     def _of_resources(self) -> Iterator[str]:
@@ -126,7 +126,7 @@ class _Inspection:
                 for node in one.nodes:
                     if not self._runs(node, one.resource) and self._is_monitored(node, one.resource):
                         yield f"{one.resource} has died on {node}, and its monitor does not notice it"
-        if report.is_in_maintenance or any(view.pending or view.unclean for view in self._status.nodes):
+        if report.is_in_maintenance:
             return
         managed = {one.resource for one in report.instances if one.is_managed}
         for found in report.findings:

@@ -14,6 +14,7 @@ from hashell.outcomes import UNKNOWN, Instance
 from hashelld.core.membership.heartbeats import RECENT
 from hashelld.core.membership.presence import LOSSY_STILL_FACTOR, message_patience_ms
 from hashelld.model.ids import Millis, NodeId, without_number
+from hashelld.model.incident import DOUBLE
 from tests.sim.checks.protection import is_safe
 from tests.sim.checks.shown import cib_on, instances_in, status_on
 from tests.sim.checks.violation import Violation
@@ -82,6 +83,8 @@ class StatusTruth:
         self._version = world.promises.version
         self._has_warned = False
         """Has any status said UNSAFE?"""
+        self._doubled: set[str] = set()
+        """What has run on several nodes at once, or has seemed to because one copy had died unseen."""
         self.looks = 0
         for host in world.hosts.values():
             self._seen[host.name].set(world.timeline.now, _running(host))
@@ -133,8 +136,14 @@ class StatusTruth:
         now, name = self._world.timeline.now, without_number(process.instance)
         for host in self._world.hosts.values() if process.operation == "migrate_to" else (self._world.hosts[machine],):
             self._true[host.name].set(now, _running(host))
+        if sum(self._may_seem_running(node, name) for node in self._world.names) > 1:
+            self._doubled.add(name)
         if rc is not None:
             self._seen[machine].set(now, {**self._seen[machine].present, name: self._true[machine].state(name)})
+
+    def _may_seem_running(self, node: NodeId, name: str) -> bool:
+        agents = self._world.hosts[node].agents
+        return agents.is_active(name) or name in agents.died
 
     def _since_ms(self, status: StatusIs, node: NodeId) -> Millis:
         """What was true on a node at this time, or later, may be the newest that the answering node can know."""
@@ -163,6 +172,10 @@ class StatusTruth:
         cib, settings = cib_on(world, status.node), world.hosts[status.node].settings
         if not status.quorum.unsafe and not is_safe(cib, settings, is_pair=status.quorum.two_node):
             yield "nothing is UNSAFE", "its configuration cannot prevent two copies"
+        for one in status.incidents:
+            is_known = all(map(world.promises.protection.was_covered, one.nodes))
+            if one.kind == DOUBLE and is_known and without_number(one.resource) not in self._doubled:
+                yield f"{one.resource} has run on {list(one.nodes)} at the same time", "it has not"
         if dc is not None and self._dc_ms[dc] < self._since_ms(status, dc) - settings.restart_grace_ms:
             yield f"the DC is {dc}", "it is not"
 
