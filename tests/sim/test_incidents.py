@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from hashelld.cib.edit import Put
 from hashelld.model.incident import (
     ASSUMED_OFF,
     DONE,
@@ -19,6 +20,7 @@ from hashelld.model.incident import (
     STOPPED,
 )
 from hashelld.wire.client import Cleanup
+from tests.build import configuration
 from tests.sim.checks.witness import runs_on
 from tests.sim.configuration import with_attribute, with_target_role
 from tests.sim.machines.agents import Running
@@ -208,3 +210,21 @@ def test_a_new_dc_ends_what_the_last_one_began() -> None:
     (outage,) = (one for one in told_by_all(world, OUTAGE, "alpha") if one.reason.startswith("monitor failed"))
     assert outage.is_over
     assert all(one.is_over for one in told_by_all(world, FAILURE))
+
+
+def test_a_migration_whose_source_is_out_of_reach_is_no_double() -> None:
+    world = settled(5)
+    dc, source = pair(world)
+    target = other(world, dc, source)
+    for node in (source, target):
+        text = f"primitive vm ocf:heartbeat:Dummy meta allow-migrate=true\nlocation at vm 100: {node}"
+        world.host(source).agents.slow_ms["vm", "migrate_to"] = 1_200
+        world.committed(dc, *map(Put, configuration(text).objects))
+        world.run(1_000)
+    for host in world.hosts.values():
+        host.agents.slow_ms["*", "reboot"] = 4_000
+    world.isolate(source)
+    world.host(dc).power_cut()
+    world.run(2 * SOON_MS)
+    assert runs_on(world, "vm") == [target]
+    assert told(world, target, DOUBLE) == []

@@ -16,6 +16,7 @@ from typing import Final
 import msgspec
 from msgspec.structs import replace
 
+from hashelld.cib.migratable import migratable
 from hashelld.cib.view import NodeView
 from hashelld.core.dc.causes import WITHOUT_DC, Cause, Causes, is_in_standby
 from hashelld.core.dc.fencing import DcFencing
@@ -32,7 +33,7 @@ from hashelld.core.statuses.held import Changed
 from hashelld.core.statuses.table import StatusTable
 from hashelld.core.tickets.changes import told_lapse
 from hashelld.model.history import ActionResult
-from hashelld.model.ids import Millis, NodeId, without_number
+from hashelld.model.ids import Millis, NodeId, ResourceId, without_number
 from hashelld.model.incident import (
     ASSUMED_OFF,
     DONE,
@@ -82,7 +83,7 @@ class Recorder:
         self._orders = orders
         self._dc_fencing = dc_fencing
         self.incident_log = IncidentLog(state)
-        self._outages = Outages(self.incident_log)
+        self._outages = Outages(self.incident_log, self._may_have_sent)
         self._results = Results(state)
         self._ignoring = Ignoring()
         self._causes = Causes()
@@ -323,6 +324,16 @@ class Recorder:
         for other in self._outages.services[name].up.keys() - self._results.statuses.keys():
             cause = self._causes.take(other, ending)
             self._outages.on_down(name, nature, other, began_ms, began_ms, None if cause is WITHOUT_DC else cause)
+
+    def _may_have_sent(self, node: NodeId, name: str) -> bool:
+        """May a live migration have taken a service from this node? Then a probe finds it on the target."""
+        state, table = self._state, self._results.statuses.get(node)
+        if name not in state.log.cib.derived(migratable):
+            return False
+        if table is None or not (node == state.node or state.membership.is_heard(node)):
+            return True
+        moves = [one for one in table.of(ResourceId(name)) if one.operation in ("start", "migrate_from", "migrate_to")]
+        return bool(moves) and moves[-1].operation == "migrate_to" and not moves[-1].is_failed
 
     def _missed_ms(self, name: str, node: NodeId, at_ms: int) -> int:
         """When a service ended that a monitor finds stopped: at the loss of its node, if that was lost just before."""
