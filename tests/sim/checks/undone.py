@@ -69,7 +69,7 @@ class _Inspection:
             return "" if self._cannot_be_fenced(node) else f"{node} is not fenced, and the status gives no true reason"
         if view.online:
             return "" if is_near else f"{node} counts as online, and is cut off"
-        if self._is_told_of(node) or not (is_near or view.pending):
+        if self._is_told_of(node) or not (is_near or (view.pending and not self._is_paused(node))):
             return ""
         if is_near:
             return f"{node} is connected and does not join, and the status does not say why"
@@ -80,12 +80,15 @@ class _Inspection:
         texts = (*self._status.notices, *self._status.blocked)
         return any(re.search(rf"\b{node}\b", text) and not text.startswith("waiting for") for text in texts)
 
+    def _is_paused(self, node: NodeId) -> bool:
+        return properties(self._cib).is_in_maintenance or is_in_maintenance(self._cib, node)
+
     def _awaits_user(self, node: NodeId) -> bool:
         return any(one.node == node and one.waits_for == CONFIRMATION for one in self._status.takeovers)
 
     def _cannot_be_fenced(self, node: NodeId) -> bool:
         """In maintenance no device is called. Otherwise the status has to say what fails, and no device may work."""
-        if properties(self._cib).is_in_maintenance or is_in_maintenance(self._cib, node):
+        if self._is_paused(node):
             return True
         return (self._is_told_of(node) or self._awaits_user(node)) and not self._has_working_device(node)
 
