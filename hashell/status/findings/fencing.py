@@ -30,7 +30,8 @@ def attempts(facts: Facts) -> Iterator[Finding]:
             continue
         text = f"fencing of {name} failed: {done.reason or done.device}"
         if facts.states.get(name) == "UNCLEAN":
-            text += "; its resources are not started elsewhere"
+            is_deciding = facts.status.dc is not None or facts.status.quorum.two_node  # Otherwise others may be.
+            text += "; its resources are not started elsewhere" if is_deciding else ""
         elif facts.status.can_acknowledge:
             tries = [one for one in facts.status.incidents if _is_failure(one, name)]
             is_old = 0 < done.ended_ms < facts.status.wall_ms - DAY_MS

@@ -220,10 +220,14 @@ def _down(facts: Facts, name: str, missing: Sequence[Instance], outage: Incident
         state = f"{by_count(many, 'has', 'have')} not worked {since(outage.at_ms)}"
     why = facts.blocked.get(first.resource) or (outage and outage.reason) or "; ".join(first.failures) or first.note
     why = facts.obstacles.get(first.resource) or why or facts.prospects.why_stopped(first.resource)
-    if not why and (unclean := [node for node, state in facts.states.items() if state == "UNCLEAN"]):
-        why = f"{listed(unclean)} {by_count(len(unclean), 'has', 'have')} to be fenced first"
+    why = why or _awaited_fencing(facts)
     busy = next((f"; {one.activity.lower()} on {listed(one.busy_on)}" for one in missing if one.activity), "")
     return f"{subject} {state}{f': {why}' if why else ''}{busy}"
+
+
+def _awaited_fencing(facts: Facts) -> str:
+    unclean = [node for node, state in facts.states.items() if state == "UNCLEAN"]
+    return f"{listed(unclean)} {by_count(len(unclean), 'has', 'have')} to be fenced first" if unclean else ""
 
 
 def _about(name: str, parts: Sequence[Instance], state: CheckState, kind: str, label: str, text: str) -> Finding:
@@ -253,7 +257,7 @@ def unpromoted(facts: Facts) -> Iterator[Finding]:
             text = f"{name} has no promoted instance: it is waiting for its agent to set a promotion score"
             yield _about(name, running, WARNING, "starting", "WAITING", text)
             continue
-        why = facts.blocked.get(first) or facts.prospects.why_unpromoted(first)
+        why = facts.blocked.get(first) or facts.prospects.why_unpromoted(first) or _awaited_fencing(facts)
         text = f"{name} has no promoted instance{f': {why}' if why else ''}{_last_words(facts, running, why)}"
         yield _about(name, running, CRITICAL, "stopped", "DOWN", text)
 

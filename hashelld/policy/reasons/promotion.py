@@ -29,6 +29,8 @@ def why_unpromoted(situation: Situation, item: Item) -> str:
     general = why_none_promoted(situation, clone, item)
     if general:
         return general
+    if not item.is_managed:
+        return "it is not managed"
     instance = _instance_of(item)
     for source, score in instance.role_scores:
         if score <= -INFINITY:

@@ -23,6 +23,7 @@ from hashelld.wire.client import StatusIs
 from tests.shell.memory import WEB, Shell
 from tests.shell.status.findings import situations
 from tests.shell.status.findings.situations import Scene
+from tests.sim.scenarios.role_steps import add_database, promote, say
 
 
 def screen(scene: Scene, line: str = "status") -> str:
@@ -236,3 +237,34 @@ def test_nobody_is_told_to_start_a_node_that_was_removed(way: str) -> None:
     scene.run(f"node delete {gone} --yes")
     assert f"cluster start {gone}" not in screen(scene)
     assert f"names {gone}, which is not in the cluster" in screen(scene)
+
+
+def promoted_on_a_peer() -> tuple[Scene, str]:
+    scene = Scene()
+    add_database(scene.world)
+    promote(scene.world, scene.peer(), 10)
+    say(scene.world, scene.viewer, "crm_attribute -p -v 5")
+    return scene.wait(1_000), scene.peer()
+
+
+def test_a_promotion_that_waits_for_a_fencing_says_so() -> None:
+    scene, promoted = promoted_on_a_peer()
+    scene.breaks("*", "reboot").breaks("*", "off").switch_off(promoted, then_ms=4_000)
+    assert f"dbs has no promoted instance: {promoted} has to be fenced first" in screen(scene)
+
+
+def test_in_maintenance_no_target_role_is_blamed_for_a_missing_promotion() -> None:
+    scene = Scene()
+    add_database(scene.world)
+    scene.run("maintenance on", 1_000)
+    say(scene.world, scene.viewer, "crm_attribute -p -v 5")
+    scene.wait(1_000)
+    assert "dbs has no promoted instance: on n1, n2 and n3, it is not managed" in screen(scene)
+
+
+def test_a_node_without_quorum_does_not_say_what_the_others_start() -> None:
+    scene = Scene().breaks("*", "reboot").breaks("*", "off")
+    scene.switch_off(scene.peer(), then_ms=4_000)
+    assert "its resources are not started elsewhere" in screen(scene)
+    scene.world.isolate(scene.viewer)
+    assert "not started elsewhere" not in screen(scene.wait(2_000))
