@@ -212,8 +212,6 @@ class Promises:
             return
         if said.by in (WATCHDOG, TAKEOVER_DELAY):  # Its daemon may be alive, but it must not run resources.
             running = victim.agents.active()
-            if said.by == TAKEOVER_DELAY:  # no-quorum-policy=demote keeps instances that are not promoted.
-                running = [name for name in running if not self.is_cloned(name) or victim.agents.is_promoted(name)]
             if running:
                 raise Violation("S5", f"{host.name} stores that {said.node} ended itself, and it runs {running}")
             return

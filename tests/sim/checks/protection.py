@@ -29,7 +29,7 @@ def is_safe(cib: Cib, settings: Settings, *, is_pair: bool) -> bool:
     if properties(cib).has_fencing:
         return True
     is_waited_for = settings.ended_ms is not None and settings.takeover_ms >= settings.ended_ms
-    return is_waited_for and not is_pair and properties(cib).no_quorum_policy not in ("freeze", "ignore")
+    return is_waited_for and not is_pair and properties(cib).no_quorum_policy in ("stop", "suicide", "fence")
 
 
 class Protection:

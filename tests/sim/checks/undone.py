@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
@@ -30,6 +30,8 @@ if TYPE_CHECKING:
     from hashelld.cib.view import NodeView
     from hashelld.policy.graph import Transition
     from tests.sim.world import SimWorld
+
+_WAITING: Final = ("waiting for", "the DC waits for")
 
 
 def undone(world: SimWorld, dc: NodeId) -> str:
@@ -76,9 +78,9 @@ class _Inspection:
         return "" if self._awaits_user(node) else f"all starts wait for {node}, and the status does not say why"
 
     def _is_told_of(self, node: NodeId) -> bool:
-        """Does a warning name the node? One that promises an end of the wait is no reason at rest."""
+        """Does a warning name the node? That it is waited for is no reason at rest."""
         texts = (*self._status.notices, *self._status.blocked)
-        return any(re.search(rf"\b{node}\b", text) and not text.startswith("waiting for") for text in texts)
+        return any(re.search(rf"\b{node}\b", text) and not text.startswith(_WAITING) for text in texts)
 
     def _is_paused(self, node: NodeId) -> bool:
         return properties(self._cib).is_in_maintenance or is_in_maintenance(self._cib, node)
