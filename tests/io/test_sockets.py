@@ -89,7 +89,8 @@ def test_a_handshake_waits_for_a_loop_that_is_as_late_as_the_timers_allow(tmp_pa
         late_ms = CLOCK.now() + HANDSHAKE_MS * 5 // 4
         until(lambda: CLOCK.now() >= late_ms)  # Meanwhile nobody decides whether the keys are accepted.
         exchange(one, two, envelope("a", "b"))
-        two.sockets.watch(CLOCK.now())
+        two.sockets.watch(0)
+        two.sockets.watch(2 * two_config.deadtime_ms)  # A handshake is counted when its time is up.
         assert two.sockets.broken_handshakes == 0
 
 
