@@ -87,8 +87,12 @@ class Lab:
 
     def run(self, name: str, line: str, text: str = "") -> dict:
         """Run a command with the daemon of this node. A shell of its own would cost more than the rest of a story."""
-        with hashell.connect(socket=f"/proc/{self[name].pid}/root{SOCKET_DEFAULT}") as cluster:
+        with hashell.connect(socket=self.socket(name)) as cluster:
             return cluster.run(line, stdin=text)
+
+    def socket(self, name: str) -> str:
+        """The socket of a node's daemon, as the test sees it."""
+        return f"/proc/{self[name].pid}/root{SOCKET_DEFAULT}"
 
     def await_rest(self) -> str:
         """Wait until all nodes are online, and the DC has nothing to do. Returns the DC."""

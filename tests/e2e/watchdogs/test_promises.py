@@ -7,19 +7,25 @@ from __future__ import annotations
 
 import signal
 from collections.abc import Iterator
+from contextlib import closing
 from pathlib import Path
 
 import pytest
 
+from hashell.client.zmq import ZmqClient
+from hashelld.wire.client import Committed, GetCib, MakeCommit
 from tests.e2e.watchdogs.lab import LIMIT_S, NAMES, STEP_S, Lab, running
 from tests.e2e.watchdogs.supervisor import FENCING, FIRED, RESET_S
 from tests.labs.waiting import let_pass, wait_until
+from tests.sim.configuration import properties
 
 
 pytestmark = [pytest.mark.slow, pytest.mark.needs("root", "ip")]
 
 WATCH_S = RESET_S + 3
 """A DC that counted on the watchdog of a lost node would have started the resource by then."""
+HEARD_S = 2.0
+"""`deadtime`: by then, the peers of a node have heard what it promises."""
 
 
 @pytest.fixture(scope="module")
@@ -44,16 +50,16 @@ def is_taken_over_only_when_confirmed(lab: Lab, home: str) -> None:
     assert lab.places() == [home, heir]
 
 
-def set_maintenance(lab: Lab, name: str, *seers: str) -> None:
-    """Switch maintenance on, and wait until these nodes know of it."""
-    lab.run(name, "maintenance on")
-    for seer in seers:
-        wait_until(lambda seer=seer: lab[seer].status().get("is_in_maintenance"), LIMIT_S, f"{seer} is in maintenance")
+def await_maintenance(lab: Lab, *names: str) -> None:
+    wait_until(
+        lambda: all(lab[name].status().get("is_in_maintenance") for name in names), LIMIT_S, f"{names} in maintenance"
+    )
 
 
 def test_a_daemon_that_does_not_start_after_an_upgrade_in_maintenance_is_not_taken_for_reset(lab: Lab) -> None:
     home, dc, third = lab.begin()
-    set_maintenance(lab, dc, *NAMES)
+    lab.run(dc, "maintenance on")
+    await_maintenance(lab, *NAMES)
     for name in (home, third, dc):
         lab.end(name, signal.SIGTERM)
     lab.start(dc, third)
@@ -73,6 +79,7 @@ def test_a_frozen_node_is_not_taken_for_reset_by_daemons_that_have_restarted(lab
 
 def test_a_node_without_power_is_taken_over_after_a_cold_start_of_the_others(lab: Lab) -> None:
     home, dc, third = lab.begin()
+    let_pass(HEARD_S)
     for name in NAMES:
         lab[name].cut_power()
     for name in (dc, third):
@@ -84,8 +91,13 @@ def test_a_node_without_power_is_taken_over_after_a_cold_start_of_the_others(lab
 
 def test_a_node_that_hears_of_maintenance_but_is_not_heard_is_not_taken_for_reset(lab: Lab) -> None:
     home, dc, _ = lab.begin()
-    lab.mute(home)
-    set_maintenance(lab, dc, home)
+    with closing(ZmqClient(lab.socket(dc))) as client:
+        # The commit has to come within `deadtime` of the cut, so it is made without the shell's preview.
+        shown = client.ask(GetCib())
+        edit = properties(stonith_enabled="true", stonith_watchdog_timeout="-1", maintenance_mode="true")
+        lab.mute(home)
+        assert isinstance(client.ask(MakeCommit(id="maintenance", base=shown.version, edits=(edit,))), Committed)
+    await_maintenance(lab, home)
     lab.await_loss(home)
     lab.isolate(home)
     lab.run(dc, "maintenance off")
@@ -95,7 +107,8 @@ def test_a_node_that_hears_of_maintenance_but_is_not_heard_is_not_taken_for_rese
 def test_without_fencing_a_node_that_was_cut_off_in_maintenance_is_not_taken_for_reset(lab: Lab) -> None:
     home, dc, _ = lab.begin("stonith-enabled=false")
     assert "UNSAFE" not in lab[dc].shell("status").ok().out
-    set_maintenance(lab, dc, *NAMES)
+    lab.run(dc, "maintenance on")
+    await_maintenance(lab, *NAMES)
     lab.isolate(home)
     lab.await_loss(home)
     lab.run(dc, "maintenance off")
