@@ -27,6 +27,9 @@ def objection(machines: Machines, request: FenceNode) -> str:
     state, node, operation = machines.state, request.node, request.operation
     if not request.confirm and (unread := _unread(machines, node)):
         return f"no device can fence {node}: {unread}; {START_SBD}"
+    if not request.confirm and (unpromised := _unpromised(machines, node)):
+        advice = f"switch {node} off by hand, and run: node fence {node} --confirm"
+        return f"no device can fence {node}, and its watchdog does not count: {unpromised}; {advice}"
     if not operation or request.confirm:
         return ""
     if operation not in FENCE_OPERATIONS:
@@ -52,6 +55,14 @@ def _unread(machines: Machines, node: NodeId) -> str:
     if has_watchdog or state.off_nodes.is_off(node) or levels_for(cib, node, machines.fencer.agents.caller):
         return ""
     return why_unread(cib, node, machines.fencer.agents.caller, has_to_end=False)
+
+
+def _unpromised(machines: Machines, node: NodeId) -> str:
+    """The same for a node that has only its watchdog."""
+    state, dc = machines.state, machines.role.dc
+    if dc is None or node not in state.members or state.off_nodes.is_off(node):
+        return ""
+    return "" if levels_for(state.log.cib, node, machines.fencer.agents.caller) else dc.nodes.why_not_stopped(node)
 
 
 def older_peers(machines: Machines) -> tuple[NodeId, ...]:

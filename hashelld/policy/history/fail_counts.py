@@ -70,7 +70,7 @@ def is_expired(notes: Observation, item: Item, at: int, result: ActionResult) ->
         return False
     if notes.situation.now_ms < result.ended_ms + span_ms:
         if result.is_failed:  # It may have no fail count that would wake the DC: probes are not counted.
-            notes.situation.wake_at(max(result.ended_ms, 0 if tally is None else tally.last_ms + 1000) + span_ms)
+            notes.situation.wake_at(max(result.ended_ms, 0 if tally is None else tally.last_ms + PAST_MS) + span_ms)
         return False
     if tally is not None and tally.count > 0:
         if not tally.is_expired:

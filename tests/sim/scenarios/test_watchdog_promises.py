@@ -9,6 +9,7 @@ import pytest
 from hashelld.cib.edit import Put
 from hashelld.core.events import Terminate
 from hashelld.takeover.coverage import Coverage
+from hashelld.wire.client import FenceNode, Refused
 from hashelld.wire.features import WATCHDOG_PROMISE
 from hashelld.wire.work import CONFIRMATION
 from tests.build import configuration
@@ -193,6 +194,26 @@ def test_a_node_that_is_reset_and_boots_behind_a_one_way_cut_is_taken_over() -> 
         world.cut_way(name, deaf)
     taken_over(world, resource, deaf)
     assert resets(world) == [deaf]
+
+
+@pytest.mark.parametrize("is_lost", [False, True])
+def test_a_request_to_fence_a_node_without_a_promise_is_refused(is_lost: bool) -> None:
+    world = made(no_quorum_policy="freeze")
+    dc, (name, _) = world.dc(), member(world)
+    if is_lost:
+        world.isolate(name)
+        world.run(2_000)
+    answer = world.answer(dc, FenceNode(node=world.host(name).name))
+    assert isinstance(answer, Refused)
+    assert f"node fence {name} --confirm" in answer.text
+
+
+def test_without_fencing_the_log_says_once_why_a_node_is_not_taken_over() -> None:
+    world = made(stonith=False, maintenance_mode="true")
+    (cut, _), notes = member(world), world.timeline.watch("note dc.waits")
+    world.isolate(cut)
+    world.run(LONG_MS)
+    assert [f"node fence {cut} --confirm" in str(fields) for _, _, fields in notes] == [True]
 
 
 def test_without_fencing_policy_demote_is_unsafe() -> None:
