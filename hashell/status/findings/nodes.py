@@ -12,7 +12,7 @@ from hashell.views.times import TIME_OF_DAY, local_time, since
 from hashelld.model.incident import ASSUMED_OFF, LOST
 from hashelld.model.wording import by_count, stated
 from hashelld.wire.client import LinkStatus, told_outside
-from hashelld.wire.work import CONFIRMATION, RESTART_GRACE, Takeover
+from hashelld.wire.work import CONFIRMATION, LEFT_OUT, RESTART_GRACE, Takeover
 
 
 ROLLING: Final = "hashell-rolling"
@@ -96,7 +96,8 @@ def _absent(facts: Facts, node: NodeLine, link: LinkStatus | None) -> Finding:
     lost = [one for one in facts.status.incidents if one.kind == LOST and one.node == name and not one.is_over]
     if presence == "silent" and node.state == "pending":
         return found("SILENT", f"hashelld does not run on {name}; its resources are left running", advice="")
-    if lost and node.state == "offline":
+    is_left_out = any(text.startswith(f"{name} {LEFT_OUT}") for text in facts.status.notices)
+    if lost and node.state == "offline" and not is_left_out:
         doubt = ". It was not fenced: if it still runs, so do its resources" if lost[-1].outcome == ASSUMED_OFF else ""
         return found("LOST", f"{name} has been lost {since(lost[-1].at_ms)}{doubt}")
     if link is not None and presence in ("lost", "silent"):
@@ -106,7 +107,7 @@ def _absent(facts: Facts, node: NodeLine, link: LinkStatus | None) -> Finding:
         return found("OFFLINE", f"{name} has never been heard by {facts.status.node}")
     if presence == "left":  # To Pacemaker, a node that was lost and fenced looks the same.
         return found("OFFLINE", f"{name} {'is offline' if is_pacemaker else 'left the cluster'}", advice="")
-    if node.state == "pending":
+    if node.state == "pending" or (is_left_out and presence == "alive"):
         return found("OFFLINE", f"{name} is heard but has not joined", "", f"see the log of the daemon on {name}")
     return found("OFFLINE", f"{name} is offline")
 

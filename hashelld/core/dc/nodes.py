@@ -210,9 +210,7 @@ class ClusterNodes:
         for node in self.configured:
             if node == state.node or self.is_joined(node) or not state.membership.is_heard(node):
                 continue
-            if state.needs_upgrade(node) or state.is_spare_arbiter(node):
-                continue
-            if state.has_other_timings(node) or state.off_nodes.is_off(node) or self.is_deleted(node):
+            if not self._is_asked(node):
                 continue
             if now - self._asked_ms.get(node, LONG_AGO_MS) >= state.settings.again_ms // 2:
                 self._asked_ms[node] = now
@@ -223,8 +221,14 @@ class ClusterNodes:
     def answering(self) -> frozenset[NodeId]:
         """The connected peers whose messages have to arrive: those that have joined, or were asked long ago."""
         state = self._state
-        asked = (node for node in self.latecomers.late if node in self._asked_ms and not state.needs_upgrade(node))
+        asked = filter(self._is_asked, self.latecomers.late)
         return state.membership.heard & {*filter(self.is_joined, state.membership.heard), *asked}
+
+    def _is_asked(self, node: NodeId) -> bool:
+        """Is the node asked to join? Not if it could not, is off, or is being deleted."""
+        state = self._state
+        is_unfit = state.needs_upgrade(node) or state.is_spare_arbiter(node) or state.has_other_timings(node)
+        return not (is_unfit or state.off_nodes.is_off(node) or self.is_deleted(node))
 
     def is_left_out(self, now: Millis, node: NodeId) -> bool:
         """Was the node off, and does the cluster go on without it because it has failed to join again?"""

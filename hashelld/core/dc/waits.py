@@ -20,7 +20,7 @@ from hashelld.model.action import ActionKind
 from hashelld.model.ids import Millis, NodeId
 from hashelld.model.wording import listed, shortened
 from hashelld.policy.pending import pending_operations
-from hashelld.wire.work import UnderWay
+from hashelld.wire.work import LEFT_OUT, UnderWay
 
 
 SHOWN_MAX: Final = 8
@@ -100,7 +100,7 @@ class Waits:
         for node in nodes.places:
             is_late = node in nodes.latecomers.late and state.membership.is_heard(node)
             if nodes.is_left_out(now, node) or (state.off_nodes.is_off(node) and self._is_heard_by_others(node)):
-                text = f"{node} is up again, but has not joined, so the cluster goes on without it: {self._why(node)}"
+                text = f"{node} {LEFT_OUT}: {self._why(node)}"
                 yield Awaited(("left out", node), text, 0 if is_late else state.settings.initdead_ms)
             elif is_late and node in state.members:
                 way_out = f"to go on without it: node fence {node}"

@@ -174,6 +174,7 @@ def rejoin() -> None:
     put(world, "primitive more ocf:heartbeat:Dummy")
     is_told(world, f"{odd} is up again, but has not joined, so the cluster goes on without it")
     assert world.active_on("more")
+    assert shown(world, "OFFLINE") == f"{odd} is heard but has not joined"
     assert (world.dc(), shots(world)) == (dc, [])
 
 
