@@ -7,8 +7,10 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
+from hashelld.cib.migratable import migratable
 from hashelld.cib.view import NodeView
 from hashelld.core.dc.summary import Summary
+from hashelld.core.log import TAKEOVER_DELAY
 from hashelld.model.ids import Millis, NodeId
 from hashelld.wire.unknown import Unknown
 
@@ -75,11 +77,21 @@ def _told_unknown(machines: Machines, nodes: tuple[NodeView, ...], summary: Summ
             continue
         if view.unclean and view.status.operations:
             begun = tuple(resource for node, resource in summary.starting if node == view.node)
-            yield Unknown(node=view.node, since_ms=since_ms, has_history=True, resources=begun)
-        elif view.unclean or view.pending or machines.state.off_nodes.is_assumed_off(view.node):
+            arriving = sorted(state.log.cib.derived(migratable).difference(begun))  # No history tells of these.
+            yield Unknown(node=view.node, since_ms=since_ms, has_history=True, resources=(*begun, *arriving))
+        elif view.unclean or view.pending or _may_be_alive(machines, view):
             yield Unknown(node=view.node, since_ms=since_ms)
         elif is_fresh or view.status.operations:  # The latter has ended in maintenance.
             yield Unknown(node=view.node, since_ms=since_ms, has_history=True)
+
+
+def _may_be_alive(machines: Machines, view: NodeView) -> bool:
+    """Does the DC show a node as off without proof? This node may hear it, and its log may be ahead or behind."""
+    state, applied = machines.state, machines.state.log.applied
+    if view.online or applied is None or view.node not in state.members:
+        return False
+    by = applied.off_by.get(view.node)
+    return by == TAKEOVER_DELAY or (by is None and not view.status.operations)
 
 
 def _silent_ms(machines: Machines, node: NodeId) -> Millis:

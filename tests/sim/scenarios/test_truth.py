@@ -7,13 +7,14 @@ from collections.abc import Callable
 import pytest
 
 from hashelld.cib.edit import Put
-from hashelld.model.ids import ResourceId
+from hashelld.model.ids import NodeId, ResourceId
 from hashelld.model.resource import AttributeSet, Clone, NvPair
 from hashelld.wire.client import Cleanup
+from tests.build import configuration
 from tests.sim.checks.witness import Witness, runs_on, shown_on
 from tests.sim.configuration import primitive, properties, with_attribute, with_target_role
 from tests.sim.scenarios.role_steps import add_database, promote
-from tests.sim.scenarios.steps import leave, other, pair, resource_of, settled, switch_off_all_but
+from tests.sim.scenarios.steps import leave, other, pair, resource_of, settled, status_of, switch_off_all_but
 from tests.sim.world import SimWorld
 
 
@@ -376,3 +377,32 @@ def test_status_is_true_when_a_restarted_daemon_has_joined_but_no_probe_has_ende
     world.host(member).crash_daemon(restart_after_ms=100)
     world.run(2 * SOON_MS)
     assert doubted(world, dc, resource) == (member,)
+
+
+def test_a_node_that_was_not_fenced_is_in_doubt_also_where_it_is_heard() -> None:
+    world = settled(3, stonith=False)
+    dc, member = pair(world)
+    third = other(world, dc, member)
+    world.committed(dc, properties(stonith_enabled="false", no_quorum_policy="ignore"))
+    world.run(500)
+    world.isolate(member)
+    world.run(LATER_MS)
+    world.network.heal([(NodeId(member), NodeId(third)), (NodeId(third), NodeId(member))])
+    world.run(SOON_MS)
+    assert (world.dc(), bool(world.host(member).agents.active())) == (dc, True)
+    assert [one.node for one in status_of(world, third).unknown or ()] == [member]
+
+
+def test_a_migration_may_have_arrived_on_a_lost_node() -> None:
+    world = settled(3)
+    dc, source = pair(world)
+    target = other(world, dc, source)
+    world.host(source).agents.slow_ms["vm", "migrate_to"] = 2_000
+    world.host(dc).agents.broken |= {("*", "reboot"), ("*", "off")}
+    for node in (source, target):
+        text = f"primitive vm ocf:heartbeat:Dummy meta allow-migrate=true\nlocation at vm 100: {node}"
+        world.committed(dc, *map(Put, configuration(text).objects))
+        world.run(1_000)
+    world.isolate(target)
+    world.run(3_000)
+    assert target in doubted(world, dc, "vm")
