@@ -192,7 +192,7 @@ class Checkers:
         self.starts.append((world.timeline.now, machine, instance, operation))
         promises = world.promises
         is_promised = promises.protection.is_promised and promises.protection.covers(machine)
-        if is_promised and not promises.is_cloned(instance):
+        if is_promised and not promises.is_cloned(instance) and promises.protection.covers_resource(instance):
             check_copies(machine, operation, instance, self._active_elsewhere(machine, instance))
         if is_promised and operation == "promote":
             promoted = [host.name for host in promises.others(machine) if host.agents.is_promoted(instance)]

@@ -116,6 +116,11 @@ class Promises:
         """On how many nodes it may be promoted."""
         return self._world.promoted_max.get(instance) or self._clones.get(instance) or 1
 
+    def known_active(self, host: Host) -> list[str]:
+        """What runs on a machine, except what was deleted from the configuration before its new daemon probed it."""
+        probed = self._found.get(host.name, set())
+        return [name for name in host.agents.active() if _base(name) in probed or self.cib.find(_base(name))]
+
     def others(self, machine: NodeId) -> list[Host]:
         """The other machines, except those that were taken for off while the configuration was UNSAFE."""
         return [host for name, host in self._world.hosts.items() if name != machine and self.protection.covers(name)]
@@ -211,7 +216,7 @@ class Promises:
         if not self.protection.is_promised or victim is None or not self.protection.covers(said.node):
             return
         if said.by in (WATCHDOG, TAKEOVER_DELAY):  # Its daemon may be alive, but it must not run resources.
-            running = victim.agents.active()
+            running = self.known_active(victim)
             if running:
                 raise Violation("S5", f"{host.name} stores that {said.node} ended itself, and it runs {running}")
             return
@@ -383,7 +388,7 @@ class Promises:
         for host in world.hosts.values():
             if not host.is_running or world.checkers.has_quorum(host.name) or not self._must_stop(host):
                 self._unquorate_ms.pop(host.name, None)
-            elif now - self._unquorate_ms.setdefault(host.name, now) > STOPPED_WITHIN_MS and host.agents.active():
+            elif now - self._unquorate_ms.setdefault(host.name, now) > STOPPED_WITHIN_MS and self.known_active(host):
                 raise Violation("S6", f"{host.name} has no quorum for long and runs {host.agents.active()}")
 
     def _must_stop(self, host: Host) -> bool:

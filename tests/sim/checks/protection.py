@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from hashelld.cib.document import Cib
+from hashelld.cib.migratable import migratable
 from hashelld.cib.properties import properties
 from hashelld.core.log import TAKEOVER_DELAY
 from hashelld.core.settings import Settings
@@ -55,6 +56,10 @@ class Protection:
     def was_covered(self, node: NodeId) -> bool:
         """Has it always done so?"""
         return node not in self._given_up
+
+    def covers_resource(self, instance: str) -> bool:
+        """A node that was given up may have sent or got a live migration of which no history tells any more."""
+        return not self._given_up or instance not in self._world.promises.cib.derived(migratable)
 
     def on_ordered(self, dc: Host, change: Change) -> None:
         """A DC appends an entry to its log. What counts is the configuration that it has at this moment."""

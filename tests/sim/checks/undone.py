@@ -92,7 +92,10 @@ class _Inspection:
         """In maintenance no device is called. Otherwise the status has to say what fails, and no device may work."""
         if self._is_paused(node):
             return True
-        return (self._is_told_of(node) or self._awaits_user(node)) and not self._has_working_device(node)
+        has_no_device = any("no fencing device" in text for text in self._status.blocked)
+        return (has_no_device or self._is_told_of(node) or self._awaits_user(node)) and not self._has_working_device(
+            node
+        )
 
     def _has_working_device(self, node: NodeId) -> bool:
         """Is there one plain device for this node, which nothing keeps from working?"""

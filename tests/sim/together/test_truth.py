@@ -59,10 +59,12 @@ def test_two_copies_without_a_warning_are_found() -> None:
 
 def test_a_node_that_is_shown_as_off_and_runs_something_is_found() -> None:
     world = settled(3)
-    _, member = pair(world)
+    dc, member = pair(world)
+    world.committed(dc, properties(stop_all_resources="true"))
     leave(world, member)
+    world.run(1_000)
     StatusTruth(world)
-    world.host(member).agents.running["forgotten"] = Running.YES
+    world.host(member).agents.running["alpha"] = Running.YES
     with pytest.raises(Violation, match=f"{member} is off; it runs"):
         world.run(LATER_MS)
 

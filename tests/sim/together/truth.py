@@ -77,6 +77,9 @@ class StatusTruth:
         """When a node's messages last had to wait for its disk or for a slow link."""
         self._dc_ms: dict[NodeId, Millis] = dict.fromkeys(world.names, world.timeline.now)
         self._up_ms: dict[NodeId, Millis] = dict(self._dc_ms)
+        self._slow_ms: dict[NodeId, Millis] = dict.fromkeys(world.names, _NEVER)
+        self._named: dict[NodeId, tuple[NodeId | None, Millis]] = {}
+        """The DC that each node names, and since when. One may be DC for so short a time that no look sees it."""
         self._shown: dict[NodeId, tuple[object, tuple[Instance, ...]]] = {}
         """The newest instances of each status, and what they were made from: making them costs as much as a plan."""
         self._looked_ms = _NEVER
@@ -125,6 +128,8 @@ class StatusTruth:
                 self._seen[name].set(now, {})
             if host.disk.is_stalled or (host.disk.is_dead and host.daemon is not None) or name in delayed:
                 self._held_ms[name] = now
+            if host.slow_ms:
+                self._slow_ms[name] = now
             if host.is_running:
                 self._up_ms[name] = now
             if host.daemon is not None and host.is_running and host.daemon.node.machines.role.dc is not None:
@@ -176,7 +181,10 @@ class StatusTruth:
             is_known = all(map(world.promises.protection.was_covered, one.nodes))
             if one.kind == DOUBLE and is_known and without_number(one.resource) not in self._doubled:
                 yield f"{one.resource} has run on {list(one.nodes)} at the same time", "it has not"
-        if dc is not None and self._dc_ms[dc] < self._since_ms(status, dc) - settings.restart_grace_ms:
+        if status.node not in self._named or self._named[status.node][0] != dc:
+            self._named[status.node] = (dc, world.timeline.now)
+        named_ms = self._named[status.node][1]
+        if dc is not None and max(self._dc_ms[dc], named_ms) < self._since_ms(status, dc) - settings.restart_grace_ms:
             yield f"the DC is {dc}", "it is not"
 
     def _wrong_nodes(self, status: StatusIs) -> Iterator[tuple[str, str]]:
@@ -188,7 +196,8 @@ class StatusTruth:
             since_ms, true = self._since_ms(status, node), self._true[node]
             if view.online and self._up_ms[node] < since_ms - self._world.hosts[node].settings.restart_grace_ms:
                 yield f"{node} is online", "its daemon does not run"
-            running = [name for name in true.present if not true.was(name, (Running.NO,), since_ms)]
+            known = map(without_number, self._world.promises.known_active(self._world.hosts[node]))
+            running = [name for name in known if not true.was(name, (Running.NO,), since_ms)]
             if not view.online and running:
                 yield f"{node} is off", f"it runs {running}"
 
@@ -207,11 +216,21 @@ class StatusTruth:
         is_unseen_death = Running.NO not in states and seen.state(resource) in states
         if true.state(resource) in states or is_unseen_death:
             return True
-        if node == status.node and seen.state(resource) not in states:
-            return False
         since_ms = self._since_ms(status, node)
+        if node == status.node and seen.state(resource) not in states and self._slow_ms[node] < since_ms:
+            return False
+        if node != status.node and self._is_just_back(status, node, since_ms):
+            return True
         return true.was(resource, states, since_ms) or (
             Running.NO not in states and seen.was(resource, states, since_ms)
+        )
+
+    def _is_just_back(self, status: StatusIs, node: NodeId, since_ms: Millis) -> bool:
+        """News from the time of a cut begins its way when the cut ends."""
+        ground, now, dc = self._world.ground, self._world.timeline.now, status.dc or status.node
+        return any(
+            ground.throughout(now, dc, end, 0) and not ground.throughout(now, dc, end, now - since_ms)
+            for end in (status.node, node)
         )
 
     def _instances(self, status: StatusIs) -> tuple[Instance, ...]:
