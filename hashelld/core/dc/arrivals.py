@@ -6,7 +6,7 @@ source is off, when its daemon restarts, and with a cleanup. A copy that nobody 
 
 - When the record of an unfinished migration disappears, the target's report that the resource is stopped is outdated.
   The view says so, and the plan probes the resource there again.
-- After an election, a join or a confirmation that a node is off, the DC may have missed a migration altogether. Each
+- After an election, a join, a return or a confirmation that a node is off, the DC may have missed a migration. Each
   resource that may migrate, and that no online node reports as active, is then probed on all online nodes.
 """
 
@@ -48,7 +48,11 @@ class Arrivals:
         self._last = {view.node: view.status for view in picture}
 
     def on_join(self) -> None:
-        """A node has joined. If its daemon has restarted, it does not know what it was doing before."""
+        """A node has joined, or is no longer lost.
+
+        If its daemon has restarted, it does not know what it was doing before. If it was lost, the source of a
+        migration to it may have stopped meanwhile, which ends the record of the migration.
+        """
         self._has_gap = True
 
     def on_off(self, source: NodeId, status: NodeStatus | None, cib: Cib) -> bool:

@@ -101,6 +101,7 @@ class Dc:
         if change.is_new_incarnation:
             self.controller.on_new_incarnation(change.peer)
         elif change.before is Presence.LOST:  # It is in the same incarnation.
+            self.nodes.arrivals.on_join()
             self.controller.on_returned(now, change.peer)
 
     def on_join(self, now: Millis, peer: NodeId, message: Join) -> None:

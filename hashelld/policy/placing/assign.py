@@ -330,5 +330,7 @@ def is_held(situation: Situation, item: Item) -> bool:
     """Must a healthy resource stay where it is, because it could not be started again now?
 
     One without its ticket does not: another site may start it (hashelld-safety(7), A lost ticket waits for no node).
+    Nor does one that was deleted: the plan deletes its history, so no later plan would stop it.
     """
-    return not situation.view.may_start and bool(item.active) and not item.is_failed and not item.lacks_ticket
+    is_wanted = not (item.is_failed or item.lacks_ticket or item.is_removed)
+    return not situation.view.may_start and bool(item.active) and is_wanted

@@ -1,0 +1,41 @@
+"""No copy of a resource runs on where the DC does not look for it."""
+
+from __future__ import annotations
+
+from hashelld.cib.change import rename
+from hashelld.cib.edit import Put
+from tests.build import configuration
+from tests.sim.scenarios.steps import other, pair, resource_of, settled
+from tests.sim.world import SimWorld
+
+
+def prefer(world: SimWorld, node: str) -> None:
+    text = f"primitive vm ocf:heartbeat:Dummy meta allow-migrate=true\nlocation at vm 100: {node}"
+    world.committed(world.dc(), *map(Put, configuration(text).objects))
+
+
+def test_a_migration_arrives_on_a_node_that_is_lost_for_a_moment() -> None:
+    world = settled(4, stonith=False, timers={"takeover_delay_ms": 20_000})
+    dc, source = pair(world)
+    target = other(world, dc, source)
+    world.host(source).agents.slow_ms["vm", "migrate_to"] = 1_600
+    for node in (source, target):
+        prefer(world, node)
+        world.run(700)
+    world.isolate(target)
+    prefer(world, dc)
+    world.run(1_800)
+    world.heal()
+    world.run(8_000)
+    assert world.active_on("vm") == [dc]
+
+
+def test_a_resource_that_is_deleted_while_starts_wait_for_a_node_is_stopped() -> None:
+    world = settled(3, stonith=False, timers={"takeover_delay_ms": 5_000})
+    dc, member = pair(world)
+    resource = resource_of(world, dc)
+    world.isolate(member)
+    world.run(1_500)
+    world.committed(dc, *rename(world.promises.cib, resource, "renamed"))
+    world.run(8_000)
+    assert (world.active_on(resource), len(world.active_on("renamed"))) == ([], 1)
