@@ -83,6 +83,8 @@ class Promises:
         """The documents that commits have replaced in the last moments, and when."""
         self._clones: dict[str, int] = {}
         """Every primitive that has been in a clone, with the highest promoted-max that it has had."""
+        self._released: dict[NodeId, set[str]] = {}
+        """What was deleted from the configuration and ran on a machine in maintenance: the cluster lets it run on."""
         self._managed_ms: dict[str, Millis] = {}
         """Since when a resource has not been managed; "" stands for maintenance-mode."""
         self._digests: dict[Version, str] = {}
@@ -117,8 +119,8 @@ class Promises:
         return self._world.promoted_max.get(instance) or self._clones.get(instance) or 1
 
     def known_active(self, host: Host) -> list[str]:
-        """What runs on a machine, except what was deleted from the configuration before its new daemon probed it."""
-        probed = self._found.get(host.name, set())
+        """What runs on a machine, except what was deleted in maintenance, or before its new daemon probed it."""
+        probed = self._found.get(host.name, set()) - self._released.get(host.name, set())
         return [name for name in host.agents.active() if _base(name) in probed or self.cib.find(_base(name))]
 
     def others(self, machine: NodeId) -> list[Host]:
@@ -232,6 +234,10 @@ class Promises:
     def _follow_shape(self, before: Cib) -> None:
         now = self._world.timeline.now
         self._replaced = [*(one for one in self._replaced if now - one[0] <= SETTLED_MS), (now, before)]
+        for name, host in self._world.hosts.items():
+            if any(properties(cib).is_in_maintenance or is_in_maintenance(cib, name) for cib in (before, self.cib)):
+                deleted = (one for one in map(_base, host.agents.running) if self.cib.find(one) is None)
+                self._released.setdefault(name, set()).update(deleted)
         for found in self.cib.resources:
             if isinstance(found, Primitive) and (clone := clone_of(self.cib, found.id)) is not None:
                 self._clones[found.id] = max(self._clones.get(found.id, 0), promoted_max_of(self.cib, clone.id))
@@ -434,7 +440,7 @@ def _base(instance: str) -> str:
 
 
 def _is_alone(daemon: Daemon) -> bool:
-    return daemon.node.machines.role.heard is None or daemon.node.no_quorum.is_applied
+    return daemon.node.machines.role.heard is None or daemon.node.no_quorum.is_applied or daemon.has_store_failed
 
 
 def _clone_max(cib: Cib, primitive: str) -> int | None:

@@ -157,8 +157,10 @@ class QuorumDisk:
         return self._holder() == name or self._timeline.now - self._held.get(name, -1_000_000) <= window_ms
 
     def _holder(self) -> NodeId:
-        found = (self.sector(name) for name in self.names)
-        return max((sector.promised for sector in found if sector is not None), default=NO_EPOCH).node
+        """Of two candidates with the same number, one may have won."""
+        found = (sector for name in self.names if (sector := self.sector(name)) is not None)
+        best = max(found, key=lambda one: (one.promised.number, one.is_quorate_dc, one.promised), default=None)
+        return (NO_EPOCH if best is None else best.promised).node
 
     # -- rounds
 

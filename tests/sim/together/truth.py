@@ -204,6 +204,8 @@ class StatusTruth:
     def _wrong_resources(self, status: StatusIs) -> Iterator[tuple[str, str]]:
         for one in self._instances(status):
             said = f"{one.resource} {one.role} on {list(one.nodes)}, perhaps on {list(one.may_run_on)}"
+            if one.is_removed and one.role == "Stopped":
+                continue  # What is deleted in maintenance runs on, and is no longer the cluster's.
             if one.role == UNKNOWN and not one.may_run_on:
                 yield said, "it is not said where it may run"
             for node in self._world.names if one.role == "Stopped" else one.nodes:
