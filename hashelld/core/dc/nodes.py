@@ -38,7 +38,6 @@ from hashelld.core.state import NodeState
 from hashelld.core.statuses.held import HeldStatus
 from hashelld.model.history import NodeStatus
 from hashelld.model.ids import LONG_AGO_MS, Incarnation, Millis, NodeId, Version
-from hashelld.takeover.watchdog import way_out
 from hashelld.wire.log import (
     Admission,
     Change,
@@ -103,8 +102,6 @@ class ClusterNodes:
         the daemon before it, which may have started more since.
         """
         self._asked_ms: dict[NodeId, Millis] = {}
-        self._refused_ms: dict[NodeId, Millis] = {}
-        """For each node, the time of the loss for which the log has said that its watchdog does not count."""
         self._confirming: set[NodeId] = set()
         """Nodes whose confirmation is ordered but not acknowledged.
 
@@ -282,13 +279,8 @@ class ClusterNodes:
         for node in self.places:
             if not self.is_unaccounted(now, node) or node in self._confirming:
                 continue
-            if now < self.takeover_ms(node) or not self._may_take_over(now, node):
-                continue
-            if not (why := self.why_not_stopped(node)):
+            if now >= self.takeover_ms(node) and self._may_take_over(now, node) and not self.why_not_stopped(node):
                 self.confirm(node, state.incarnation_of(node), TAKEOVER_DELAY, wall_ms)
-            elif self._refused_ms.get(node) != self.lost_since_ms(node):
-                self._refused_ms[node] = self.lost_since_ms(node)
-                state.note("dc.waits", reason=f"{node} is not taken over, because {why}; {way_out(node)}")
 
     def why_not_stopped(self, node: NodeId) -> str:
         """Why the watchdog of a node would not count, although the cluster relies on watchdogs; otherwise empty."""

@@ -12,6 +12,7 @@ from typing import Final
 
 import msgspec
 
+from hashelld.cib.properties import properties
 from hashelld.cib.view import NodeView
 from hashelld.core.dc.controller import Controller
 from hashelld.core.lrm.first_run import first_delay_ms
@@ -20,6 +21,7 @@ from hashelld.model.action import ActionKind
 from hashelld.model.ids import Millis, NodeId
 from hashelld.model.wording import listed, shortened
 from hashelld.policy.pending import pending_operations
+from hashelld.takeover import watchdog
 from hashelld.wire.work import LEFT_OUT, UnderWay
 
 
@@ -50,6 +52,7 @@ class Waits:
         self._running: tuple[UnderWay, ...] = ()
         """What nodes were running when `ClusterNodes.changes` was `_changes`. At rest, statuses are not searched."""
         self.told: tuple[str, ...] = ()
+        self._logged: tuple[str, ...] = ()
 
     def on_time(self, now: Millis) -> None:
         """Look at all waits, every `again_ms`."""
@@ -59,10 +62,19 @@ class Waits:
         found = (*self._entries(), *self._joins(now), *self._operations(now), *self._leaves(), *self._transition())
         self._since_ms = {one.key: self._since_ms.get(one.key, now) for one in found}
         told = tuple(one.text for one in found if now - self._since_ms[one.key] >= one.patience_ms)[:SHOWN_MAX]
-        for text in told:
-            if text not in self.told:
+        logged = (*told, *self._takeovers(now))
+        for text in logged:
+            if text not in self._logged:
                 self._state.note("dc.waits", reason=text)
-        self.told = told
+        self.told, self._logged = told, logged
+
+    def _takeovers(self, now: Millis) -> Iterator[str]:
+        """Without fencing, no failed request tells the log that a watchdog does not count. The status does."""
+        state, nodes = self._state, self._nodes
+        for node in () if properties(state.log.cib).has_fencing else nodes.places:
+            is_due = nodes.is_unaccounted(now, node) and now >= nodes.takeover_ms(node)
+            if is_due and (why := nodes.why_not_stopped(node)):
+                yield f"{node} is not taken over, because {why}; {watchdog.way_out(node)}"
 
     def _awaited(self, key: tuple[object, ...], what: str, way_out: str, extra_ms: Millis = 0) -> Awaited:
         return Awaited(key, f"the DC waits for {what}; {way_out}", extra_ms + self._state.settings.initdead_ms)
