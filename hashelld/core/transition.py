@@ -82,6 +82,8 @@ class TransitionRun:
         seems to be stopped, and its node seems to have room, so the reason for the stop may be a mistake.
 
         The actions in `earlier` are under way for transitions before this one, and count against the limits.
+
+        Fencing comes last. It may be refused at once, in every plan, which ends the transition before the rest begins.
         """
         begun: list[int] = []
         actions = self._transition.actions
@@ -95,7 +97,8 @@ class TransitionRun:
             lanes = {lane for lane in self._lanes if not lane.is_ending or self._may_end(lane, unsettled, looked_at)}
             begun += self._admit(lanes, earlier)
         self._in_flight.update(begun)
-        return [(index, actions[index]) for index in sorted(begun)]
+        begun.sort(key=lambda index: (actions[index].kind is ActionKind.FENCE, index))
+        return [(index, actions[index]) for index in begun]
 
     def _may_end(
         self, lane: _Lane, unsettled: AbstractSet[NodeId | None], looked_at: AbstractSet[NodeId | None]

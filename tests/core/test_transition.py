@@ -244,3 +244,8 @@ def test_after_an_unexpected_answer_only_probes_go_on():
         run.on_done(index, True)
     assert indexes(run) == []
     assert run.is_finished
+
+
+def test_fencing_begins_after_what_is_ready_beside_it():
+    """If it is refused at once, in every plan, the other actions would otherwise never be ordered."""
+    assert indexes(execution(step(kind=ActionKind.FENCE), step(), step())) == [1, 2, 0]

@@ -178,7 +178,7 @@ class Waits:
     def _leaves(self) -> Iterator[Awaited]:
         """The status names a node that cannot leave because of its own resources. This is for all other causes."""
         state, nodes = self._state, self._nodes
-        if self._controller.orders or nodes.told_kept():
+        if any(self._is_there(order.action.node) for order in self._controller.orders) or nodes.told_kept():
             return
         for node in filter(self._is_there, sorted({*nodes.leaving, *([state.node] if state.is_leaving else [])})):
             what = f"the resources of {node} to stop, so that it can leave, but cannot order that yet"
