@@ -16,7 +16,7 @@ from tests.sim.together.search import replay
 from tests.sim.together.summary import Summary
 
 
-SEEDS = (2,)
+SEEDS = (1, 2, 5)
 DRAWS = 500
 
 
